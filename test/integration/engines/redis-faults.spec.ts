@@ -6,6 +6,7 @@ import type { LeadershipProvider, LeaseRegister, LeaseServer } from '@nest-clust
 import { monotonicMs } from '@nest-cluster/core/internal';
 import { redisLease, redisStore, type RedisClient } from '@nest-cluster/redis';
 import { contactRegistry, leaseServer } from '@nest-cluster/redis/internal';
+import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { CLIENTS, join, LEASE_MS } from './redis-rig.js';
 import {
@@ -201,7 +202,9 @@ const RIGHTS =
   });
 
   it('works with Redis Cluster', async () => {
-    const server = await start('--cluster-enabled', 'yes', '--cluster-announce-ip', '127.0.0.1');
+    // The default is the port plus 10,000, which the system also assigns to outgoing connections.
+    const bus = ['--cluster-port', String(await freePort())];
+    const server = await start('--cluster-enabled', 'yes', '--cluster-announce-ip', '127.0.0.1', ...bus);
     await ask(
       server.port,
       'CLUSTER',

@@ -29,6 +29,9 @@ export function installedProgram(name: string, ...folders: readonly string[]): s
   return path;
 }
 
+/** Length of the end of a server's output that an error shows. */
+const OUTPUT_LENGTH = 2_000;
+
 const running = new Set<ChildProcess>();
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL');
@@ -59,14 +62,18 @@ export class ServerProcess {
     const { program, args, isReady, uid } = this.options;
     const child = spawn(program, [...args(this.port, this.folder)], {
       cwd: this.folder,
-      stdio: 'ignore',
+      stdio: ['ignore', 'pipe', 'pipe'],
       ...(uid !== undefined && { uid, gid: uid }),
     });
     this.child = child;
     running.add(child);
     child.once('exit', () => running.delete(child));
+    let output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => (output = (output + chunk.toString()).slice(-OUTPUT_LENGTH)));
     await until(`${program} accepts requests`, async () => {
-      if (child.exitCode !== null) throw new Error(`${program} ended with code ${child.exitCode}`);
+      if (child.exitCode !== null)
+        throw new Error(`${program} ended with code ${child.exitCode}:\n${output}`);
       return isReady(this.port).catch(() => false);
     });
   }
