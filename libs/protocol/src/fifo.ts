@@ -5,7 +5,7 @@ const REMOVED_MIN = 1_024;
 
 /** A first-in, first-out queue. */
 export class Fifo<Item> {
-  private items: Item[] = [];
+  private items: (Item | undefined)[] = [];
   /** Number of removed items at the front of the array. */
   private removed = 0;
 
@@ -27,7 +27,9 @@ export class Fifo<Item> {
   /** Removes and returns the next item; undefined if the queue is empty. */
   shift(): Item | undefined {
     if (this.size === 0) return undefined;
-    const item = this.items[this.removed++];
+    const item = this.items[this.removed];
+    // An item may be a large frame, and the array may not be cut for a long time.
+    this.items[this.removed++] = undefined;
     if (this.size === 0) this.clear();
     else if (this.removed >= REMOVED_MIN && this.removed * 2 >= this.items.length) {
       this.items = this.items.slice(this.removed);

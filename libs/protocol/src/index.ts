@@ -9,6 +9,7 @@ export * from './node.js';
 export * from './options.js';
 export * from './random.js';
 export * from './rendezvous.js';
+export * from './transient-map.js';
 export * from './node-machine.js';
 export * from './elections/index.js';
 export * from './ephemeral/index.js';

@@ -2,6 +2,7 @@
  * The pending calls of this node. Each one is sent to the leader. If there is none, the call waits for it.
  */
 import type { Incarnation } from '../node.js';
+import { TransientMap } from '../transient-map.js';
 import type { RegisterContext } from './context.js';
 import type { RegisterOperation, RegisterOutcome } from './message.js';
 import { NO_LEADER } from './operations.js';
@@ -24,7 +25,7 @@ const RETRY_MS = 20;
 const UNKNOWN: RegisterOutcome = { type: 'unknown' };
 
 export class Calls {
-  private readonly pending = new Map<number, Call>();
+  private readonly pending = new TransientMap<number, Call>();
   private leader: Incarnation | undefined;
   private retryAt = Infinity;
   /** Monotonic time of the first timeout, or earlier. */
@@ -69,7 +70,7 @@ export class Calls {
   }
 
   closed(peer: Incarnation): void {
-    for (const call of this.pending.values()) if (call.sentTo === peer) this.lost(call, UNKNOWN);
+    for (const [, call] of this.pending) if (call.sentTo === peer) this.lost(call, UNKNOWN);
   }
 
   answered(from: Incarnation, id: number, outcome: RegisterOutcome): void {
@@ -91,7 +92,7 @@ export class Calls {
 
   private expire(mono: number): void {
     this.timeoutAt = Infinity;
-    for (const call of this.pending.values()) {
+    for (const [, call] of this.pending) {
       const { sentTo, until } = call;
       if (until > mono) {
         this.timeoutAt = Math.min(this.timeoutAt, until);
@@ -124,7 +125,7 @@ export class Calls {
   }
 
   private sendAll(): void {
-    for (const call of this.pending.values()) if (call.sentTo === undefined) this.send(call);
+    for (const [, call] of this.pending) if (call.sentTo === undefined) this.send(call);
   }
 
   private send(call: Call): void {

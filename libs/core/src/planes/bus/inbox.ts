@@ -3,7 +3,7 @@
  * concurrency. Messages for a handler that is too slow are dropped above a limit, and it receives their
  * number.
  */
-import { ClusterError, Fifo, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
+import { ClusterError, Fifo, TransientMap, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { asError, codeOf, isPromiseLike, messageOf } from '../../ports/unknown-value.js';
 import type { Failure } from '../../wire/index.js';
 import type { Received } from './received.js';
@@ -36,7 +36,7 @@ interface SenderQueue {
 export class Inbox {
   private readonly queues = new Map<Incarnation, Map<TopicHandler, SenderQueue>>();
   /** Requests that are pending or wait for the promise of a handler, by sender and the sender's id. */
-  private readonly serving = new Map<Incarnation, Map<number, Received>>();
+  private readonly serving = new Map<Incarnation, TransientMap<number, Received>>();
   private waitingBytes = 0;
 
   constructor(private readonly owner: InboxOwner) {}
@@ -72,7 +72,7 @@ export class Inbox {
 
   /** Answers can no longer reach this sender. Its earlier messages are still handled. */
   lost(from: Incarnation, why: string): void {
-    for (const message of this.serving.get(from)?.values() ?? [])
+    for (const [, message] of this.serving.get(from) ?? [])
       message.abort(new ClusterError('CLUSTER_NODE_DOWN', why));
     this.serving.delete(from);
   }
@@ -98,8 +98,7 @@ export class Inbox {
 
   /** Starts no more handlers, and aborts the running ones. */
   end(error: Error): void {
-    for (const messages of this.serving.values())
-      for (const message of messages.values()) message.abort(error);
+    for (const messages of this.serving.values()) for (const [, message] of messages) message.abort(error);
     for (const queues of this.queues.values()) for (const { waiting } of queues.values()) waiting.clear();
     this.queues.clear();
     this.serving.clear();
@@ -204,9 +203,9 @@ export class Inbox {
   private serve(message: Received): void {
     const { from, request } = message;
     if (request === undefined) return;
-    const messages = this.serving.get(from.incarnation);
-    if (messages === undefined) this.serving.set(from.incarnation, new Map([[request.id, message]]));
-    else messages.set(request.id, message);
+    let messages = this.serving.get(from.incarnation);
+    if (messages === undefined) this.serving.set(from.incarnation, (messages = new TransientMap()));
+    messages.set(request.id, message);
   }
 }
 

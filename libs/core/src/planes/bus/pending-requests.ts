@@ -3,7 +3,7 @@
  * when that node goes down, by the timeout, when the caller aborts, or when the bus closes.
  */
 import { setMaxListeners } from 'node:events';
-import { ClusterError, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
+import { ClusterError, TransientMap, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import type { Durations } from '../../ports/durations.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { asError } from '../../ports/unknown-value.js';
@@ -31,7 +31,7 @@ interface Waiting {
 }
 
 export class PendingRequests {
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new TransientMap<number, Waiting>();
   private readonly timer: DeadlineTimer;
   private lastId = 0;
   private readonly samples = new Samples();
@@ -111,7 +111,7 @@ export class PendingRequests {
 
   end(error: Error): void {
     this.timer.clear();
-    for (const id of this.waiting.keys()) this.take(id)?.reject(error);
+    for (const [id] of this.waiting) this.take(id)?.reject(error);
   }
 
   /** Response times. */

@@ -1,5 +1,5 @@
 /** Operations that wait for the replica, by id: writes, choices, dry runs. */
-import type { ClusterError } from '@nest-cluster/protocol';
+import { TransientMap, type ClusterError } from '@nest-cluster/protocol';
 import { monotonicMs } from '../../ports/clock.js';
 import type { Durations } from '../../ports/durations.js';
 import { Samples } from '../samples.js';
@@ -11,7 +11,7 @@ interface Pending {
 }
 
 export class PendingWrites {
-  private readonly pending = new Map<number, Pending>();
+  private readonly pending = new TransientMap<number, Pending>();
   private id = 0;
   private readonly samples = new Samples();
 
@@ -40,7 +40,7 @@ export class PendingWrites {
   }
 
   failAll(error: ClusterError): void {
-    for (const id of this.pending.keys()) this.failed(id, error);
+    for (const [id] of this.pending) this.failed(id, error);
   }
 
   /** How long finished operations waited. */

@@ -6,6 +6,7 @@ import {
   ClusterError,
   createRegisters,
   REGISTER_DEFAULTS,
+  TransientMap,
   type Incarnation,
   type NodeInfo,
   type Register,
@@ -44,7 +45,7 @@ export class Registers {
   blocked: (isBlocked: boolean) => void = () => undefined;
   /** Called before this node leaves. */
   leaving: (timeoutMs: number) => Promise<void> = () => Promise.resolve();
-  private readonly calls = new Map<number, Call>();
+  private readonly calls = new TransientMap<number, Call>();
   private life: { readonly machine: RegisterMachine; readonly driver: RegisterDriver } | undefined;
   private hasEndedWaits = false;
   private isGettingReadyToLeave = false;
@@ -126,8 +127,10 @@ export class Registers {
     for (const [key, previous] of life?.machine.registers ?? [])
       this.carryOut({ type: 'changed', change: { key, register: undefined }, previous });
     const error = new ClusterError('CLUSTER_STOPPED', `${why}; the operation may have been executed`);
-    for (const call of this.calls.values()) call.stop(error);
-    this.calls.clear();
+    for (const [id, call] of this.calls) {
+      this.calls.delete(id);
+      call.stop(error);
+    }
   }
 
   /** Ends all reports, because the application closes. */
