@@ -2,6 +2,7 @@
 import type { Instant } from '@nest-cluster/protocol';
 
 const NANOS_PER_MS = 1e6;
+const MS_PER_SECOND = 1_000;
 
 /**
  * Milliseconds of the machine's monotonic clock, which all threads and processes of the machine share: one
@@ -10,7 +11,9 @@ const NANOS_PER_MS = 1e6;
  * overestimate its lease from then on (L1).
  */
 export function monotonicMs(): number {
-  return Number(process.hrtime.bigint()) / NANOS_PER_MS;
+  // `hrtime.bigint()` would allocate its result, and take twice as long.
+  const time = process.hrtime();
+  return time[0] * MS_PER_SECOND + time[1] / NANOS_PER_MS;
 }
 
 /** Wall clock in milliseconds since 1970. May jump. */

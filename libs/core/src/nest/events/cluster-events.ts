@@ -63,13 +63,14 @@ export class ClusterEvents {
   ): boolean {
     const listeners = this.listeners.get(type);
     listeners?.get(listener)?.close();
-    return listeners?.delete(listener) ?? false;
+    const wasSubscribed = listeners?.delete(listener) ?? false;
+    if (listeners?.size === 0) this.listeners.delete(type);
+    return wasSubscribed;
   }
 
   /** @internal True if an event of this type has a listener. */
   hasListener(type: ClusterEventType): boolean {
-    const hasKey = (key: string) => (this.listeners.get(key)?.size ?? 0) > 0;
-    return this.subject.observed || hasKey(type) || hasKey('*');
+    return this.subject.observed || this.listeners.has(type) || this.listeners.has('*');
   }
 
   /** @internal Delivers the event after those that are being delivered. */

@@ -1,9 +1,16 @@
 /**
  * Reads the fields of an untrusted message (W5). The first invalid field fails the reader. Later reads return
  * harmless defaults, so a decoder needs only one check, at its end.
+ *
+ * V8 optimizes a method for at most four classes. This class has three subclasses; a fourth would slow down all of them.
  */
 
 import { isPrintable } from '../../ports/printable.js';
+import { readLatin1 } from './latin1.js';
+
+/** Value of the eighth byte of a whole number, which is the last possible one. */
+const SCALE_MAX = 128 ** 7;
+const SMALL_INTEGERS = 2 ** 30;
 
 /** Throws on invalid UTF-8. */
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -46,20 +53,20 @@ export class ByteReader {
 
   /** A whole number in its shortest form, at most `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number {
-    let value = this.byte();
-    if (value > 0x7f) {
-      value &= 0x7f;
-      let scale = 128;
-      let next: number;
-      do {
-        next = this.byte();
-        value += (next & 0x7f) * scale;
-        scale *= 128;
-      } while (next > 0x7f && value <= max);
-      if (next === 0) this.failed = true;
+    const { bytes } = this;
+    let { position } = this;
+    let value = 0;
+    for (let scale = 1; position < bytes.length && scale <= SCALE_MAX; scale *= 128) {
+      const byte = bytes[position++] as number;
+      value += (byte & 0x7f) * scale;
+      if (byte > 0x7f) continue;
+      if (this.failed || value > max || (byte === 0 && scale > 1)) break;
+      this.position = position;
+      // V8 keeps a result of floating-point operations in an object of its own, unless it is converted.
+      return value < SMALL_INTEGERS ? value | 0 : value;
     }
-    if (value > max) this.failed = true;
-    return this.failed ? 0 : value;
+    this.failed = true;
+    return 0;
   }
 
   /** A whole number below 2^32 in four bytes, big-endian. */
@@ -102,7 +109,7 @@ export class ByteReader {
       if (byte < 0x20 || byte === 0x7f) this.failed = true;
       if (byte > 0x7f) isAscii = false;
     }
-    return isAscii ? this.bytes.toString('latin1', start, end) : this.unicode(start, end);
+    return isAscii ? readLatin1(this.bytes, start, end) : this.unicode(start, end);
   }
 
   /** Any well-formed text of 1 to `bytesMax` bytes of UTF-8. */
@@ -113,13 +120,13 @@ export class ByteReader {
     const start = this.position;
     const end = (this.position += length);
     for (let at = start; at < end; at++) if ((this.bytes[at] ?? 0) > 0x7f) return this.wellFormed(start, end);
-    return this.bytes.toString('latin1', start, end);
+    return readLatin1(this.bytes, start, end);
   }
 
   /** `length` bytes, each as one character. */
   latin1(length: number): string {
     if (!this.has(length)) return '';
-    return this.bytes.toString('latin1', this.position, (this.position += length));
+    return readLatin1(this.bytes, this.position, (this.position += length));
   }
 
   /** A list of at most `max` items that take at least `bytesEach` bytes each. */
@@ -157,7 +164,11 @@ export class ByteReader {
   /** Returns the next text, its length byte and `beside` more bytes, without consuming them. */
   protected ahead(beside: number): string {
     const length = this.bytes[this.position] ?? 0;
-    return this.bytes.toString('latin1', this.position, this.position + length + beside);
+    return readLatin1(
+      this.bytes,
+      this.position,
+      Math.min(this.position + length + beside, this.bytes.length),
+    );
   }
 
   /** Consumes bytes that `ahead` returned. */

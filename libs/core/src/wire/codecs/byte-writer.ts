@@ -4,12 +4,13 @@
  */
 import { ClusterError } from '@nest-cluster/protocol';
 import { isPrintable } from '../../ports/printable.js';
+import { writeLatin1 } from './latin1.js';
 
 const START_BYTES = 4_096;
 /** A larger buffer is not reused, so one large message does not hold its memory forever. */
 const KEPT_BYTES_MAX = 64 * START_BYTES;
 const UINT_BYTES_MAX = 8;
-/** Texts up to this length are written character by character. */
+/** Up to this length, a loop copies texts and bytes faster than a native call. */
 const SHORT = 64;
 const HEX = /^[0-9a-f]*$/;
 
@@ -32,7 +33,8 @@ export class ByteWriter {
       if (length > buffer.length / 2) return buffer.subarray(0, length);
     }
     const bytes = Buffer.allocUnsafe(length);
-    buffer.copy(bytes, 0, 0, length);
+    if (length > SHORT) buffer.copy(bytes, 0, 0, length);
+    else for (let at = 0; at < length; at++) bytes[at] = buffer[at] as number;
     return bytes;
   }
 
@@ -64,12 +66,13 @@ export class ByteWriter {
   uint(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) throw unwritable('a whole number', value);
     this.need(UINT_BYTES_MAX);
+    const { buffer } = this;
+    let { length } = this;
     let rest = value;
-    while (rest > 0x7f) {
-      this.buffer[this.length++] = (rest % 128) | 0x80;
-      rest = Math.floor(rest / 128);
-    }
-    this.buffer[this.length++] = rest;
+    // `&` keeps the lowest bits of any safe integer. `%` would call a function for large numbers.
+    for (; rest > 0x7f; rest = Math.floor(rest / 128)) buffer[length++] = (rest & 0x7f) | 0x80;
+    buffer[length] = rest;
+    this.length = length + 1;
   }
 
   /** A whole number below 2^32 in four bytes, big-endian. */
@@ -124,7 +127,8 @@ export class ByteWriter {
   /** Each character as one byte, without a length. */
   latin1(text: string): void {
     this.need(text.length);
-    this.length += this.buffer.write(text, this.length, 'latin1');
+    writeLatin1(this.buffer, this.length, text);
+    this.length += text.length;
   }
 
   /** Bytes up to the end of the message, without a length. */

@@ -37,8 +37,8 @@ export function encodeEphemeral(message: EphemeralMessage): Uint8Array {
 
 /** Undefined for anything but exactly one message within the bounds. */
 export function decodeEphemeral(bytes: Uint8Array): EphemeralMessage | undefined {
-  const reader = new Reader(bytes);
-  const message = reader.message();
+  const reader = new ByteReader(bytes);
+  const message = new Reader(reader).message();
   return reader.isComplete ? message : undefined;
 }
 
@@ -83,61 +83,63 @@ class Writer extends ByteWriter {
   }
 }
 
-class Reader extends ByteReader {
+class Reader {
+  constructor(private readonly bytes: ByteReader) {}
+
   message(): EphemeralMessage | undefined {
-    const type = TYPES[this.byte() - CHANNELS.ephemeral];
+    const type = TYPES[this.bytes.byte() - CHANNELS.ephemeral];
     switch (type) {
       case 'ask':
-        return { type, wants: this.list(NODES_MAX, INCARNATION_BYTES + 1, () => this.want()) };
+        return { type, wants: this.bytes.list(NODES_MAX, INCARNATION_BYTES + 1, () => this.want()) };
       case 'changes':
         return {
           type,
           ...this.about(),
-          after: this.uint(VERSION_MAX),
-          changes: this.list(ITEMS_MAX, ITEM_BYTES_MIN - 1, () => this.change()),
+          after: this.bytes.uint(VERSION_MAX),
+          changes: this.bytes.list(ITEMS_MAX, ITEM_BYTES_MIN - 1, () => this.change()),
         };
       case 'snapshot':
         return {
           type,
           ...this.about(),
-          version: this.uint(VERSION_MAX),
-          part: this.uint(),
-          isLast: this.flag(),
-          entries: this.list(ITEMS_MAX, ITEM_BYTES_MIN, () => this.entry()),
+          version: this.bytes.uint(VERSION_MAX),
+          part: this.bytes.uint(),
+          isLast: this.bytes.flag(),
+          entries: this.bytes.list(ITEMS_MAX, ITEM_BYTES_MIN, () => this.entry()),
         };
       case 'ack':
-        return { type, version: this.uint(VERSION_MAX) };
+        return { type, version: this.bytes.uint(VERSION_MAX) };
       case 'unreached':
         return { type, nodes: this.nodes() };
       case undefined:
-        this.fail();
+        this.bytes.fail();
         return undefined;
     }
   }
 
   private want(): Want {
-    return { origin: readIncarnation(this), version: this.uint(VERSION_MAX) };
+    return { origin: readIncarnation(this.bytes), version: this.bytes.uint(VERSION_MAX) };
   }
 
   private about(): { origin: Incarnation; relays: Incarnation[] } {
-    return { origin: readIncarnation(this), relays: this.nodes() };
+    return { origin: readIncarnation(this.bytes), relays: this.nodes() };
   }
 
   private nodes(): Incarnation[] {
-    return this.list(NODES_MAX, INCARNATION_BYTES, () => readIncarnation(this));
+    return this.bytes.list(NODES_MAX, INCARNATION_BYTES, () => readIncarnation(this.bytes));
   }
 
   /** An encoded value is never empty, so an empty text stands for no value. */
   private change(): KeyChange {
-    const key = this.utf8(EPHEMERAL_KEY_BYTES_MAX);
-    const text = this.latin1(this.uint(EPHEMERAL_VALUE_BYTES_MAX));
-    if (text !== '' && !isValue(text)) this.fail();
+    const key = this.bytes.utf8(EPHEMERAL_KEY_BYTES_MAX);
+    const text = this.bytes.latin1(this.bytes.uint(EPHEMERAL_VALUE_BYTES_MAX));
+    if (text !== '' && !isValue(text)) this.bytes.fail();
     return { key, value: text === '' ? undefined : new StoreValue(text) };
   }
 
   private entry(): KeyEntry {
     const { key, value } = this.change();
-    if (value === undefined) this.fail();
+    if (value === undefined) this.bytes.fail();
     return { key, value: value ?? NOTHING };
   }
 }

@@ -1,22 +1,23 @@
 /**
  * Frames in a byte stream: a big-endian length of four bytes, then the frame. Reading never allocates more
- * than twice the received bytes, whatever length is announced (W5). Writing joins the frames of one turn of
+ * than 16 times the received bytes, whatever length is announced (W5). Writing joins the frames of one turn of
  * the event loop, and divides long ones.
  */
 
 const HEADER_BYTES = 4;
 const PARTIAL_BYTES = 4 * 1024;
+/** TLS delivers 16 KiB at a time. With this factor, most frames fit into their first buffer. */
+const GROWTH = 16;
 /** A new batch buffer is as large as the last batch, up to this. */
 const BATCH_BYTES_KEPT = 64 * 1024;
-/** A longer frame is divided into pieces. Encrypting one blocks the event loop for about 0.1 ms. */
-export const PIECE_BYTES_MAX = 128 * 1024;
+/** A longer frame is divided into pieces. Encrypting one blocks the event loop for about 0.1 ms. A full batch of the store fits into one. */
+export const PIECE_BYTES_MAX = 160 * 1024;
 /** Only the start of such a frame is copied, so that it leaves with its header. */
 const START_BYTES = 16 * 1024;
 
 export class FrameReader {
   /** Longest accepted frame. A frame callback may change it for later frames. */
   bytesMax: number;
-  private readonly header = Buffer.alloc(HEADER_BYTES);
   private headerBytes = 0;
   /** The current frame, when it arrives in several chunks. */
   private partial: Buffer | undefined;
@@ -61,7 +62,7 @@ export class FrameReader {
           continue;
         }
         this.partial = Buffer.allocUnsafe(
-          Math.min(this.expected, Math.max(PARTIAL_BYTES, chunk.length - at)),
+          Math.min(this.expected, Math.max(PARTIAL_BYTES, GROWTH * (chunk.length - at))),
         );
         this.partialBytes = 0;
       }
@@ -71,19 +72,20 @@ export class FrameReader {
   }
 
   private readHeader(chunk: Buffer, at: number): number {
-    const taken = chunk.copy(this.header, this.headerBytes, at);
-    this.headerBytes += taken;
-    if (this.headerBytes === HEADER_BYTES) this.expected = this.header.readUInt32BE();
-    return at + taken;
+    if (this.headerBytes === 0) this.expected = 0;
+    const end = Math.min(chunk.length, at + HEADER_BYTES - this.headerBytes);
+    for (let next = at; next < end; next++) this.expected = this.expected * 256 + (chunk[next] as number);
+    this.headerBytes += end - at;
+    return end;
   }
 
-  /** Copies bytes into the current frame. Doubles the buffer as bytes arrive, so copying stays linear. */
+  /** Copies bytes into the current frame. The buffer grows by a factor, so copying stays linear. */
   private fill(partial: Buffer, chunk: Buffer, at: number): number {
     const taken = Math.min(this.expected - this.partialBytes, chunk.length - at);
     const needed = this.partialBytes + taken;
     let buffer = partial;
     if (needed > partial.length) {
-      buffer = Buffer.allocUnsafe(Math.min(this.expected, Math.max(needed, partial.length * 2)));
+      buffer = Buffer.allocUnsafe(Math.min(this.expected, GROWTH * needed));
       partial.copy(buffer, 0, 0, this.partialBytes);
     }
     chunk.copy(buffer, this.partialBytes, at, at + taken);
@@ -141,7 +143,7 @@ export class FrameWriter {
 
   private takeBatch(): Buffer | undefined {
     if (!this.batch) return undefined;
-    const bytes = this.batch.subarray(0, this.length);
+    const bytes = this.length === this.batch.length ? this.batch : this.batch.subarray(0, this.length);
     this.batch = undefined;
     this.lastLength = this.length;
     this.length = 0;

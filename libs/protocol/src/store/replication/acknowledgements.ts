@@ -22,8 +22,6 @@ const descending = (one: number, other: number): number => other - one;
 export class Acknowledgements {
   private readonly quorum = new Fifo<Waiting>();
   private readonly all = new Fifo<Waiting>();
-  /** Reused for each acknowledgement, to avoid allocations. */
-  private readonly acked: number[] = [];
   /** Size of a quorum, including this node. Unknown until the first `quorum` input. */
   needed = Infinity;
 
@@ -96,11 +94,11 @@ export class Acknowledgements {
    */
   private ackedByQuorum(): number {
     if (this.others <= 0) return Infinity;
-    const { acked } = this;
-    acked.length = 0;
+    const acked: number[] = [];
     for (const peer of this.peers.all())
       if (peer.votes && isPresent(peer) && peer.phase !== 'joining') acked.push(peer.ackedCounter);
-    if (acked.length > 1) acked.sort(descending);
+    if (this.others === 1) return Math.max(NO_ACK, ...acked);
+    acked.sort(descending);
     return acked[this.others - 1] ?? NO_ACK;
   }
 

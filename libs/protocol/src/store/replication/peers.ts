@@ -85,6 +85,8 @@ export interface Peer {
 
 export class Peers {
   private readonly byIncarnation = new Map<Incarnation, Peer>();
+  /** The same peers. Each step reads them several times. */
+  private list: readonly Peer[] = [];
   private cached: readonly Incarnation[] | undefined;
 
   /** @param voters names or addresses of the voters; default: all nodes */
@@ -99,21 +101,24 @@ export class Peers {
     if (peer === undefined) {
       peer = newPeer(node, hasVote(this.voters, node), counter);
       this.byIncarnation.set(node.incarnation, peer);
+      this.list = [...this.byIncarnation.values()];
     }
     return peer;
   }
 
   forget(peer: Peer): void {
     this.byIncarnation.delete(peer.node.incarnation);
+    this.list = [...this.byIncarnation.values()];
     this.changed();
   }
 
-  all(): IterableIterator<Peer> {
-    return this.byIncarnation.values();
+  /** Later changes do not affect the result. */
+  all(): readonly Peer[] {
+    return this.list;
   }
 
   where(holds: (peer: Peer) => boolean): Peer[] {
-    return [...this.byIncarnation.values()].filter(holds);
+    return this.list.filter(holds);
   }
 
   /** Peers that receive all new writes of this node. */

@@ -62,13 +62,12 @@ export class Readiness {
 
   get nextDeadline(): number {
     const { state, core } = this;
+    if (state.type !== 'discovering' && state.type !== 'catchingUp') return Infinity;
     const { joinTimeoutMs } = core.options;
     const times =
       state.type === 'discovering'
         ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + joinTimeoutMs]
-        : state.type === 'catchingUp'
-          ? [state.until]
-          : [];
+        : [state.until];
     return Math.min(Infinity, ...times.filter((at) => at > core.now.mono));
   }
 
