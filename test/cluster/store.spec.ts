@@ -6,7 +6,7 @@ import { until } from '../support/until.js';
 
 const running: StoreDriver[] = [];
 
-async function environment(size: number): Promise<(name: string) => StoreDriver> {
+async function environment(size: number, settings = {}): Promise<(name: string) => StoreDriver> {
   const env = {
     CLUSTER_STRATEGY: 'gossip',
     CLUSTER_SECRET: randomBytes(16).toString('hex'),
@@ -14,6 +14,7 @@ async function environment(size: number): Promise<(name: string) => StoreDriver>
     CLUSTER_BIND: '127.0.0.1',
     CLUSTER_GOSSIP_INTERFACE: '127.0.0.1',
     CLUSTER_GOSSIP_PORT: String(await freePort()),
+    ...settings,
   };
   return (name) => {
     const node = StoreDriver.start(name, env);
@@ -27,6 +28,20 @@ afterEach(async () => {
 });
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+it.each([
+  ['with TLS', {}],
+  ['without TLS', { CLUSTER_SECRET: '', CLUSTER_INSECURE: 'true' }],
+])('S1: writes are acknowledged after bursts of any size, %s', async (_, settings) => {
+  const start = await environment(2, settings);
+  const nodes = [start('a@store'), start('b@store')] as const;
+  await green(nodes);
+  for (const count of [30, 100, 300]) {
+    await nodes[0].ask('fill', 'burst-', count, 16_000);
+    await nodes[0].ask('set', 'last', count);
+    expect(await nodes[1].ask('get', 'last')).toBe(count);
+  }
+});
 
 it('S2: no acknowledged write is lost when nodes are killed, stopped or blocked, and all converge', async () => {
   const start = await environment(3);

@@ -8,6 +8,9 @@
  */
 import type { Address, Incarnation, NodeInfo } from '@nest-cluster/protocol';
 
+/** The backlog at which a transport reports `drained`, in bytes. */
+export const DRAINED_BYTES = 64 * 1024;
+
 /** Links to peers. A link carries frames whole and in order. */
 export interface Transport {
   /** Binds and listens. Resolves with the port. Rejects with `CLUSTER_BIND_FAILED`. */
@@ -54,7 +57,10 @@ export interface TransportListener {
   dialFailed(address: Address, failure: DialFailure): void;
   /** A frame arrived from this peer. */
   frame(from: Incarnation, frame: Uint8Array): void;
-  /** The kernel has taken everything that was queued for this peer, after a backlog. */
+  /**
+   * The backlog for this peer had reached 64 KiB, and is below that again. A transport with a backlog must report this each time,
+   * because the node holds further frames back until then.
+   */
   drained?(incarnation: Incarnation): void;
   /**
    * Input or a peer was rejected. Counted for the application; input of unauthenticated callers is never an

@@ -4,17 +4,20 @@
  */
 import type { Address, Incarnation, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import type { DialFailure, RejectReason, Transport, TransportListener } from '../../ports/transport.js';
+import {
+  DRAINED_BYTES,
+  type DialFailure,
+  type RejectReason,
+  type Transport,
+  type TransportListener,
+} from '../../ports/transport.js';
 import { channelOf, LINK_FRAMES, type ChannelName } from '../../wire/index.js';
 import { FairQueue } from './fair-queue.js';
 import { LinkWatch, type WatchedLink } from './link-watch.js';
 import { PeerDialer } from './peer-dialer.js';
 
-/**
- * Bytes handed to the transport for one peer before further frames are queued. Must be more than twice the
- * buffer of a socket. Otherwise the socket might never report a drain.
- */
-export const WINDOW_BYTES = 256 * 1024;
+/** Bytes handed to the transport for one peer before further frames wait for its `drained`. */
+export const WINDOW_BYTES = 4 * DRAINED_BYTES;
 /** Closes a link when more than this is queued for one channel, in bytes. Channels stop long before. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 

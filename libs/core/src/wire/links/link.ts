@@ -3,7 +3,7 @@
  * during one callback of the event loop leave in one write. Owns its socket, and reports its close once.
  */
 import type { Socket } from 'node:net';
-import type { RejectReason } from '../../ports/transport.js';
+import { DRAINED_BYTES, type RejectReason } from '../../ports/transport.js';
 import { FrameReader, FrameWriter } from './framing.js';
 import { CLOSE_TIMEOUT_MS, HANDSHAKE_FRAME_BYTES_MAX } from '../limits.js';
 
@@ -41,6 +41,8 @@ export class Link {
   private fault: LinkFault | undefined;
   private error: Error | undefined;
   private isFlushing = false;
+  /** The backlog has reached `DRAINED_BYTES` since the last `drained`. */
+  private isBackedUp = false;
   private closeTimer: NodeJS.Timeout | undefined;
   private isOpen = false;
   private ended = false;
@@ -52,7 +54,6 @@ export class Link {
   ) {
     this.remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     socket.on('data', (chunk: Buffer) => this.receive(chunk));
-    socket.on('drain', () => this.onDrain());
     socket.on('end', () => this.onEnd());
     socket.on('error', (error) => this.onError(error));
     socket.on('close', () => this.onClose());
@@ -90,6 +91,7 @@ export class Link {
       return;
     }
     this.writer.append(frame);
+    this.isBackedUp ||= this.backlog >= DRAINED_BYTES;
     if (this.isFlushing) return;
     this.isFlushing = true;
     process.nextTick(this.flush);
@@ -134,7 +136,7 @@ export class Link {
 
   /** Writes until the socket is full. */
   private write(): void {
-    while (!this.socket.writableNeedDrain && this.writeNext());
+    while (this.socket.writableLength < DRAINED_BYTES && this.writeNext());
   }
 
   /** Returns false when there is nothing to write. */
@@ -143,15 +145,21 @@ export class Link {
     if (!bytes) return false;
     this.bytesOut += bytes.length;
     this.totals.bytesOut += bytes.length;
-    this.socket.write(bytes);
+    this.socket.write(bytes, this.isBackedUp ? this.written : undefined);
     return true;
   }
 
-  private onDrain(): void {
-    if (this.ended) return;
+  /**
+   * The socket's own `drain` is not reliable here. It is missing if the kernel takes a write at once, and it depends on a
+   * buffer size that applications can change.
+   */
+  private readonly written = (error?: Error | null): void => {
+    if (this.ended || error) return;
     this.write();
-    if (!this.socket.writableNeedDrain) this.handler?.drained?.();
-  }
+    if (!this.isBackedUp || this.backlog >= DRAINED_BYTES) return;
+    this.isBackedUp = false;
+    this.handler?.drained?.();
+  };
 
   /** The peer has half-closed. Flush its queue before closing. */
   private onEnd(): void {

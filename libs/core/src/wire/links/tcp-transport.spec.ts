@@ -1,8 +1,10 @@
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
 import type { Address, Incarnation } from '@nest-cluster/protocol';
 import { link, linked, TestPeer, TestPeers } from './peer.fixture.js';
 import { TcpProxy } from './tcp-proxy.fixture.js';
 import type { LinkSecurity } from './security.js';
 import { createTcpTransport } from './tcp-transport.js';
+import { DRAINED_BYTES } from '../../ports/transport.js';
 import { until } from '../../ports/until.fixture.js';
 
 const peers = new TestPeers();
@@ -252,6 +254,27 @@ describe('clusters and versions (W6)', () => {
     await until(() => a.failures.length === 1 && b.rejections.length === 1, 'both have said so');
     expect([a.reasons, b.reasons]).toEqual([['otherVersion'], ['otherVersion']]);
     expect(b.rejections[0]?.detail).toMatch(/versions 1 to 2, this node 3 to 9/);
+  });
+});
+
+describe.each([
+  ['without TLS', { kind: 'plain' }],
+  ['with TLS', { kind: 'psk', secrets: ['0123456789abcdefghijklmnopqrstuv'] }],
+] as const)('a burst %s', (_, security) => {
+  const usual = getDefaultHighWaterMark(false);
+  afterEach(() => setDefaultHighWaterMark(false, usual));
+
+  it.each([1, usual, 2 ** 24])('ends with `drained` if streams buffer %i bytes by default', async (bytes) => {
+    setDefaultHighWaterMark(false, bytes);
+    const a = await peers.start({ name: 'a', security });
+    const b = await peers.start({ name: 'b', security });
+    await link(a, b);
+    // The kernel takes the small ones at once, so the socket itself reports nothing.
+    for (const [index, length] of [DRAINED_BYTES, 300_000, 4_000_000, 300_000].entries()) {
+      a.drains = 0;
+      a.say(b, 'x'.repeat(length));
+      await until(() => b.frames.length > index && a.drains > 0, `${length} bytes have left`);
+    }
   });
 });
 
