@@ -2,6 +2,7 @@
 import type { Environment } from '@nest-cluster/core';
 import { readSettings, type SettingReader, type Setting } from '@nest-cluster/core/internal';
 import type { EtcdFetch } from './api/exchange.js';
+import { post } from './api/post.js';
 import type { Connection } from './api/gateway.js';
 
 /** Options of `etcd()` and `etcdStore()`. An option overrides its variable, and a variable overrides the default. */
@@ -20,7 +21,7 @@ export interface EtcdOptions {
    * default `/nest-cluster`.
    */
   readonly prefix?: string;
-  /** Sends the requests, for example with a client certificate. Default: Node's `fetch`. */
+  /** Sends the requests, for example with a client certificate. Default: `node:http` or `node:https`. */
   readonly fetch?: EtcdFetch;
 }
 
@@ -78,7 +79,7 @@ export function readEtcdSettings(reader: SettingReader, factory: string, options
     connection: {
       endpoints,
       user: name === undefined ? undefined : { name, password: password ?? '' },
-      fetch: options.fetch ?? fetch,
+      fetch: options.fetch ?? post,
     },
     prefix: reader.text(at('prefix'), PREFIX_RULE, isPrefix, '/nest-cluster'),
   };

@@ -49,7 +49,7 @@ export type StoreEngineResult =
 
 /**
  * The entries of one cluster. All calls must reach the server that decides, not a replica or a cache. A call that
- * fails must reject; reads are repeated after a delay.
+ * fails must reject; reads are repeated after a delay. Several calls may share a signal, so a call must remove its listeners.
  */
 export interface StoreEngine {
   /** Maximum length of an entry, in bytes. Default: only `store.maxValueBytes` applies. */

@@ -108,20 +108,21 @@ export class EtcdStoreEngine implements StoreEngine {
   async write(write: StoreEngineWrite, signal: AbortSignal): Promise<StoreEngineResult> {
     const { key, bytes, expected, known = Number.MAX_SAFE_INTEGER - 1 } = write;
     const name = this.nameOf(key);
-    const deletions = this.deletionsOf(key);
     const mod_revision = expected === 'absent' ? 0 : expected;
     const isCreation = expected === 'absent' && bytes !== null;
     const body = {
       compare: [
         { key: name, target: 'MOD', result: 'EQUAL', mod_revision },
-        ...(isCreation ? [{ key: deletions, target: 'MOD', result: 'LESS', mod_revision: known + 1 }] : []),
+        ...(isCreation
+          ? [{ key: this.deletionsOf(key), target: 'MOD', result: 'LESS', mod_revision: known + 1 }]
+          : []),
       ],
       success:
         bytes === null
           ? [
               { request_delete_range: { key: name } },
               { request_put: this.newMark() },
-              { request_put: { key: deletions, value: '' } },
+              { request_put: { key: this.deletionsOf(key), value: '' } },
             ]
           : [{ request_put: { key: name, value: encodeValue(bytes) } }],
       failure: [{ request_range: { key: name, keys_only: true } }],

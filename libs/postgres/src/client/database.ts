@@ -110,9 +110,15 @@ async function borrowed(pool: PgPool): Promise<PgPoolConnection> {
   }
 }
 
+/** Names of prepared statements by their text. There is one for each table of a store. */
+const names = new Map<string, string>();
+
 /** The same name must always have the same text. */
 function nameOf(sql: string): string {
-  return `nest_cluster_${createHash('sha256').update(sql).digest('hex').slice(0, 32)}`;
+  const name =
+    names.get(sql) ?? `nest_cluster_${createHash('sha256').update(sql).digest('hex').slice(0, 32)}`;
+  names.set(sql, name);
+  return name;
 }
 
 async function loadPool() {

@@ -18,7 +18,7 @@ import {
   WriteBatches,
 } from '@nest-cluster/core/internal';
 import type { RedisConnection } from '../connection.js';
-import { changesIn, entriesIn, entryFrom, revisionFrom, textsIn, valueFrom } from './responses.js';
+import { changesIn, entriesIn, entryFrom, packed, revisionFrom, textsIn } from './responses.js';
 import { CHANGES, LIST, READ, WRITE } from './scripts.js';
 
 /** Interval of reads. There is no notification if another program deletes the entries. */
@@ -140,9 +140,10 @@ export class RedisStoreEngine implements StoreEngine {
     signal: AbortSignal,
   ): Promise<readonly StoreEngineResult[]> {
     const known = Math.min(...writes.map((write) => write.known ?? Number.MAX_SAFE_INTEGER));
-    const args = writes.flatMap(({ key, bytes, expected }) => [key, String(expected), valueFrom(bytes)]);
+    const args = [this.name, this.writer, String(known), packed(writes)];
     try {
-      const texts = textsIn(await this.run(WRITE, [this.name, this.writer, String(known), ...args], signal));
+      const [response = ''] = textsIn(await this.run(WRITE, args, signal));
+      const texts = response.split(' ');
       const latest = revisionFrom(texts.at(-1));
       return writes.map(({ key, bytes, expected }, index) => {
         const [first, second] = [texts[2 * index], texts[2 * index + 1]];

@@ -1,5 +1,5 @@
 /** Values in Redis, and the responses of the scripts. All their parts are bytes. Throws if a response is not valid. */
-import type { StoreEngineChange, StoreEngineEntry } from '@nest-cluster/core';
+import type { StoreEngineChange, StoreEngineEntry, StoreEngineWrite } from '@nest-cluster/core';
 
 const SPACE = 32;
 /** Maximum length of a revision, in digits. */
@@ -18,9 +18,18 @@ export function revisionFrom(text: string | undefined): number {
   throw new Error(`Redis sent an invalid revision: ${String(text).slice(0, 30)}`);
 }
 
-/** What `WRITE` appends to the revision. */
-export function valueFrom(bytes: Uint8Array | null): string | Uint8Array {
-  return bytes === null ? '' : Buffer.concat([Buffer.of(SPACE), bytes]);
+/**
+ * All writes as one argument of `WRITE`, because the clients take long for each argument. A write has the form
+ * `<expected> <length of key> <length of value> <key><value>`. The value is a space and the bytes, or empty for a delete.
+ */
+export function packed(writes: readonly StoreEngineWrite[]): Uint8Array {
+  const parts: Uint8Array[] = [];
+  for (const { key, bytes, expected } of writes) {
+    const start = `${expected} ${Buffer.byteLength(key)}`;
+    if (bytes === null) parts.push(Buffer.from(`${start} 0 ${key}`));
+    else parts.push(Buffer.from(`${start} ${bytes.length + 1} ${key} `), bytes);
+  }
+  return Buffer.concat(parts);
 }
 
 /** Undefined if there is no entry, or if another program has written it. */

@@ -19,20 +19,20 @@ const PAGE_BYTES = 256 * 1_024;
 const CHANGE = `
 local latest = redis.call('HGET', KEYS[1], '')
 local time = redis.call('TIME')
+local now = time[1] * 1000000 + time[2]
 local function change(key, write)
-  local revision = string.format('%.0f', math.max((latest or 0) + 1, time[1] * 1000000 + time[2]))
+  local revision = string.format('%.0f', math.max((latest or 0) + 1, now))
   write(revision)
   if not latest then redis.call('DEL', KEYS[2]) end
-  redis.call('XADD', KEYS[2], 'MAXLEN', '~', ${CHANGES_MAX}, revision, 'key', key)
+  redis.call('XADD', KEYS[2], 'MAXLEN', '~', '${CHANGES_MAX}', revision, 'key', key)
   latest = revision
 end
 `;
 
 /**
- * `ARGV`: name of the channel, message, the last revision that the node knows, and then three texts for each write: key,
- * expected revision or `absent`, and a space with the bytes, or `''` to delete the entry. The result has two texts for
- * each write: the new revision and the one before, or `conflict` and the current revision. Its last text is the latest
- * revision. A refused `PUBLISH` must not look like a refused write.
+ * `ARGV`: name of the channel, message, the last revision that the node knows, and the writes as `packed()` joins them. The
+ * result is one text with two words for each write: the new revision and the one before, or `conflict` and the current revision,
+ * which may be empty. Its last word is the latest revision. A refused `PUBLISH` must not look like a refused write.
  *
  * `wasDeleted`: the missing entry may have been deleted after the revision that the node knows.
  */
@@ -65,8 +65,12 @@ local function execute(key, expected, value)
   end
   return latest or '0', previous
 end
-for index = 4, #ARGV, 3 do
-  local first, second = execute(ARGV[index], ARGV[index + 1], ARGV[index + 2])
+local writes, at = ARGV[4], 1
+while at <= #writes do
+  local expected, keyLength, valueLength, keyAt = string.match(writes, '^(%S+) (%d+) (%d+) ()', at)
+  local valueAt = keyAt + keyLength
+  at = valueAt + valueLength
+  local first, second = execute(string.sub(writes, keyAt, valueAt - 1), expected, string.sub(writes, valueAt, at - 1))
   results[#results + 1] = first
   results[#results + 1] = second
 end
@@ -75,7 +79,7 @@ if latest ~= before then redis.pcall('PUBLISH', ARGV[1], ARGV[2]) else
   ${PRIMARY}
 end
 results[#results + 1] = latest or '0'
-return results`;
+return { table.concat(results, ' ') }`;
 
 /** `ARGV`: key. */
 export const READ = `${PRIMARY}

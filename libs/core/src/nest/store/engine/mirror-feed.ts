@@ -4,7 +4,7 @@
  */
 import { Logger } from '@nestjs/common';
 import { answerWithin, untilAborted } from '../../../ports/abort.js';
-import { readClocks } from '../../../ports/clock.js';
+import { wallMs } from '../../../ports/clock.js';
 import { BACKGROUND_RUNTIME, pause } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
 import { LimitLog } from '../../leadership/lease-register/limit-log.js';
@@ -33,7 +33,7 @@ export interface FeedListener {
 
 export class MirrorFeed {
   private readonly closing = new AbortController();
-  private readonly waiting = new Set<{ readonly revision: number; readonly resolve: () => void }>();
+  private readonly waiting = new Set<{ readonly revision: number; readonly end: () => void }>();
   private readonly log: RequestLog<'read' | 'followed' | 'probed'>;
   private readonly limitLog: LimitLog;
   private readonly tasks: readonly Promise<void>[];
@@ -59,15 +59,16 @@ export class MirrorFeed {
 
   /** Resolves when the copy has all changes up to this revision, or when the signal aborts. */
   passed(revision: number, signal: AbortSignal): Promise<void> {
-    if (this.mirror.revision >= revision) return Promise.resolve();
+    if (this.mirror.revision >= revision || signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
-      const each = { revision, resolve };
-      this.waiting.add(each);
-      const abort = (): void => {
+      const end = (): void => {
         this.waiting.delete(each);
+        signal.removeEventListener('abort', end);
         resolve();
       };
-      signal.addEventListener('abort', abort, { once: true });
+      const each = { revision, end };
+      this.waiting.add(each);
+      signal.addEventListener('abort', end);
     });
   }
 
@@ -101,7 +102,7 @@ export class MirrorFeed {
     };
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
-    this.mirror.replace(listed, revision, readClocks().wall);
+    this.mirror.replace(listed, revision, wallMs());
     this.isListed = true;
     this.log.succeeded('read');
     this.limitLog.note(this.engine);
@@ -118,7 +119,7 @@ export class MirrorFeed {
     });
     const changed = (change: StoreEngineChange): void => {
       if (signal.aborted) return;
-      this.mirror.change(change, readClocks().wall);
+      this.mirror.change(change, wallMs());
       this.advanced();
     };
     try {
@@ -143,11 +144,7 @@ export class MirrorFeed {
   }
 
   private advanced(): void {
-    for (const each of this.waiting) {
-      if (each.revision > this.mirror.revision) continue;
-      this.waiting.delete(each);
-      each.resolve();
-    }
+    for (const { revision, end } of this.waiting) if (revision <= this.mirror.revision) end();
   }
 
   /** A connection can look open for minutes after the server is gone. */
@@ -171,7 +168,7 @@ export class MirrorFeed {
   private async expire(): Promise<void> {
     const { signal } = this.closing;
     while (!signal.aborted) {
-      const due = this.mirror.expire(readClocks().wall).slice(0, DELETED_AT_ONCE);
+      const due = this.mirror.expire(wallMs()).slice(0, DELETED_AT_ONCE);
       const results = await Promise.allSettled(due.map(([key, revision]) => this.delete(key, revision)));
       // Repeated later. `probe` logs that the system does not respond.
       const hasFailed = results.some(({ status }) => status === 'rejected');

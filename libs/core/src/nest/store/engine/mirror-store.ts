@@ -97,6 +97,7 @@ export class MirrorStore implements StoreProvider {
 
   async close(): Promise<void> {
     await this.stop();
+    this.requests.close();
     await this.engine.close?.();
   }
 
@@ -137,12 +138,12 @@ export class MirrorStore implements StoreProvider {
   /** Every write can have a condition, because the system decides all of them. */
   readonly conditions: ConditionalStore = {
     current: async <Value>(key: string) => {
-      const entry = await this.requests.ask('nothing was read', (signal) => this.engine.read(key, signal));
+      const entry = await this.requests.read((signal) => this.engine.read(key, signal));
       const record = entry && decodeRecord(entry.bytes, entry.revision);
       if (entry === undefined || record === undefined) return { value: undefined, revision: 'absent' };
       if (!isOver(record.expiresAt)) return { value: record.value.copy() as Value, revision: entry.revision };
       // Otherwise no write with the condition `absent` would succeed until its writer has deleted it.
-      await this.requests.ask('nothing was read', (signal) =>
+      await this.requests.read((signal) =>
         this.engine.write({ key, bytes: null, expected: entry.revision }, signal),
       );
       return { value: undefined, revision: 'absent' };
@@ -197,7 +198,7 @@ export class MirrorStore implements StoreProvider {
     return Promise.reject(this.noPartition(partition));
   }
 
-  private async put(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number> {
+  private put(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const { maxValueBytes } = this.settings;
     const encoded = StoreValue.of(value, maxValueBytes);
