@@ -8,7 +8,7 @@ import {
 } from '@nestjs/common';
 import { DiscoveryModule, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
-import { createControlPlane, createDataPlane, EphemeralEntries, Registers } from '../planes/index.js';
+import { createDataPlane, EphemeralEntries, Registers } from '../planes/index.js';
 import { Cluster } from './cluster.js';
 import { ClusterDiscovery } from './discovery/cluster-discovery.js';
 import { ClusterEvents } from './events/cluster-events.js';
@@ -23,6 +23,7 @@ import { LeadershipLifecycle } from './leadership/leadership-lifecycle.js';
 import { NodeLifecycle } from './lifecycle/node-lifecycle.js';
 import { StoreReporter } from './store/store-reporter.js';
 import { StoreLifecycle } from './store/store-lifecycle.js';
+import { CONTROL_PLANE_PROVIDERS } from './lifecycle/control-plane-providers.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
 import { ClusterStore } from './store/cluster-store.js';
 import { ClusterClock } from './coordination/cluster-clock.js';
@@ -143,10 +144,11 @@ function clusterModule(
       options,
       {
         provide: RESOLVED_OPTIONS,
-        inject: [CLUSTER_OPTIONS],
+        // The worker thread starts first, and loads its code while the key is derived from the secret.
+        inject: [CLUSTER_OPTIONS, CREATE_CONTROL_PLANE],
         useFactory: (given: Given) => resolveOptions(optionsOf(given), process.env),
       },
-      { provide: CREATE_CONTROL_PLANE, useValue: createControlPlane },
+      ...CONTROL_PLANE_PROVIDERS,
       { provide: CREATE_DATA_PLANE, useValue: createDataPlane },
       EphemeralEntries,
       Registers,

@@ -78,6 +78,10 @@ export interface ResolvedOptions extends Required<Pick<ClusterOptions, Decided>>
   readonly env: Environment;
 }
 
+export function readThread(reader: OptionReader): ResolvedOptions['thread'] {
+  return reader.choice(reader.at('thread', 'CLUSTER_THREAD'), ['worker', 'main'], DEFAULTS.thread);
+}
+
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveOptions(given: ClusterOptions, env: Environment): ResolvedOptions {
   const reader = new OptionReader(given, env);
@@ -133,7 +137,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
     discoveryTimeoutMs: ms('discoveryTimeoutMs', 'CLUSTER_DISCOVERY_TIMEOUT_MS'),
     shutdownTimeoutMs: ms('shutdownTimeoutMs', 'CLUSTER_SHUTDOWN_TIMEOUT_MS'),
     rebalanceAfterMs: ms('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),
-    thread: reader.choice(reader.at('thread', 'CLUSTER_THREAD'), ['worker', 'main'], DEFAULTS.thread),
+    thread: readThread(reader),
     transport: reader.at('transport').given as ClusterOptions['transport'],
     leadership:
       role === 'observer' ? { ...readLeadership(reader), candidate: false } : readLeadership(reader),

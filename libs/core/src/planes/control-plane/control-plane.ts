@@ -15,8 +15,9 @@ import type { ControlPlaneConfig } from './config.js';
 import { openInlineHost, type OpenLoopHost } from './loop-host.js';
 import { LoopClient } from './loop-client.js';
 import type { Update } from './loop-messages.js';
+import type { SpareThread } from './spare-thread.js';
 import { isolated, eventsBetween } from './view-difference.js';
-import { openWorkerHost } from './worker-host.js';
+import { workerHosts } from './worker-host.js';
 
 /**
  * First and longest delay before a dead control loop is replaced, and the uptime that resets the delay, in
@@ -31,9 +32,9 @@ const CLOSE_MS = 2_000;
 const CONTACTS_MAX = 1_024;
 
 /** Throws for a configuration that cannot work. Binds nothing before `listen`. */
-export function createControlPlane(config: ControlPlaneConfig): ControlPlane {
+export function createControlPlane(config: ControlPlaneConfig, spare?: SpareThread): ControlPlane {
   if (config.thread === 'main') return new SupervisedPlane(config, openInlineHost);
-  if (config.transport === undefined) return new SupervisedPlane(config, openWorkerHost);
+  if (config.transport === undefined) return new SupervisedPlane(config, workerHosts(spare));
   throw new ClusterError('CLUSTER_OPTIONS_INVALID', "a custom transport requires thread: 'main'");
 }
 

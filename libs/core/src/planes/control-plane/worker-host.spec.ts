@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { ControlPlaneConfig } from './config.js';
+import { ControlThread } from './control-thread.js';
 import { LeaseCell } from './lease-cell.js';
 import { WorkerHost } from './worker-host.js';
 
@@ -26,7 +27,12 @@ describe('WorkerHost', () => {
     writeFileSync(file, code);
     const { port1, port2 } = new MessageChannel();
     const died = new Promise<Error>((resolve) => {
-      host = new WorkerHost(file, { config, memory: new LeaseCell().memory, port: port2 }, resolve, helloMs);
+      host = new WorkerHost(
+        new ControlThread(file),
+        { config, memory: new LeaseCell().memory, port: port2 },
+        resolve,
+        helloMs,
+      );
     });
     return { port: port1, died };
   };
@@ -64,13 +70,10 @@ describe('WorkerHost', () => {
   });
 
   it('explains that Node does not start a worker thread', () => {
-    const { port2: port } = new MessageChannel();
-    const launch = { config, memory: new LeaseCell().memory, port };
     // Node rejects relative paths, as it rejects all worker threads without the permission for them.
-    expect(() => new WorkerHost('worker.js', launch, () => undefined)).toThrow(
+    expect(() => new ControlThread('worker.js')).toThrow(
       /^Node does not start the cluster's worker thread: .*; allow it, or set thread: 'main'$/su,
     );
-    port.close();
   });
 
   describe('in a process with preloads', () => {
