@@ -133,8 +133,7 @@ export class WriteDelivery {
       const context = beyond === undefined ? plain : contextWith(seen, readPairs(beyond, numbers));
       const sibling: Sibling | undefined =
         value === undefined ? undefined : { origin: index, counter, value, time, expiresAt };
-      if (!isIncluded) entries.apply(key, sibling, index, context, wall);
-      origins.append(origin, key);
+      origins.append(origin, isIncluded ? key : entries.apply(key, sibling, index, context, wall));
     }
     const last = message.deltas[message.deltas.length - 1];
     if (last !== undefined) raise(seen, index, last.counter);

@@ -40,10 +40,11 @@ export class Stream {
     const time = core.time.next(wall);
     const beyond = knowledge.isPartial ? knowledge.beyond(bucketOf(key)) : undefined;
     const expiresAt = ttlMs > 0 && value !== undefined ? Math.floor(wall) + ttlMs : 0;
-    origins.append(self, key);
-    const { counter } = self;
+    const counter = self.counter + 1;
+    let logged = key;
     if (value === undefined) entries.delete(key);
-    else entries.write(key, { origin: self.index, counter, value, time, expiresAt });
+    else logged = entries.write(key, { origin: self.index, counter, value, time, expiresAt });
+    origins.append(self, logged);
     if (core.peers.targets().length === 0) return;
     this.outbox.push({ counter, key, value, time, expiresAt, beyond });
     this.outboxBytes += key.length + (value === undefined ? 0 : textOf(value).length);

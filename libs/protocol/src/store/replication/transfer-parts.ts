@@ -5,10 +5,12 @@ import type { ReplicaList } from '../state/replica-list.js';
 
 const LOOKS_PER_PART = 4_096;
 /**
- * Keys in the first part for an empty store. Each further part may have twice as many. On a process that has just started, the
- * first thousand keys take as long as the next ten thousand, because V8 has not compiled the code yet.
+ * Keys in the parts for an empty store. Their number doubles from `FIRST_KEYS` to `COLD_KEYS`, and then grows by `MORE_KEYS`. A
+ * process that has just started needs several times as long for each key, until V8 has compiled the code.
  */
 const FIRST_KEYS = 32;
+const COLD_KEYS = 256;
+const MORE_KEYS = 8;
 
 /** Limits the size of a part. Large parts would block the sender and the receiver (S7). */
 export class PartLimit {
@@ -25,7 +27,9 @@ export class PartLimit {
     isBlank: boolean,
   ) {
     this.bytesMax = batchBytesMax;
-    this.keysMax = isBlank ? Math.min(batchEntriesMax, FIRST_KEYS * 2 ** seq) : batchEntriesMax;
+    this.keysMax = isBlank
+      ? Math.min(batchEntriesMax, FIRST_KEYS * 2 ** seq, COLD_KEYS + MORE_KEYS * seq)
+      : batchEntriesMax;
   }
 
   get hasRoom(): boolean {

@@ -63,13 +63,14 @@ export class Entries {
     return this.table.size;
   }
 
-  /** A write of this node. It replaces all known siblings. */
-  write(key: string, sibling: Sibling): void {
+  /** A write of this node. It replaces all known siblings. Returns the key for the change log. */
+  write(key: string, sibling: Sibling): string {
     const bucket = bucketOf(key);
     const cause = this.causeOf(sibling.origin);
     const entry = this.table.getIn(bucket, key);
-    if (entry === undefined) this.create(key, bucket, sibling, sibling.origin, cause);
-    else this.replace(key, bucket, entry, sibling, cause);
+    if (entry !== undefined) return this.replace(key, bucket, entry, sibling, cause);
+    this.create(key, bucket, sibling, sibling.origin, cause);
+    return key;
   }
 
   /** A delete by this node. It removes all known siblings. */
@@ -80,28 +81,30 @@ export class Entries {
 
   /**
    * One write of another node, in causal order. An undefined value is a delete. `context`: the dots that the writer knew.
+   * Returns the key for the change log.
    */
-  apply(key: string, sibling: Sibling | undefined, origin: number, context: DotContext, wall: number): void {
+  apply(
+    key: string,
+    sibling: Sibling | undefined,
+    origin: number,
+    context: DotContext,
+    wall: number,
+  ): string {
     const bucket = bucketOf(key);
     const entry = this.table.getIn(bucket, key);
     const isSeen =
       entry?.siblings === undefined && (entry === undefined || context.has(entry.origin, entry.counter));
     const came = sibling === undefined || hasExpired(sibling, wall) ? undefined : sibling;
-    if (!isSeen)
-      return this.mergeKey(
-        key,
-        bucket,
-        sibling === undefined ? [] : [sibling],
-        context,
-        this.at(origin),
-        wall,
-      );
+    if (!isSeen) {
+      this.mergeKey(key, bucket, sibling === undefined ? [] : [sibling], context, this.at(origin), wall);
+      return key;
+    }
     const hasLapsed = sibling !== undefined && came === undefined;
     const cause = hasLapsed ? { ...this.causeOf(origin), expired: true } : this.causeOf(origin);
-    if (came === undefined) {
-      if (entry !== undefined) this.remove(key, bucket, entry, cause);
-    } else if (entry === undefined) this.create(key, bucket, came, came.origin, cause);
-    else this.replace(key, bucket, entry, came, cause);
+    if (came !== undefined && entry !== undefined) return this.replace(key, bucket, entry, came, cause);
+    if (came !== undefined) this.create(key, bucket, came, came.origin, cause);
+    else if (entry !== undefined) this.remove(key, bucket, entry, cause);
+    return key;
   }
 
   /** Merges a key with one sibling on another node and no entry here. Nearly all keys of a first copy are of this kind. */
@@ -171,12 +174,13 @@ export class Entries {
     this.written(key, value, undefined, cause);
   }
 
-  private replace(key: string, bucket: number, entry: Entry, by: Sibling, cause: Cause): void {
+  private replace(key: string, bucket: number, entry: Entry, by: Sibling, cause: Cause): string {
     this.forgetDots(bucket, entry);
-    this.table.update(bucket, key, by);
+    const storedKey = this.table.update(bucket, key, by);
     this.digests.toggle(bucket, this.origins.at(by.origin), by.counter);
     this.expiry.change(key, entry.expiresAt, by.expiresAt);
     this.written(key, by.value, entry.value, cause);
+    return storedKey;
   }
 
   private remove(key: string, bucket: number, entry: Entry, cause: Cause): void {

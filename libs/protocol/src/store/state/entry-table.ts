@@ -21,6 +21,7 @@ const COUNTER = 2;
 const ORIGIN = 3;
 
 interface Page {
+  readonly keys: (string | undefined)[];
   readonly values: (StoredValue | undefined)[];
   /** `FIELDS` numbers for each entry. */
   readonly fields: Float64Array;
@@ -78,13 +79,19 @@ export class EntryTable {
     const slot = this.free.pop() ?? this.used++;
     if (slot >>> PAGE_BITS === this.pages.length) this.pages.push(newPage());
     this.slots.add(bucket, key, slot);
+    (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] = key;
     this.write(slot, shown, origin, siblings);
   }
 
-  /** Changes an existing key. */
-  update(bucket: number, key: string, shown: Sibling, siblings?: readonly Sibling[]): void {
+  /**
+   * Changes an existing key. Returns the table's own copy of the key, for the change log. Otherwise the log would keep one more
+   * string for each write, which costs a seventh of the throughput in garbage collection.
+   */
+  update(bucket: number, key: string, shown: Sibling, siblings?: readonly Sibling[]): string {
     const slot = this.slots.getIn(bucket, key);
-    if (slot !== undefined) this.write(slot, shown, shown.origin, siblings);
+    if (slot === undefined) return key;
+    this.write(slot, shown, shown.origin, siblings);
+    return (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] ?? key;
   }
 
   delete(bucket: number, key: string): void {
@@ -94,6 +101,7 @@ export class EntryTable {
     this.several.delete(slot);
     const page = this.pages[slot >>> PAGE_BITS] as Page;
     const at = slot & (PAGE - 1);
+    page.keys[at] = undefined;
     page.values[at] = undefined;
     page.fields[at * FIELDS + COUNTER] = 0;
     this.free.push(slot);
@@ -179,5 +187,5 @@ export class EntryTable {
 const NO_VALUES: readonly undefined[] = Array.from<undefined>({ length: PAGE });
 
 function newPage(): Page {
-  return { values: [...NO_VALUES], fields: new Float64Array(PAGE * FIELDS) };
+  return { keys: [...NO_VALUES], values: [...NO_VALUES], fields: new Float64Array(PAGE * FIELDS) };
 }

@@ -12,6 +12,8 @@ export class Knowledge {
   /** The clocks of buckets that are ahead. The vectors are shared and immutable. */
   private readonly ahead: (VersionVector | undefined)[] = [];
   private count = 0;
+  /** The digest, until the clock or a bucket is raised. */
+  private cached: { readonly clock: VersionVector; readonly digest: number } | undefined;
 
   constructor(private readonly origins: Origins) {}
 
@@ -42,6 +44,7 @@ export class Knowledge {
     if (this.origins.covers(vector)) return;
     const before = this.ahead[bucket];
     if (before === undefined) this.count++;
+    this.cached = undefined;
     this.ahead[bucket] = before === undefined || covers(vector, before) ? vector : union(before, vector);
   }
 
@@ -69,8 +72,14 @@ export class Knowledge {
 
   /** Digest of the dots that buckets know beyond the clock. 0 if no bucket is ahead. */
   get digest(): number {
+    if (this.count === 0) return 0;
+    if (this.cached === undefined || !this.origins.coveredBy(this.cached.clock))
+      this.cached = { clock: this.origins.vector(), digest: this.computeDigest() };
+    return this.cached.digest;
+  }
+
+  private computeDigest(): number {
     let digest = 0;
-    if (this.count === 0) return digest;
     // Most buckets share a vector.
     const hashes = new Map<VersionVector, readonly number[]>();
     for (let bucket = 0; bucket < BUCKETS; bucket++) {

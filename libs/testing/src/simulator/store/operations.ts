@@ -32,8 +32,10 @@ export class Operations {
 
   add(operation: Omit<Operation, 'id' | 'word' | 'state'>): Operation {
     const id = this.nextId++;
-    const word = operation.kind === 'write' ? `w${id}` : '';
-    const added: Operation = { ...operation, id, word, state: 'waiting' };
+    const { kind, key, node, ack, at, seen, expiresAt, drops } = operation;
+    const word = kind === 'write' ? `w${id}` : '';
+    // A spread would give each operation a hidden class of its own, which slows down all checkers.
+    const added: Operation = { id, kind, key, word, node, ack, at, seen, expiresAt, drops, state: 'waiting' };
     this.byId.set(id, added);
     if (word !== '') this.writes.set(word, added);
     return added;
