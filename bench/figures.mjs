@@ -5,3 +5,5 @@ export function k(number) {
   if (number >= 1e6) return `${(number / 1e6).toFixed(1)} M`;
   return number >= 1e4 ? `${Math.round(number / 1e3)} k` : `${Math.round(number)}`;
 }
+
+export const ms = (figure) => `${figure < 10 ? figure.toFixed(1) : Math.round(figure)} ms`;

@@ -55,8 +55,14 @@ export async function rateOfPromises(act, rounds = 5, calls = 300_000) {
   return best;
 }
 
+function cpuMicros() {
+  const { user, system } = process.cpuUsage();
+  return user + system;
+}
+
 /** Handles requests of the parent process. */
-export function serve(acts) {
+export function serve(own) {
+  const acts = { cpuMicros, ...own };
   process.on('message', async ({ id, act, argument }) => {
     try {
       process.send({ id, result: (await acts[act](argument)) ?? null });

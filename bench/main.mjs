@@ -40,7 +40,7 @@ function readArguments() {
   }
 }
 
-const COLUMNS = [42, 30, 22, 8, 10];
+const COLUMNS = [42, 30, 22, 20, 7];
 const print = (...cells) =>
   console.log(
     cells
@@ -56,10 +56,18 @@ const WORSE = 1.3;
 const ratios = {};
 const behind = [];
 
-function row(what, { figure, baseline = '', ratio, atLeast, atMost }) {
+function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost }) {
   const bound = atLeast === undefined ? (atMost === undefined ? '' : `≤ ${atMost}`) : `≥ ${atLeast}`;
   const isMissed = (atLeast !== undefined && ratio < atLeast) || (atMost !== undefined && ratio > atMost);
-  print(what, figure, baseline, ratio === undefined ? '' : ratio.toFixed(2), bound, isMissed ? 'MISSED' : '');
+  const range = spread === undefined ? '' : ` (${spread.map((each) => each.toFixed(2)).join('–')})`;
+  print(
+    what,
+    figure,
+    baseline,
+    ratio === undefined ? '' : ratio.toFixed(2) + range,
+    bound,
+    isMissed ? 'MISSED' : '',
+  );
   if (bound === '') return;
   ratios[what] = Number(ratio.toFixed(3));
   const before = last[what];

@@ -7,18 +7,47 @@ const STORE = fileURLToPath(new URL('store/store-node.mjs', import.meta.url));
 const BASELINE = fileURLToPath(new URL('store/baseline-node.mjs', import.meta.url));
 const WAIT_MS = 120_000;
 
-export class Processes {
-  #running = [];
-  #lastId = 0;
-  #env = {
-    PATH: process.env.PATH,
+let gossipPort = 46_000;
+
+/** Settings of a new cluster on loopback. On a shared port, each cluster would log the datagrams of the others. */
+export function clusterEnv(size) {
+  return {
     CLUSTER_STRATEGY: 'gossip',
-    CLUSTER_NAME: `bench-${process.pid}`,
+    CLUSTER_NAME: `bench-${randomBytes(4).toString('hex')}`,
     CLUSTER_SECRET: randomBytes(32).toString('hex'),
     CLUSTER_BIND: '127.0.0.1',
     CLUSTER_GOSSIP_INTERFACE: '127.0.0.1',
-    CLUSTER_SIZE: '3',
+    CLUSTER_GOSSIP_PORT: `${gossipPort++}`,
+    CLUSTER_SIZE: `${size}`,
   };
+}
+
+export class Processes {
+  #running = [];
+  #lastId = 0;
+  #env = { PATH: process.env.PATH, ...clusterEnv(3) };
+  /** Other programs that end with the nodes. */
+  servers = [];
+
+  /** Ends all processes after the work. */
+  static async using(work) {
+    const processes = new Processes();
+    try {
+      return await work(processes);
+    } finally {
+      processes.end();
+    }
+  }
+
+  /** The nodes of a new cluster, once all of them have the store. */
+  async cluster(size, settings = {}) {
+    const env = { ...clusterEnv(size), ...settings };
+    const nodes = await Promise.all(
+      Array.from({ length: size }, (_, at) => this.store(`node-${at + 1}`, { env })),
+    );
+    await inSync(nodes);
+    return nodes;
+  }
 
   /**
    * `watched` measures pauses from the start. This needs a timer every millisecond, which distorts latencies.
@@ -31,15 +60,11 @@ export class Processes {
     });
   }
 
-  /** Three connected nodes of the baseline. */
+  /** The writer among three nodes of the baseline. */
   async baseline() {
-    const nodes = await Promise.all([1, 2, 3].map(() => this.start(BASELINE)));
-    for (const node of nodes)
-      for (const other of nodes) if (other !== node) await node.ask('dial', other.hello.address);
-    await until(async () =>
-      (await Promise.all(nodes.map((node) => node.ask('peers')))).every((peers) => peers === 2),
-    );
-    return nodes;
+    const [writer, ...others] = await Promise.all([1, 2, 3].map(() => this.start(BASELINE)));
+    for (const { hello } of others) await writer.ask('dial', hello.port);
+    return writer;
   }
 
   end() {
@@ -47,6 +72,7 @@ export class Processes {
       child.kill('SIGCONT');
       child.kill('SIGKILL');
     }
+    for (const server of this.servers) server.kill('SIGKILL');
   }
 
   /** Nodes of one instance form a cluster. Resolves once the process has reported that it is ready. */
@@ -58,6 +84,7 @@ export class Processes {
     const waiting = new Map();
     const node = {
       child,
+      env,
       hello: undefined,
       ask: (act, argument) =>
         new Promise((resolve, reject) => {
@@ -79,6 +106,21 @@ export class Processes {
     });
     return node;
   }
+}
+
+/** Waits until the nodes see each other and have equal stores. */
+export async function inSync(nodes) {
+  for (const node of nodes)
+    await until(async () => {
+      const { ready, up, replicas } = await node.ask('state');
+      return ready && up === nodes.length && replicas.inSync === up - 1;
+    });
+}
+
+/** Processor time of these processes so far, in microseconds. */
+export async function cpuMicros(nodes) {
+  const each = await Promise.all(nodes.map((node) => node.ask('cpuMicros')));
+  return each.reduce((sum, one) => sum + one, 0);
 }
 
 export async function until(holds, ms = WAIT_MS) {

@@ -7,11 +7,28 @@ const WAIT_MS = 30_000;
 
 export class Group {
   #nodes = [];
+  #reports = new Map();
   #changed = () => undefined;
 
   /** @param commandOf the program, arguments and environment of the node with this index */
-  constructor(commandOf) {
+  constructor(commandOf, size) {
     this.commandOf = commandOf;
+    for (let index = 0; index < size; index++) this.start(index);
+  }
+
+  /** Ends all processes after the work. */
+  static async using(commandOf, size, work) {
+    const group = new Group(commandOf, size);
+    try {
+      return await work(group);
+    } finally {
+      group.kill();
+    }
+  }
+
+  /** Number of lines that all nodes have printed about `members` or `leader`. */
+  reports(name) {
+    return this.#reports.get(name) ?? 0;
   }
 
   start(index) {
@@ -21,6 +38,7 @@ export class Group {
     createInterface(node.child.stdout).on('line', (line) => {
       const [name, value] = line.split(' ');
       node[name] = value;
+      this.#reports.set(name, this.reports(name) + 1);
       this.#changed();
     });
     this.#nodes.push(node);
@@ -48,10 +66,10 @@ export class Group {
   }
 
   /** Time until all satisfy it, in milliseconds. */
-  until(holds) {
+  until(holds, waitMs = WAIT_MS) {
     const began = performance.now();
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`${holds} did not hold`)), WAIT_MS);
+      const timer = setTimeout(() => reject(new Error(`${holds} did not hold`)), waitMs);
       this.#changed = () => {
         if (!this.#nodes.every(holds)) return;
         clearTimeout(timer);

@@ -1,5 +1,6 @@
 // A node of Moleculer. Prints the number of members whenever it changes.
 import { fromPeers } from '../peers/install.mjs';
+import './block.mjs';
 
 const { ServiceBroker } = fromPeers('moleculer');
 const [nodeID, ...urls] = process.argv.slice(2);

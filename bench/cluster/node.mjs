@@ -3,6 +3,7 @@
 import 'reflect-metadata';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
+import './block.mjs';
 
 const isBare = process.env.BENCH_BARE !== undefined;
 const { Cluster, ClusterEvents, ClusterModule } = isBare ? {} : await import('@nest-cluster/core');
@@ -11,7 +12,7 @@ class BenchModule {}
 Module({ imports: isBare ? [] : [ClusterModule.forRoot()] })(BenchModule);
 
 const app = await NestFactory.createApplicationContext(BenchModule, { logger: ['error'] });
-app.enableShutdownHooks();
+app.enableShutdownHooks(['SIGTERM', 'SIGINT']);
 console.log('started', Math.round(process.memoryUsage().rss / 1e6));
 if (isBare) setInterval(() => undefined, 1e9);
 else {

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES, startEngine } from '../../scripts/engines.mjs';
 import { k, median } from '../figures.mjs';
 import { Processes, until } from '../processes.mjs';
+import { inTurns, ratioOf } from '../turns.mjs';
 
 const CLIENT = fileURLToPath(new URL('client.mjs', import.meta.url));
 
@@ -15,8 +16,7 @@ export async function benchEngines({ quick }, row) {
 }
 
 async function measure(engine, env, quick, row) {
-  const processes = new Processes();
-  try {
+  await Processes.using(async (processes) => {
     const store = await processes.store(`${engine}-node`, { env });
     await until(async () => (await store.ask('state')).ready);
     await writes(engine, store, await processes.start(CLIENT, env), quick, row);
@@ -27,25 +27,20 @@ async function measure(engine, env, quick, row) {
       ratio: peek / 1e7,
       atLeast: 1,
     });
-  } finally {
-    processes.end();
-  }
+  });
 }
 
 async function writes(engine, store, bare, quick, row) {
-  const [rounds, ms] = quick ? [3, 700] : [7, 2_000];
   for (const lanes of [1, 64]) {
-    const results = [];
-    // The first round only compiles the code. Both take turns, so that they meet the same machine.
-    for (let round = 0; round <= rounds; round++) {
-      const pair = [await store.ask('write', { lanes, ms }), await bare.ask('write', { lanes, ms })];
-      if (round > 0) results.push(pair.map(({ p50 }) => p50));
-    }
-    const [ours, base] = [0, 1].map((side) => median(results.map((pair) => pair[side])));
+    const [ours, base] = await inTurns(
+      [store, bare],
+      quick,
+      async (node, ms) => (await node.ask('write', { lanes, ms })).p50,
+    );
     row(`${engine}: set, ${lanes} in flight, p50`, {
-      figure: `${Math.round(ours)} µs`,
-      baseline: `${Math.round(base)} µs`,
-      ratio: median(results.map(([one, other]) => one / other)),
+      figure: `${Math.round(median(ours))} µs`,
+      baseline: `${Math.round(median(base))} µs`,
+      ...ratioOf(ours, base),
       atMost: 1.3,
     });
   }

@@ -2,8 +2,9 @@
 // systems in the same run.
 import { fileURLToPath } from 'node:url';
 import { k, median } from '../figures.mjs';
-import { Processes, until } from '../processes.mjs';
+import { clusterEnv, cpuMicros, Processes, until } from '../processes.mjs';
 import { messagePeers } from '../peers/index.mjs';
+import { inTurns, ratioOf } from '../turns.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const NAMES = ['sender', 'one', 'two'];
@@ -12,7 +13,7 @@ const NAMES = ['sender', 'one', 'two'];
 const PLAIN = {
   system: 'cluster',
   title: 'nest-cluster without TLS',
-  env: { CLUSTER_NAME: `bench-plain-${process.pid}`, CLUSTER_SECRET: '', CLUSTER_INSECURE: 'true' },
+  env: { ...clusterEnv(3), CLUSTER_SECRET: '', CLUSTER_INSECURE: 'true' },
 };
 
 const perSecond = (figure) => `${k(figure)}/s`;
@@ -50,53 +51,43 @@ const MEASURES = [
 
 /** @param row prints one line: what, figure, baseline, ratio, what it should be, whether it is */
 export async function benchMessages({ quick, peers: withPeers }, row) {
-  const processes = new Processes();
-  const servers = [];
-  try {
-    const peers = withPeers ? [PLAIN, ...(await messagePeers(servers))] : [];
+  await Processes.using(async (processes) => {
+    const peers = withPeers ? [PLAIN, ...(await messagePeers(processes.servers))] : [];
     const systems = await Promise.all(
       [{ system: 'cluster', title: 'nest-cluster' }, ...peers].map((system) => start(processes, system)),
     );
-    const [rounds, ms] = quick ? [3, 700] : [7, 2_000];
     for (const { what, goal, isTime, isRequest, measure } of MEASURES) {
       const measured = systems.filter(({ system }) => !isRequest || system !== 'redis');
-      const results = new Map(measured.map(({ title }) => [title, []]));
-      // The first round only compiles the code. The systems take turns, so that all meet the same machine.
-      for (let round = 0; round <= rounds; round++)
-        for (const { title, nodes } of measured) {
-          const result = await measure(nodes, ms);
-          if (round > 0) results.get(title).push(result);
-        }
+      const [ours, ...others] = await inTurns(measured, quick, ({ nodes }, ms) => measure(nodes, ms));
       const unit = isTime ? micros : perSecond;
       const show = (of) =>
         unit(figureOf(of)) + (isTime ? '' : `, ${median(of.map(({ cpu }) => cpu)).toFixed(1)} µs CPU`);
-      const [[, ours], ...others] = results;
       row(what, {
         figure: show(ours),
         baseline: `goal ${unit(goal)}`,
         ratio: figureOf(ours) / goal,
         ...(isTime ? { atMost: 1 } : { atLeast: 1 }),
       });
-      for (const [title, theirs] of others)
-        row(`  ${title}`, { figure: show(theirs), ratio: figureOf(theirs) / figureOf(ours) });
+      for (const [index, theirs] of others.entries())
+        row(`  ${measured[index + 1].title}`, {
+          figure: show(theirs),
+          ...ratioOf(figuresOf(theirs), figuresOf(ours)),
+        });
     }
-  } finally {
-    processes.end();
-    for (const server of servers) server.kill('SIGKILL');
-  }
+  });
 }
 
-const figureOf = (results) => median(results.map(({ figure }) => figure));
+const figuresOf = (results) => results.map(({ figure }) => figure);
+const figureOf = (results) => median(figuresOf(results));
 
 /**
  * Messages per second, and the processor time that the three nodes take for each: that does not depend on what else the machine
  * does. The servers of NATS and Redis are not counted.
  */
 async function withCpu(nodes, act) {
-  const used = async () => (await Promise.all(nodes.map((node) => node.ask('cpu')))).reduce((a, b) => a + b);
-  const before = await used();
+  const before = await cpuMicros(nodes);
   const { count, perSecond: figure } = await act();
-  return { figure, cpu: ((await used()) - before) / count };
+  return { figure, cpu: ((await cpuMicros(nodes)) - before) / count };
 }
 
 async function start(processes, { system, title, env }) {

@@ -75,11 +75,6 @@ serve({
     }
     told = () => undefined;
   },
-  /** Processor time of this process so far, in microseconds. */
-  cpu() {
-    const { user, system: kernel } = process.cpuUsage();
-    return user + kernel;
-  },
   latencies() {
     const taken = latencies;
     latencies = [];

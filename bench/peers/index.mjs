@@ -18,6 +18,7 @@ export const storePeers = (owned) =>
     { system: 'nats', title: 'NATS KV, in memory', open: startJetStream },
     { system: 'hazelcast', title: 'Hazelcast map', open: startHazelcast },
     { system: 'mnesia', title: 'Mnesia, transactions', open: prepareMnesia },
+    { system: 'dirty', title: 'Mnesia, sync_dirty', open: prepareMnesia },
   ]);
 
 /** Systems with conditional writes and locks. */

@@ -29,14 +29,20 @@ export function isOnPath(...programs) {
 
 /** Starts a server that the benchmark ends. */
 export function start(owned, program, args) {
-  owned.push(spawn(program, args, { stdio: 'ignore', cwd: FOLDER }));
+  const child = spawn(program, args, { stdio: 'ignore', cwd: FOLDER });
+  owned.push(child);
+  return child;
 }
+
+let memory;
 
 /** A folder in memory, because a disk would decide the result. */
 export function memoryFolder() {
-  const folder = mkdtempSync('/dev/shm/nest-cluster-bench-');
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  if (memory === undefined) {
+    memory = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'nest-cluster-bench-'));
+    process.once('exit', () => rmSync(memory, { recursive: true, force: true }));
+  }
+  return mkdtempSync(join(memory, 'data-'));
 }
 
 export const listens = (port) => until(() => accepts(port));

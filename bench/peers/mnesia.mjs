@@ -24,7 +24,7 @@ export async function prepareMnesia(owned) {
 }
 
 /** Starts three nodes. They end with this process. Resolves with a function that generates load on the first one. */
-export async function openMnesia(prepared) {
+export async function openMnesia(prepared, act) {
   const [cwd, ERL_EPMD_PORT] = prepared.split(' ');
   const host = hostname().split('.')[0];
   const [first, ...others] = ['one', 'two', 'three'].map((name) => `${name}${process.pid}@${host}`);
@@ -41,8 +41,8 @@ export async function openMnesia(prepared) {
   const lines = createInterface(writer.stdout)[Symbol.asyncIterator]();
   const ready = await lines.next();
   if (ready.value !== 'ready') throw new Error(`Mnesia did not start: ${ready.value}`);
-  return async ({ lanes, ms }) => {
-    writer.stdin.write(`transaction ${lanes} ${ms}\n`);
+  return async ({ lanes, ms, bytes = 100 }) => {
+    writer.stdin.write(`${act} ${lanes} ${ms} ${bytes}\n`);
     const { value } = await lines.next();
     const [perSecond, p50, p99] = value.split(' ').map(Number);
     return { perSecond, p50, p99 };

@@ -1,4 +1,4 @@
-%% Mnesia on three Erlang nodes, for a comparison. Reads `transaction LANES MILLISECONDS` or `dirty …` from the standard
+%% Mnesia on three Erlang nodes, for a comparison. Reads `transaction LANES MILLISECONDS BYTES` or `dirty …` from the standard
 %% input, and answers with writes per second, p50 and p99 in microseconds. Ends when its standard input closes.
 -module(mnesia_bench).
 -export([follower/1, writer/1]).
@@ -22,16 +22,16 @@ writer(Others) ->
     serve().
 
 serve() ->
-    case io:fread("", "~a ~d ~d") of
-        {ok, [Act, Lanes, Ms]} ->
-            {PerSecond, P50, P99} = load(Act, Lanes, Ms),
+    case io:fread("", "~a ~d ~d ~d") of
+        {ok, [Act, Lanes, Ms, Bytes]} ->
+            {PerSecond, P50, P99} = load(Act, Lanes, Ms, Bytes),
             io:format("~p ~p ~p~n", [PerSecond, P50, P99]),
             serve();
         _ -> halt()
     end.
 
-load(Act, Lanes, Ms) ->
-    Value = binary:copy(<<"v">>, 100),
+load(Act, Lanes, Ms, Bytes) ->
+    Value = binary:copy(<<"v">>, Bytes),
     Begin = erlang:monotonic_time(microsecond),
     End = Begin + Ms * 1000,
     Self = self(),

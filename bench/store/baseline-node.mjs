@@ -1,67 +1,87 @@
-// The baseline: a Map on each of three nodes, the same links as the store, and one acknowledgement per write.
-// There is no protocol for repair, order or expiry.
-import { randomBytes } from 'node:crypto';
-import { createTcpTransport } from '@nest-cluster/core/internal';
+// The baseline: the least that Node needs for an acknowledged write. Each of three nodes has a Map. The writes of one turn leave
+// in one TLS write for each peer, and a peer acknowledges all of them with one byte. It uses no code of the product, validates
+// nothing, and has no versions, timeouts or repair.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:tls';
 import { serve, watchPauses, writeLoad } from '../load.mjs';
 
+const psk = Buffer.from(process.env.CLUSTER_SECRET, 'hex');
+const TLS = { ciphers: 'TLS_AES_128_GCM_SHA256', minVersion: 'TLSv1.3' };
+/** A batch begins with its length, and a write with the lengths of key and value. */
+const BATCH_HEADER = 4;
+const WRITE_HEADER = 5;
+const BATCH_BYTES_MAX = 4 * 1024 * 1024;
+
 const map = new Map();
-const waiting = new Map();
-const peers = new Set();
-let lastId = 0;
+const peers = [];
+/** Resolve the batches that wait for an acknowledgement, oldest first. */
+const waiting = [];
+let resolved = 0;
+let batch;
 let longestPause;
 
-const transport = createTcpTransport({
-  cluster: 'baseline',
-  host: '127.0.0.1',
-  port: 0,
-  security: { kind: 'psk', secrets: [process.env.CLUSTER_SECRET] },
-});
-const { port } = await transport.listen();
-const self = {
-  name: `baseline-${port}`,
-  incarnation: randomBytes(16).toString('hex'),
-  address: `127.0.0.1:${port}`,
-  dataPort: 0,
-  startedAt: Date.now(),
-  priority: 0,
-};
-transport.start(self, {
-  opened: (peer) => peers.add(peer.incarnation),
-  closed: (incarnation) => peers.delete(incarnation),
-  dialFailed: () => undefined,
-  rejected: (reason, detail) => console.error(reason, detail),
-  frame(from, bytes) {
-    const id = bytes.readUInt32BE(0);
-    if (bytes.length === 4) {
-      waiting.get(id)?.();
-      waiting.delete(id);
-      return;
-    }
-    const length = bytes[4];
-    map.set(bytes.latin1Slice(5, 5 + length), bytes.latin1Slice(5 + length));
-    transport.send(from, Buffer.from(bytes.subarray(0, 4)));
-  },
-});
-
 function set(key, value) {
-  return new Promise((resolve) => {
-    const id = ++lastId;
-    map.set(key, value);
-    const frame = Buffer.allocUnsafe(5 + key.length + value.length);
-    frame.writeUInt32BE(id, 0);
-    frame[4] = key.length;
-    frame.latin1Write(key, 5);
-    frame.latin1Write(value, 5 + key.length);
-    waiting.set(id, resolve);
-    for (const peer of peers) transport.send(peer, frame);
+  if (batch === undefined) {
+    batch = { texts: [], bytes: BATCH_HEADER, done: new Promise((resolve) => waiting.push(resolve)) };
+    process.nextTick(flush);
+  }
+  map.set(key, value);
+  batch.texts.push(key, value);
+  batch.bytes += WRITE_HEADER + key.length + value.length;
+  return batch.done;
+}
+
+function flush() {
+  const { texts, bytes } = batch;
+  batch = undefined;
+  const frame = Buffer.allocUnsafe(bytes);
+  let at = frame.writeUInt32BE(bytes);
+  for (let index = 0; index < texts.length; index += 2) {
+    frame[at] = texts[index].length;
+    at = frame.writeUInt32BE(texts[index + 1].length, at + 1);
+    at += frame.latin1Write(texts[index], at);
+    at += frame.latin1Write(texts[index + 1], at);
+  }
+  for (const peer of peers) peer.write(frame);
+}
+
+/** Each byte from a peer acknowledges one batch. */
+async function dial(port) {
+  const identity = { pskCallback: () => ({ psk, identity: 'bench' }), checkServerIdentity: () => undefined };
+  const socket = connect({ ...TLS, ...identity, host: '127.0.0.1', port }).setNoDelay();
+  await once(socket, 'secureConnect');
+  let acknowledged = 0;
+  socket.on('data', ({ length }) => {
+    for (acknowledged += length; resolved < acknowledged; resolved++) waiting.shift()();
+  });
+  peers.push(socket.on('error', () => process.exit()));
+}
+
+function follow(socket) {
+  const buffer = Buffer.allocUnsafe(BATCH_BYTES_MAX);
+  const ack = Buffer.of(1);
+  let length = 0;
+  socket.setNoDelay().on('error', () => process.exit());
+  socket.on('data', (chunk) => {
+    buffer.set(chunk, length);
+    length += chunk.length;
+    while (length >= BATCH_HEADER && length >= buffer.readUInt32BE()) {
+      const end = buffer.readUInt32BE();
+      for (let at = BATCH_HEADER; at < end;) {
+        const keyAt = at + WRITE_HEADER;
+        const valueAt = keyAt + buffer[at];
+        at = valueAt + buffer.readUInt32BE(at + 1);
+        map.set(buffer.latin1Slice(keyAt, valueAt), buffer.latin1Slice(valueAt, at));
+      }
+      buffer.copyWithin(0, end, length);
+      length -= end;
+      socket.write(ack);
+    }
   });
 }
 
-serve({
-  dial: (address) => transport.dial(address),
-  peers: () => peers.size,
-  write: (load) => writeLoad(set, load),
-  pause: () => (longestPause ??= watchPauses())(),
-});
+const server = createServer({ ...TLS, pskCallback: () => psk }, follow).listen(0, '127.0.0.1');
+await once(server, 'listening');
+serve({ dial, write: (load) => writeLoad(set, load), pause: () => (longestPause ??= watchPauses())() });
 process.once('disconnect', () => process.exit(0));
-process.send({ address: self.address });
+process.send({ port: server.address().port });

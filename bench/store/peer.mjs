@@ -4,7 +4,14 @@ import { hazelcastClient } from '../peers/hazelcast.mjs';
 import { fromPeers } from '../peers/install.mjs';
 import { openMnesia } from '../peers/mnesia.mjs';
 
-const SYSTEMS = { redis, etcd, nats, hazelcast, mnesia: openMnesia };
+const SYSTEMS = {
+  redis,
+  etcd,
+  nats,
+  hazelcast,
+  mnesia: (prepared) => openMnesia(prepared, 'transaction'),
+  dirty: (prepared) => openMnesia(prepared, 'dirty'),
+};
 const write = await SYSTEMS[process.env.BENCH_SYSTEM](process.env.BENCH_SERVER);
 
 serve({ write });

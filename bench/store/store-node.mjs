@@ -8,7 +8,6 @@ import { heapMb, rate, rateOfPromises, serve, watchPauses, writeLoad } from '../
 class BenchModule {}
 Module({ imports: [ClusterModule.forRoot()] })(BenchModule);
 
-const began = performance.now();
 const app = await NestFactory.createApplicationContext(BenchModule, { logger: ['error', 'warn'] });
 const stands = { at: performance.now(), cpu: process.cpuUsage() };
 const cluster = app.get(Cluster);
@@ -20,11 +19,11 @@ const joining = store.whenReady().then(() => {
   const now = performance.now();
   const { user, system } = process.cpuUsage(stands.cpu);
   // On a busy machine, only the processor time can be compared with that of another run.
-  return { ms: now - began, afterStartMs: now - stands.at, cpuMs: (user + system) / 1000 };
+  return { ms: now - stands.at, cpuMs: (user + system) / 1000 };
 });
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 let heard = 0;
-const listener = () => void heard++;
+const listener = ({ type }) => void (type === 'storeWritten' && heard++);
 const delays = [];
 
 serve({
@@ -60,6 +59,14 @@ serve({
       if (count % 10_000 === 0) most = Math.max(most, process.memoryUsage().rss / 1e6);
     }
     return { count, rssMb: most };
+  },
+  /** Writes without waiting for acknowledgements, except for the last one. */
+  async burst({ count }) {
+    const value = 'v'.repeat(100);
+    for (let at = 1; at <= count; at++) {
+      await store.set(`key-${at % 10_000}`, value, { ack: at < count ? 'local' : 'all' });
+      if (at % 1_000 === 0) await turn();
+    }
   },
   /** Writes the time, which listeners on other nodes compare with theirs. */
   async stamps({ count }) {
@@ -130,10 +137,6 @@ serve({
   bytes: () => store.counters().transport.bytesOut,
   pause: () => (longestPause ??= watchPauses())(),
   heap: heapMb,
-  cpuMicros() {
-    const { user, system } = process.cpuUsage();
-    return user + system;
-  },
   close: () => app.close(),
 });
 process.once('disconnect', () => process.exit(0));
