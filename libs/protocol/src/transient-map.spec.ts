@@ -6,13 +6,13 @@ describe('TransientMap', () => {
     const random = seededRandom(1);
     const map = new TransientMap<number, object>();
     const plain = new Map<number, object>();
-    for (let step = 0; step < 20_000; step++) {
-      const [added, deleted] = [Math.floor(random() * 100), Math.floor(random() * 100)];
+    for (let step = 0; step < 3_000; step++) {
+      const [added, deleted] = [Math.floor(random() * 20), Math.floor(random() * 20)];
       for (const each of [map, plain]) {
         each.set(added, { step });
         each.delete(deleted);
       }
-      if (step % 50 === 0) expect([map.size, ...map]).toEqual([plain.size, ...plain]);
+      expect([map.size, ...map]).toEqual([plain.size, ...plain]);
     }
   });
 

@@ -74,7 +74,7 @@ describe('the first copy of a joining node (S7)', () => {
   }
 
   it('begins with small parts, because new processes are slow at first', () => {
-    expect(partsOf()).toEqual([26, 63, 127, 253, 508, 1_021, 1_002]);
+    expect(partsOf()).toEqual([26, 63, 127, 253, 288, 295, 303, 311, 319, 325, 333, 343, 14]);
   });
 
   it('merges one part at a time, even if several arrive at once', () => {
@@ -109,7 +109,8 @@ describe('the first copy of a joining node (S7)', () => {
   });
 
   it('continues with large parts after a failure', () => {
-    expect(partsOf(5)[7]).toBe(1_024);
+    // Four parts are in flight when the first transfer stalls.
+    expect(partsOf(5)[5 + 4]).toBe(1_024);
   });
 });
 
