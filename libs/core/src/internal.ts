@@ -74,3 +74,4 @@ export { ChangeFollower, type ChangePage } from './nest/store/engine/change-foll
 export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { DiscoveryWait } from './nest/store/discovery-wait.js';
 export { CREATE_CONTROL_PLANE, CREATE_DATA_PLANE, OWN_EVENTS, RESOLVED_OPTIONS } from './nest/tokens.js';
+export { Fifo } from '@nest-cluster/protocol';

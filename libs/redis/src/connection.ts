@@ -18,6 +18,8 @@ export class RedisConnection {
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,
   ): Promise<unknown> {
+    // An aborted call must not open the connection again after `close`.
+    signal.throwIfAborted();
     if (!this.requests?.isUsable) this.requests = new Session(this.open);
     const session = this.requests;
     try {

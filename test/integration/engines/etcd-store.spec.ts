@@ -54,6 +54,28 @@ import type { ServerProcess } from './server-process.js';
     await ask(urlOf(server), '/v3/kv/compaction', { revision, physical: true });
   };
 
+  it('gives a new node a store with values of 1 MB, and a node that was cut off the changes', async () => {
+    const own = options();
+    const { store, cut, mend } = await startCuttable(own);
+    const writer = await start(own);
+    cut();
+    for (let index = 0; index < 6; index++) await writer.set(`large-${index}`, 'x'.repeat(1_000_000));
+    mend();
+    await until('it has the changes', () => store.size === 6);
+    expect((await start(own)).size).toBe(6);
+  });
+
+  it('sends a burst of writes over a limited number of connections', async () => {
+    let [open, most] = [0, 0];
+    const store = await start(options(), 'shop', (url, request) => {
+      if (!url.endsWith('/txn')) return fetch(url, request);
+      most = Math.max(most, ++open);
+      return fetch(url, request).finally(() => open--);
+    });
+    await Promise.all(Array.from({ length: 70 }, (_, index) => store.set(`key-${index}`, index)));
+    expect([store.size, most]).toEqual([70, 32]);
+  });
+
   it('gives a node the differences after the changes that it missed were compacted', async () => {
     const own = options();
     const { store, cut, mend } = await startCuttable(own);

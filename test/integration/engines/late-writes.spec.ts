@@ -42,14 +42,14 @@ describe.each(INSTALLED)('$name', ({ start: startServer, optionsAt }) => {
     await until('both have all', () => store.size === 2);
 
     link.hold();
-    const keys = ['created', 'changed', 'deleted', 'created and deleted'];
+    const keys = ['created', 'changed', 'deleted', 'created and deleted', 'only deleted'];
     const writes = keys.map((key) => store.set(key, OLD));
     await until('all are on their way', () => link.heldBytes > writes.length * OLD.length);
     const deliver = link.cut();
     for (const { status } of await Promise.allSettled(writes)) expect(status).toBe('rejected');
     for (const key of ['created', 'changed']) await other.set(key, 'new');
     await other.set('created and deleted', 'new');
-    for (const key of ['deleted', 'created and deleted']) await other.delete(key);
+    for (const key of ['deleted', 'created and deleted', 'only deleted']) await other.delete(key);
 
     await deliver();
     await other.set('last', 1);

@@ -39,7 +39,7 @@ export interface StoreEngineWrite {
 
 /** Result of a write. */
 export type StoreEngineResult =
-  /** The revision of the change; of the last known change if there was no entry to delete. */
+  /** The revision of the change. The delete of a missing entry is a change as well, because it must stop a late write. */
   | { readonly type: 'written'; readonly revision: number }
   /**
    * Nothing was written. The revision of the current entry, undefined without one. `latest`: the write can be repeated with

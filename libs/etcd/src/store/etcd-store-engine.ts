@@ -16,6 +16,7 @@ import type { Message } from '../api/exchange.js';
 import { Gateway } from '../api/gateway.js';
 import { folderOf, keysIn, toBase64 } from '../api/keys.js';
 import type { EtcdSettings } from '../settings.js';
+import { ConcurrencyLimit } from './concurrency-limit.js';
 import { pagesOf } from './pages.js';
 import {
   changesIn,
@@ -28,6 +29,8 @@ import {
 
 /** Shorter than the timeout of the store, so that the error names the server. */
 const REQUEST_TIMEOUT_MS = 4_000;
+/** Maximum number of writes in flight, and of reads. */
+const IN_FLIGHT_MAX = 32;
 /** By default, etcd accepts requests of 1.5 MiB. The rest is for the key. */
 const ENTRY_BYTES_MAX = 1_500_000;
 /** Time without a change after which a node writes the marker, in milliseconds. Random, so one node does it for all. */
@@ -38,6 +41,8 @@ const SILENCE_MS = 8_000;
 export class EtcdStoreEngine implements StoreEngine {
   readonly entryBytesMax = ENTRY_BYTES_MAX;
   private readonly gateway: Gateway;
+  private readonly writes = new ConcurrencyLimit(IN_FLIGHT_MAX);
+  private readonly reads = new ConcurrencyLimit(IN_FLIGHT_MAX);
   private readonly folder: string;
   private readonly deletions: string;
   private readonly marker: string;
@@ -100,12 +105,17 @@ export class EtcdStoreEngine implements StoreEngine {
   }
 
   async read(key: string, signal: AbortSignal): Promise<StoreEngineEntry | undefined> {
-    const [stored] = storedIn(await this.gateway.call('/v3/kv/range', { key: this.nameOf(key) }, signal));
+    const range = () => this.gateway.call('/v3/kv/range', { key: this.nameOf(key) }, signal);
+    const [stored] = storedIn(await this.reads.run(range, signal));
     return stored && this.entryFrom(stored);
   }
 
+  write(write: StoreEngineWrite, signal: AbortSignal): Promise<StoreEngineResult> {
+    return this.writes.run(() => this.execute(write, signal), signal);
+  }
+
   /** A deletion also writes the marker, because there may be no entry, and a deletion has no value to compare. */
-  async write(write: StoreEngineWrite, signal: AbortSignal): Promise<StoreEngineResult> {
+  private async execute(write: StoreEngineWrite, signal: AbortSignal): Promise<StoreEngineResult> {
     const { key, bytes, expected, known = Number.MAX_SAFE_INTEGER - 1 } = write;
     const name = this.nameOf(key);
     const mod_revision = expected === 'absent' ? 0 : expected;

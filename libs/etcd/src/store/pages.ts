@@ -32,10 +32,17 @@ export async function* pagesOf(
       key = keyAfter(last.key);
       limit = nextLimit(page, limit);
     } catch (error) {
-      if (!(error instanceof EtcdError) || error.status !== TOO_LONG || limit === 1) throw error;
+      if (!isTooLong(error) || limit === 1) throw error;
       limit = Math.ceil(limit / KEYS.growth);
     }
   }
+}
+
+/** The gateway of etcd 3.4 has a limit of its own, 4 MiB. */
+function isTooLong(error: unknown): boolean {
+  return (
+    error instanceof EtcdError && (error.status === TOO_LONG || error.message.includes('larger than max'))
+  );
 }
 
 function nextLimit(page: readonly StoredValue[], limit: number): number {

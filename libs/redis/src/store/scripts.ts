@@ -34,7 +34,8 @@ end
  * result is one text with two words for each write: the new revision and the one before, or `conflict` and the current revision,
  * which may be empty. Its last word is the latest revision. A refused `PUBLISH` must not look like a refused write.
  *
- * `wasDeleted`: the missing entry may have been deleted after the revision that the node knows.
+ * `wasDeleted`: the missing entry may have been deleted after the revision that the node knows. The delete of a missing entry is a
+ * change as well, so it also stops a late write.
  */
 export const WRITE = `${CHANGE}
 local before, results = latest, {}
@@ -57,7 +58,7 @@ local function execute(key, expected, value)
     change(key, function (revision)
       redis.call('HSET', KEYS[1], '', revision, key, revision .. value)
     end)
-  elseif current then
+  else
     change(key, function (revision)
       redis.call('HDEL', KEYS[1], key)
       redis.call('HSET', KEYS[1], '', revision)

@@ -68,7 +68,6 @@ export class MemoryStoreEngine implements StoreEngine, StoreEngineSource {
     const wasDeleted = (change: StoreEngineChange): boolean => change.key === key && change.revision > known;
     if (current === undefined && this.history.some(wasDeleted))
       return { type: 'conflict', revision: undefined, latest: this.revision };
-    if (bytes === null && current === undefined) return { type: 'written', revision: this.revision };
     const revision = ++this.revision;
     if (bytes === null) this.entries.delete(key);
     else this.entries.set(key, { key, bytes, revision });

@@ -156,6 +156,22 @@ export function storeConformance(name: string, make: () => Promise<StoreRig> | S
       await all('all are empty', ({ store }) => store.size === 0);
     });
 
+    test('settles pending writes when a node stops (N6)', async () => {
+      const [node] = nodes;
+      const codes: unknown[] = [];
+      for (let value = 0; value < 1_000; value++)
+        node.store.set('key', value).then(
+          () => codes.push('written'),
+          (error: { readonly code?: unknown }) => codes.push(error.code),
+        );
+      await node.stop();
+      await eventually('all have settled', () => codes.length === 1_000, PATIENCE_MS);
+      deepEqual(
+        codes.filter((code) => code !== 'written' && code !== 'CLUSTER_STOPPED'),
+        [],
+      );
+    });
+
     test('keeps reads during an outage, rejects writes, and recovers', async () => {
       const { outage } = rig;
       if (outage === undefined) return;

@@ -29,6 +29,10 @@ export class StoreEngineRequests {
   /** The last write without a condition of each key. */
   private readonly replacing = new TransientMap<string, Promise<unknown>>();
   private readonly samples = new Samples();
+  private readonly stopped = new ClusterError(
+    'CLUSTER_STOPPED',
+    'the application has stopped; a write may have been executed',
+  );
   private readonly timeouts: RequestTimeouts;
 
   constructor(
@@ -83,7 +87,7 @@ export class StoreEngineRequests {
   }
 
   close(): void {
-    this.timeouts.release();
+    this.timeouts.close(this.stopped);
   }
 
   /**
@@ -113,6 +117,7 @@ export class StoreEngineRequests {
   }
 
   private unavailable(consequence: string, cause: unknown): ClusterError {
+    if (cause === this.stopped) return this.stopped;
     return new ClusterError(
       'CLUSTER_STORE_UNAVAILABLE',
       `the store in ${this.system} failed, and ${consequence}: ${messageOf(cause)}`,

@@ -30,7 +30,7 @@ describe('RequestTimeouts', () => {
     expect(ended.filter(({ ms }) => ms < 1_000 || ms > 1_010)).toEqual([]);
   });
 
-  it('keeps one timer after requests that succeeded or failed, and none after its release', async () => {
+  it('keeps one timer after requests that succeeded or failed, and none after `close`', async () => {
     const refuse = (): never => {
       throw new Error('refused');
     };
@@ -40,14 +40,14 @@ describe('RequestTimeouts', () => {
       jest.advanceTimersByTime(7);
     }
     expect(jest.getTimerCount()).toBe(1);
-    timeouts.release();
+    timeouts.close(new Error('closed'));
     expect(jest.getTimerCount()).toBe(0);
   });
 
-  it('still rejects a request that was pending at its release', async () => {
-    const result = timeouts.within(() => new Promise(() => undefined)).catch(String);
-    timeouts.release();
-    await jest.advanceTimersByTimeAsync(1_010);
-    expect(await result).toMatch('did not answer');
+  it('rejects pending and later requests at `close` (N6)', async () => {
+    const ask = () => timeouts.within(() => new Promise(() => undefined)).catch(String);
+    const results = Array.from({ length: 300 }, ask);
+    timeouts.close(new Error('closed'));
+    expect(new Set(await Promise.all([...results, ask()]))).toEqual(new Set(['Error: closed']));
   });
 });

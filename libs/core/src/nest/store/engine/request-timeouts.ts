@@ -11,7 +11,7 @@ const TOLERANCE = 0.01;
 const SHARING_MAX = 128;
 
 interface Timeout {
-  readonly signal: AbortSignal;
+  readonly controller: AbortController;
   /** Monotonic time until which further requests may share it. */
   readonly openUntil: number;
   /** Reject the pending requests. */
@@ -20,7 +20,9 @@ interface Timeout {
 }
 
 export class RequestTimeouts {
+  private readonly running = new Set<Timeout>();
   private latest: Timeout | undefined;
+  private closed: Error | undefined;
 
   constructor(
     private readonly ms: number,
@@ -31,39 +33,50 @@ export class RequestTimeouts {
 
   /** Settles like the request, or rejects and aborts its signal after the timeout. Requests time out in their order. */
   async within<Answer>(request: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
+    if (this.closed !== undefined) throw this.closed;
     const timeout = this.shared();
     let own = (_reason: unknown): void => undefined;
     try {
       return await new Promise((resolve, reject) => {
         timeout.pending.add((own = reject));
-        request(timeout.signal).then(resolve, reject);
+        request(timeout.controller.signal).then(resolve, reject);
       });
     } finally {
       timeout.pending.delete(own);
-      if (timeout.pending.size === 0 && timeout !== this.latest) timeout.cancel();
+      if (timeout.pending.size === 0 && timeout !== this.latest) this.end(timeout);
     }
   }
 
-  /** Ends the last timer as soon as no request needs it. */
-  release(): void {
-    if (this.latest?.pending.size === 0) this.latest.cancel();
-    this.latest = undefined;
+  /** Rejects and aborts all pending requests, and rejects later ones (N6). */
+  close(reason: Error): void {
+    this.closed = reason;
+    for (const timeout of this.running) this.abort(timeout, reason);
   }
 
   private shared(): Timeout {
     const { latest, ms } = this;
     const now = this.runtime.clocks().mono;
     if (latest !== undefined && now < latest.openUntil && latest.pending.size < SHARING_MAX) return latest;
-    this.release();
+    if (latest?.pending.size === 0) this.end(latest);
     const controller = new AbortController();
     setMaxListeners(Infinity, controller.signal);
-    const pending: Timeout['pending'] = new Set();
-    const cancel = this.runtime.after(ms + ms * TOLERANCE, () => {
-      if (pending.size === 0) return;
-      const error = new Error(`${this.system} did not answer within ${ms} ms`);
-      controller.abort(error);
-      for (const reject of pending) reject(error);
-    });
-    return (this.latest = { signal: controller.signal, openUntil: now + ms * TOLERANCE, pending, cancel });
+    const cancel = this.runtime.after(ms + ms * TOLERANCE, () =>
+      this.abort(timeout, new Error(`${this.system} did not answer within ${ms} ms`)),
+    );
+    const timeout: Timeout = { controller, openUntil: now + ms * TOLERANCE, pending: new Set(), cancel };
+    this.running.add(timeout);
+    return (this.latest = timeout);
+  }
+
+  private abort(timeout: Timeout, reason: Error): void {
+    this.end(timeout);
+    if (timeout.pending.size > 0) timeout.controller.abort(reason);
+    for (const reject of timeout.pending) reject(reason);
+  }
+
+  private end(timeout: Timeout): void {
+    timeout.cancel();
+    this.running.delete(timeout);
+    if (this.latest === timeout) this.latest = undefined;
   }
 }
