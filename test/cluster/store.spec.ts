@@ -43,6 +43,22 @@ it.each([
   }
 });
 
+it('S6: a subscriber on a node that does not read learns how many changes it has missed', async () => {
+  const start = await environment(3);
+  const nodes = [start('a@store'), start('b@store'), start('c@store')] as const;
+  const [writer, , slow] = nodes;
+  await green(nodes);
+  await slow.ask('subscribe', 'large-0');
+  slow.signal('SIGSTOP');
+  const count = 40;
+  for (let at = 0; at < count; at++) await writer.ask('fill', 'large-', 1, 1_000_000 + at);
+  slow.signal('SIGCONT');
+  await sameContent(nodes);
+  const { changes, missed } = await slow.ask<{ changes: number; missed: number }>('subscription');
+  expect(missed).toBeGreaterThan(0);
+  expect(changes + missed).toBe(count);
+});
+
 it('S2: no acknowledged write is lost when nodes are killed, stopped or blocked, and all converge', async () => {
   const start = await environment(3);
   const nodes = ['a', 'b', 'c'].map((name) => start(`${name}@store`));

@@ -29,6 +29,7 @@ process.once('disconnect', () => void app.close().finally(() => process.exit(0))
 const cluster = app.get(Cluster);
 const store = app.get(ClusterStore);
 const heard = [];
+const subscription = { changes: 0, missed: 0 };
 app.get(ClusterEvents).subscribe('*', (event) => {
   if (!/^(storeWritten|storeDeleted|nodeChanged)$/.test(event.type)) heard.push({ ...event, at: Date.now() });
 });
@@ -87,6 +88,12 @@ const acts = {
   }),
   nodes: () => cluster.nodes,
   heard: () => heard,
+  subscribe: (key) =>
+    void store.subscribe(key, (event) => {
+      if (event.type === 'storeMissed') subscription.missed += event.missed;
+      else subscription.changes++;
+    }),
+  subscription: () => subscription,
   resolved: () => resolved,
   get: (key) => store.get(key),
   keys: () => [...store.keys()].sort(),

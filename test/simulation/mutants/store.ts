@@ -149,6 +149,14 @@ export const STORE_MUTANTS = [
     scenarios: ['concurrentWrites'],
   },
   {
+    fault: 'the dots that a transfer skips are not counted',
+    breaks: ['S6'],
+    file: 'store/replication/transfer-receiver.js',
+    find: 'session.missed.raising(floor ?? []);',
+    replace: '',
+    scenarios: ['congestion', 'split'],
+  },
+  {
     fault: 'some changes are reported twice',
     breaks: ['S6'],
     file: 'store/state/entries.js',

@@ -130,6 +130,8 @@ export interface StoreProviderListener {
   /** Whether the application listens to changes. If not, `changed` need not be called. */
   readonly isObserved: boolean;
   changed(change: ApplicationChange): void;
+  /** About this many writes never reach `changed`, because this node got only the latest values of their keys (S6). */
+  missed(count: number): void;
   ready(readiness: StoreReadiness): void;
   /** The store was replaced by a copy of the kept side of a partition (P4). */
   replaced(): void;

@@ -183,6 +183,8 @@ export type StoreEffect =
   | { readonly type: 'ready'; readonly isComplete: boolean }
   /** A copy of the kept side replaced the store. Reported before the resulting changes (P4). */
   | { readonly type: 'replaced' }
+  /** A transfer has skipped about this many writes, so they were not reported as changes (S6). */
+  | { readonly type: 'missed'; readonly count: number }
   /** The node lags behind other nodes by several seconds, or has caught up (M7). */
   | { readonly type: 'lagging'; readonly isLagging: boolean }
   /** Replication with this node starts or stops. */

@@ -50,11 +50,11 @@ export class StoreDeletedEvent {
   ) {}
 }
 
-/** The subscription was too slow and missed changes. Read the keys again. */
+/** The subscription may have missed changes, because its listener or its node was too slow or disconnected. Read the keys again. */
 export class StoreMissedEvent {
   readonly type = 'storeMissed';
   constructor(
-    /** Number of missed changes. */
+    /** Number of missed changes. If the node missed them, this is an estimate for all keys together. */
     readonly missed: number,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,

@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable, Logger } from '@nestjs/common';
 import type { Address, MergeReport, NodeInfo, Partition, RecoveryMode } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
+import { monotonicMs, wallMs } from '../../ports/clock.js';
 import type { ApplicationChange, StoreProviderListener, StoreReadiness } from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
 import { HOW_IT_FAILED } from '../discovery/no-peers-warning.js';
@@ -27,9 +27,13 @@ import { messageOf } from '../../ports/unknown-value.js';
 /** Duration of the warning after the last error of the resolver, in milliseconds. */
 const THREW_MS = 60_000;
 
+/** Minimum time between two log lines about missed values, in milliseconds. */
+const MISSED_LOG_MS = 60_000;
+
 @Injectable()
 export class StoreReporter implements StoreProviderListener {
   private readonly logger = new Logger('ClusterStore');
+  private missedLoggedAt = -Infinity;
   private readonly connectedTo = new Set<string>();
 
   constructor(
@@ -70,6 +74,16 @@ export class StoreReporter implements StoreProviderListener {
     };
     subscriptions.emit(key, make);
     if (hasListener) events.emit(make());
+  }
+
+  /** Decorated handlers get no event for this, so it is also logged. */
+  missed(count: number): void {
+    this.subscriptions.missed(count);
+    if (!this.isObserved || monotonicMs() < this.missedLoggedAt + MISSED_LOG_MS) return;
+    this.missedLoggedAt = monotonicMs();
+    this.logger.warn(
+      `listeners of the store missed intermediate values (about ${count}), because this node was disconnected or too slow; they got the latest ones`,
+    );
   }
 
   ready(readiness: StoreReadiness): void {

@@ -72,13 +72,23 @@ export class StoreSubscriptions {
     for (const delivery of receivers) delivery.deliver(event);
   }
 
+  /** The keys of the missed writes are unknown, so all listeners get the event. */
+  missed(count: number): void {
+    const event = Object.freeze(new StoreMissedEvent(count, wallMs()));
+    for (const delivery of this.all()) delivery.deliver(event);
+  }
+
   close(): void {
-    for (const groups of [this.exact, this.patterns]) {
-      for (const { deliveries } of groups.values())
-        for (const delivery of deliveries.values()) delivery.close();
-      groups.clear();
-    }
+    for (const delivery of this.all()) delivery.close();
+    this.exact.clear();
+    this.patterns.clear();
     this.count = 0;
+  }
+
+  private all(): Delivery<StoreEvent>[] {
+    return [...this.exact.values(), ...this.patterns.values()].flatMap(({ deliveries }) => [
+      ...deliveries.values(),
+    ]);
   }
 
   private groupsFor(pattern: string): Map<string, Group> {

@@ -8,6 +8,7 @@ type Forwarded = Extract<
   {
     type:
       | 'change'
+      | 'missed'
       | 'replaced'
       | 'connected'
       | 'disconnected'
@@ -21,6 +22,8 @@ export function forward(effect: Forwarded, listener: StoreProviderListener): voi
   switch (effect.type) {
     case 'change':
       return listener.changed(applicationChange(effect.change));
+    case 'missed':
+      return listener.missed(effect.count);
     case 'replaced':
       return listener.replaced();
     case 'connected':

@@ -12,6 +12,9 @@ import { isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 
 export class WriteDelivery {
+  /** Number of writes that were not applied, because a transfer had already completed their bucket. */
+  skipped = 0;
+
   constructor(
     private readonly core: Core,
     /** Acknowledges applied writes. */
@@ -133,6 +136,7 @@ export class WriteDelivery {
       const context = beyond === undefined ? plain : contextWith(seen, readPairs(beyond, numbers));
       const sibling: Sibling | undefined =
         value === undefined ? undefined : { origin: index, counter, value, time, expiresAt };
+      if (isIncluded) this.skipped++;
       origins.append(origin, isIncluded ? key : entries.apply(key, sibling, index, context, wall));
     }
     const last = message.deltas[message.deltas.length - 1];

@@ -9,6 +9,7 @@ import { ReplicaList } from '../state/replica-list.js';
 import type { StoreState } from '../state/store-state.js';
 import { contextOf } from '../state/version-vector.js';
 import type { WriteDelivery } from './delivery.js';
+import { MissedWrites } from './missed-writes.js';
 import { isLinked, isTogether, type Peer } from './peers.js';
 import { Staging } from './staging.js';
 import type { Stream } from './stream.js';
@@ -99,7 +100,7 @@ export class TransferReceiver {
   dropAll(): void {
     this.wanted.clear();
     this.beside = undefined;
-    this.current = undefined;
+    this.end();
   }
 
   expire(mono: number): void {
@@ -157,7 +158,7 @@ export class TransferReceiver {
       session.vector = vector;
     }
     session.floor ??= session.vector;
-    this.change(() => {
+    this.change(session, () => {
       for (const part of message.parts) session.staging.takeBucket(part, numbers, session.vector);
     });
     return message.isLast;
@@ -170,22 +171,23 @@ export class TransferReceiver {
     if (message.clock === null) return false;
     session.vector = target.origins.readChanges(session.asked, message.clock, numbers);
     session.floor = session.vector;
-    this.change(() => session.staging.merge(contextOf(session.vector)));
+    this.change(session, () => session.staging.merge(contextOf(session.vector)));
     return true;
   }
 
   /** Sends pending writes first, because their context must not cover the new dots. */
-  private change(take: () => void): void {
+  private change({ missed }: TransferSession, take: () => void): void {
     this.stream.sendDeltas();
-    this.listener.taking(take);
+    missed.counting(() => this.listener.taking(take));
   }
 
   private complete(session: TransferSession): void {
     const { peer, target, floor } = session;
     this.stream.sendDeltas();
+    session.missed.raising(floor ?? []);
     if (floor !== undefined) target.knowledge.raiseAll(floor);
     peer.aheadTaken = session.ahead;
-    this.current = undefined;
+    this.end();
     if (target === this.core.state) this.delivery.drainAll();
     else this.beside = undefined;
     this.listener.pulled(peer);
@@ -242,14 +244,23 @@ export class TransferReceiver {
       floor: undefined,
       ahead: peer.ahead,
       staging: new Staging(core, target, peer),
+      missed: new MissedWrites(target, this.delivery),
       arrived: new Map(),
     };
     core.effects.send(peer.node.incarnation, request);
   }
 
+  private end(): void {
+    const { current, core } = this;
+    this.current = undefined;
+    if (current?.floor === undefined || current.target !== core.state || !core.hasStore) return;
+    const { count } = current.missed;
+    if (count > 0) core.effects.push({ type: 'missed', count });
+  }
+
   private fail(): void {
     const failed = this.current;
-    this.current = undefined;
+    this.end();
     if (failed !== undefined) this.listener.pullFailed(failed.peer);
     this.startNext();
   }

@@ -2,6 +2,7 @@
 import type { MessageOf } from '../message.js';
 import type { StoreState } from '../state/store-state.js';
 import type { VersionVector } from '../state/version-vector.js';
+import type { MissedWrites } from './missed-writes.js';
 import type { Peer } from './peers.js';
 import type { Staging } from './staging.js';
 
@@ -26,6 +27,7 @@ export interface TransferSession {
   /** Digest of the dots that the sender's buckets knew beyond its clock. */
   ahead: number;
   readonly staging: Staging;
+  readonly missed: MissedWrites;
   /** Parts that are not merged yet, by sequence number. */
   readonly arrived: Map<number, Part>;
 }

@@ -41,6 +41,8 @@ export class Entries {
   readonly table = new EntryTable();
   readonly digests = new Digests();
   readonly expiry = new Expiry((key, at) => this.table.get(key)?.expiresAt === at);
+  /** Number of changes by the merge rule, without expiries. */
+  merges = 0;
   conflicts = 0;
   resolverFailures = 0;
   tally: Tally | undefined;
@@ -110,7 +112,7 @@ export class Entries {
   /** Merges a key with one sibling on another node and no entry here. Nearly all keys of a first copy are of this kind. */
   mergeNew(key: string, bucket: number, write: Write, origin: number, wall: number): void {
     if (this.knowledge.has(bucket, origin, write.counter) || hasExpired(write, wall)) return;
-    this.tally?.merged(key);
+    this.merged(key);
     this.create(key, bucket, write, origin, this.causeOf(origin));
   }
 
@@ -134,7 +136,7 @@ export class Entries {
     const expired =
       merged.removed.every((sibling) => this.mayHaveExpired(sibling, wall)) ||
       fresh.length < merged.added.length;
-    if (latest !== undefined || !expired) this.tally?.merged(key);
+    if (latest !== undefined || !expired) this.merged(key);
     const cause =
       latest === undefined ? { node: source, local: false, expired } : this.causeOf(latest.origin);
     this.install(key, bucket, entry, siblings, cause, fresh.length > 0 && siblings.length > 1);
@@ -149,7 +151,7 @@ export class Entries {
       );
       if (kept.length === mine.length) continue;
       const expired = mine.every((sibling) => kept.includes(sibling) || this.mayHaveExpired(sibling, wall));
-      if (!expired) this.tally?.merged(key);
+      if (!expired) this.merged(key);
       this.install(key, bucket, entry, kept, { node: source, local: false, expired }, false);
     }
   }
@@ -164,6 +166,11 @@ export class Entries {
       const node = this.at(entry.origin);
       this.install(key, bucketOf(key), entry, kept, { node, local: false, expired: true }, false);
     }
+  }
+
+  private merged(key: string): void {
+    this.merges++;
+    this.tally?.merged(key);
   }
 
   private create(key: string, bucket: number, write: Write, origin: number, cause: Cause): void {

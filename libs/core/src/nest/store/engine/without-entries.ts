@@ -6,6 +6,7 @@ export function withoutEntries(listener: StoreProviderListener): StoreProviderLi
   return {
     isObserved: false,
     changed: ignore,
+    missed: ignore,
     ready: ignore,
     replaced: ignore,
     lagging: ignore,

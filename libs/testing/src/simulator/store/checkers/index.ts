@@ -14,6 +14,7 @@ import { deleted } from './s4-deleted.js';
 import { keptDeletes } from './s4-kept.js';
 import { expiry } from './s5-expiry.js';
 import { changes } from './s6-changes.js';
+import { missed } from './s6-missed.js';
 import { readiness } from './s7-ready.js';
 import { whole } from './s7-whole.js';
 
@@ -35,6 +36,7 @@ export function installStoreCheckers(fleet: StoreFleet, isStrict: boolean): Stor
     deleted(fleet),
     expiry(fleet),
     changes(fleet),
+    missed(fleet),
     readiness(fleet),
     reports,
     manualRecovery,
