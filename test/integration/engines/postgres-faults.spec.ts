@@ -1,5 +1,6 @@
 /** Faults of a real PostgreSQL server, and all ways to connect to it (L1, L3, L6). */
 import { randomUUID } from 'node:crypto';
+import { Socket } from 'node:net';
 import { Logger } from '@nestjs/common';
 import { Client, Pool } from 'pg';
 import postgresJs from 'postgres';
@@ -56,6 +57,28 @@ const signal = () => AbortSignal.timeout(10_000);
     const holder = { name: 'a', incarnation: randomUUID() };
     return register.write({ base: lease, era, holder, token: 1, durationMs: LEASE_MS }, signal());
   };
+
+  it('closes its connections although the server does not respond (N6)', async () => {
+    const connects = jest.spyOn(Socket.prototype, 'connect');
+    const leases = await connect();
+    await leases.register().read(signal());
+    const sockets = [...connects.mock.contexts] as Socket[];
+    connects.mockRestore();
+    const admin = new Client(urlOf(server.port));
+    await admin.connect();
+    closing.push(() => admin.end());
+    const { rows } = await admin.query<{ pid: number }>(
+      'select pid from pg_stat_activity where client_port = any($1)',
+      [sockets.map(({ localPort }) => localPort)],
+    );
+    for (const { pid } of rows) {
+      process.kill(pid, 'SIGSTOP');
+      closing.push(() => process.kill(pid, 'SIGCONT'));
+    }
+    expect(rows).not.toEqual([]);
+    await leases.close?.();
+    await until('all are closed', () => sockets.every(({ destroyed }) => destroyed));
+  });
 
   it('keeps the leader when the server restarts within a lease', async () => {
     const cluster = randomUUID();

@@ -1,5 +1,6 @@
 /** Runs statements with any client, and opens a pool if the application has none. */
 import { createHash } from 'node:crypto';
+import { Socket } from 'node:net';
 import { ClusterError } from '@nest-cluster/core';
 import { isPgPool, isPostgresJs, type PgPool, type PgPoolConnection, type PostgresClient } from './client.js';
 import { pgChannel, postgresJsChannel, type Channel } from './channel.js';
@@ -8,6 +9,8 @@ import { rowsOf, type Row } from './rows.js';
 
 /** Time after which a connection without a response is closed, in milliseconds. */
 const TIMEOUT_MS = 5_000;
+/** Time for the server to confirm the end of the connections, in milliseconds. */
+const CLOSE_MS = 1_000;
 /** Maximum number of connections if the application has no client. */
 const CONNECTIONS_MAX = 4;
 
@@ -27,6 +30,7 @@ export interface Database {
 export async function openDatabase(access: PostgresClient | string): Promise<Database> {
   if (typeof access !== 'string') return databaseOf(access);
   const Pool = await loadPool();
+  const sockets = new Set<Socket>();
   const pool = new Pool({
     application_name: 'nest-cluster',
     connectionString: access,
@@ -34,11 +38,20 @@ export async function openDatabase(access: PostgresClient | string): Promise<Dat
     max: CONNECTIONS_MAX,
     keepAlive: true,
     allowExitOnIdle: true,
+    stream: () => {
+      const socket = new Socket();
+      sockets.add(socket);
+      return socket.once('close', () => sockets.delete(socket));
+    },
   });
   // An idle connection was lost. The next statement opens another one.
   pool.on('error', () => undefined);
-  // Not awaited: a server that does not respond would delay the end of the node.
-  return { ...databaseOf(pool), close: () => void pool.end().catch(() => undefined) };
+  // A server that does not respond must not delay the end of the node, or keep the process running (N6).
+  const close = (): void => {
+    pool.end().catch(() => undefined);
+    setTimeout(() => sockets.forEach((socket) => socket.destroy()), CLOSE_MS).unref();
+  };
+  return { ...databaseOf(pool), close };
 }
 
 function databaseOf(client: PostgresClient): Database {

@@ -82,7 +82,7 @@ export class StoreReporter implements StoreProviderListener {
     if (!this.isObserved || monotonicMs() < this.missedLoggedAt + MISSED_LOG_MS) return;
     this.missedLoggedAt = monotonicMs();
     this.logger.warn(
-      `listeners of the store missed intermediate values (about ${count}), because this node was disconnected or too slow; they got the latest ones`,
+      `listeners of the store missed intermediate values (about ${count}), because this node was new, disconnected or too slow; they got the latest ones`,
     );
   }
 
