@@ -53,3 +53,19 @@ it('the first copy of a joining node reports no missed writes (S6)', () => {
   fleet.run(2_000);
   expect([fleet.get(joining, 'k'), missed(joining)]).toEqual(['v9', []]);
 });
+
+it('an entry that has expired only on the source does not hide a missed write (S6)', () => {
+  const hourMs = 3_600_000;
+  const fleet = Fleet.ready(2, { options: { logMax: 1 } });
+  const [writer, reader] = fleet.sites as [Site, Site];
+  const { incarnation } = reader.info;
+  fleet.set(writer, 'brief', 'v', 'quorum', hourMs);
+  fleet.run(100);
+  writer.skewMs = 2 * hourMs;
+  fleet.run(1_000);
+  fleet.give(writer, { type: 'congested', incarnation });
+  for (const value of ['skipped', 'latest']) fleet.set(writer, 'k', value, 'local');
+  fleet.give(writer, { type: 'drained', incarnation });
+  fleet.run(2_000);
+  expect([fleet.content(reader), missed(reader)]).toEqual([{ k: 'latest' }, [1]]);
+});

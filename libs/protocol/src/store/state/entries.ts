@@ -41,7 +41,7 @@ export class Entries {
   readonly table = new EntryTable();
   readonly digests = new Digests();
   readonly expiry = new Expiry((key, at) => this.table.get(key)?.expiresAt === at);
-  /** Number of changes by the merge rule, without expiries. */
+  /** Number of merged changes that a write has certainly caused. A removed sibling with an expiry may just have expired. */
   merges = 0;
   conflicts = 0;
   resolverFailures = 0;
@@ -112,7 +112,8 @@ export class Entries {
   /** Merges a key with one sibling on another node and no entry here. Nearly all keys of a first copy are of this kind. */
   mergeNew(key: string, bucket: number, write: Write, origin: number, wall: number): void {
     if (this.knowledge.has(bucket, origin, write.counter) || hasExpired(write, wall)) return;
-    this.merged(key);
+    this.tally?.merged(key);
+    this.merges++;
     this.create(key, bucket, write, origin, this.causeOf(origin));
   }
 
@@ -136,7 +137,8 @@ export class Entries {
     const expired =
       merged.removed.every((sibling) => this.mayHaveExpired(sibling, wall)) ||
       fresh.length < merged.added.length;
-    if (latest !== undefined || !expired) this.merged(key);
+    if (latest !== undefined || !expired) this.tally?.merged(key);
+    if (latest !== undefined || merged.removed.some(({ expiresAt }) => expiresAt === 0)) this.merges++;
     const cause =
       latest === undefined ? { node: source, local: false, expired } : this.causeOf(latest.origin);
     this.install(key, bucket, entry, siblings, cause, fresh.length > 0 && siblings.length > 1);
@@ -151,7 +153,8 @@ export class Entries {
       );
       if (kept.length === mine.length) continue;
       const expired = mine.every((sibling) => kept.includes(sibling) || this.mayHaveExpired(sibling, wall));
-      if (!expired) this.merged(key);
+      if (!expired) this.tally?.merged(key);
+      if (mine.some((sibling) => sibling.expiresAt === 0 && !kept.includes(sibling))) this.merges++;
       this.install(key, bucket, entry, kept, { node: source, local: false, expired }, false);
     }
   }
@@ -166,11 +169,6 @@ export class Entries {
       const node = this.at(entry.origin);
       this.install(key, bucketOf(key), entry, kept, { node, local: false, expired: true }, false);
     }
-  }
-
-  private merged(key: string): void {
-    this.merges++;
-    this.tally?.merged(key);
   }
 
   private create(key: string, bucket: number, write: Write, origin: number, cause: Cause): void {
