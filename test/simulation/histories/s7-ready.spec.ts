@@ -48,6 +48,21 @@ history(
   },
 );
 
+// c answers first, and has been cut off from the write. a and c would form a quorum without it.
+history('S2, S7: a restarted node looks for the other holder of its writes before it is ready', (seed) => {
+  const h = cluster({ nodes: 'abc', seed });
+  h.begin();
+  h.part('ab', 'c');
+  h.acknowledge('a', 'k', '1', 'quorum');
+
+  h.kill('a');
+  h.cut('b', 'c');
+  h.start('a');
+  h.delay('a', 'b', 100);
+  h.until('a is ready', () => h.isReady('a'));
+  expect(h.get('a', 'k')).toBe('1');
+});
+
 history('S7: a node that is cut off during its first copy does not become ready', (seed) => {
   const h = cluster({ nodes: 'abc', seed, store: { batchBytesMax: 256, batchEntriesMax: 16 } });
   h.begin();

@@ -226,9 +226,9 @@ export class Fleet {
   private tellQuorum(site: Site): void {
     const { size = 1 } = this.settings;
     const { voters } = site;
-    const needed = Math.floor((voters?.length ?? size) / 2) + 1;
+    const count = voters?.length ?? size;
     const up = [site, ...site.sees].filter(({ info }) => voters?.includes(info.name) ?? true).length;
-    this.give(site, { type: 'quorum', needed, up });
+    this.give(site, { type: 'quorum', needed: Math.floor(count / 2) + 1, voters: count, up });
   }
 
   private post(from: Site, incarnation: Incarnation, message: StoreMessage): void {

@@ -66,8 +66,8 @@ export type StoreInput =
   /** The send buffer of this peer is full. It gets no messages until `drained`, and a repair follows. */
   | { readonly type: 'congested'; readonly incarnation: Incarnation }
   | { readonly type: 'drained'; readonly incarnation: Incarnation }
-  /** `needed`: the size of a quorum. `up`: voters that are up. Both include this node. */
-  | { readonly type: 'quorum'; readonly needed: number; readonly up: number }
+  /** `needed`: the size of a quorum. `voters`: their number. `up`: voters that are up. All include this node. */
+  | { readonly type: 'quorum'; readonly needed: number; readonly voters: number; readonly up: number }
   /** The leader and its fencing token. Undefined without a known leader (P4). */
   | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: StoreMessage }

@@ -92,6 +92,7 @@ class Stage {
 /** Claims to know seven writes of each replica. */
 const clockOf = (malicious: Site, replicas: readonly Replica[]): StoreMessage => ({
   type: 'clock',
+  isFull: true,
   replicas,
   clock: replicas.map((_, origin) => ({ origin, counter: 7 })),
   ahead: 0,

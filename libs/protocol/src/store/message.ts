@@ -70,8 +70,9 @@ export type StoreMessage =
       readonly type: 'clock';
       /** The sender itself first. */
       readonly replicas: readonly Replica[];
-      /** The replicas with changed counters. From time to time: all replicas. */
+      /** The replicas with changed counters, or all replicas if `isFull`. */
       readonly clock: Clock;
+      readonly isFull: boolean;
       /** Digest of the dots that buckets know beyond the clock. 0 if there are none. */
       readonly ahead: number;
       readonly phase: ReplicaPhase;

@@ -1,5 +1,5 @@
 /** One line per event, identical for the same seed. */
-import type { Message, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
+import type { Message, NodeEvent, NodeInfo, StoreMessage } from '@nest-cluster/protocol';
 import type { Process } from './process.js';
 
 export class Trace {
@@ -16,7 +16,7 @@ export class Trace {
     this.line(now, `${label(info)} `, `${type} ${JSON.stringify(rest, shorten)}`);
   }
 
-  note(now: number, { info }: Process, what: string, peer: string, message?: Message): void {
+  note(now: number, { info }: Process, what: string, peer: string, message?: Message | StoreMessage): void {
     const body = message
       ? ` ${message.type} ${JSON.stringify({ ...message, type: undefined }, shorten)}`
       : '';

@@ -92,7 +92,7 @@ export class DataPlane {
 
   /** Reports the quorum size, the number of all voters, and the live members. */
   counted(needed: number, voters: number, present: readonly NodeInfo[]): void {
-    this.current?.replica.counted(needed, present);
+    this.current?.replica.counted(needed, voters, present);
     this.config.registers.counted(needed, voters);
   }
 

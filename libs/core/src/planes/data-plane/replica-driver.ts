@@ -41,7 +41,7 @@ export type ReplicaNews = Exclude<StoreEffect, { readonly type: 'send' }>;
 export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, ReplicaNews> {
   private readonly backpressure: Backpressure;
   private readonly up = new Set<Incarnation>();
-  private quorum = { needed: 0, up: 0 };
+  private quorum = { needed: 0, voters: 0, up: 0 };
 
   constructor(
     private readonly config: ReplicaDriverConfig,
@@ -80,12 +80,13 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
     }
   }
 
-  /** Reports the quorum size and the live members. */
-  counted(needed: number, present: readonly NodeInfo[]): void {
+  /** Reports the quorum size, the number of all voters, and the live members. */
+  counted(needed: number, voters: number, present: readonly NodeInfo[]): void {
     const up = present.filter((node) => hasVote(this.config.voters, node)).length;
-    if (needed === this.quorum.needed && up === this.quorum.up) return;
-    this.quorum = { needed, up };
-    this.feed({ type: 'quorum', needed, up });
+    const { quorum } = this;
+    if (needed === quorum.needed && voters === quorum.voters && up === quorum.up) return;
+    this.quorum = { needed, voters, up };
+    this.feed({ type: 'quorum', ...this.quorum });
   }
 
   /** Reports the leader and its token; undefined when none is known (P4). */

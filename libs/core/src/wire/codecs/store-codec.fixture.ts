@@ -71,6 +71,7 @@ export const decree: Decree = {
 };
 export const greeting: MessageOf<'clock'> = {
   type: 'clock',
+  isFull: true,
   replicas,
   clock,
   ahead: 0xffff_ffff,

@@ -37,6 +37,7 @@ class StoreReader extends StorePartsReader {
           type,
           replicas: this.names(),
           clock: this.clock(),
+          isFull: this.flag(),
           ahead: this.digest(),
           phase: this.oneOf(PHASES),
           linkedJoiners: this.incarnations(JOINERS_MAX),

@@ -21,6 +21,7 @@ class StoreWriter extends StorePartsWriter {
       case 'clock':
         this.replicas(message.replicas);
         this.clock(message.clock);
+        this.flag(message.isFull);
         this.uint(message.ahead);
         this.byte(PHASES.indexOf(message.phase));
         this.incarnations(message.linkedJoiners);

@@ -82,11 +82,11 @@ export class ClockExchange {
     this.sendRound();
   }
 
-  sendClock(peers: readonly Peer[], reply: boolean, full = true): void {
+  sendClock(peers: readonly Peer[], reply: boolean, isFull = true): void {
     if (peers.length === 0) return;
     this.stream.sendDeltas();
     const to = peers.map(({ node }) => node.incarnation);
-    this.core.effects.push({ type: 'send', to, message: this.message(reply, full) });
+    this.core.effects.push({ type: 'send', to, message: this.message(reply, isFull) });
   }
 
   receive(peer: Peer, message: ClockMessage): void {
@@ -94,6 +94,8 @@ export class ClockExchange {
     if (!isLinked(peer) || replica?.incarnation !== peer.node.incarnation) return;
     const isNew = peer.replica?.generation !== replica.generation;
     const isFirst = isNew || peer.relation === 'unknown';
+    // The first clock was lost. With only its recent changes, the peer would seem to have a smaller store (S7).
+    if (isFirst && !message.isFull) return this.sendClock([peer], true);
     if (isNew) forgetReplica(peer);
     // A joining peer chooses its side only after the first clock.
     const hadSide = !isFirst && peer.phase !== 'joining';
@@ -198,17 +200,18 @@ export class ClockExchange {
       .map(({ node }) => node.incarnation);
   }
 
-  private message(reply: boolean, full: boolean): ClockMessage {
+  private message(reply: boolean, isFull: boolean): ClockMessage {
     const { core } = this;
     const { origins, knowledge } = core.state;
     const names = new ReplicaList(origins);
     names.number(origins.self.index);
     const { mode, time } = this.listener.recovery();
-    const clock = names.clock(full ? origins.list : origins.list.filter(({ news }) => news > 0));
+    const clock = names.clock(isFull ? origins.list : origins.list.filter(({ news }) => news > 0));
     return {
       type: 'clock',
       replicas: names.replicas,
       clock,
+      isFull,
       ahead: knowledge.digest,
       phase: core.phase,
       linkedJoiners: this.linkedJoiners(),

@@ -1,5 +1,11 @@
 import { contentOf } from '../checks.js';
-import { Fleet } from '../fleet.fixture.js';
+import { Fleet, type Site } from '../fleet.fixture.js';
+
+function contentWhenReady(fleet: Fleet, site: Site): Record<string, string> {
+  for (let ms = 0; ms < 20_000 && !site.machine.status().ready; ms++) fleet.run(1);
+  expect(site.machine.status().ready).toBe(true);
+  return fleet.content(site);
+}
 
 describe('joining (S7)', () => {
   it('ends when the store is copied, and misses no write that is made meanwhile', () => {
@@ -45,12 +51,28 @@ describe('joining (S7)', () => {
     fleet.set(a, 'meanwhile', 'v', 'local');
     fleet.run(1_500);
     fleet.crash(silent);
-    let ready: Record<string, string> | undefined;
-    while (ready === undefined) {
-      fleet.run(1);
-      if (late.machine.status().ready) ready = fleet.content(late);
-    }
-    expect(ready).toEqual({ meanwhile: 'v' });
+    expect(contentWhenReady(fleet, late)).toEqual({ meanwhile: 'v' });
+  });
+
+  it('asks for a full clock if the first one was lost', () => {
+    const fleet = Fleet.ready(2);
+    const [a, b] = [fleet.at(0), fleet.at(1)];
+    fleet.split([a], [b]);
+    fleet.set(b, 'b', 'v', 'local');
+    fleet.run(5_000);
+    // The next clock of b names no writer, because nothing has changed for a while.
+    fleet.letThrough = ({ type }, from) => from !== b || type !== 'clock';
+    const late = fleet.start('late');
+    fleet.run(10);
+    fleet.letThrough = (message, _from, to) => to !== b || message.type !== 'clock' || message.reply;
+    expect(contentWhenReady(fleet, late)).toEqual({ b: 'v' });
+  });
+
+  it('copies a node whose last clock showed an empty store', () => {
+    const fleet = Fleet.ready(1);
+    const late = fleet.start('late');
+    fleet.set(fleet.at(0), 'k', 'v', 'local');
+    expect(contentWhenReady(fleet, late)).toEqual({ k: 'v' });
   });
 
   it('continues with another node if the first one fails meanwhile', () => {

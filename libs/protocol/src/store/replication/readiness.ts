@@ -41,6 +41,8 @@ type Rules = {
 };
 
 export class Readiness {
+  /** Number of all voters, including those that are down or unknown. */
+  voters = 0;
   private state: JoinState = { type: 'stopped' };
   private isDiscovered = false;
   /** Monotonic time since which this node may start a store with others, except for peers that cannot be merged yet. */
@@ -144,9 +146,7 @@ export class Readiness {
     }
     const open = this.openOf(state.goals);
     const isLate = this.core.now.mono >= state.until;
-    const isMissing =
-      this.core.peers.where((peer) => peer.presence === 'up' && cannotBeMergedYet(peer)).length > 0;
-    if (open.length === 0 && (isLate || !isMissing)) {
+    if (open.length === 0 && (isLate || !this.waitsForPeer())) {
       // The other nodes have accepted writes while this node waited for a peer.
       if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.until);
       // No ready peer is left. This node must not become ready alone.
@@ -156,6 +156,15 @@ export class Readiness {
     const [peer] = open;
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
     return this.state === state ? state : this.state;
+  }
+
+  /** Whether a node that is not merged yet may be reachable, and may hold acknowledged writes. */
+  private waitsForPeer(): boolean {
+    const { core } = this;
+    if (core.peers.all().some((peer) => peer.presence === 'up' && cannotBeMergedYet(peer))) return true;
+    // This node is among the remaining voters, because its previous process may have been part of a quorum (S2).
+    const remaining = this.voters - core.voters((peer) => !cannotBeMergedYet(peer)).length;
+    return !this.isDiscovered && remaining >= core.acks.needed;
   }
 
   private withGoals(until: number): JoinState {

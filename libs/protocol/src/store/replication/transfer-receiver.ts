@@ -217,7 +217,8 @@ export class TransferReceiver {
     for (const peer of this.wanted) {
       this.wanted.delete(peer);
       if (!isTogether(peer)) continue;
-      if (this.lacks(peer)) return this.begin(peer, this.core.state);
+      // The last clock of the peer may be old, for example after a pause. A joining node must not rely on it (S7).
+      if (!this.core.hasStore || this.lacks(peer)) return this.begin(peer, this.core.state);
       this.listener.pulled(peer);
     }
   }

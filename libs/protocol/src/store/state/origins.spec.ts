@@ -65,6 +65,7 @@ describe('counters', () => {
       fleet.give(a, { type: 'message', from: b.info.incarnation, message });
     give({
       type: 'clock',
+      isFull: true,
       replicas,
       clock,
       ahead: 0,

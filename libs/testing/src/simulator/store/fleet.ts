@@ -77,6 +77,7 @@ export class StoreFleet implements Checker {
     const node: StoreNode = new StoreNode(process, machine, {
       scheduler: world.scheduler,
       network,
+      trace: world.trace,
       isDiscoveryComplete: implementation.isDiscoveryComplete,
       options: settings.options,
       voters: voters && new Set(voters),
@@ -185,7 +186,7 @@ export class StoreFleet implements Checker {
       if (change.type === 'deleted' && change.expired)
         this.wallMax = Math.max(this.wallMax, node.host.wall());
       if (change.type === 'written' && this.phase.isCurrent(change.key))
-        this.memoryOf(node).show(this.wordsOf(change.value));
+        this.memoryOf(node).show(this.wordsOf(change.value), this.world.scheduler.now);
       for (const checker of this.checkers) checker.changed?.(node, change);
       return;
     }
@@ -206,7 +207,7 @@ export class StoreFleet implements Checker {
   private remember(node: StoreNode): void {
     const memory = this.memoryOf(node);
     for (const [key, text] of this.content(node, 0))
-      if (this.phase.isCurrent(key)) memory.show(text.split(' '));
+      if (this.phase.isCurrent(key)) memory.show(text.split(' '), this.world.scheduler.now);
   }
 
   /** Whether the entry of this key has expired on any wall clock. */

@@ -9,6 +9,7 @@ import type { Scheduler } from '../scheduler.js';
 import type { Host } from '../host.js';
 import type { Network } from '../network.js';
 import type { Process } from '../process.js';
+import type { Trace } from '../trace.js';
 import { DataLinks, HOP_MS } from '../data-links.js';
 import type { StoreImplementation, StoreUnderTest } from './store-implementation.js';
 
@@ -19,6 +20,7 @@ const STALLED_TICKS = 2_000;
 export interface StoreContext {
   readonly scheduler: Scheduler;
   readonly network: Network;
+  readonly trace?: Trace | undefined;
   readonly isDiscoveryComplete: StoreImplementation['isDiscoveryComplete'];
   readonly options: StoreOptions;
   readonly voters: ReadonlySet<string> | undefined;
@@ -130,10 +132,11 @@ export class StoreNode {
   }
 
   private count(): void {
-    const { quorum, members } = this.process.view();
+    const { quorum, expected, members } = this.process.view();
     const present = members.filter(({ status }) => status !== 'down' && status !== 'left');
     this.replica.counted(
       quorum,
+      expected,
       present.map(({ node }) => node),
     );
   }
@@ -166,6 +169,14 @@ export class StoreNode {
   }
 
   private follow(input: StoreInput): void {
+    if (input.type === 'message' && this.context.trace?.showsMessages)
+      this.context.trace.note(
+        this.context.scheduler.now,
+        this.process,
+        'store got',
+        input.from,
+        input.message,
+      );
     if (input.type === 'peerUp') this.up.set(input.node.incarnation, input.node);
     if (input.type === 'peerDown') this.up.delete(input.node.incarnation);
     if (input.type === 'linkOpened') this.linked.set(input.peer.incarnation, input.peer);

@@ -18,12 +18,14 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
   /** An old word that the other node has and this one lacks. */
   function lacking(node: StoreNode, other: StoreNode): string | undefined {
     const { held } = fleet.memoryOf(node);
-    const theirs = fleet.memoryOf(other).held;
+    const { heldSince } = fleet.memoryOf(other);
+    // The other node may have received an old word just now, after it was copied.
+    const before = Math.max(node.process.startedAt, fleet.world.scheduler.now - MERGED_MS);
     for (const { word, key, at } of fleet.operations.writes.values())
       if (
         at < node.process.startedAt - OLD_MS &&
         fleet.phase.isWhole(key) &&
-        theirs.has(word) &&
+        (heldSince.get(word) ?? Infinity) < before &&
         !held.has(word)
       )
         return `${word} of ${key}`;
