@@ -2,3 +2,4 @@
 export { contactRegistry } from './discovery/contact-table.js';
 export { leaseServer } from './lease/postgres-lease.js';
 export { entryStore } from './store/entry-store.js';
+export { EntryTable } from './store/entry-table.js';

@@ -4,7 +4,7 @@ import { Logger } from '@nestjs/common';
 import { Client, Pool } from 'pg';
 import postgresJs from 'postgres';
 import type { ClusterStore, StoreEngine, StoreEngineChange, StoreEngineSource } from '@nest-cluster/core';
-import { entryStore } from '@nest-cluster/postgres/internal';
+import { entryStore, EntryTable } from '@nest-cluster/postgres/internal';
 import { ClusterTestingModule, storeConformance } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { execute, isInstalled, PostgresServer, Proxy, startPgBouncer, urlOf } from './postgres-server.js';
@@ -98,6 +98,46 @@ const signal = () => AbortSignal.timeout(30_000);
     const failOver = 'If a standby of PostgreSQL takes over, the last writes to the store may be lost.';
     await until('the standby is connected', async () => (await limitsNow()).includes(failOver));
     expect(await limitsNow()).toEqual(['best-effort', failOver, power]);
+  });
+
+  it('reads no other rows for a write, although its plan was made for an empty table', async () => {
+    const pool = new Pool({ connectionString: urlOf(server.port), max: 1 });
+    closing.push(() => pool.end());
+    await pool.query('create schema young');
+    const query = async (text: string, values: readonly string[] = []) =>
+      (
+        await pool.query({
+          text,
+          values: [...values],
+          rowMode: 'array',
+          name: values.length > 2 ? 'write' : '',
+        })
+      ).rows;
+    const table = new EntryTable({ query }, 'young', 'cluster');
+    const write = async (key: string, expected: number | 'absent' = 'absent') =>
+      (await table.write([{ key, bytes: Buffer.from('v'), expected }], 'writer')).revisions.get(key);
+    const rowsRead = async () => {
+      const sql = `select seq_tup_read + idx_tup_fetch from pg_stat_xact_user_tables where schemaname = 'young'`;
+      return Number((await query(sql))[0]?.[0]);
+    };
+    const revision = await write('first');
+    for (let key = 0; key < 300; key++) await write(`key ${key}`);
+
+    await query('begin');
+    const before = await rowsRead();
+    expect(await write('first', revision)).toBeDefined();
+    expect((await rowsRead()) - before).toBeLessThan(10);
+    await query('commit');
+  });
+
+  it('does not create an entry for a write that expects one', async () => {
+    const cluster = randomUUID();
+    const engine = await connect(cluster);
+    for (const bytes of [Buffer.from('v'), null]) {
+      const result = await engine.write({ key: `key ${bytes?.length}`, bytes, expected: 7 }, signal());
+      expect(result).toEqual({ type: 'conflict', revision: undefined });
+    }
+    expect((await listOf(engine)).entries.size).toBe(0);
   });
 
   it('takes the first writes of several nodes at the same time', async () => {

@@ -148,6 +148,9 @@ function statements(table: string) {
   const identity = eraOf(table);
   const count = '$5::text::int';
   const list = (parameter: string) => `string_to_array(${parameter}::text, ' ', '-')`;
+  /** The item of a list that belongs to a new row. Its revision tells the place. */
+  const item = (parameter: string, row: string) =>
+    `(select ${list(parameter)})[${row}.revision - (select latest - ${count} from head)]`;
   return {
     // A limit that the planner does not know makes it read the rows in the order of the index. Without statistics, it would
     // sort all later rows for each page.
@@ -166,35 +169,29 @@ function statements(table: string) {
     read: `select pg_is_in_recovery()::text as standby, revision::text as revision, encode(bytes, 'base64') as bytes
       from (select 1) as one left join ${table}
       on cluster = $1::text and key = decode($2::text, 'base64') and bytes is not null`,
+    // Only `on conflict` always uses the index. The plan of an update is made while the table is small, and reads all rows.
+    // An entry that is expected and has no row gets that of a deleted one. A row that was inserted has no `xmax`.
     // The last columns apply to the whole transaction: its commit waits for the disk, and nodes are notified.
-    write: `with input as (
-        select decode(key, 'base64') as key, decode(bytes, 'base64') as bytes, expected, place
-        from unnest(${list('$2')}, ${list('$3')}, ${list('$4')})
-          with ordinality as lists (key, bytes, expected, place)),
-      head as (
+    write: `with head as (
         insert into ${table} as head (cluster, key, revision, latest, previous, trimmed)
         select $1::text, '', null::bigint, now + ${count}, now, now from (select ${clock} as now) as clock
         on conflict (cluster, key) do update
         set previous = head.latest, latest = greatest(head.latest, ${clock}) + ${count}
         returning latest, previous),
-      created as (
+      written as (
         insert into ${table} as entry (cluster, key, revision, bytes)
-        select $1::text, key, head.latest - ${count} + place, bytes from head, input
-        where expected = 'absent'
-        on conflict (cluster, key) do update set revision = excluded.revision, bytes = excluded.bytes
-        where entry.bytes is null and entry.revision <= $7::text::bigint
-        returning key, revision),
-      replaced as (
-        update ${table} as entry set revision = head.latest - ${count} + place, bytes = input.bytes from head, input
-        where cluster = $1::text and entry.key = input.key and entry.bytes is not null
-          and entry.revision::text = expected
-        returning entry.key, entry.revision),
-      written as (select * from created union all select * from replaced)
+        select $1::text, decode(key, 'base64'), head.latest - ${count} + place,
+          case when expected = 'absent' then decode(bytes, 'base64') end
+        from head, unnest(${list('$2')}, ${list('$3')}, ${list('$4')}) with ordinality as input (key, bytes, expected, place)
+        on conflict (cluster, key) do update set revision = excluded.revision, bytes = decode(${item('$3', 'excluded')}, 'base64')
+        where ${item('$4', 'excluded')} = case when entry.bytes is not null then entry.revision::text
+          when entry.revision <= $7::text::bigint then 'absent' end
+        returning key, revision, xmax <> 0 or ${item('$4', 'entry')} = 'absent' as is_written)
       select ${identity} as identity, latest::text as latest, previous::text as previous,
         encode(key, 'base64') as key, revision::text as revision,
         set_config('synchronous_commit', 'on', true) as durability,
-        (select pg_notify('${STORE_CHANNEL}', $6::text)::text where exists (select from written)) as notified
-      from head left join written on true`,
+        (select pg_notify('${STORE_CHANNEL}', $6::text)::text where exists (select from written where is_written)) as notified
+      from head left join written on is_written`,
     trim: `with head as (select from ${table} where cluster = $1::text and key = '' for update),
       old as (
         delete from ${table} as entry using head
