@@ -1,7 +1,7 @@
 /**
  * Selects the member for the next periodic probe: one per interval, independent of the cluster size (M6).
  * Chooses the longest silent one of the next few in random order, so a small cluster detects silence within
- * one round (M3).
+ * one round (M3). If even that member has just sent a message, such as a vote, every second probe is left out.
  */
 import type { Probes } from './probes.js';
 import { choose } from '../choose.js';
@@ -16,6 +16,7 @@ const FURTHER_PROBES = 8;
 
 export class Prober {
   private cursor = 0;
+  private hasSkipped = false;
 
   constructor(
     private readonly context: MembershipContext,
@@ -40,7 +41,10 @@ export class Prober {
     const { timers, step, options } = this.context;
     timers.at(step.mono + inMs, () => {
       const target = this.next();
-      if (target) this.probes.begin(target, 'scheduled');
+      // Probes also carry claims and compare views, so they never stop.
+      const isFresh = target !== null && step.mono - target.receivedAt < options.probeIntervalMs;
+      this.hasSkipped = isFresh && !this.hasSkipped;
+      if (target && !this.hasSkipped) this.probes.begin(target, 'scheduled');
       this.setTurn(options.probeIntervalMs * this.health.factor());
     });
   }

@@ -152,7 +152,7 @@ describe('M5 and D4: leaving', () => {
 });
 
 describe('M6: load', () => {
-  it.each([3, 10, 40])('is one probe per interval and node among %i idle nodes', (count) => {
+  it.each([10, 40])('is one probe per interval and node among %i idle nodes', (count) => {
     const cluster = new VirtualCluster();
     const nodes = cluster.settle(count);
     cluster.run(60_000);
@@ -161,6 +161,15 @@ describe('M6: load', () => {
       expect(node.sent.get('probe')).toBeLessThanOrEqual(121);
       expect(node.sent.get('probe')).toBeGreaterThan(118);
     }
+  });
+
+  it.each([2, 3])('is lower among %i nodes, which hear from each other anyway', (count) => {
+    const cluster = new VirtualCluster();
+    const nodes = cluster.settle(count);
+    cluster.run(60_000);
+    const probes = nodes.map(({ sent }) => sent.get('probe') ?? 0);
+    expect(Math.min(...probes)).toBeGreaterThanOrEqual(59);
+    expect(probes.reduce((sum, each) => sum + each)).toBeLessThan(count * 100);
   });
 });
 
