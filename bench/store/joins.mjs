@@ -12,8 +12,6 @@ const WRITES = { lanes: 4, perSecond: 1_000, ms: 3_000 };
 const PAUSE_MS_MAX = 20;
 const ENTRY_BYTES_MAX = 230;
 const IDLE_SECONDS = 10;
-/** An idle node sends its clock to each of its two peers every 2.5 s. */
-const CLOCKS_PER_SECOND = 2 / 2.5;
 
 export async function measureJoins({ quick, peers: withPeers }, row) {
   for (const size of quick ? SIZES.slice(0, 1) : SIZES)
@@ -53,11 +51,10 @@ async function idle([node], count, row) {
   const before = await costs();
   await pause(IDLE_SECONDS * 1_000);
   const [micros, bytes] = (await costs()).map((cost, index) => (cost - before[index]) / IDLE_SECONDS);
-  const perClock = bytes / CLOCKS_PER_SECOND;
-  row(`equal stores of ${k(count)} keys compare in`, {
-    figure: `${Math.round(perClock)} bytes`,
+  row(`equal stores of ${k(count)} keys send`, {
+    figure: `${Math.round(bytes)} bytes/s`,
     baseline: `idle: ${(micros / 1_000).toFixed(1)} ms CPU/s`,
-    ratio: perClock / 1_024,
+    ratio: bytes / 1_024,
     atMost: 1,
   });
 }

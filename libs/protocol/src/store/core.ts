@@ -86,6 +86,14 @@ export class Core {
     this.effects.push({ type: connected ? 'connected' : 'disconnected', node: peer.node });
   }
 
+  /** Both replicas know everything in the last clock of the other. */
+  isInSync(peer: Peer): boolean {
+    const { origins, knowledge } = this.state;
+    const isEqual =
+      origins.coveredBy(peer.clock) && origins.covers(peer.clock) && peer.ahead === knowledge.digest;
+    return isTogether(peer) && this.phase === 'ready' && peer.phase === 'ready' && isEqual;
+  }
+
   /** Peers that count for a quorum. */
   voters(which: (peer: Peer) => boolean): Peer[] {
     return this.peers.where((peer) => peer.votes && which(peer));

@@ -65,7 +65,7 @@ export type RefusalCode =
 
 /** Messages between replicas. */
 export type StoreMessage =
-  /** The identity and the clock of the sender. Sent when a link opens and every `clockIntervalMs` (S8). */
+  /** The identity and the clock of the sender. Sent when a link opens and every `clockIntervalMs` while it changes (S8). */
   | {
       readonly type: 'clock';
       /** The sender itself first. */
@@ -86,7 +86,7 @@ export type StoreMessage =
       readonly recovery: RecoveryMode;
       /** Hybrid time of the choice of the mode. The latest choice wins on all nodes. */
       readonly recoveryTime: number;
-      /** True requests a clock in return. */
+      /** True requests a clock in return: a full one, if this one is full. */
       readonly reply: boolean;
     }
   /**

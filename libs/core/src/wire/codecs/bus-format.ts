@@ -1,7 +1,7 @@
 /**
  * Messages between applications over the bus (B1, B2). A bus frame is one byte that names the channel,
  * followed by messages: a type byte, then the fields in a fixed order. Their order, and that of the types, is the
- * wire format of version 4.
+ * wire format.
  */
 import type { ClusterErrorCode } from '@nest-cluster/protocol';
 import type { EncodedParts } from './value-encoder.js';

@@ -42,7 +42,7 @@ export type HandshakeFrame =
   | { readonly type: 'drop' }
   | { readonly type: 'rejected'; readonly reason: RejectionReason; readonly detail: string };
 
-export const VERSIONS: Versions = { min: 4, max: 4 };
+export const VERSIONS: Versions = { min: 5, max: 5 };
 
 const REJECTIONS = [
   'handshakeInvalid',

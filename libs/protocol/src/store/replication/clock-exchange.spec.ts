@@ -39,21 +39,41 @@ describe('a clock', () => {
       fleet.run(200);
     }
     fleet.run(10_000);
-    const seen = clocks(fleet, 60_000);
+    const seen: MessageOf<'clock'>[] = [];
+    for (let second = 0; second < 60; second++) {
+      fleet.set(fleet.at(0), 'k', 'v');
+      seen.push(...clocks(fleet, 1_000));
+    }
     expect(seen.length).toBeGreaterThan(20);
     const long = seen.filter(({ clock }) => clock.length > 3);
     expect(long.length).toBeLessThanOrEqual(seen.length / 4);
     for (const { clock } of long) expect(clock.length).toBeGreaterThanOrEqual(30);
   });
 
-  it('is sent rarely without writes, and in each round with writes', () => {
+  it('is not sent between equal stores, and in each round with writes', () => {
     const fleet = Fleet.ready(3);
     fleet.run(10_000);
     const calm = clocks(fleet, 10_000).length;
     fleet.set(fleet.at(0), 'k', 'v');
     const busy = clocks(fleet, 1_600).length;
-    expect(calm).toBeLessThanOrEqual(6 * 5);
+    expect(calm).toBe(0);
     expect(busy).toBeGreaterThanOrEqual(6 * 2);
+  });
+
+  it('is repeated until the peer agrees, however many are lost', () => {
+    const fleet = Fleet.ready(2);
+    const [a, b] = [fleet.at(0), fleet.at(1)];
+    fleet.run(10_000);
+    fleet.faults.loss = 1;
+    fleet.set(a, 'k', 'v');
+    fleet.give(b, { type: 'recovery', mode: 'manual' });
+    fleet.run(30_000);
+    fleet.faults.loss = 0;
+    fleet.run(30_000);
+    expect(fleet.get(b, 'k')).toBe('v');
+    for (const { machine } of [a, b])
+      expect(machine.status()).toMatchObject({ recovery: 'manual', replicas: { inSync: 1 } });
+    expect(clocks(fleet, 10_000)).toEqual([]);
   });
 
   it('may be lost, because the next one has the same effect (S2)', () => {
@@ -93,12 +113,12 @@ describe('anti-entropy (S8)', () => {
     expect([b, c].map((site) => fleet.get(site, 'k'))).toEqual(['v', 'v']);
   });
 
-  it('sends few messages without writes, whatever the size of the store', () => {
+  it('sends nothing without writes, whatever the size of the store', () => {
     const fleet = Fleet.ready(3);
     for (let at = 0; at < 5_000; at++) fleet.set(fleet.at(at % 3), `k${at}`, 'v');
-    fleet.run(3_000);
+    fleet.run(5_000);
     const before = fleet.sent;
     fleet.run(10_000);
-    expect(fleet.sent - before).toBeLessThanOrEqual(3 * 2 * 21);
+    expect(fleet.sent - before).toBe(0);
   });
 });

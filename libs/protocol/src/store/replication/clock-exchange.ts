@@ -1,6 +1,6 @@
 /**
- * The anti-entropy of the store (S8): replicas exchange clocks on contact and every `clockIntervalMs`. Replicas with equal
- * clocks have equal stores. New writes are not fetched while they may still arrive from their writer.
+ * The anti-entropy of the store (S8): replicas exchange clocks on contact, and every `clockIntervalMs` while they change.
+ * Replicas with equal clocks have equal stores, and send each other nothing. New writes are not fetched while they may still arrive from their writer.
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
@@ -20,7 +20,7 @@ export type ClockMessage = MessageOf<'clock'>;
  */
 const FULL_ROUNDS = 20;
 const ORIGINS_PER_ROUND = 8;
-/** Number of rounds between clocks without changes. This keeps the cost of an idle store low. */
+/** Number of rounds between clocks without changes, for peers that differ. A store without such peers skips the rounds in between. */
 const CALM_ROUNDS = 5;
 
 export interface ClockListener {
@@ -69,7 +69,18 @@ export class ClockExchange {
     this.beginRound();
     for (const peer of this.core.peers.where(isTogether)) this.compare(peer, false);
     this.stream.resumeAll();
-    if (this.round % CALM_ROUNDS === 0 || !this.isCalm()) this.sendRound();
+    if (!this.isCalm()) return this.sendRound();
+    const differing = this.core.peers.where((peer) => peer.link === 'open' && !this.agrees(peer));
+    if (differing.length > 0 && this.round % CALM_ROUNDS === 0) this.sendRound(differing, true);
+    // Ticks also notice that entries have expired after a step of the wall clock (S5).
+    if (differing.length === 0 && this.core.state.entries.expiry.size === 0)
+      this.nextRound = mono + CALM_ROUNDS * this.core.options.clockIntervalMs;
+  }
+
+  /** The store or its peers may have changed, so no further round is skipped. */
+  wake(): void {
+    const at = this.core.now.mono + this.core.options.clockIntervalMs;
+    if (at < this.nextRound && this.nextRound < Infinity) this.nextRound = at;
   }
 
   /** Sends changes of `linkedJoiners` immediately. Joining voters need them to find a group that may start a store (S7). */
@@ -103,7 +114,7 @@ export class ClockExchange {
     // Not a member yet, or a process that has left and still runs. It must not connect the sides of a partition (P4).
     if (peer.presence === 'unknown') return;
     this.listener.clockReceived(peer, message, !hadSide);
-    if (isFirst || message.reply) this.sendClock([peer], false);
+    if (isFirst || message.reply) this.sendClock([peer], false, message.isFull);
     const { origins } = this.core.state;
     this.stream.acked(peer, this.core.self.generation, counterIn(peer.clock, origins.self.index));
     if (!isTogether(peer)) return;
@@ -140,6 +151,7 @@ export class ClockExchange {
     // Acknowledgements from its time as a joining node count from now on (S2).
     if (isOther) this.core.acks.review();
     peer.side = message.side;
+    peer.recoveryTime = message.recoveryTime;
     peer.linkedJoiners = new Set(message.linkedJoiners);
     peer.decrees = new Map(message.decrees.map(({ id, state }) => [id, state]));
   }
@@ -179,18 +191,28 @@ export class ClockExchange {
     for (const origin of this.core.state.origins.list) origin.beginRound();
   }
 
-  private sendRound(): void {
-    const peers = this.core.peers.where(({ link }) => link === 'open');
+  private sendRound(peers = this.core.peers.where(({ link }) => link === 'open'), reply = false): void {
     const isFull = this.round >= this.fullAt;
     const { length } = this.core.state.origins.list;
     if (isFull) this.fullAt = this.round + Math.max(FULL_ROUNDS, length / ORIGINS_PER_ROUND);
     this.joinersSent = this.linkedJoiners().join();
-    this.sendClock(peers, false, isFull);
+    this.sendClock(peers, reply, isFull);
   }
 
   private isCalm(): boolean {
     const { phase, state } = this.core;
     return phase === 'ready' && state.origins.list.every(({ news }) => news === 0);
+  }
+
+  /** Whether the last clock of the peer equals this node's, and both streams work. */
+  private agrees(peer: Peer): boolean {
+    return (
+      this.core.isInSync(peer) &&
+      peer.isStreaming &&
+      !peer.inbox.isLost &&
+      peer.side?.incarnation === this.side().incarnation &&
+      peer.recoveryTime === this.listener.recovery().time
+    );
   }
 
   private linkedJoiners(): Incarnation[] {

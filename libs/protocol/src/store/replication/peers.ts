@@ -60,6 +60,8 @@ export interface Peer {
   aheadTaken: number;
   /** The smallest replica of its side. */
   side: Replica | undefined;
+  /** Hybrid time at which its mode of recovery was chosen. */
+  recoveryTime: number;
   /** Voters that are not ready and linked to the peer (S7). */
   linkedJoiners: ReadonlySet<Incarnation>;
   decrees: ReadonlyMap<string, DecreeState>;
@@ -171,6 +173,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     ahead: 0,
     aheadTaken: 0,
     side: undefined,
+    recoveryTime: 0,
     linkedJoiners: new Set(),
     decrees: new Map(),
     inbox: new StreamInbox(),
