@@ -1,5 +1,6 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { monotonicMs } from '../ports/clock.js';
+import { NODE_RUNTIME } from '../ports/runtime.js';
 import { DeadlineTimer } from './deadline-timer.js';
 
 function block(ms: number): void {
@@ -24,6 +25,17 @@ describe('DeadlineTimer', () => {
       timer.set(start + 10);
     });
     expect(monotonicMs() - start).toBeLessThan(800);
+  });
+
+  it('is postponed by `move`, and not by `set`', () => {
+    const delays: number[] = [];
+    const after = (ms: number) => (delays.push(ms), () => undefined);
+    const timer = new DeadlineTimer(() => undefined, { ...NODE_RUNTIME, mono: () => 0, after });
+    timer.set(Infinity);
+    timer.set(300);
+    timer.set(400);
+    timer.move(500);
+    expect(delays).toEqual([300, 500]);
   });
 
   it('never fires after `clear`', async () => {

@@ -9,8 +9,10 @@ import { NODE_RUNTIME, type Cancel, type Runtime } from '../ports/runtime.js';
 
 /** More delay than this counts as a pause, in milliseconds. */
 const LATE_MS = 50;
-/** Longest delay, in milliseconds. A wrong deadline cannot stop the control loop for longer. */
-const WAIT_MAX_MS = 1_000;
+/** Longest delay, in milliseconds. A wrong deadline cannot stop a state machine for longer. */
+const WAIT_MAX_MS = 5_000;
+/** `move` keeps a timer that is early by less than this, in milliseconds. */
+const EARLY_MS = 20;
 
 /** A resettable timer for the next deadline. */
 export class DeadlineTimer {
@@ -25,12 +27,18 @@ export class DeadlineTimer {
 
   /** Fires at `deadline` of the monotonic clock, or earlier. The callback must check the clock. */
   set(deadline: number): void {
-    if (this.deferred !== undefined || (this.timer !== undefined && this.due <= deadline)) return;
+    if (this.deferred !== undefined || this.due <= deadline) return;
     this.timer?.();
     const now = this.runtime.mono();
     // Keep the exact deadline, so setting it again is a no-op.
     this.due = Math.min(Math.max(deadline, now), now + WAIT_MAX_MS);
     this.timer = this.runtime.after(Math.ceil(this.due - now), this.expired);
+  }
+
+  /** Like `set`, but also postpones the timer. This saves a wake-up, and is too slow for deadlines that change with each write. */
+  move(deadline: number): void {
+    if (this.timer !== undefined && deadline > this.due + EARLY_MS) this.clear();
+    this.set(deadline);
   }
 
   /** Cancels it. */

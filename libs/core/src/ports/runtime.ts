@@ -8,6 +8,8 @@ import { monotonicMs, readClocks } from './clock.js';
 /** Longest delay of a Node timer, in milliseconds. A longer one fires at once. */
 export const TIMER_MAX_MS = 2 ** 31 - 1;
 
+const EARLY_MS = 5;
+
 /** Cancels a timer. No-op once it has fired. */
 export type Cancel = () => void;
 
@@ -49,11 +51,29 @@ export const NODE_RUNTIME: Runtime = {
   turnEnd: (act) => process.nextTick(act),
 };
 
+/** Periodic checks run at multiples of this monotonic time, in milliseconds. An idle process then wakes up once for all of them. */
+export const GRID_MS = 500;
+
+/** Calls `act` at each multiple of `ms` on the monotonic clock, until cancelled. `ms` is a multiple of `GRID_MS`. */
+export function onGrid(ms: number, act: () => void, runtime: Pick<Runtime, 'mono' | 'after'>): Cancel {
+  let cancel: Cancel;
+  const arm = (): void => {
+    const leftMs = ms - (runtime.mono() % ms);
+    // Timers of Node may fire a millisecond early.
+    cancel = runtime.after(Math.ceil(leftMs < EARLY_MS ? leftMs + ms : leftMs), () => {
+      arm();
+      act();
+    });
+  };
+  arm();
+  return () => cancel();
+}
+
 /** Runtime of work that must not keep the process running. */
 export type BackgroundRuntime = Pick<Runtime, 'clocks' | 'random' | 'after'>;
 
 /** Node's clocks, and timers that do not keep the process running. */
-export const BACKGROUND_RUNTIME: BackgroundRuntime = {
+export const BACKGROUND_RUNTIME: BackgroundRuntime & Pick<Runtime, 'mono'> = {
   ...NODE_RUNTIME,
   after: (ms, act) => {
     const timer = setTimeout(act, Math.min(Math.max(Math.ceil(ms), 0), TIMER_MAX_MS)).unref();

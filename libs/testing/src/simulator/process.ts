@@ -197,7 +197,7 @@ export class Process {
   private take(input: NodeInput): void {
     this.driver.feed(input);
     if (input.type === 'leave') this.closeLinks();
-    this.timer.set(this.driver.nextDeadline());
+    this.timer.move(this.driver.nextDeadline());
   }
 
   /** All pending messages about the leave were sent (M5). */

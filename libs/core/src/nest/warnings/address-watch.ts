@@ -5,13 +5,14 @@
 import type { Address } from '@nest-cluster/protocol';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { parseContactPoint } from '../../ports/contact-point.js';
+import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
 import { addressNow } from '../options/node-address.js';
 
 /** Interval of the checks, in milliseconds. */
 const CHECK_MS = 2_000;
 
 export class AddressWatch {
-  private timer: NodeJS.Timeout | undefined;
+  private cancel: Cancel | undefined;
 
   constructor(
     private readonly plane: Pick<ControlPlane, 'view' | 'move'>,
@@ -23,11 +24,11 @@ export class AddressWatch {
 
   start(): void {
     this.stop();
-    this.timer = setInterval(() => this.check(), CHECK_MS).unref();
+    this.cancel = onGrid(CHECK_MS, () => this.check(), BACKGROUND_RUNTIME);
   }
 
   stop(): void {
-    clearInterval(this.timer);
+    this.cancel?.();
   }
 
   private check(): void {

@@ -8,6 +8,7 @@ import { isUp, type NodeInfo } from '@nest-cluster/protocol';
 import type { TopicHandler } from '../../planes/index.js';
 import { monotonicMs, wallMs } from '../../ports/clock.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
+import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { OWN_BUS } from '../tokens.js';
@@ -37,7 +38,7 @@ interface AskingBus {
 
 @Injectable()
 export class ClockWatch {
-  private timer: NodeJS.Timeout | undefined;
+  private cancel: Cancel | undefined;
   private asked = 0;
   /** Monotonic time of the next query if all clocks are known. */
   private nextAt = 0;
@@ -52,20 +53,17 @@ export class ClockWatch {
 
   start(plane: Pick<ControlPlane, 'view'>): void {
     this.stop();
-    this.askLater(plane);
+    this.cancel = onGrid(FIRST_ASK_MS, () => this.askDue(plane), BACKGROUND_RUNTIME);
   }
 
   stop(): void {
-    clearTimeout(this.timer);
+    this.cancel?.();
     this.warnings.clearAll('CLUSTER_CLOCKS_DIFFER');
   }
 
-  private askLater(plane: Pick<ControlPlane, 'view'>): void {
-    this.timer = setTimeout(() => {
-      // Other checks report a node that does not answer.
-      for (const other of this.due(plane)) this.ask(other, plane).catch(() => undefined);
-      this.askLater(plane);
-    }, FIRST_ASK_MS).unref();
+  private askDue(plane: Pick<ControlPlane, 'view'>): void {
+    // Other checks report a node that does not answer.
+    for (const other of this.due(plane)) this.ask(other, plane).catch(() => undefined);
   }
 
   /** The nodes to ask now: two, because one wrong clock is noticed among three. */

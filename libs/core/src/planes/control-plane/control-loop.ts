@@ -73,6 +73,7 @@ export class ControlLoop {
   }
 
   input(input: NodeInput): void {
+    this.checkLag();
     this.driver.feed(input);
     this.afterChange();
   }
@@ -168,19 +169,24 @@ export class ControlLoop {
   }
 
   private onTimer(): void {
+    this.checkLag();
     const now = monotonicMs();
-    const lagMs = this.lag.check(now);
-    if (lagMs !== undefined) this.driver.feed({ type: 'mainThread', lagMs });
     if (this.driver.nextDeadline() <= now) this.driver.feed({ type: 'tick' });
     if (this.leaving && this.leaving.deadline <= now) this.leaving.end();
     this.afterChange();
+  }
+
+  /** Runs whenever this thread is awake, so it rarely needs a timer of its own. */
+  private checkLag(): void {
+    const lagMs = this.lag.check(monotonicMs());
+    if (lagMs !== undefined) this.driver.feed({ type: 'mainThread', lagMs });
   }
 
   /** Queues an update if anything changed, and sets the timer for the next deadline. */
   private afterChange(): void {
     if (this.phase === 'over') return;
     if (this.phase === 'joined') this.updates.setView(this.driver.view());
-    this.timer.set(
+    this.timer.move(
       Math.min(
         this.updates.flush(),
         this.driver.nextDeadline(),

@@ -1,50 +1,59 @@
-import { BEAT_MS, LagWatch } from './lag-watch.js';
+import { BEAT_MS, CHECK_MS, LagWatch } from './lag-watch.js';
 import { LeaseCell } from './lease-cell.js';
 
-/** Calls `check` every `everyMs` until `end`, and returns the reported lags. */
-function lookOn(watch: LagWatch, from: number, end: number, everyMs = BEAT_MS): number[] {
-  const reported: number[] = [];
-  for (let now = from; now <= end; now += everyMs) {
-    const lag = watch.check(now);
-    if (lag !== undefined) reported.push(lag);
-  }
-  return reported;
-}
-
 describe('LagWatch in a worker', () => {
-  const started = () => {
-    const cell = new LeaseCell();
-    const watch = new LagWatch(cell);
-    watch.begin(0);
-    return { cell, watch };
-  };
+  let cell: LeaseCell;
+  let watch: LagWatch;
+  let now: number;
+
+  beforeEach(() => {
+    cell = new LeaseCell();
+    watch = new LagWatch(cell);
+    now = 0;
+    watch.begin(now);
+  });
+
+  /** Checks at each deadline until `end`, and returns the reported lags. */
+  function runUntil(end: number, mainThread: 'running' | 'blocked'): number[] {
+    const reported: number[] = [];
+    while (watch.nextDeadline() <= end) {
+      now = watch.nextDeadline();
+      if (mainThread === 'running') cell.heartbeat(now - (now % BEAT_MS));
+      const lag = watch.check(now);
+      if (lag !== undefined) reported.push(lag);
+    }
+    return reported;
+  }
 
   it('reports nothing while heartbeats arrive', () => {
-    const { cell, watch } = started();
-    for (let now = BEAT_MS; now <= 5_000; now += BEAT_MS) {
-      cell.heartbeat();
+    expect(runUntil(10_000, 'running')).toEqual([]);
+    expect(watch.lagMs()).toBe(0);
+  });
+
+  it('needs no timer if the thread wakes up for a probe every 500 ms', () => {
+    for (now = 499; now < 10_000; now += 500) {
+      expect(watch.nextDeadline()).toBeGreaterThan(now);
+      cell.heartbeat(now - (now % BEAT_MS));
       expect(watch.check(now)).toBeUndefined();
     }
+  });
+
+  it('reports a growing lag in steps of 200 ms, and its end (L8)', () => {
+    expect(runUntil(1_600, 'blocked')).toEqual([350, 550, 750, 950, 1_150, 1_350]);
+    expect(runUntil(1_800, 'running')).toEqual([0]);
     expect(watch.lagMs()).toBe(0);
   });
 
-  it('reports a growing lag in steps of 250 ms, and its end (L8)', () => {
-    const { cell, watch } = started();
-    expect(lookOn(watch, 200, 1_600)).toEqual([400, 600, 800, 1_000, 1_400, 1_600]);
-    cell.heartbeat();
-    expect(watch.check(1_800)).toBe(0);
-    expect(watch.lagMs()).toBe(0);
-  });
-
-  it('does not report a pause of its own thread', () => {
-    const { cell, watch } = started();
-    cell.heartbeat();
-    watch.check(BEAT_MS);
-    cell.heartbeat();
-    watch.check(2 * BEAT_MS);
+  it('does not count a pause of its own thread', () => {
+    runUntil(3_000, 'running');
     // The whole process was paused for 10 s: no heartbeat and no check.
-    expect(watch.check(10_000)).toBeUndefined();
-    expect(watch.lagMs()).toBeLessThan(250);
+    expect(watch.check(now + 10_000)).toBeUndefined();
+    expect(watch.lagMs()).toBe(0);
+  });
+
+  it('reports a blocked main thread although its own checks are always late', () => {
+    for (let check = 0; check < 8; check++) watch.check(watch.nextDeadline() + CHECK_MS);
+    expect(watch.lagMs()).toBeGreaterThan(1_000);
   });
 });
 

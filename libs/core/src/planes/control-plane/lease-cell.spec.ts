@@ -49,9 +49,11 @@ describe('LeaseCell', () => {
   it('counts heartbeats through the memory', () => {
     const main = new LeaseCell();
     const loop = new LeaseCell(main.memory);
-    main.heartbeat();
-    main.heartbeat();
-    expect(loop.heartbeats()).toBe(2);
+    main.heartbeat(1_000.5);
+    expect(loop.sinceHeartbeat(1_300.5)).toBe(300);
+    // After 25 days, the time no longer fits into 31 bits.
+    main.heartbeat(2 ** 31 - 100);
+    expect(loop.sinceHeartbeat(2 ** 31 + 100)).toBe(200);
   });
 
   it('costs little more to read than the clocks (L2)', () => {

@@ -1,6 +1,6 @@
 /**
  * Memory shared by the control loop and the main thread: the end of this node's lease, its token, and the
- * heartbeats of the main thread. `isLeader()` reads this memory and the clocks, and sends no message (L2).
+ * last heartbeat of the main thread. `isLeader()` reads this memory and the clocks, and sends no message (L2).
  *
  * Times are whole microseconds, because only integers are loaded without tearing. They are rounded down, so
  * rounding never makes a lease longer (L1).
@@ -12,6 +12,7 @@ const UNTIL = 0;
 const WALL_UNTIL = 1;
 const TOKEN = 2;
 const BEATS_OFFSET = 24;
+const BEAT = 0;
 /** The low 32 bits of the token. Comparing them is faster than loading the whole token. */
 const TAG = 1;
 const BYTES = 32;
@@ -64,12 +65,13 @@ export class LeaseCell {
   }
 
   /** Heartbeat: the main thread makes progress (L8, M4). */
-  heartbeat(): void {
-    Atomics.add(this.beats, 0, 1);
+  heartbeat(mono: number): void {
+    Atomics.store(this.beats, BEAT, mono | 0);
   }
 
-  heartbeats(): number {
-    return Atomics.load(this.beats, 0);
+  /** Time since the last heartbeat, in milliseconds. Only the low 32 bits of the times are compared. */
+  sinceHeartbeat(mono: number): number {
+    return Math.max(0, ((mono | 0) - Atomics.load(this.beats, BEAT)) | 0);
   }
 }
 

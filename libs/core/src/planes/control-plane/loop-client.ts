@@ -4,6 +4,8 @@
  * node stops leading at once.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { monotonicMs } from '../../ports/clock.js';
+import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
 import type { LoopHost, OpenLoopHost } from './loop-host.js';
 import type { Command, LoopReport, LoopRequests, Update } from './loop-messages.js';
@@ -22,7 +24,7 @@ export class LoopClient {
   private readonly pending = new LoopCalls();
   private readonly port: MessagePort;
   private readonly host: LoopHost;
-  private readonly heartbeat: NodeJS.Timeout | undefined;
+  private readonly stopHeartbeat: Cancel | undefined;
   private hasEnded = false;
 
   constructor(
@@ -35,8 +37,9 @@ export class LoopClient {
     this.host = openHost({ config, cell: this.cell, port: port2 }, (cause) => this.die(cause));
     port1.on('message', (report: LoopReport) => this.receive(report));
     port1.on('messageerror', (cause) => this.die(cause));
-    if (config.thread === 'worker')
-      this.heartbeat = setInterval(() => this.cell.heartbeat(), BEAT_MS).unref();
+    const beat = (): void => this.cell.heartbeat(monotonicMs());
+    beat();
+    if (config.thread === 'worker') this.stopHeartbeat = onGrid(BEAT_MS, beat, BACKGROUND_RUNTIME);
   }
 
   request<Kind extends keyof LoopRequests>(
@@ -65,7 +68,7 @@ export class LoopClient {
 
   private finish(why: Error): void {
     this.hasEnded = true;
-    clearInterval(this.heartbeat);
+    this.stopHeartbeat?.();
     this.cell.clear();
     this.port.close();
     this.pending.abandon(why);

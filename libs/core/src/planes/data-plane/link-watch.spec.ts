@@ -1,5 +1,4 @@
 import type { Incarnation } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
 import { LinkWatch, type WatchedLink } from './link-watch.js';
 
 const peer = 'peer' as Incarnation;
@@ -7,6 +6,7 @@ const peer = 'peer' as Incarnation;
 describe('LinkWatch', () => {
   let now: number;
   let timer: { at: number; act: () => void } | undefined;
+  let bytesIn: number;
   let reports: string[];
   let watch: LinkWatch;
   let link: WatchedLink;
@@ -14,6 +14,7 @@ describe('LinkWatch', () => {
   beforeEach(() => {
     now = 0;
     timer = undefined;
+    bytesIn = 0;
     reports = [];
     const runtime = {
       mono: () => now,
@@ -22,7 +23,8 @@ describe('LinkWatch', () => {
         return () => (timer = undefined);
       },
     };
-    watch = new LinkWatch(runtime as unknown as Runtime, {
+    watch = new LinkWatch(runtime, {
+      traffic: () => [{ incarnation: peer, bytesIn, bytesOut: 0 }],
       ask: () => reports.push('ask'),
       isDead: () => reports.push('dead'),
     });
@@ -39,32 +41,64 @@ describe('LinkWatch', () => {
     }
   };
 
-  it('asks a peer that is silent for 1 s after a frame was sent, and reports the link after 4 s, repeatedly', () => {
+  it('asks a peer that is silent for 2 s, and reports the link after 5 s, repeatedly (W7)', () => {
     watch.sent(link);
-    pass(900);
+    pass(1_900);
     expect(reports).toEqual([]);
     pass(100);
     expect(reports).toEqual(['ask']);
     pass(3_000);
     expect(reports).toEqual(['ask', 'dead']);
-    pass(4_000);
+    pass(5_000);
     expect(reports).toEqual(['ask', 'dead', 'ask', 'dead']);
   });
 
-  it('needs no timer for a link without traffic, or after an answer', () => {
-    expect(timer).toBeUndefined();
-    watch.sent(link);
-    link.isAwaiting = false;
-    pass(500);
-    expect(timer).toBeUndefined();
+  it('also reports a link on which this node sends nothing (W7)', () => {
+    pass(5_000);
+    expect(reports).toEqual(['ask', 'dead']);
+  });
+
+  it('does not ask a peer that sends frames', () => {
+    for (let frame = 0; frame < 10; frame++) {
+      watch.sent(link);
+      pass(900);
+      watch.received(link);
+    }
     expect(reports).toEqual([]);
   });
 
-  it('does not report a closed link', () => {
+  it('asks one idle link per second, each in turn, and a used one at once', () => {
+    const links = [link, ...Array.from({ length: 19 }, (_, at) => watch.opened(`peer ${at}` as Incarnation))];
+    const asked = (): WatchedLink[] => links.filter(({ state }) => state === 'asked');
+    const all = new Set<WatchedLink>();
+    pass(1_000);
+    for (let second = 0; second < links.length; second++) {
+      pass(1_000);
+      expect(asked()).toHaveLength(1);
+      for (const each of asked()) all.add(each);
+      for (const each of asked()) watch.received(each);
+    }
+    expect(all.size).toBe(links.length);
+
+    for (const each of links.slice(0, 5)) watch.sent(each);
+    pass(1_000);
+    expect(asked()).toEqual(links.slice(0, 6));
+  });
+
+  it('keeps a link while a long frame arrives, and shows its sender that the link works', () => {
+    for (let second = 0; second < 20; second++) {
+      bytesIn += 1_000;
+      pass(1_000);
+    }
+    expect(reports).toEqual(Array.from({ length: 19 }, () => 'ask'));
+    pass(3_000);
+    expect(reports.at(-1)).toBe('dead');
+  });
+
+  it('needs no timer without links', () => {
     watch.sent(link);
     watch.closed(peer);
-    pass(10_000);
-    expect(reports).toEqual([]);
+    expect(timer).toBeUndefined();
   });
 
   it('does not report the link of a degraded peer, nor for 4 s after its recovery', () => {
@@ -72,15 +106,15 @@ describe('LinkWatch', () => {
     watch.setBlocked(peer, true);
     pass(20_000);
     watch.setBlocked(peer, false);
-    pass(3_900);
+    pass(4_900);
     expect(reports).toEqual(['ask']);
     pass(100);
     expect(reports).toEqual(['ask', 'dead']);
   });
 
   it('reports no link after a pause of this process', () => {
-    watch.sent(link);
+    pass(4_000);
     pass(10_000, 10_000);
-    expect(reports).toEqual([]);
+    expect(reports).toEqual(['ask']);
   });
 });

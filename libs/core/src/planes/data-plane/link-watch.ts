@@ -1,28 +1,32 @@
 /**
- * Detects open links that carry nothing, for example after a firewall has dropped a connection. TCP would
- * take a quarter of an hour. If this node has sent something and receives nothing for a second, it asks the peer
- * for an answer. A link without traffic costs nothing. A peer whose application is blocked is silent for that
- * reason, and keeps its link.
+ * Detects open links that carry nothing, for example after a firewall has dropped a connection (W7). TCP would take a quarter of an
+ * hour. If this node has sent something and the link is silent, it asks the peer for an answer. Of the idle links, each check asks only
+ * the one that has been silent for longest, so their cost does not grow with the cluster. A peer whose application is blocked is
+ * silent for that reason, and keeps its link.
  */
 import type { Incarnation } from '@nest-cluster/protocol';
-import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
+import type { TransportCounters } from '../../ports/transport.js';
 
-const CHECK_MS = 500;
-/** Number of checks without a frame after which the peer is asked for an answer. */
+const CHECK_MS = 1_000;
+/** Number of checks without a frame after which the peer may be asked for an answer. */
 const ASK_CHECKS = 2;
-/** Number of checks without a frame after which a link counts as dead: 4 s. */
-export const DEAD_CHECKS = 8;
+/** Number of further checks after which the link counts as dead. */
+const ANSWER_CHECKS = 3;
 
-/** One link. It is written for each frame, so that needs no function call and no clock. */
+/** One link. It is written for each frame, so that needs no clock. */
 export interface WatchedLink {
   readonly incarnation: Incarnation;
-  /** This node has sent something since the last frame of the peer. */
-  isAwaiting: boolean;
-  /** Number of checks since then. */
+  /** What has happened since the last frame of the peer: nothing, this node has sent a frame, or it has asked for an answer. */
+  state: 'idle' | 'sent' | 'asked';
+  /** Number of checks since that frame, or since the question. */
   checks: number;
+  /** Received bytes at the last check. */
+  bytesIn: number;
 }
 
 export interface LinkWatchOwner {
+  traffic(): TransportCounters['links'];
   ask(incarnation: Incarnation): void;
   isDead(incarnation: Incarnation): void;
 }
@@ -30,69 +34,85 @@ export interface LinkWatchOwner {
 export class LinkWatch {
   private readonly links = new Map<Incarnation, WatchedLink>();
   private readonly blocked = new Set<Incarnation>();
-  private due = 0;
+  private checkedAt = 0;
   private cancel: Cancel | undefined;
 
   constructor(
-    private readonly runtime: Runtime,
+    private readonly runtime: Pick<Runtime, 'mono' | 'after'>,
     private readonly owner: LinkWatchOwner,
   ) {}
 
   stop(): void {
-    this.cancel?.();
-    this.cancel = undefined;
-    this.links.clear();
+    for (const incarnation of this.links.keys()) this.closed(incarnation);
     this.blocked.clear();
   }
 
   opened(incarnation: Incarnation): WatchedLink {
-    const link: WatchedLink = { incarnation, isAwaiting: false, checks: 0 };
+    const link: WatchedLink = { incarnation, state: 'idle', checks: 0, bytesIn: 0 };
     this.links.set(incarnation, link);
+    this.cancel ??= onGrid(CHECK_MS, () => this.check(), this.runtime);
     return link;
   }
 
   closed(incarnation: Incarnation): void {
     this.links.delete(incarnation);
+    if (this.links.size > 0) return;
+    this.cancel?.();
+    this.cancel = undefined;
   }
 
-  /** A frame was sent. */
   sent(link: WatchedLink): void {
-    if (link.isAwaiting) return;
-    link.isAwaiting = true;
+    if (link.state === 'idle') link.state = 'sent';
+  }
+
+  received(link: WatchedLink): void {
+    link.state = 'idle';
     link.checks = 0;
-    this.lookLater();
   }
 
   /** The peer's application is blocked, or has recovered. */
   setBlocked(incarnation: Incarnation, isBlocked: boolean): void {
-    const link = this.links.get(incarnation);
     if (isBlocked) this.blocked.add(incarnation);
-    else if (this.blocked.delete(incarnation) && link !== undefined) link.checks = 0;
-  }
-
-  private lookLater(): void {
-    if (this.cancel !== undefined) return;
-    this.due = this.runtime.mono() + CHECK_MS;
-    this.cancel = this.runtime.after(CHECK_MS, () => this.check());
+    else this.blocked.delete(incarnation);
   }
 
   private check(): void {
-    this.cancel = undefined;
+    const now = this.runtime.mono();
     // This process was paused, and has not read its sockets yet.
-    const wasAway = this.runtime.mono() - this.due > CHECK_MS;
+    const wasPaused = now - this.checkedAt > 1.5 * CHECK_MS;
+    this.checkedAt = now;
+    const traffic = new Map(this.owner.traffic().map(({ incarnation, bytesIn }) => [incarnation, bytesIn]));
+    let longest: WatchedLink | undefined;
     for (const link of this.links.values()) {
-      if (!link.isAwaiting) continue;
-      this.lookLater();
-      if (wasAway) link.checks = 0;
-      else if (!this.blocked.has(link.incarnation)) this.judge(link);
+      const isReceiving = this.isReceiving(link, traffic.get(link.incarnation) ?? 0);
+      link.checks = wasPaused || this.blocked.has(link.incarnation) ? 0 : link.checks + 1;
+      // The question shows the sender of a long frame that the link works.
+      if (isReceiving) this.ask(link);
+      else if (link.state === 'asked') this.judge(link);
+      else if (link.checks < ASK_CHECKS) continue;
+      else if (link.state === 'sent') this.ask(link);
+      else if (link.checks > (longest?.checks ?? 0)) longest = link;
     }
+    if (longest !== undefined) this.ask(longest);
+  }
+
+  /** Whether bytes have arrived since the last check, and no complete frame. */
+  private isReceiving(link: WatchedLink, bytesIn: number): boolean {
+    const before = link.bytesIn;
+    link.bytesIn = bytesIn;
+    return bytesIn > before && (link.checks > 0 || link.state === 'asked');
+  }
+
+  private ask(link: WatchedLink): void {
+    link.state = 'asked';
+    link.checks = 0;
+    this.owner.ask(link.incarnation);
   }
 
   private judge(link: WatchedLink): void {
-    link.checks++;
-    if (link.checks === ASK_CHECKS) this.owner.ask(link.incarnation);
-    if (link.checks < DEAD_CHECKS) return;
-    // Retry after the same time, in case the redial fails.
+    if (link.checks < ANSWER_CHECKS) return;
+    // Start again, in case the redial fails.
+    link.state = 'sent';
     link.checks = 0;
     this.owner.isDead(link.incarnation);
   }

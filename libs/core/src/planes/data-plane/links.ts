@@ -76,6 +76,7 @@ export class Links {
       (node, address, failure) => this.owner.unreachable(node, address, failure),
     );
     this.watch = new LinkWatch(runtime, {
+      traffic: () => transport.counters().links,
       ask: (incarnation) => transport.send(incarnation, ASK),
       isDead: (incarnation) => {
         transport.markSuspect?.(incarnation);
@@ -141,7 +142,7 @@ export class Links {
     const peer = this.linked.get(to);
     if (peer === undefined) return;
     const { waiting, node, watched } = peer;
-    if (!watched.isAwaiting) this.watch.sent(watched);
+    this.watch.sent(watched);
     if (waiting.isEmpty && this.transport.backlog(to) < WINDOW_BYTES) return this.transport.send(to, frame);
     if (waiting.bytes(channel) <= WAITING_BYTES_MAX) return waiting.add(channel, frame);
     this.owner.rejected('backlogFull', `${node.name} reads too slowly: the queue of the ${channel} is full`);
@@ -174,7 +175,7 @@ export class Links {
     // This node leaves, and the peer does not know it yet.
     if (this.listeners.size === 0) return;
     const peer = this.linked.get(from);
-    if (peer !== undefined) peer.watched.isAwaiting = false;
+    if (peer !== undefined) this.watch.received(peer.watched);
     if (frame.length === 1 && this.isAboutLink(from, frame)) return;
     const name = channelOf(frame);
     const isValid = name !== undefined && this.listeners.get(name)?.frame(from, frame);
