@@ -1,5 +1,5 @@
 // The checkers accept a correct machine and reject machines that break a promise.
-import type { Implementation, StoreImplementation, StoreUnderTest } from '@nest-cluster/testing';
+import type { Implementation, StoreImplementation } from '@nest-cluster/testing';
 import { PRODUCT, runSeed } from '@nest-cluster/testing';
 import type { Defect } from './toy-machine.js';
 import { ToyMachine } from './toy-machine.js';
@@ -45,7 +45,7 @@ describe('the checkers', () => {
     const store: StoreImplementation = {
       ...PRODUCT.store,
       createReplica: (config) => {
-        const machine: StoreUnderTest = PRODUCT.store.createReplica(config);
+        const machine = PRODUCT.store.createReplica(config);
         machine.check = () => {
           if (machine.size > 2) throw new Error('three keys are too many');
         };

@@ -34,6 +34,17 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     options: ['--strict'],
   },
   {
+    fault: 'a transfer contains only the visible sibling of a key',
+    breaks: ['I3'],
+    file: 'store/replication/transfer-parts.js',
+    find: 'entry.siblings.map(',
+    replace: 'entry.siblings.slice(0, 1).map(',
+    scenarios: ['split'],
+    // The last writer wins with this seed, so clients see no difference.
+    from: 2,
+    seedsMax: 1,
+  },
+  {
     fault: 'a part of a bucket is merged like a complete one',
     breaks: ['S2', 'S4', 'S6', 'S7', 'invariant'],
     file: 'store/replication/staging.js',

@@ -237,4 +237,6 @@ export interface StoreMachine {
   status(): StoreStatus;
   /** For tests: throws if an invariant is violated. Reads the whole store. */
   check(): void;
+  /** For tests of I3: the known dots, and the dots of all siblings that never expire. Equal replicas give equal texts. */
+  dots(): { readonly known: string; readonly held: string };
 }

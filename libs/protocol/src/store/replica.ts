@@ -84,6 +84,10 @@ class StoreReplica implements StoreMachine {
     this.core.state.check();
   }
 
+  dots(): ReturnType<StoreMachine['dots']> {
+    return this.core.state.dots();
+  }
+
   private handle(input: StoreInput): void {
     const { core } = this;
     switch (input.type) {

@@ -12,4 +12,4 @@ export type { Report, RunOptions } from './run.js';
 export type { Violation } from './checker.js';
 export type { Implementation } from './world.js';
 export type { FullImplementation } from './product.js';
-export type { StoreImplementation, StoreUnderTest } from './store/store-implementation.js';
+export type { StoreImplementation } from './store/store-implementation.js';

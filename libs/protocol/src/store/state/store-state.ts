@@ -1,7 +1,7 @@
 /**
  * One copy of the store: origins, known dots, and entries. During a `keep`, a replica fills a second copy beside the first (P4).
  *
- * Invariants, checked in every simulated step:
+ * Invariants. The simulator checks I1 in every step, I2 by what clients see, and I3 after each recovery:
  *   I1  The dot of each sibling is known in its bucket.
  *   I2  A known dot without a sibling was replaced or deleted, permanently.
  *   I3  Two replicas that know the same dots have the same entries, except for expired ones.
@@ -10,7 +10,7 @@ import { invariant } from '../../error.js';
 import type { ReplicaConfig, StoreEffect } from '../machine.js';
 import type { StoreOptions } from '../options.js';
 import { Entries } from './entries.js';
-import type { Replica } from './entry.js';
+import { replicaId, siblingsOf, type Replica } from './entry.js';
 import { bucketOf } from './key-map.js';
 import { Knowledge } from './knowledge.js';
 import { Origins } from './origins.js';
@@ -55,5 +55,20 @@ export class StoreState {
         invariant(false, `I1: ${key} has a sibling whose dot ${counter} of ${name} is not known`);
       }
     }
+  }
+
+  /** For tests of I3. Reads the whole store. */
+  dots(): { readonly known: string; readonly held: string } {
+    const dotOf = (origin: number, counter: number): string =>
+      `${replicaId(this.origins.at(origin).replica)}:${counter}`;
+    const known = this.origins.list.flatMap(({ index, counter }) =>
+      counter > 0 ? dotOf(index, counter) : [],
+    );
+    const held = [...this.entries.table].flatMap(([key, entry]) =>
+      siblingsOf(entry).flatMap(({ origin, counter, expiresAt }) =>
+        expiresAt === 0 ? `${key}=${dotOf(origin, counter)}` : [],
+      ),
+    );
+    return { known: [...known.sort(), this.knowledge.digest].join(' '), held: held.sort().join(' ') };
   }
 }

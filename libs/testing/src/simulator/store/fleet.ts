@@ -229,7 +229,7 @@ export class StoreFleet implements Checker {
     this.readWalls();
     const { loss, duplication, reordering, tail } = this.world.conditions.quality;
     this.phase.hadFaults ||= loss + duplication + reordering + tail > 0 || this.world.conditions.isSlowed;
-    const looks = this.living.map((node) => ({ node, entries: [...node.machine.entries()] }));
+    const looks = this.living.map((node) => node.read());
     for (const checker of this.checkers) checker.observed?.(looks);
     this.world.scheduler.in(LOOK_MS, () => this.look());
   }

@@ -1,16 +1,10 @@
 /** The store under test: its state machine and its values. */
 import type { ReplicaConfig, StoreMachine, StoredValue, isDiscoveryComplete } from '@nest-cluster/protocol';
 
-/** The state machine of the store. */
-export interface StoreUnderTest extends StoreMachine {
-  /** Equal for equal replicas. Compared when no messages are pending. */
-  digest?(): string;
-}
-
 /** The tested code of the store. */
 export interface StoreImplementation {
   /** Creates the replica of one node. */
-  createReplica(config: ReplicaConfig): StoreUnderTest;
+  createReplica(config: ReplicaConfig): StoreMachine;
   /** Decides when discovery is complete. */
   readonly isDiscoveryComplete: typeof isDiscoveryComplete;
   /** Encodes a text as a value of the store. */

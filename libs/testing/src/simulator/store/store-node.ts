@@ -4,14 +4,22 @@
  */
 import { ReplicaDriver, DiscoveryWait, messageOf } from '@nest-cluster/core/internal';
 import type { DrivenReplica, ReplicaNews } from '@nest-cluster/core/internal';
-import type { Incarnation, NodeEvent, NodeInfo, StoreInput, StoreOptions } from '@nest-cluster/protocol';
+import type {
+  Incarnation,
+  NodeEvent,
+  NodeInfo,
+  StoreInput,
+  StoreMachine,
+  StoreOptions,
+} from '@nest-cluster/protocol';
 import type { Scheduler } from '../scheduler.js';
 import type { Host } from '../host.js';
 import type { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { Trace } from '../trace.js';
 import { DataLinks, HOP_MS } from '../data-links.js';
-import type { StoreImplementation, StoreUnderTest } from './store-implementation.js';
+import type { Snapshot } from './store-checker.js';
+import type { StoreImplementation } from './store-implementation.js';
 
 /** Maximum delay of the first answer of discovery. */
 const DISCOVERY_MS = 60;
@@ -43,10 +51,11 @@ export class StoreNode {
   private readonly replica: ReplicaDriver;
   private readonly discoveryWait: DiscoveryWait;
   private ticksInVain = 0;
+  private snapshot: Snapshot | undefined;
 
   constructor(
     readonly process: Process,
-    readonly machine: StoreUnderTest,
+    readonly machine: StoreMachine,
     private readonly context: StoreContext,
   ) {
     const { options, voters } = context;
@@ -96,6 +105,11 @@ export class StoreNode {
   /** Whether an application could call the store now. */
   get isResponsive(): boolean {
     return !this.ended && !this.halted && this.process.main.thread.isIdle && !this.process.leaving;
+  }
+
+  /** Returns the same object until the next step of the replica. */
+  read(): Snapshot {
+    return (this.snapshot ??= { node: this, entries: [...this.machine.entries()] });
   }
 
   start(): void {
@@ -156,6 +170,7 @@ export class StoreNode {
     return {
       step: (input, now) => {
         this.follow(input);
+        this.snapshot = undefined;
         const effects = machine.step(input, now);
         this.look();
         const isDue = input.type === 'tick' && machine.nextDeadline() <= now.mono;

@@ -1,5 +1,5 @@
 /**
- * Replicas with equal visible entries must have equal digests when no messages are pending. `StoreNode` checks the invariants of
+ * I3: replicas that know the same dots have the same siblings, including those that a conflict hides. `StoreNode` checks I1 in
  * each step.
  */
 import type { StoreFleet } from '../fleet.js';
@@ -8,12 +8,14 @@ import type { StoreChecker } from '../store-checker.js';
 export function invariants(fleet: StoreFleet): StoreChecker {
   return {
     converged() {
-      const [first, ...others] = fleet.living;
-      const digest = first?.machine.digest?.();
-      if (first === undefined || digest === undefined) return;
-      for (const { name, machine } of others)
-        if (machine.digest?.() !== digest)
-          fleet.violate('invariant', `${first.name} and ${name} show the same and hold different states`);
+      const byKnown = new Map<string, { readonly name: string; readonly held: string }>();
+      for (const { name, machine } of fleet.living) {
+        const { known, held } = machine.dots();
+        const other = byKnown.get(known) ?? { name, held };
+        byKnown.set(known, other);
+        if (other.held !== held)
+          fleet.violate('I3', `${other.name} and ${name} know the same dots and hold different siblings`);
+      }
     },
   };
 }

@@ -3,7 +3,7 @@
  * order.
  */
 import type { StoreFleet } from '../fleet.js';
-import type { StoreChecker } from '../store-checker.js';
+import type { Snapshot, StoreChecker } from '../store-checker.js';
 import type { StoreNode } from '../store-node.js';
 
 interface Past {
@@ -16,6 +16,7 @@ export function changes(fleet: StoreFleet): StoreChecker {
   const report = new Map<StoreNode, Map<string, string>>();
   /** Words that a reported word has replaced. */
   const past = new Map<StoreNode, Past>();
+  const compared = new WeakSet<Snapshot>();
 
   function pastOf(node: StoreNode): Past {
     let known = past.get(node);
@@ -56,9 +57,11 @@ export function changes(fleet: StoreFleet): StoreChecker {
       }
     },
     observed(looks) {
-      for (const { node, entries } of looks) {
+      for (const look of looks) {
+        const { node, entries } = look;
         const known = report.get(node);
-        if (known === undefined || !node.ready) continue;
+        if (known === undefined || !node.ready || compared.has(look)) continue;
+        compared.add(look);
         let shown = 0;
         for (const [key, { value }] of entries) {
           if (value === undefined) continue;
