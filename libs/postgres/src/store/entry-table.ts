@@ -148,7 +148,7 @@ function statements(table: string) {
   const identity = eraOf(table);
   const count = '$5::text::int';
   const list = (parameter: string) => `string_to_array(${parameter}::text, ' ', '-')`;
-  /** The item of a list that belongs to a new row. Its revision tells the place. */
+  /** The item of a list that belongs to a new row. Its revision determines the place. */
   const item = (parameter: string, row: string) =>
     `(select ${list(parameter)})[${row}.revision - (select latest - ${count} from head)]`;
   return {
