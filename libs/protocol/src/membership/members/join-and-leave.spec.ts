@@ -229,6 +229,17 @@ describe('M3: an open link that transfers nothing', () => {
       for (const node of nodes) expect(node.comings()).toEqual([]);
     }
   });
+
+  it.each([2, 3, 5])('causes no false report among %i nodes if all links are affected (M4, W7)', (count) => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const cluster = new VirtualCluster({ seed });
+      const nodes = cluster.settle(count);
+      for (const node of nodes)
+        for (const other of nodes) if (node !== other) cluster.wires.deaden(node, other);
+      cluster.run(15_000);
+      for (const node of nodes) expect(node.comings()).toEqual([]);
+    }
+  });
 });
 
 describe('T4: a node whose address changes', () => {
