@@ -112,6 +112,17 @@ describe('LinkWatch', () => {
     expect(reports).toEqual(['ask', 'dead']);
   });
 
+  it('reports a dead link although this process or the peer is blocked again and again', () => {
+    for (let round = 0; round < 5; round++) {
+      pass(2_000, 2_000);
+      watch.setBlocked(peer, true);
+      pass(1_000);
+      watch.setBlocked(peer, false);
+      pass(1_000);
+    }
+    expect(reports).toEqual(['ask', 'dead']);
+  });
+
   it('reports no link after a pause of this process', () => {
     pass(4_000);
     pass(10_000, 10_000);

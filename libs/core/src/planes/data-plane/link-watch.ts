@@ -50,7 +50,9 @@ export class LinkWatch {
   opened(incarnation: Incarnation): WatchedLink {
     const link: WatchedLink = { incarnation, state: 'idle', checks: 0, bytesIn: 0 };
     this.links.set(incarnation, link);
-    this.cancel ??= onGrid(CHECK_MS, () => this.check(), this.runtime);
+    if (this.cancel !== undefined) return link;
+    this.checkedAt = this.runtime.mono();
+    this.cancel = onGrid(CHECK_MS, () => this.check(), this.runtime);
     return link;
   }
 
@@ -85,7 +87,9 @@ export class LinkWatch {
     let longest: WatchedLink | undefined;
     for (const link of this.links.values()) {
       const isReceiving = this.isReceiving(link, traffic.get(link.incarnation) ?? 0);
-      link.checks = wasPaused || this.blocked.has(link.incarnation) ? 0 : link.checks + 1;
+      // The count goes on afterwards. Otherwise regular pauses would hide a dead link forever.
+      if (wasPaused || this.blocked.has(link.incarnation)) continue;
+      link.checks++;
       // The question shows the sender of a long frame that the link works.
       if (isReceiving) this.ask(link);
       else if (link.state === 'asked') this.judge(link);
