@@ -63,6 +63,20 @@ history('S2, S7: a restarted node looks for the other holder of its writes befor
   expect(h.get('a', 'k')).toBe('1');
 });
 
+history('S2, S7: a restarted node waits for the other holder of its writes while that is blocked', (seed) => {
+  const h = cluster({ nodes: 'abc', seed });
+  h.begin();
+  h.part('ab', 'c');
+  h.acknowledge('a', 'k', '1', 'quorum');
+
+  h.block('b', 12_000);
+  h.kill('a');
+  h.heal();
+  h.start('a');
+  h.until('a is ready', () => h.isReady('a'));
+  expect(h.get('a', 'k')).toBe('1');
+});
+
 history('S7: a node that is cut off during its first copy does not become ready', (seed) => {
   const h = cluster({ nodes: 'abc', seed, store: { batchBytesMax: 256, batchEntriesMax: 16 } });
   h.begin();

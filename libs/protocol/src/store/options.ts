@@ -19,8 +19,8 @@ export interface StoreOptions {
   /** Timeout of a transfer without progress, in milliseconds. The node then tries another peer. */
   readonly pullTimeoutMs: number;
   /**
-   * How long a joining node waits for members that are up and unreachable, in milliseconds. Also how long a partial copy waits
-   * for its source if neither `size` nor voters are configured (S7).
+   * How long a joining node waits for members that are up and unreachable, in milliseconds; six times as long if only they may
+   * hold acknowledged writes. Also how long a partial copy waits for its source if neither `size` nor voters are configured (S7).
    */
   readonly joinTimeoutMs: number;
   /** Maximum number of writes in one message. */

@@ -75,6 +75,24 @@ describe('joining (S7)', () => {
     expect(contentWhenReady(fleet, late)).toEqual({ k: 'v' });
   });
 
+  it('reports an incomplete store after 30 s without the only other node that may hold its writes (S2)', () => {
+    const fleet = Fleet.ready(3);
+    fleet.crash(fleet.at(0));
+    const restarted = fleet.start('n0', [fleet.at(1)], [fleet.at(2)]);
+    fleet.run(29_000);
+    expect(fleet.readiness(restarted)).toEqual([]);
+    fleet.run(2_000);
+    expect(fleet.readiness(restarted)).toEqual([false]);
+  });
+
+  it('waits only 5 s for a silent node if the others include a holder of each acknowledged write (S2)', () => {
+    const fleet = Fleet.ready(5);
+    fleet.crash(fleet.at(0));
+    const restarted = fleet.start('n0', fleet.alive.slice(1), [fleet.at(1)]);
+    fleet.run(5_500);
+    expect(fleet.readiness(restarted)).toEqual([true]);
+  });
+
   it('continues with another node if the first one fails meanwhile', () => {
     const fleet = Fleet.ready(3, { options: { batchBytesMax: 50 } });
     for (let at = 0; at < 500; at++) fleet.set(fleet.at(at % 3), `k${at}`, `v${at}`);

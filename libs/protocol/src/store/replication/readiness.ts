@@ -19,14 +19,14 @@ export type JoinState =
   /** No reachable peer is ready. `since`: monotonic time from which a partial copy waits for the rest. */
   | { readonly type: 'discovering'; readonly since: number }
   | { readonly type: 'copying'; readonly source: Peer; readonly isCopied: boolean }
-  /** `goals`: the clocks of all ready peers at `since`. `until`: monotonic time until which the node waits for peers that cannot be merged yet. */
+  /** `goals`: the clocks of all ready peers at `since`. `copiedAt`: monotonic time of the end of the first copy. */
   | {
       readonly type: 'catchingUp';
       readonly goals: ReadonlyMap<Peer, Goal>;
       readonly since: number;
-      readonly until: number;
+      readonly copiedAt: number;
     }
-  /** `isComplete` is false if the node started with a partial copy because no node had the rest. */
+  /** `isComplete` is false if the node started with a partial copy, or gave up on voters that may hold acknowledged writes. */
   | { readonly type: 'ready'; readonly isComplete: boolean };
 
 interface Goal {
@@ -35,6 +35,9 @@ interface Goal {
   /** The peer has writes beyond its clock, because earlier ones of their writer are missing. Only a transfer contains them. */
   readonly isAhead: boolean;
 }
+
+/** Limit of the wait for voters that are up and may be the only holders of acknowledged writes, in units of `joinTimeoutMs`. */
+const HOLDER_TIMEOUTS = 6;
 
 type Rules = {
   readonly [Type in JoinState['type']]: (state: Extract<JoinState, { type: Type }>) => JoinState;
@@ -69,7 +72,7 @@ export class Readiness {
     const times =
       state.type === 'discovering'
         ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + joinTimeoutMs]
-        : [state.until];
+        : [this.waitsUntil(state)];
     return Math.min(Infinity, ...times.filter((at) => at > core.now.mono));
   }
 
@@ -130,7 +133,7 @@ export class Readiness {
   private copy(state: JoinState & { type: 'copying' }): JoinState {
     const { source, isCopied } = state;
     const { mono } = this.core.now;
-    if (isCopied) return this.withGoals(mono + this.core.options.joinTimeoutMs);
+    if (isCopied) return this.withGoals(mono);
     if (!isTogether(source) || source.phase !== 'ready') return { type: 'discovering', since: mono };
     if (!this.receiver.isBusy) this.receiver.want(source);
     return this.state === state ? state : this.state;
@@ -145,36 +148,45 @@ export class Readiness {
       return { ...state, goals };
     }
     const open = this.openOf(state.goals);
-    const isLate = this.core.now.mono >= state.until;
-    if (open.length === 0 && (isLate || !this.waitsForPeer())) {
+    if (open.length === 0 && this.core.now.mono >= this.waitsUntil(state)) {
       // The other nodes have accepted writes while this node waited for a peer.
-      if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.until);
+      if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.copiedAt);
       // No ready peer is left. This node must not become ready alone.
       if (this.readyPeers().length === 0) return { type: 'discovering', since: this.core.now.mono };
-      return { type: 'ready', isComplete: true };
+      return { type: 'ready', isComplete: !this.lacksHolder() };
     }
     const [peer] = open;
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
     return this.state === state ? state : this.state;
   }
 
-  /** Whether a node that is not merged yet may be reachable, and may hold acknowledged writes. */
-  private waitsForPeer(): boolean {
-    const { core } = this;
-    if (core.peers.all().some((peer) => peer.presence === 'up' && cannotBeMergedYet(peer))) return true;
-    // This node is among the remaining voters, because its previous process may have been part of a quorum (S2).
-    const remaining = this.voters - core.voters((peer) => !cannotBeMergedYet(peer)).length;
-    return !this.isDiscovered && remaining >= core.acks.needed;
+  /** Monotonic time until which this node waits for nodes that are not merged yet, and may be reachable. */
+  private waitsUntil({ copiedAt }: JoinState & { type: 'catchingUp' }): number {
+    const { peers, options } = this.core;
+    if (this.lacksHolder()) return copiedAt + HOLDER_TIMEOUTS * options.joinTimeoutMs;
+    const isMissing = peers.all().some(isAwaited) || (!this.isDiscovered && this.isQuorumUnmerged());
+    return isMissing ? copiedAt + options.joinTimeoutMs : copiedAt;
   }
 
-  private withGoals(until: number): JoinState {
-    return { type: 'catchingUp', goals: this.goals(), since: this.core.now.mono, until };
+  /** Whether a voter that is up may hold acknowledged writes that no merged node has. */
+  private lacksHolder(): boolean {
+    return this.isQuorumUnmerged() && this.core.voters(isAwaited).length > 0;
+  }
+
+  /** This node counts among the unmerged voters, because its previous process may have been part of a quorum (S2). */
+  private isQuorumUnmerged(): boolean {
+    const { core } = this;
+    return this.voters - core.voters((peer) => !cannotBeMergedYet(peer)).length >= core.acks.needed;
+  }
+
+  private withGoals(copiedAt: number): JoinState {
+    return { type: 'catchingUp', goals: this.goals(), since: this.core.now.mono, copiedAt };
   }
 
   /** Whether the goals are outdated. Only for a limited time, because peers may write faster than this node copies. */
-  private isOld({ since, until }: JoinState & { type: 'catchingUp' }): boolean {
+  private isOld({ since, copiedAt }: JoinState & { type: 'catchingUp' }): boolean {
     const { now, options } = this.core;
-    return now.mono - since > 2 * options.clockIntervalMs && now.mono < until + options.joinTimeoutMs;
+    return now.mono - since > 2 * options.clockIntervalMs && since < copiedAt + 2 * options.joinTimeoutMs;
   }
 
   private goals(): ReadonlyMap<Peer, Goal> {
@@ -254,4 +266,8 @@ function hasGoal(goal: Goal | undefined, { replica }: Peer): boolean {
 /** Whether the peer's clock is unknown, or its store cannot be merged yet. */
 function cannotBeMergedYet({ relation }: Peer): boolean {
   return relation === 'unknown' || relation === 'behind';
+}
+
+function isAwaited(peer: Peer): boolean {
+  return peer.presence === 'up' && cannotBeMergedYet(peer);
 }
