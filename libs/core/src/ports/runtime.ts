@@ -8,8 +8,6 @@ import { monotonicMs, readClocks } from './clock.js';
 /** Longest delay of a Node timer, in milliseconds. A longer one fires at once. */
 export const TIMER_MAX_MS = 2 ** 31 - 1;
 
-const EARLY_MS = 5;
-
 /** Cancels a timer. No-op once it has fired. */
 export type Cancel = () => void;
 
@@ -53,13 +51,14 @@ export const NODE_RUNTIME: Runtime = {
 
 /** Periodic checks run at multiples of this monotonic time, in milliseconds. An idle process then wakes up once for all of them. */
 export const GRID_MS = 500;
+/** Timers of Node may fire early, by less than this number of milliseconds. */
+const EARLY_MS = 5;
 
 /** Calls `act` at each multiple of `ms` on the monotonic clock, until cancelled. `ms` is a multiple of `GRID_MS`. */
 export function onGrid(ms: number, act: () => void, runtime: Pick<Runtime, 'mono' | 'after'>): Cancel {
   let cancel: Cancel;
   const arm = (): void => {
     const leftMs = ms - (runtime.mono() % ms);
-    // Timers of Node may fire a millisecond early.
     cancel = runtime.after(Math.ceil(leftMs < EARLY_MS ? leftMs + ms : leftMs), () => {
       arm();
       act();

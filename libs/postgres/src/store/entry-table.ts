@@ -170,7 +170,7 @@ function statements(table: string) {
       from (select 1) as one left join ${table}
       on cluster = $1::text and key = decode($2::text, 'base64') and bytes is not null`,
     // Only `on conflict` always uses the index. The plan of an update is made while the table is small, and reads all rows.
-    // An entry that is expected and has no row gets that of a deleted one. A row that was inserted has no `xmax`.
+    // If an expected entry has no row, this inserts a deleted one and reports a conflict. An inserted row has no `xmax`.
     // The last columns apply to the whole transaction: its commit waits for the disk, and nodes are notified.
     write: `with head as (
         insert into ${table} as head (cluster, key, revision, latest, previous, trimmed)

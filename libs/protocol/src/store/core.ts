@@ -34,6 +34,8 @@ export class Core {
   leader: KnownLeader = { node: undefined, token: 0 };
   /** The highest fencing token that this node has seen. */
   tokenMax = 0;
+  /** Number of all voters, including those that are down or unknown. */
+  voterCount = 0;
 
   constructor(readonly config: ReplicaConfig) {
     const { self, options, voters } = config;

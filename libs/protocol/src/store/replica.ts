@@ -126,7 +126,7 @@ class StoreReplica implements StoreMachine {
         return this.parts.restartStream(this.parts.lifecycle.drained(input.incarnation));
       case 'quorum':
         core.acks.needed = input.needed;
-        this.parts.readiness.voters = input.voters;
+        core.voterCount = input.voters;
         this.parts.writing.up = input.up;
         core.acks.review();
         return this.parts.review();

@@ -91,7 +91,7 @@ export class StoreReadyEvent {
     readonly size: number,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,
-    /** False if the copy is incomplete because no reachable node has the rest (S7). */
+    /** False if no reachable node has the rest of the copy, or if a voter that may hold acknowledged writes did not answer (S7). */
     readonly isComplete: boolean,
   ) {}
 }

@@ -1,6 +1,7 @@
 /**
  * The anti-entropy of the store (S8): replicas exchange clocks on contact, and every `clockIntervalMs` while they change.
- * Replicas with equal clocks have equal stores, and send each other nothing. New writes are not fetched while they may still arrive from their writer.
+ * Replicas with equal clocks have equal stores, and send each other nothing. New writes are not fetched while they may still
+ * arrive from their writer.
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
@@ -70,7 +71,8 @@ export class ClockExchange {
     for (const peer of this.core.peers.where(isTogether)) this.compare(peer, false);
     this.stream.resumeAll();
     if (!this.isCalm()) return this.sendRound();
-    const differing = this.core.peers.where((peer) => peer.link === 'open' && !this.agrees(peer));
+    const side = this.side();
+    const differing = this.core.peers.where((peer) => peer.link === 'open' && !this.agrees(peer, side));
     if (differing.length > 0 && this.round % CALM_ROUNDS === 0) this.sendRound(differing, true);
     // Ticks also notice that entries have expired after a step of the wall clock (S5).
     if (differing.length === 0 && this.core.state.entries.expiry.size === 0)
@@ -205,12 +207,12 @@ export class ClockExchange {
   }
 
   /** Whether the last clock of the peer equals this node's, and both streams work. */
-  private agrees(peer: Peer): boolean {
+  private agrees(peer: Peer, side: Replica): boolean {
     return (
       this.core.isInSync(peer) &&
       peer.isStreaming &&
       !peer.inbox.isLost &&
-      peer.side?.incarnation === this.side().incarnation &&
+      peer.side?.incarnation === side.incarnation &&
       peer.recoveryTime === this.listener.recovery().time
     );
   }

@@ -13,6 +13,7 @@ import type { Core } from '../core.js';
 import type { VersionVector } from '../state/version-vector.js';
 import { isPresent, isTogether, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
+import { cannotBeMergedYet, lacksHolder, waitMs } from './unmerged-peers.js';
 
 export type JoinState =
   | { readonly type: 'stopped' }
@@ -36,16 +37,11 @@ interface Goal {
   readonly isAhead: boolean;
 }
 
-/** Limit of the wait for voters that are up and may be the only holders of acknowledged writes, in units of `joinTimeoutMs`. */
-const HOLDER_TIMEOUTS = 6;
-
 type Rules = {
   readonly [Type in JoinState['type']]: (state: Extract<JoinState, { type: Type }>) => JoinState;
 };
 
 export class Readiness {
-  /** Number of all voters, including those that are down or unknown. */
-  voters = 0;
   private state: JoinState = { type: 'stopped' };
   private isDiscovered = false;
   /** Monotonic time since which this node may start a store with others, except for peers that cannot be merged yet. */
@@ -72,7 +68,7 @@ export class Readiness {
     const times =
       state.type === 'discovering'
         ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + joinTimeoutMs]
-        : [this.waitsUntil(state)];
+        : [state.copiedAt + waitMs(core, this.isDiscovered)];
     return Math.min(Infinity, ...times.filter((at) => at > core.now.mono));
   }
 
@@ -148,35 +144,17 @@ export class Readiness {
       return { ...state, goals };
     }
     const open = this.openOf(state.goals);
-    if (open.length === 0 && this.core.now.mono >= this.waitsUntil(state)) {
+    const until = state.copiedAt + waitMs(this.core, this.isDiscovered);
+    if (open.length === 0 && this.core.now.mono >= until) {
       // The other nodes have accepted writes while this node waited for a peer.
       if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.copiedAt);
       // No ready peer is left. This node must not become ready alone.
       if (this.readyPeers().length === 0) return { type: 'discovering', since: this.core.now.mono };
-      return { type: 'ready', isComplete: !this.lacksHolder() };
+      return { type: 'ready', isComplete: !lacksHolder(this.core) };
     }
     const [peer] = open;
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
     return this.state === state ? state : this.state;
-  }
-
-  /** Monotonic time until which this node waits for nodes that are not merged yet, and may be reachable. */
-  private waitsUntil({ copiedAt }: JoinState & { type: 'catchingUp' }): number {
-    const { peers, options } = this.core;
-    if (this.lacksHolder()) return copiedAt + HOLDER_TIMEOUTS * options.joinTimeoutMs;
-    const isMissing = peers.all().some(isAwaited) || (!this.isDiscovered && this.isQuorumUnmerged());
-    return isMissing ? copiedAt + options.joinTimeoutMs : copiedAt;
-  }
-
-  /** Whether a voter that is up may hold acknowledged writes that no merged node has. */
-  private lacksHolder(): boolean {
-    return this.isQuorumUnmerged() && this.core.voters(isAwaited).length > 0;
-  }
-
-  /** This node counts among the unmerged voters, because its previous process may have been part of a quorum (S2). */
-  private isQuorumUnmerged(): boolean {
-    const { core } = this;
-    return this.voters - core.voters((peer) => !cannotBeMergedYet(peer)).length >= core.acks.needed;
   }
 
   private withGoals(copiedAt: number): JoinState {
@@ -261,13 +239,4 @@ function groupAround(first: Peer, voters: readonly Peer[]): Peer[] {
 
 function hasGoal(goal: Goal | undefined, { replica }: Peer): boolean {
   return goal !== undefined && goal.generation === replica?.generation;
-}
-
-/** Whether the peer's clock is unknown, or its store cannot be merged yet. */
-function cannotBeMergedYet({ relation }: Peer): boolean {
-  return relation === 'unknown' || relation === 'behind';
-}
-
-function isAwaited(peer: Peer): boolean {
-  return peer.presence === 'up' && cannotBeMergedYet(peer);
 }

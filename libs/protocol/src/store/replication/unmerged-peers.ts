@@ -1,0 +1,36 @@
+/**
+ * Decides how long a joining node waits for nodes whose stores it has not merged (S7). Every quorum contains a holder of each
+ * acknowledged write. The wait is longer while the unmerged voters could be such a quorum (S2).
+ */
+import type { Core } from '../core.js';
+import type { Peer } from './peers.js';
+
+/** Limit of the wait for voters that are up and may be the only holders of acknowledged writes, in units of `joinTimeoutMs`. */
+const HOLDER_TIMEOUTS = 6;
+
+/** The wait after the first copy, in milliseconds. */
+export function waitMs(core: Core, isDiscovered: boolean): number {
+  const { joinTimeoutMs } = core.options;
+  if (lacksHolder(core)) return HOLDER_TIMEOUTS * joinTimeoutMs;
+  const isMissing = core.peers.all().some(isAwaited) || (!isDiscovered && isQuorumUnmerged(core));
+  return isMissing ? joinTimeoutMs : 0;
+}
+
+/** Whether a voter that is up may hold acknowledged writes that no merged node has. */
+export function lacksHolder(core: Core): boolean {
+  return isQuorumUnmerged(core) && core.voters(isAwaited).length > 0;
+}
+
+/** Whether the peer's clock is unknown, or its store cannot be merged yet. */
+export function cannotBeMergedYet({ relation }: Peer): boolean {
+  return relation === 'unknown' || relation === 'behind';
+}
+
+/** This node counts among the unmerged voters, because its previous process may have been part of a quorum. */
+function isQuorumUnmerged(core: Core): boolean {
+  return core.voterCount - core.voters((peer) => !cannotBeMergedYet(peer)).length >= core.acks.needed;
+}
+
+function isAwaited(peer: Peer): boolean {
+  return peer.presence === 'up' && cannotBeMergedYet(peer);
+}
