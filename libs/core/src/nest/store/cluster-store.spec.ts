@@ -312,7 +312,8 @@ describe('after a partition', () => {
         return mergeFields().resolve(key, writes);
       }
     }
-    const nodes = await three({ store: { resolver: Watched } });
+    // A merge ends after one quiet interval. The link to the second node must be back by then.
+    const nodes = await three({ store: { resolver: Watched, clockIntervalMs: 500 } });
     const [a, b, c] = nodes;
     for (const key of ['both', 'deleted', 'left', 'right'])
       await a.store.set(key, { base: 1 }, { ack: 'all' });

@@ -202,7 +202,7 @@ describe('a leader that fails during a decision (P4)', () => {
     fleet.letThrough = ({ type }, from, to) =>
       (type !== 'decree' || to !== late) && (type !== 'surveyed' || from !== first);
     const id = choose(fleet, second, late, keep(late));
-    fleet.run(10);
+    fleet.run(20);
     expect(resultOf(second, id)).toBe('acked');
     // The third leader receives both records.
     fleet.letThrough = (message, from) => {

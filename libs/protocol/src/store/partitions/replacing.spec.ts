@@ -28,7 +28,7 @@ function copying(sizes: readonly number[] = [3, 2], seed = 1) {
   let parts = 0;
   fleet.letThrough = (message, _from, to) => {
     if (to === loser && message.type === 'chunk') parts++;
-    return parts < 3 || message.type !== 'chunk';
+    return message.type !== 'chunk' || (parts < 3 && !message.isLast);
   };
   choose(fleet, fleet.at(0), loser, keep(fleet.at(0)));
   fleet.run(100);
