@@ -14,6 +14,8 @@ export class ElectionTimer {
   private rank = 0;
   private failures = 0;
   private attemptAt = Infinity;
+  /** Delay of the next attempt after the end of another lease, in milliseconds. */
+  private backoffMs = 0;
   /** A leader that resigned. It does not run immediately, so the others do not wait for it. */
   private resigned: Member | undefined;
 
@@ -55,7 +57,14 @@ export class ElectionTimer {
   retry(now: number, blockedMs: number): void {
     const spread = BACKOFF_MS * 2 ** Math.min(this.failures, BACKOFF_DOUBLINGS_MAX);
     this.failures += 1;
-    this.attemptAt = now + blockedMs + this.ahead * RANK_DELAY_MS + this.random() * spread;
+    this.backoffMs = this.ahead * RANK_DELAY_MS + this.random() * spread;
+    this.attemptAt = now + blockedMs + this.backoffMs;
+  }
+
+  /** A lease was released. It may be the one that blocked the last attempt, even if this node never voted for it (L6). */
+  released(now: number): void {
+    if (this.failures > 0 && this.attemptAt < Infinity)
+      this.attemptAt = Math.min(this.attemptAt, now + this.backoffMs);
   }
 
   nextDeadline(): number {

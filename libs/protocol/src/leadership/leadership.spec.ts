@@ -242,6 +242,22 @@ describe('releasing', () => {
     }
   });
 
+  it('L6: a candidate that never voted for the last leader leads within 200 ms after the release', () => {
+    const cluster = new LeadershipCluster({ size: 3 });
+    // Only b can become the next leader.
+    cluster.loses = ({ from, to, message: { type } }) =>
+      (from === 'a' && to === 'b' && type === 'accept') || (from === 'c' && type === 'prepare');
+    for (const id of ['a', 'b', 'c']) cluster.join(id);
+    for (let ms = 0; ms < 5_000 && cluster.leaders().length === 0; ms += 10) cluster.pass(10);
+    expect(cluster.leaders()).toEqual(['a']);
+    const token = cluster.token('a');
+    cluster.input('a', { type: 'stepDown' });
+    cluster.pass(300);
+    cluster.input('a', { type: 'workEnded', token });
+    cluster.pass(200);
+    expect(cluster.leaders()).toEqual(['b']);
+  });
+
   it('L4: no node leads while the work of the last leader runs, although a late message names an earlier leader', () => {
     const cluster = threeOf();
     cluster.pass(500);

@@ -192,8 +192,9 @@ export class Leadership {
         if (voterId !== undefined) this.candidate.proposer.answer(voterId, message, now);
         return;
       case 'release':
-        if (message.ballot.proposer === from) this.voter.acceptor.release(message.ballot);
-        return;
+        if (message.ballot.proposer !== from) return;
+        this.voter.acceptor.release(message.ballot);
+        return this.electionTimer.released(now.mono);
       case 'leading':
         this.voter.acceptor.learnToken(message.token);
         if (member) this.hint.receive(member.node, message.token, message.leaseMs, now.mono);
