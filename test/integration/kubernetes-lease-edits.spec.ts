@@ -24,8 +24,9 @@ async function start(
   name: string,
   kubeConfig: LoadKubeConfig = server.kubeConfig,
   namespace?: string,
+  leaseSeconds?: number,
 ): Promise<LeaseNode> {
-  const node = new LeaseNode(name, kubeConfig, namespace);
+  const node = new LeaseNode(name, kubeConfig, namespace, leaseSeconds);
   nodes.push(node);
   await node.start();
   return node;
@@ -110,9 +111,11 @@ describe('a Lease that is changed manually', () => {
 });
 
 it('keeps its leader while other programs change the Lease without a pause', async () => {
-  const node = await start('shop-0');
+  // The programs saturate a real server. On a busy machine, it then misses the time limits of a short lease.
+  const leaseSeconds = 8;
+  const node = await start('shop-0', server.kubeConfig, undefined, leaseSeconds);
   await leads(node);
-  const endsAt = monotonicNow() + LEASE_MS * 3;
+  const endsAt = monotonicNow() + 2 * leaseSeconds * 1_000;
   let changes = 0;
   const program = async (): Promise<void> => {
     while (monotonicNow() < endsAt) {

@@ -27,10 +27,11 @@ export class LeaseNode {
     kubeConfig: LoadKubeConfig,
     /** Default: that of the kubeconfig. */
     namespace?: string,
+    leaseSeconds = LEASE_SECONDS,
   ) {
     this.lease = kubernetesLease({
       name: 'shop',
-      leaseSeconds: LEASE_SECONDS,
+      leaseSeconds,
       kubeConfig: async () => this.observed(await kubeConfig()),
       ...(namespace !== undefined && { namespace }),
     });
