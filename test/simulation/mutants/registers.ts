@@ -63,7 +63,7 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     find: 'const isMissing = needsCopy',
     replace: 'const isMissing = false && needsCopy',
     scenarios: ['crashLeader', 'split', 'chaos', 'oneWay', 'badNetwork', 'randomFaults', 'pauses'],
-    from: 333,
+    from: 285,
   },
   {
     fault: 'a new leader measures a time to live from the first write',

@@ -61,7 +61,7 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     replace: 'const open = [];',
     scenarios: ['sides', 'rollingCut', 'lateStarters'],
     options: ['--strict'],
-    from: 143,
+    from: 62,
   },
   {
     fault: 'a delete of a missing key is acknowledged without a quorum',

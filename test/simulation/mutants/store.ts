@@ -147,6 +147,7 @@ export const STORE_MUTANTS = [
     replace:
       "if (previous === undefined || value.byteLength % 7 !== 0) this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });",
     scenarios: ['concurrentWrites'],
+    from: 3,
   },
   {
     fault: 'the dots that a transfer skips are not counted',
