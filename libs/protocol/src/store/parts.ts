@@ -124,8 +124,9 @@ export class Parts {
   }
 
   private pullFailed(peer: Peer): void {
+    peer.pullFailedAt = this.core.now.mono;
     this.replacing.failed(peer);
-    this.readiness.review();
+    this.readiness.failed(peer);
   }
 
   private becameReady(isComplete: boolean): void {

@@ -166,6 +166,19 @@ describe('a node of the side that was not kept (P4)', () => {
     fleet.run(5_000);
     expect(allShown(fleet)).toEqual(['0']);
   });
+
+  it('continues the copy from another node of the kept side if its source stops answering', () => {
+    const { fleet, sides } = metAgain([3, 1], SMALL);
+    const loser = sides[1]?.[0] as Site;
+    let blocked: Site | undefined;
+    fleet.letThrough = ({ type }, from, to) => {
+      if (type === 'pull' && from === loser) blocked ??= to;
+      return to !== blocked || from !== loser;
+    };
+    choose(fleet, fleet.at(0), loser, keep(fleet.at(0)));
+    fleet.run(4_000);
+    expect(sidesShown(fleet, loser)).toBe('0');
+  });
 });
 
 describe('the copy of a kept side is interrupted at any message (P4)', () => {

@@ -10,7 +10,7 @@
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import { isLinked, type Peer } from '../replication/peers.js';
+import { bestSource, isLinked, type Peer } from '../replication/peers.js';
 import type { Decree } from '../message.js';
 import type { TransferReceiver } from '../replication/transfer-receiver.js';
 import type { StoreState } from '../state/store-state.js';
@@ -62,7 +62,7 @@ export class Replacing {
     for (const { id } of this.decrees.pending().filter((decree) => isLate || this.isDown(decree)))
       this.decrees.cancel(id);
     if (this.decrees.pending().length === 0) return this.cancelled();
-    const source = core.peers.where((peer) => this.isSource(peer))[0];
+    const source = bestSource(core.peers.where((peer) => this.isSource(peer)));
     if (source !== undefined) this.copy(source);
     else if (state.type !== 'waiting') this.state = { type: 'waiting', since: core.now.mono };
   }

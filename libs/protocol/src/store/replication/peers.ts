@@ -79,6 +79,8 @@ export interface Peer {
   connected: boolean;
   /** Session number of its last request for a transfer. */
   served: number;
+  /** Monotonic time of the last failed transfer from the peer. */
+  pullFailedAt: number;
   /** Monotonic time of a merge with the peer's side. Reset when the peer's clock shows that it knows of the merge, or when it fails. */
   mergedAt: number;
   /** Monotonic time at which missing writes in its clock become late. Undefined if none are missing. */
@@ -159,6 +161,13 @@ export function forgetReplica(peer: Peer): void {
   peer.inbox.reset();
 }
 
+/** The peer to fetch from next. Recent failures come last, because a peer with a blocked main thread stays up and linked. */
+export function bestSource(peers: readonly Peer[]): Peer | undefined {
+  let [best] = peers;
+  for (const peer of peers) if (best === undefined || peer.pullFailedAt < best.pullFailedAt) best = peer;
+  return best;
+}
+
 function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
   return {
     node,
@@ -183,6 +192,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     needsAck: false,
     connected: false,
     served: 0,
+    pullFailedAt: -Infinity,
     mergedAt: -Infinity,
     lateAt: undefined,
   };

@@ -28,6 +28,21 @@ describe('joining (S7)', () => {
     expect(fleet.sites.filter(({ machine }) => !machine.status().ready)).toEqual([]);
   });
 
+  it.each([1, 2])('continues with another node if %d sources stop answering', (count) => {
+    const fleet = Fleet.ready(5, { options: { batchBytesMax: 500 } });
+    for (let at = 0; at < 300; at++) fleet.set(fleet.at(0), `k${at}`, 'v');
+    fleet.run(3_000);
+    // The main thread of these nodes is blocked, so they stay up and linked.
+    const blocked = new Set<Site>();
+    fleet.letThrough = ({ type }, from, to) => {
+      if (type === 'pull' && blocked.size < count) blocked.add(to);
+      return !blocked.has(from) && !blocked.has(to);
+    };
+    const late = fleet.start('late');
+    expect(contentWhenReady(fleet, late)).toEqual(fleet.content(fleet.at(0)));
+    expect(blocked.size).toBe(count);
+  });
+
   it('copies entries that only a second node has', () => {
     const fleet = Fleet.ready(2);
     const [a, b] = [fleet.at(0), fleet.at(1)];

@@ -3,15 +3,15 @@
  * reachable ready peers. If there is no ready peer, a quorum of joining voters starts a store together. A single node starts a
  * store only if neither `size` nor voters are configured.
  *
- *   state        ready peer in reach    source gone       source copied     all goals reached    may begin
- *   discovering  copying                                                                         ready
- *   copying                             discovering       catchingUp
- *   catchingUp                                                              ready
+ *   state        ready peer in reach    source gone or failed    source copied     all goals reached    may begin
+ *   discovering  copying                                                                                ready
+ *   copying                             discovering              catchingUp
+ *   catchingUp                                                                     ready
  *   ready
  */
 import type { Core } from '../core.js';
 import type { VersionVector } from '../state/version-vector.js';
-import { isPresent, isTogether, type Peer } from './peers.js';
+import { bestSource, isPresent, isTogether, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
 import { cannotBeMergedYet, lacksHolder, waitMs } from './unmerged-peers.js';
 
@@ -96,7 +96,13 @@ export class Readiness {
     this.review();
   }
 
-  /** Starts again after the node has discarded a partial copy with void dots (P4). */
+  /** A transfer from the peer failed. */
+  failed(peer: Peer): void {
+    if (this.state.type === 'copying' && this.state.source === peer) this.restart();
+    this.review();
+  }
+
+  /** Chooses a source again, for example after the node has discarded a partial copy with void dots (P4). */
   restart(): void {
     if (this.state.type !== 'stopped') this.state = { type: 'discovering', since: this.core.now.mono };
   }
@@ -120,7 +126,7 @@ export class Readiness {
   }
 
   private discover(state: JoinState & { type: 'discovering' }): JoinState {
-    const [source] = this.readyPeers();
+    const source = bestSource(this.readyPeers());
     if (source !== undefined) return { type: 'copying', source, isCopied: false };
     if (!this.mayBegin(state.since)) return state;
     return { type: 'ready', isComplete: !this.core.state.knowledge.isPartial };
@@ -152,7 +158,7 @@ export class Readiness {
       if (this.readyPeers().length === 0) return { type: 'discovering', since: this.core.now.mono };
       return { type: 'ready', isComplete: !lacksHolder(this.core) };
     }
-    const [peer] = open;
+    const peer = bestSource(open);
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
     return this.state === state ? state : this.state;
   }
@@ -206,7 +212,7 @@ export class Readiness {
     if (unmerged.length > 0 && mono < patience) return false;
     const isHalf = !core.config.isCounted && core.state.knowledge.isPartial;
     if (isHalf && mono < since + joinTimeoutMs) return false;
-    const lacking = core.peers.where(isTogether).find((peer) => receiver.lacks(peer));
+    const lacking = bestSource(core.peers.where((peer) => isTogether(peer) && receiver.lacks(peer)));
     if (lacking === undefined) return true;
     if (!receiver.isBusy) receiver.want(lacking);
     return false;
