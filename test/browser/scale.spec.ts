@@ -13,7 +13,7 @@ import { until, withRoom } from '../support/until.js';
 const MANY_NODES = join(__dirname, '../support/many-nodes.mjs');
 const KEYS = 100_000;
 const REAL_NODES = 50;
-/** Maximum time from a click to the result, including browser driver and node, in milliseconds. */
+/** Maximum time from an input event to its result on the page, including the node's answer, in milliseconds. */
 const PROMPT_MS = 500;
 /** Maximum duration of a single task, in milliseconds. */
 const BUSY_MS = 50;
@@ -28,6 +28,24 @@ const WATCH = `
   }).observe({ type: 'longtask', buffered: true });
 `;
 
+/**
+ * Sets `window.took` to a promise of the time from the next input event until the element contains the text. The page measures it,
+ * because the browser driver adds its own checks and polling intervals, which take seconds on a busy machine.
+ */
+function stopwatch(part: string, text: string): string {
+  return `void (window.took = new Promise((resolve) => {
+    let since;
+    for (const type of ['pointerdown', 'input'])
+      addEventListener(type, (event) => (since ??= event.timeStamp), { capture: true, once: true });
+    (function look() {
+      const element = document.querySelector(${JSON.stringify(part)});
+      const isShown = (element.value ?? element.textContent).includes(${JSON.stringify(text)});
+      if (isShown && since !== undefined) resolve(Math.round(performance.now() - since));
+      else requestAnimationFrame(look);
+    })();
+  }))`;
+}
+
 describe('the page with a lot of data', () => {
   const stage = PageHarness.prepare();
   const ends: (() => Promise<void>)[] = [];
@@ -41,11 +59,16 @@ describe('the page with a lot of data', () => {
     return page.evaluate<number[]>('window.longTasks.splice(0).map(Math.round)');
   }
 
-  async function timed(what: string, act: () => Promise<unknown>): Promise<number> {
-    const begin = performance.now();
+  /** Time from the input event of `act` until `part` shows `text`, in milliseconds. */
+  async function timed(
+    { page }: OpenPage,
+    [part, text]: readonly [string, string],
+    act: () => Promise<unknown>,
+  ): Promise<number> {
+    await page.evaluate(stopwatch(part, text));
     await act();
-    const tookMs = Math.round(performance.now() - begin);
-    console.log(`${what}: ${tookMs} ms`);
+    const tookMs = await page.evaluate<number>('window.took');
+    console.log(`${part} showed ${text} after ${tookMs} ms`);
     return tookMs;
   }
 
@@ -67,19 +90,12 @@ describe('the page with a lot of data', () => {
     await opened.says('#key-count', '100,000 keys, 100 shown');
     await page.evaluate(WATCH);
     await longTasks(opened);
+    const click = (name: string) => () => page.getByRole('button', { name }).click();
+    await call(writer, 'PUT', keyPath('k/0042003'), 'first');
     const times = [
-      await timed('the next page', async () => {
-        await page.getByRole('button', { name: 'More' }).click();
-        await opened.says('#key-count', '200 shown');
-      }),
-      await timed('ten keys by prefix', async () => {
-        await prefix.fill('k/004200');
-        await opened.says('#key-count', '10 keys');
-      }),
-      await timed('one key', async () => {
-        await page.getByRole('button', { name: 'k/0042003' }).click();
-        await opened.says('#editor-key', 'k/0042003');
-      }),
+      await timed(opened, ['#key-count', '200 shown'], click('More')),
+      await timed(opened, ['#key-count', '10 keys'], () => prefix.fill('k/004200')),
+      await timed(opened, ['#value', 'first'], click('k/0042003')),
     ];
     await page.getByLabel('with writes and deletes').check();
     let isOver = false;
@@ -87,17 +103,12 @@ describe('the page with a lot of data', () => {
       for (let round = 0; !isOver; round++)
         await Promise.all(
           Array.from({ length: 20 }, (_, index) =>
-            call(writer, 'PUT', keyPath(`k/004200${index % 10}`), round),
+            call(writer, 'PUT', keyPath(`k/004200${index % 10}`), `key ${index % 10}, round ${round}`),
           ),
         );
     })();
     await opened.says('#editor-note', /Changed at/);
-    times.push(
-      await timed('another key, while others write', async () => {
-        await page.getByRole('button', { name: 'k/0042007' }).click();
-        await opened.says('#editor-key', 'k/0042007');
-      }),
-    );
+    times.push(await timed(opened, ['#value', 'key 7'], click('k/0042007')));
     isOver = true;
     await writes;
     const busy = await longTasks(opened);
@@ -127,11 +138,10 @@ describe('the page with a lot of data', () => {
     await opened.says('#picture-text', `${count} nodes, and each sees all others.`);
     await page.evaluate(WATCH);
     await longTasks(opened);
-    const tookMs = await timed('the view of one node', async () => {
-      await page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click();
-      await opened.says('#detail-name', 'node-042@test');
-      await opened.says('#detail-sees', 'node-050@test');
-    });
+    const tookMs = await timed(opened, ['#detail-name', 'node-042@test'], () =>
+      page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
+    );
+    await opened.says('#detail-sees', 'node-050@test');
     await opened.says('#link-rows', 'node-001@test');
     await page.locator('#dots .dot.chosen').waitFor();
     expect(await page.locator('#links .link.chosen').count()).toBe(count - 1);

@@ -9,6 +9,8 @@ import type { StreamedEvent } from './event-source.js';
 
 /** Minimum time between two updates, in milliseconds. */
 const REFRESH_MS = 1_500;
+/** Delay between a change of the prefix and the search, in milliseconds. */
+const TYPING_MS = 250;
 /** Number of keys per page. With more than one page, changes do not reorder the list. */
 const PAGE = 100;
 
@@ -27,7 +29,11 @@ export class StoreBrowser {
       event.preventDefault();
       void this.load();
     });
-    field('prefix').addEventListener('input', () => this.refreshSoon(250));
+    field('prefix').addEventListener('input', () => {
+      // An update after a write may be pending, and is due later.
+      clearTimeout(this.refreshing);
+      this.refreshing = setTimeout(() => void this.load(), TYPING_MS);
+    });
     part('more').addEventListener('click', () => void this.more());
     part('new-key').addEventListener('click', () => this.editor.create(field('prefix').value));
     part('purge').addEventListener('click', () => void this.purge());
@@ -63,11 +69,8 @@ export class StoreBrowser {
     const { key } = event;
     if (typeof key !== 'string') return;
     this.editor.told(key, event);
-    if (key.startsWith(field('prefix').value) && this.keys.length <= PAGE) this.refreshSoon(REFRESH_MS);
-  }
-
-  private refreshSoon(ms: number): void {
-    this.refreshing ??= setTimeout(() => void this.load(), ms);
+    if (key.startsWith(field('prefix').value) && this.keys.length <= PAGE)
+      this.refreshing ??= setTimeout(() => void this.load(), REFRESH_MS);
   }
 
   private async more(): Promise<void> {
