@@ -59,9 +59,14 @@ export class Calls {
     this.withdraw(call);
   }
 
-  /** Sends all calls that no leader has. */
+  /** Sends all calls that no leader has. Repeats those at a former leader, which may be blocked and never answer (X5). */
   leads(leader: Incarnation | undefined): void {
     this.leader = leader;
+    for (const [, call] of this.pending) {
+      if (leader === undefined || call.sentTo === leader || !isRepeatable(call.operation)) continue;
+      this.withdraw(call);
+      call.sentTo = undefined;
+    }
     this.sendAll();
   }
 
@@ -103,11 +108,9 @@ export class Calls {
     }
   }
 
-  /** The leader has not executed the operation, or may have. In the second case, only harmless calls are repeated. */
+  /** The leader has not executed the operation, or may have. */
   private lost(call: Call, outcome: RegisterOutcome): void {
-    const { operation } = call;
-    const isHarmless = operation.type === 'write' ? operation.isUnique : operation.type !== 'delete';
-    if (outcome.type === 'unknown' && !isHarmless) return this.end(call, outcome);
+    if (outcome.type === 'unknown' && !isRepeatable(call.operation)) return this.end(call, outcome);
     call.sentTo = undefined;
     this.retryAt = Math.min(this.retryAt, this.context.now.mono + RETRY_MS);
   }
@@ -140,4 +143,9 @@ export class Calls {
     if (leader === context.self) this.own.execute({ from: leader, id, operation: sent });
     else context.send([leader], { type: 'ask', id, operation: sent });
   }
+}
+
+/** Whether a second execution of the operation is harmless. */
+function isRepeatable(operation: RegisterOperation): boolean {
+  return operation.type === 'write' ? operation.isUnique : operation.type !== 'delete';
 }
