@@ -257,22 +257,27 @@ describe('a node of a cluster with a known size (S7)', () => {
     }
   });
 
-  it('waits up to `joinTimeoutMs` for an unreachable member, which may have the store', () => {
-    const fleet = Fleet.ready(3, { options: { joinTimeoutMs: 5_000 } });
-    const [a, b, c] = [fleet.at(0), fleet.at(1), fleet.at(2)];
-    fleet.set(a, 'k', 'v', 'all');
-    fleet.run(1_000);
-    for (const gone of [b, c]) fleet.crash(gone);
-    const first = fleet.start('n1', [], [a]);
-    const second = fleet.start('n2', [first], [a]);
-    fleet.run(4_000);
-    expect([first, second].flatMap((site) => fleet.readiness(site))).toEqual([]);
-    fleet.run(2_000);
-    for (const site of [first, second]) expect(fleet.readiness(site)).toEqual([true]);
-    fleet.heal();
-    fleet.run(1_000);
-    for (const site of fleet.alive) expect(fleet.content(site)).toEqual({ k: 'v' });
-  });
+  it.each([
+    [29_000, true],
+    [31_000, false],
+  ])(
+    'waits up to 30 s for a voter that is up and has the only store; it answers after %d ms',
+    (ms, isComplete) => {
+      const fleet = Fleet.ready(3);
+      const [a, b, c] = [fleet.at(0), fleet.at(1), fleet.at(2)];
+      fleet.set(a, 'k', 'v', 'all');
+      fleet.run(1_000);
+      for (const gone of [b, c]) fleet.crash(gone);
+      const first = fleet.start('n1', [], [a]);
+      const second = fleet.start('n2', [first], [a]);
+      fleet.run(ms);
+      expect(fleet.readiness(first)).toEqual(isComplete ? [] : [false]);
+      fleet.heal();
+      fleet.run(1_000);
+      for (const site of [first, second]) expect(fleet.readiness(site)).toEqual([isComplete]);
+      for (const site of fleet.alive) expect(fleet.content(site)).toEqual({ k: 'v' });
+    },
+  );
 });
 
 describe('a node of a cluster of unknown size (S7)', () => {

@@ -11,9 +11,9 @@
  */
 import type { Core } from '../core.js';
 import type { VersionVector } from '../state/version-vector.js';
-import { bestSource, isPresent, isTogether, type Peer } from './peers.js';
+import { bestSource, isTogether, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
-import { cannotBeMergedYet, lacksHolder, waitMs } from './unmerged-peers.js';
+import { awaitsVoter, beginWaitMs, lacksHolder, waitMs } from './unmerged-peers.js';
 
 export type JoinState =
   | { readonly type: 'stopped' }
@@ -67,7 +67,7 @@ export class Readiness {
     const { joinTimeoutMs } = core.options;
     const times =
       state.type === 'discovering'
-        ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + joinTimeoutMs]
+        ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + beginWaitMs(core)]
         : [state.copiedAt + waitMs(core, this.isDiscovered)];
     return Math.min(Infinity, ...times.filter((at) => at > core.now.mono));
   }
@@ -129,7 +129,7 @@ export class Readiness {
     const source = bestSource(this.readyPeers());
     if (source !== undefined) return { type: 'copying', source, isCopied: false };
     if (!this.mayBegin(state.since)) return state;
-    return { type: 'ready', isComplete: !this.core.state.knowledge.isPartial };
+    return { type: 'ready', isComplete: !this.core.state.knowledge.isPartial && !awaitsVoter(this.core) };
   }
 
   private copy(state: JoinState & { type: 'copying' }): JoinState {
@@ -206,10 +206,8 @@ export class Readiness {
       (core.config.isCounted ? this.hasQuorum() : this.readyPeers().length === 0);
     this.mayBeginSince = hasCompany ? (this.mayBeginSince ?? mono) : undefined;
     if (this.mayBeginSince === undefined) return false;
-    // A peer without a clock may have the store. If a quorum has no store, a majority was lost, so this wait is limited.
-    const unmerged = core.peers.where((peer) => isPresent(peer) && cannotBeMergedYet(peer));
-    const patience = core.config.isCounted ? this.mayBeginSince + joinTimeoutMs : Infinity;
-    if (unmerged.length > 0 && mono < patience) return false;
+    // A peer without a clock may have the store.
+    if (mono < this.mayBeginSince + beginWaitMs(core)) return false;
     const isHalf = !core.config.isCounted && core.state.knowledge.isPartial;
     if (isHalf && mono < since + joinTimeoutMs) return false;
     const lacking = bestSource(core.peers.where((peer) => isTogether(peer) && receiver.lacks(peer)));

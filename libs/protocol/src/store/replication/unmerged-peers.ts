@@ -3,7 +3,7 @@
  * acknowledged write. The wait is longer while the unmerged voters could be such a quorum (S2).
  */
 import type { Core } from '../core.js';
-import type { Peer } from './peers.js';
+import { isPresent, type Peer } from './peers.js';
 
 /** Limit of the wait for voters that are up and may be the only holders of acknowledged writes, in units of `joinTimeoutMs`. */
 const HOLDER_TIMEOUTS = 6;
@@ -16,13 +16,25 @@ export function waitMs(core: Core, isDiscovered: boolean): number {
   return isMissing ? joinTimeoutMs : 0;
 }
 
+/** The wait before joining nodes start a store, in milliseconds. Limited if a quorum has no store, because a majority was lost. */
+export function beginWaitMs(core: Core): number {
+  if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
+  if (!core.config.isCounted) return Infinity;
+  return (awaitsVoter(core) ? HOLDER_TIMEOUTS : 1) * core.options.joinTimeoutMs;
+}
+
+/** Whether a voter is up, and its store is not merged. */
+export function awaitsVoter(core: Core): boolean {
+  return core.voters(isAwaited).length > 0;
+}
+
 /** Whether a voter that is up may hold acknowledged writes that no merged node has. */
 export function lacksHolder(core: Core): boolean {
-  return isQuorumUnmerged(core) && core.voters(isAwaited).length > 0;
+  return isQuorumUnmerged(core) && awaitsVoter(core);
 }
 
 /** Whether the peer's clock is unknown, or its store cannot be merged yet. */
-export function cannotBeMergedYet({ relation }: Peer): boolean {
+function cannotBeMergedYet({ relation }: Peer): boolean {
   return relation === 'unknown' || relation === 'behind';
 }
 
