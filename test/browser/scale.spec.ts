@@ -15,18 +15,35 @@ const KEYS = 100_000;
 const REAL_NODES = 50;
 /** Maximum time from an input event to its result on the page, including the node's answer, in milliseconds. */
 const PROMPT_MS = 500;
-/** Maximum duration of a single task, in milliseconds. */
+/** Maximum processor time of a single task of the page, in milliseconds. */
 const BUSY_MS = 50;
 
+interface TraceEvent {
+  readonly name: string;
+  readonly tid: number;
+  /** Processor time of the thread, in microseconds. */
+  readonly tdur?: number;
+  readonly args?: { readonly name?: string };
+}
+
 /**
- * Records all tasks of at least 50 ms (the browser's definition of a long task) since the page was loaded.
+ * Starts a trace. The result ends it, and returns the processor time of the longest task of the page, in milliseconds. The elapsed
+ * time of a task would include the other processes of the machine.
  */
-const WATCH = `
-  window.longTasks = [];
-  new PerformanceObserver((list) => {
-    for (const { duration } of list.getEntries()) window.longTasks.push(duration);
-  }).observe({ type: 'longtask', buffered: true });
-`;
+async function traceTasks({ page }: OpenPage): Promise<() => Promise<number>> {
+  const browser = page.context().browser();
+  if (browser === null) throw new Error('the page has no browser');
+  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline'] });
+  return async () => {
+    const { traceEvents } = JSON.parse(String(await browser.stopTracing())) as { traceEvents: TraceEvent[] };
+    const threads = traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(({ tid }) => tid);
+    const tasks = traceEvents.filter(({ name, tid }) => name === 'RunTask' && threads.includes(tid));
+    const longestMs = tasks.reduce((longest, { tdur = 0 }) => Math.max(longest, tdur / 1_000), 0);
+    console.log(`the longest of ${tasks.length} tasks: ${longestMs} ms`);
+    if (longestMs === 0) throw new Error('the trace has no task of the page');
+    return longestMs;
+  };
+}
 
 /**
  * Sets `window.took` to a promise of the time from the next input event until the element contains the text. The page measures it,
@@ -53,11 +70,6 @@ describe('the page with a lot of data', () => {
   afterEach(async () => {
     for (const end of ends.splice(0)) await end();
   });
-
-  /** Long tasks since the last call, in milliseconds. */
-  async function longTasks({ page }: OpenPage): Promise<readonly number[]> {
-    return page.evaluate<number[]>('window.longTasks.splice(0).map(Math.round)');
-  }
 
   /** Time from the input event of `act` until `part` shows `text`, in milliseconds. */
   async function timed(
@@ -88,8 +100,7 @@ describe('the page with a lot of data', () => {
     const prefix = page.getByLabel('Keys that begin with');
     await prefix.fill('k/');
     await opened.says('#key-count', '100,000 keys, 100 shown');
-    await page.evaluate(WATCH);
-    await longTasks(opened);
+    const longestTask = await traceTasks(opened);
     const click = (name: string) => () => page.getByRole('button', { name }).click();
     await call(writer, 'PUT', keyPath('k/0042003'), 'first');
     const times = [
@@ -111,10 +122,8 @@ describe('the page with a lot of data', () => {
     times.push(await timed(opened, ['#value', 'key 7'], click('k/0042007')));
     isOver = true;
     await writes;
-    const busy = await longTasks(opened);
-    console.log(`long tasks with ${KEYS} keys: ${busy.join(', ') || 'none'} ms`);
+    expect(await longestTask()).toBeLessThan(withRoom(BUSY_MS));
     for (const tookMs of times) expect(tookMs).toBeLessThan(withRoom(PROMPT_MS));
-    for (const tookMs of busy) expect(tookMs).toBeLessThan(withRoom(BUSY_MS));
   });
 
   it.each([
@@ -136,8 +145,7 @@ describe('the page with a lot of data', () => {
     const { page } = opened;
     if (times > 1) await page.route('**/cluster', (route) => multiply(route, times));
     await opened.says('#picture-text', `${count} nodes, and each sees all others.`);
-    await page.evaluate(WATCH);
-    await longTasks(opened);
+    const longestTask = await traceTasks(opened);
     const tookMs = await timed(opened, ['#detail-name', 'node-042@test'], () =>
       page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
     );
@@ -148,10 +156,8 @@ describe('the page with a lot of data', () => {
     // Several rounds of loading and drawing everything.
     for (let round = 0; round < 4; round++)
       await page.waitForResponse((response) => response.url().endsWith('/cluster'));
-    const busy = await longTasks(opened);
-    console.log(`long tasks with ${count} nodes: ${busy.join(', ') || 'none'} ms`);
+    expect(await longestTask()).toBeLessThan(withRoom(BUSY_MS));
     expect(tookMs).toBeLessThan(withRoom(PROMPT_MS));
-    for (const task of busy) expect(task).toBeLessThan(withRoom(BUSY_MS));
     expect(await opened.accessibility()).toEqual([]);
     await opened.screenshot(`${count}-nodes`);
   });
