@@ -62,8 +62,8 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     file: 'registers/registers.js',
     find: 'const isMissing = needsCopy',
     replace: 'const isMissing = false && needsCopy',
-    scenarios: ['crashLeader', 'split', 'chaos', 'oneWay', 'badNetwork', 'randomFaults', 'pauses'],
-    from: 285,
+    scenarios: ['lateAnswers'],
+    seedsMax: 300,
   },
   {
     fault: 'a new leader measures a time to live from the first write',

@@ -3,13 +3,14 @@ import type { StoreRun } from '../store/store-run.js';
 import type { World } from '../world.js';
 import { forgetfulLeader } from './forgetful-leader.js';
 import { forgottenToken } from './forgotten-token.js';
+import { lateAnswers } from './late-answers.js';
 import { RegisterFleet, type RegisterImplementation } from './register-fleet.js';
 
 export function installRegisters(world: World, implementation: RegisterImplementation): StoreRun {
   const fleet = new RegisterFleet(world, implementation);
   world.checkers.all.push(fleet);
   return {
-    scenarios: [forgetfulLeader, forgottenToken],
+    scenarios: [forgetfulLeader, forgottenToken, lateAnswers],
     applies: () => true,
     longestMs: 0,
     get isReached() {
