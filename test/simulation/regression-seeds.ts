@@ -131,4 +131,5 @@ export const REGISTER_REGRESSION_SEEDS: readonly RegressionSeed[] = [
   { seed: 702_115, was: 'L6: no node led after three leaders had been asked to step down' },
   { seed: 800_453, was: 'K1: a follower whose connection was full got no answers' },
   { seed: 804_809, was: 'L4: a late message let the last leader ask for votes while its work still ran' },
+  { seed: 4_000_376, was: 'L6: the simulated application began leader work during its shutdown' },
 ];

@@ -13,6 +13,8 @@ export class MainThread {
   readonly thread: Thread;
   /** Token of the term whose work has not ended. */
   working: number | undefined;
+  /** The last lease of that term. */
+  workGrant: Process['granted'] | undefined;
   blocked = false;
 
   constructor(
@@ -44,8 +46,11 @@ export class MainThread {
     this.thread.deliver(job);
   }
 
+  /** A node that shuts down begins no work. It gives up a new term at once, as `ClusterLeadership` does. */
   beginWork(token: number): void {
+    if (this.process.leaving && this.working !== token) return this.run(() => this.giveUp(token));
     this.working = token;
+    this.workGrant = this.process.granted;
   }
 
   /** Aborts the work of this term, which ends after some time. */
@@ -68,5 +73,11 @@ export class MainThread {
 
   end(): void {
     this.thread.end();
+  }
+
+  private giveUp(token: number): void {
+    if (this.process.granted.lease.token !== token) return;
+    this.process.handle({ type: 'stepDown' });
+    this.process.handle({ type: 'workEnded', token });
   }
 }

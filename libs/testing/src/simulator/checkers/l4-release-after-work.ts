@@ -10,8 +10,9 @@ export function releaseAfterWork(world: World): Checker {
     mayLead(process) {
       if (!process.isLeader()) return;
       for (const other of world.running) {
-        const { granted, host, main } = other;
-        if (other === process || main.working === undefined) continue;
+        const { host, main } = other;
+        const granted = main.workGrant;
+        if (other === process || main.working === undefined || granted === undefined) continue;
         if (host.mono() < granted.lease.until && world.scheduler.now < granted.trueUntil)
           world.violate(
             'L4',
