@@ -45,18 +45,23 @@ async function traceTasks({ page }: OpenPage): Promise<() => Promise<number>> {
   };
 }
 
+/** Expected texts, by the selector of their element. */
+type Texts = Readonly<Record<string, string>>;
+
 /**
- * Sets `window.took` to a promise of the time from the next input event until the element contains the text. The page measures it,
+ * Sets `window.took` to a promise of the time from the next input event until the page shows all texts. The page measures it,
  * because the browser driver adds its own checks and polling intervals, which take seconds on a busy machine.
  */
-function stopwatch(part: string, text: string): string {
+function stopwatch(texts: Texts): string {
   return `void (window.took = new Promise((resolve) => {
     let since;
     for (const type of ['pointerdown', 'input'])
       addEventListener(type, (event) => (since ??= event.timeStamp), { capture: true, once: true });
     (function look() {
-      const element = document.querySelector(${JSON.stringify(part)});
-      const isShown = (element.value ?? element.textContent).includes(${JSON.stringify(text)});
+      const isShown = Object.entries(${JSON.stringify(texts)}).every(([selector, text]) => {
+        const element = document.querySelector(selector);
+        return (element.value ?? element.textContent).includes(text);
+      });
       if (isShown && since !== undefined) resolve(Math.round(performance.now() - since));
       else requestAnimationFrame(look);
     })();
@@ -71,16 +76,12 @@ describe('the page with a lot of data', () => {
     for (const end of ends.splice(0)) await end();
   });
 
-  /** Time from the input event of `act` until `part` shows `text`, in milliseconds. */
-  async function timed(
-    { page }: OpenPage,
-    [part, text]: readonly [string, string],
-    act: () => Promise<unknown>,
-  ): Promise<number> {
-    await page.evaluate(stopwatch(part, text));
+  /** Time from the input event of `act` until the page shows the texts, in milliseconds. */
+  async function timed({ page }: OpenPage, texts: Texts, act: () => Promise<unknown>): Promise<number> {
+    await page.evaluate(stopwatch(texts));
     await act();
     const tookMs = await page.evaluate<number>('window.took');
-    console.log(`${part} showed ${text} after ${tookMs} ms`);
+    console.log(`the page showed ${Object.values(texts).join(' and ')} after ${tookMs} ms`);
     return tookMs;
   }
 
@@ -104,9 +105,9 @@ describe('the page with a lot of data', () => {
     const click = (name: string) => () => page.getByRole('button', { name }).click();
     await call(writer, 'PUT', keyPath('k/0042003'), 'first');
     const times = [
-      await timed(opened, ['#key-count', '200 shown'], click('More')),
-      await timed(opened, ['#key-count', '10 keys'], () => prefix.fill('k/004200')),
-      await timed(opened, ['#value', 'first'], click('k/0042003')),
+      await timed(opened, { '#key-count': '200 shown' }, click('More')),
+      await timed(opened, { '#key-count': '10 keys' }, () => prefix.fill('k/004200')),
+      await timed(opened, { '#value': 'first' }, click('k/0042003')),
     ];
     await page.getByLabel('with writes and deletes').check();
     let isOver = false;
@@ -119,7 +120,7 @@ describe('the page with a lot of data', () => {
         );
     })();
     await opened.says('#editor-note', /Changed at/);
-    times.push(await timed(opened, ['#value', 'key 7'], click('k/0042007')));
+    times.push(await timed(opened, { '#value': 'key 7' }, click('k/0042007')));
     isOver = true;
     await writes;
     expect(await longestTask()).toBeLessThan(withRoom(BUSY_MS));
@@ -146,10 +147,11 @@ describe('the page with a lot of data', () => {
     if (times > 1) await page.route('**/cluster', (route) => multiply(route, times));
     await opened.says('#picture-text', `${count} nodes, and each sees all others.`);
     const longestTask = await traceTasks(opened);
-    const tookMs = await timed(opened, ['#detail-name', 'node-042@test'], () =>
-      page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
+    const tookMs = await timed(
+      opened,
+      { '#detail-name': 'node-042@test', '#detail-sees': 'node-050@test' },
+      () => page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
     );
-    await opened.says('#detail-sees', 'node-050@test');
     await opened.says('#link-rows', 'node-001@test');
     await page.locator('#dots .dot.chosen').waitFor();
     expect(await page.locator('#links .link.chosen').count()).toBe(count - 1);
