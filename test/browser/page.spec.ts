@@ -9,7 +9,7 @@ import { call, keyPath, PAGE_TOKEN, PageHarness } from '../support/page-harness.
 import { until } from '../support/until.js';
 
 const UNAUTHORIZED = /status of 401/;
-const UNREACHABLE = /ERR_(CONNECTION|INTERNET|EMPTY|INCOMPLETE|NETWORK)/;
+const UNREACHABLE = /ERR_(CONNECTION|INTERNET|EMPTY|INCOMPLETE|NETWORK|SOCKET_NOT_CONNECTED)/;
 
 let cluster: DemoCluster;
 

@@ -11,7 +11,6 @@ const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const QUICK = {
   // On a busy machine the process stalls. With a shorter suspicion, that would make more partitions than the tests cut.
   membership: { probeIntervalMs: 100, probeTimeoutMs: 60, suspicionMs: 3_000, redialMaxMs: 500 },
-  leadership: { leaseMs: 500, renewMs: 100, stallMs: 400 },
   discoveryIntervalMs: 200,
 };
 
@@ -49,7 +48,7 @@ describe.each(ADAPTERS)('partitions on %s', (adapter) => {
     const [first, , third] = nodes as readonly [ManagedNode, ManagedNode, ManagedNode];
     for (const host of HOSTS.slice(0, 2)) network.cut(host, HOSTS[2]);
     await until('the sides have lost each other', () =>
-      [first, third].every(({ cluster }, index) => cluster.size.current === (index === 0 ? 2 : 1)),
+      nodes.every((node) => node.cluster.size.current === (node === third ? 1 : 2)),
     );
     await first.store.set(`${round}/ours`, 1);
     await first.store.set(`${round}/both`, 'ours');
