@@ -43,6 +43,14 @@ export const MEMBERSHIP_MUTANTS = [
     scenarios: ['quickRestarts', 'lostHost'],
   },
   {
+    fault: 'a node that returns from a partition gets the members of the other side declared down',
+    breaks: ['M4'],
+    file: 'membership/dissemination/claim-intake.js',
+    find: 'return this.probes.declared(record, claim);',
+    replace: 'return this.transitions.markDown(record, claim);',
+    scenarios: ['split'],
+  },
+  {
     fault: 'a closed link alone marks a node as failed',
     breaks: ['M4'],
     file: 'membership/failure-detection/probes.js',

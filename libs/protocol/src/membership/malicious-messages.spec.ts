@@ -99,17 +99,18 @@ describe('W5: false claims', () => {
     expect(harness.machine.get(peer.incarnation)?.address).toBe(peer.address);
   });
 
-  it('that a member is down are verified if this node receives messages from the member', () => {
+  it('that a member is down are verified with a probe, and forwarded to the member', () => {
     const harness = new MachineHarness();
     const [peer, malicious] = [nodeInfo(1), nodeInfo(2)];
     harness.link(peer);
     harness.link(malicious);
     const effects = harness.gossip(malicious, { kind: 'down', node: peer, version: 1 });
-    expect(harness.statusOf(peer)).toBe('suspect');
-    const probe = effects.find((effect) => effect.type === 'send' && effect.message.type === 'probe');
-    expect(probe).toMatchObject({ to: peer.incarnation });
-    harness.now += 5;
-    harness.gossip(peer, { kind: 'alive', node: peer, version: 2, degraded: false });
+    expect(
+      effects.filter((effect) => effect.type === 'send' && effect.to === peer.incarnation),
+    ).toMatchObject([
+      { message: { type: 'probe' } },
+      { message: { type: 'gossip', claims: [{ kind: 'down', node: peer }] } },
+    ]);
     expect(harness.statusOf(peer)).toBe('up');
   });
 

@@ -20,6 +20,8 @@ export interface Checker {
   mayLead?(process: Process): void;
   /** The application was asked to step down. */
   askedToStepDown?(process: Process): void;
+  /** A fault began or ended. */
+  disturbed?(): void;
   /** All faults have ended. Time limits for recovery start now. */
   healed?(): void;
 }
@@ -56,6 +58,10 @@ export class Checkers implements Required<Checker> {
 
   askedToStepDown(process: Process): void {
     for (const checker of this.all) checker.askedToStepDown?.(process);
+  }
+
+  disturbed(): void {
+    for (const checker of this.all) checker.disturbed?.();
   }
 
   healed(): void {

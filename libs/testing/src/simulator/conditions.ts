@@ -95,6 +95,10 @@ export class Conditions {
     return this.extraDelays.reduce((longest, ms) => Math.max(longest, ms), this.quality.tailMs);
   }
 
+  get hasCuts(): boolean {
+    return this.cutCount > 0;
+  }
+
   get isSlowed(): boolean {
     return this.slowCount > 0;
   }

@@ -141,6 +141,7 @@ export class World {
       this.unfairAt = this.scheduler.now + this.lingersMs;
       this.lingersMs = 0;
     }
+    this.checkers.disturbed();
     this.trace?.fault(this.scheduler.now, what);
   }
 

@@ -1,7 +1,7 @@
 /**
  * Evaluates claims from messages. Claims of third parties take effect by version (precedence), with three
- * exceptions: a conflict over a name is resolved by direct contact (T1), a linked node is probed before it
- * counts as down, and claims of a leaving node are ignored (M5).
+ * exceptions: a conflict over a name is resolved by direct contact (T1), a member is probed before it
+ * counts as down (M4), and claims of a leaving node are ignored (M5).
  */
 import { isPlausible } from '../../instant.js';
 import type { AliveClaim, Claim, GoneClaim, SuspectClaim } from '../../message.js';
@@ -97,18 +97,18 @@ export class ClaimIntake {
     if (!overrules(claim, record.claim)) return;
     const isDown = claim.kind === 'down';
     if (isDown && !isUp(record)) this.context.table.setClaim(record, claim);
-    else if (isDown && from !== record && this.isConnected(record))
-      this.expectRefutation(record, claim.version, from);
+    else if (isDown && from !== record) this.verify(record, claim, from);
     else this.transitions.markDown(record, claim);
   }
 
-  private isConnected(record: MemberRecord): boolean {
-    const { step, options } = this.context;
-    return record.linked && step.mono - record.receivedAt < options.suspicionMs;
-  }
-
-  private expectRefutation(record: MemberRecord, version: number, from: MemberRecord): void {
-    this.suspicions.expectRefutation(record, version, from.node.incarnation, this.probes.timeoutMs * 2);
-    this.probes.begin(record, 'hint');
+  /**
+   * Another node has declared a member dead. That counts only together with this node's own evidence, because a node
+   * that returns from a partition has declared the whole other side dead (M4).
+   */
+  private verify(record: MemberRecord, claim: GoneClaim, from: MemberRecord): void {
+    if (record.claim.kind !== 'suspect') return this.probes.declared(record, claim);
+    if (!record.linked) return this.transitions.markDown(record, claim);
+    this.suspicions.suspect(record, claim.version, from.node.incarnation);
+    this.suspicions.declared(record);
   }
 }

@@ -3,7 +3,7 @@
  * to probe, too. Without any result the member becomes suspect. A closed link is only a hint: the member is
  * dialled again, and others are asked at once. If both connections are refused, its process is gone (M2).
  */
-import type { MembershipMessage } from '../../message.js';
+import type { GoneClaim, MembershipMessage } from '../../message.js';
 import { isUp } from '../../node.js';
 import type { Timer } from '../timer-queue.js';
 import { choose } from '../choose.js';
@@ -33,6 +33,8 @@ export interface Probe {
   isIndirect: boolean;
   refusedHere: number;
   refusedThere: boolean;
+  /** Another node has declared the target dead. */
+  isDeclared: boolean;
   timer: Timer | null;
 }
 
@@ -83,6 +85,7 @@ export class Probes {
       isIndirect: false,
       refusedHere: 0,
       refusedThere: false,
+      isDeclared: false,
       timer: null,
     };
     this.byTarget.set(target, probe);
@@ -94,6 +97,16 @@ export class Probes {
     }
     if (!target.linked || reason === 'urgent') this.askOthers(probe);
     else probe.timer = timers.at(step.mono + probe.timeoutMs, () => this.askOthers(probe), true);
+  }
+
+  /** Another node has declared the member dead. Probes it, and forwards the claim, so that it can refute. */
+  declared(target: MemberRecord, claim: GoneClaim): void {
+    this.begin(target, 'hint');
+    const probe = this.byTarget.get(target);
+    if (!probe || probe.isDeclared) return;
+    probe.isDeclared = true;
+    this.context.step.send(target, { type: 'gossip', claims: [claim] });
+    this.checkEvidence(probe);
   }
 
   drop(target: MemberRecord): void {
@@ -198,7 +211,8 @@ export class Probes {
     if (probe.target.linked || !probe.isIndirect) return;
     if (probe.asked.size === 0 && probe.answers === 0) this.ask(probe);
     const isAlone = probe.asked.size === 0 && probe.answers === 0;
-    if (probe.refusedHere > 0 && (probe.refusedThere || (isAlone && probe.refusedHere > 1))) {
+    const isConfirmed = probe.refusedThere || probe.isDeclared;
+    if (probe.refusedHere > 0 && (isConfirmed || (isAlone && probe.refusedHere > 1))) {
       this.end(probe);
       this.listener.gone(probe.target);
     } else if (probe.refusedHere === 1 && isAlone) this.dialAgain(probe);

@@ -15,8 +15,8 @@ interface Suspicion {
   readonly version: number;
   since: number;
   readonly suspectedBy: Set<Incarnation>;
-  /** Others have declared the member dead. This node follows at this time, unless the member refutes. */
-  refuteUntil: number;
+  /** Another node has declared the member dead, which counts as all confirmations. */
+  isDeclared: boolean;
   timer: Timer | null;
 }
 
@@ -45,15 +45,11 @@ export class Suspicions {
     if (this.confirmers() < CONFIRMATIONS) for (const other of this.running.values()) this.setTimer(other);
   }
 
-  /**
-   * Others consider the member dead, but this node recently received a message from it. The member gets this
-   * time to refute.
-   */
-  expectRefutation(record: MemberRecord, version: number, by: Incarnation, forMs: number): void {
-    this.suspect(record, version, by);
+  /** Another node has declared this suspect dead. The suspicion has its minimum duration from now on. */
+  declared(record: MemberRecord): void {
     const suspicion = this.running.get(record.node.incarnation);
     if (!suspicion) return;
-    suspicion.refuteUntil = Math.min(suspicion.refuteUntil, this.context.step.mono + forMs);
+    suspicion.isDeclared = true;
     this.setTimer(suspicion);
   }
 
@@ -66,10 +62,7 @@ export class Suspicions {
 
   /** Extends all suspicions, because this node itself was paused (T3). */
   extend(byMs: number): void {
-    for (const suspicion of this.running.values()) {
-      suspicion.since += byMs;
-      suspicion.refuteUntil += byMs;
-    }
+    for (const suspicion of this.running.values()) suspicion.since += byMs;
   }
 
   /** Drops all suspicions, because the evidence of this node is void (T2). */
@@ -86,7 +79,7 @@ export class Suspicions {
       version,
       since: this.context.step.mono,
       suspectedBy: new Set(),
-      refuteUntil: Infinity,
+      isDeclared: false,
       timer: null,
     };
     this.running.set(record.node.incarnation, suspicion);
@@ -108,7 +101,7 @@ export class Suspicions {
 
   private setTimer(suspicion: Suspicion): void {
     const { timers } = this.context;
-    const end = Math.min(suspicion.since + this.lastsMs(suspicion), suspicion.refuteUntil);
+    const end = suspicion.since + this.lastsMs(suspicion);
     if (suspicion.timer?.run && suspicion.timer.at <= end) return;
     timers.cancel(suspicion.timer);
     suspicion.timer = timers.at(end, () => this.declareDead(suspicion), true);
@@ -129,7 +122,7 @@ export class Suspicions {
     const { options, table } = this.context;
     const shortest = options.suspicionMs * Math.max(1, Math.log10(table.size()));
     const wanted = Math.min(CONFIRMATIONS, this.confirmers());
-    if (wanted <= 0) return shortest;
+    if (wanted <= 0 || suspicion.isDeclared) return shortest;
     const confirmed = Math.min(wanted, Math.max(0, suspicion.suspectedBy.size - 1));
     const progress = Math.log(confirmed + 1) / Math.log(wanted + 1);
     return shortest * (options.suspicionStretch - (options.suspicionStretch - 1) * progress);

@@ -75,6 +75,24 @@ describe('D2 and P1: a partition', () => {
     }
   });
 
+  it.each([0, 0.1])('M4: causes no suspicion within a side when it heals (loss: %d)', (loss) => {
+    const cluster = new VirtualCluster({ loss });
+    const [isolated, ...side] = cluster.settle(16) as [VirtualNode, ...VirtualNode[]];
+    cluster.wires.cut([isolated], side);
+    cluster.until(() => isolated.up().length === 1, 60_000);
+    for (const node of side) node.events.length = 0;
+    cluster.wires.heal();
+    cluster.until(() => [isolated, ...side].every((node) => node.up().length === 16), 30_000);
+    cluster.run(10_000);
+    const alarms = side.flatMap(({ events }) =>
+      events.filter(
+        ({ event }) =>
+          event.type === 'nodeDown' || (event.type === 'nodeChanged' && event.member.status === 'suspect'),
+      ),
+    );
+    expect(alarms).toEqual([]);
+  });
+
   it('is not reported for a restart', () => {
     const cluster = new VirtualCluster();
     const nodes = cluster.settle(3);

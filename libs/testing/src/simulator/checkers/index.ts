@@ -8,6 +8,7 @@ import { quorumFalls } from './l5-quorum-falls.js';
 import { failover } from './l6-failover.js';
 import { alternation } from './m1-alternation.js';
 import { departures } from './m3-departures.js';
+import { intactLinks } from './m4-intact-links.js';
 import { noFalseReport } from './m4-no-false-report.js';
 import { load } from './m6-load.js';
 import { oneName } from './t1-one-name.js';
@@ -27,6 +28,7 @@ export function installCheckers(world: World): Convergence {
     alternation(world),
     departures(world),
     noFalseReport(world),
+    intactLinks(world),
     load(world),
     oneName(world),
     readsFirst(world),
