@@ -5,15 +5,14 @@
 import type { Core } from '../core.js';
 import type { PartitionDiff } from '../machine.js';
 import type { MessageOf } from '../message.js';
-import type { KeyState } from '../message-parts.js';
+import type { Clock, KeyState } from '../message-parts.js';
 import { isLinked, type Peer } from '../replication/peers.js';
 import { stateOf } from '../replication/transfer-parts.js';
 import { siblingsOf } from '../state/entry.js';
 import { bucketOf } from '../state/key-map.js';
 import { merge } from '../state/merge.js';
 import { ReplicaList } from '../state/replica-list.js';
-import { contextOf, type VersionVector } from '../state/version-vector.js';
-import { changedKeys } from './changed-keys.js';
+import { changedKeys, knows, type KnownDots } from './changed-keys.js';
 import type { Partitions } from './partitions.js';
 
 interface Asked {
@@ -68,8 +67,7 @@ export class DryRun {
   answer(peer: Peer, message: MessageOf<'compare'>): void {
     const { state, options, effects } = this.core;
     const { origins, entries } = state;
-    const theirs: number[] = [];
-    origins.readInto(theirs, message.clock, origins.numbers(message.replicas));
+    const theirs = this.knownTo(peer, message.clock, origins.numbers(message.replicas));
     const names = new ReplicaList(origins);
     const { keys, total } = changedKeys(state, theirs, options.reportKeysMax);
     const states = keys.map((key) => withoutValues(stateOf(key, entries.table.get(key), names)));
@@ -91,8 +89,7 @@ export class DryRun {
     if (asked === undefined || asked.peer !== peer) return;
     this.asked.delete(message.id);
     const numbers = state.origins.numbers(message.replicas);
-    const theirs: number[] = [];
-    state.origins.readInto(theirs, message.clock, numbers);
+    const theirs = this.knownTo(peer, message.clock, numbers);
     const written: string[] = [];
     const deleted: string[] = [];
     const conflicts: string[] = [];
@@ -120,9 +117,21 @@ export class DryRun {
     }
   }
 
+  /** Buckets that were ahead of the clock before the partition are ahead on both sides. The digests are equal then. */
+  private knownTo(peer: Peer, received: Clock, numbers: readonly number[]): KnownDots {
+    const { origins, knowledge } = this.core.state;
+    const clock: number[] = [];
+    origins.readInto(clock, received, numbers);
+    const isShared = peer.ahead === knowledge.digest;
+    return {
+      clock,
+      isAhead: (bucket, origin, counter) => isShared && knowledge.isAhead(bucket, origin, counter),
+    };
+  }
+
   private outcome(
     { key, siblings }: KeyState,
-    theirClock: VersionVector,
+    other: KnownDots,
     numbers: readonly number[],
   ): 'conflict' | 'deleted' | 'written' | 'none' {
     const { entries, knowledge, origins } = this.core.state;
@@ -130,7 +139,8 @@ export class DryRun {
     const mine = siblingsOf(entries.table.get(key));
     const theirs = siblings.map((sibling) => ({ ...sibling, origin: numbers[sibling.origin] ?? 0 }));
     const known = { has: (origin: number, counter: number) => knowledge.has(bucket, origin, counter) };
-    const merged = merge(mine, known, theirs, contextOf(theirClock), origins);
+    const knownThere = { has: (origin: number, counter: number) => knows(other, key, origin, counter) };
+    const merged = merge(mine, known, theirs, knownThere, origins);
     if (merged.added.length === 0 && merged.removed.length === 0) return 'none';
     if (merged.siblings.length > 1 && merged.added.length > 0) return 'conflict';
     return merged.siblings.length > 0 ? 'written' : 'deleted';

@@ -14,7 +14,7 @@ import { bestSource, isLinked, type Peer } from '../replication/peers.js';
 import type { Decree } from '../message.js';
 import type { TransferReceiver } from '../replication/transfer-receiver.js';
 import type { StoreState } from '../state/store-state.js';
-import { changedKeys, type ChangedKeys } from './changed-keys.js';
+import { changedKeys, type ChangedKeys, type KnownDots } from './changed-keys.js';
 import { incarnationsOf, isOnOne, sideOf, type Decrees } from './decrees.js';
 
 const NONE: ReadonlySet<Incarnation> = new Set();
@@ -73,7 +73,7 @@ export class Replacing {
     if (state.type !== 'copying' || state.source !== peer) return;
     const { options } = core;
     const old = core.state;
-    const dropped = changedKeys(old, since(state.target, old), options.reportKeysMax);
+    const dropped = changedKeys(old, knownTo(state.target, old), options.reportKeysMax);
     this.state = { type: 'idle' };
     core.state = state.target;
     const sides = this.decrees.pending().flatMap((decree) => decree.sides);
@@ -121,7 +121,12 @@ export class Replacing {
   }
 }
 
-/** The clock of the new store, with the origin indexes of the old one. */
-function since(target: StoreState, old: StoreState): number[] {
-  return old.origins.list.map(({ replica }) => target.origins.of(replica).counter);
+/** The dots that the new store knows, with the origin indexes of the old one. */
+function knownTo(target: StoreState, old: StoreState): KnownDots {
+  const origins = old.origins.list.map(({ replica }) => target.origins.of(replica));
+  return {
+    clock: origins.map(({ counter }) => counter),
+    isAhead: (bucket, origin, counter) =>
+      target.knowledge.isAhead(bucket, origins[origin]?.index ?? -1, counter),
+  };
 }

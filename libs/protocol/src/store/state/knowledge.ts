@@ -27,6 +27,12 @@ export class Knowledge {
     return this.count > 0 && counter <= (this.ahead[bucket]?.[origin] ?? 0);
   }
 
+  /** Whether a bucket is ahead of the clock for this origin, and knows the dot. */
+  isAhead(bucket: number, origin: number, counter: number): boolean {
+    const known = this.ahead[bucket]?.[origin] ?? 0;
+    return counter <= known && known > this.origins.at(origin).counter;
+  }
+
   /** The dots that a bucket knows beyond the clock, as pairs of origin and counter. */
   beyond(bucket: number): readonly number[] | undefined {
     const vector = this.count > 0 ? this.ahead[bucket] : undefined;

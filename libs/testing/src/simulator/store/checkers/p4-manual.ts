@@ -13,8 +13,6 @@ export class ManualRecovery implements StoreChecker {
   diff: PartitionDiff | undefined;
   private sides: readonly (readonly StoreNode[])[] = [];
   private readonly words = new Map<string, number>();
-  /** A node has started with an incomplete copy. Dry runs then also count keys that both sides have. */
-  private isIncomplete = false;
 
   constructor(private readonly fleet: StoreFleet) {}
 
@@ -41,7 +39,6 @@ export class ManualRecovery implements StoreChecker {
 
   effect(_node: StoreNode, effect: Parameters<NonNullable<StoreChecker['effect']>>[1]): void {
     if (effect.type === 'diff') this.diff = effect.diff;
-    if (effect.type === 'ready' && !effect.isComplete) this.isIncomplete = true;
   }
 
   changed(node: StoreNode, change: Parameters<NonNullable<StoreChecker['changed']>>[1]): void {
@@ -54,7 +51,6 @@ export class ManualRecovery implements StoreChecker {
 
   /** Compares the dry run of this node with the expected result. */
   compareDiff(node: StoreNode, { sides, changed }: Parted): void {
-    if (this.isIncomplete) return;
     const { diff } = this;
     const index = sides.findIndex((nodes) => nodes.includes(node));
     const own = changed[index] ?? new Set<string>();
