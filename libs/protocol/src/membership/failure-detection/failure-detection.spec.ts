@@ -16,6 +16,18 @@ describe('M2: failure detection', () => {
     }
   });
 
+  it('detects a crash within half a second on a node that is cut from the victim', () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const cluster = new VirtualCluster({ seed });
+      const [observer, victim] = cluster.settle(5) as [VirtualNode, VirtualNode];
+      cluster.wires.cut([observer], [victim]);
+      cluster.run(7_000);
+      expect(observer.comings()).toEqual([]);
+      cluster.kill(victim);
+      expect(cluster.until(() => observer.status(victim) === 'down', 5_000)).toBeLessThan(500);
+    }
+  });
+
   it('detects several simultaneous crashes', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = new VirtualCluster({ seed });

@@ -208,14 +208,19 @@ export class Probes {
 
   /** Decides whether there is enough evidence that the process is gone. */
   private checkEvidence(probe: Probe): void {
+    // An open link may be cut. The target has not answered on it, because others were asked.
+    if (probe.isDeclared && probe.refusedThere) return this.gone(probe);
     if (probe.target.linked || !probe.isIndirect) return;
     if (probe.asked.size === 0 && probe.answers === 0) this.ask(probe);
     const isAlone = probe.asked.size === 0 && probe.answers === 0;
-    const isConfirmed = probe.refusedThere || probe.isDeclared;
-    if (probe.refusedHere > 0 && (isConfirmed || (isAlone && probe.refusedHere > 1))) {
-      this.end(probe);
-      this.listener.gone(probe.target);
-    } else if (probe.refusedHere === 1 && isAlone) this.dialAgain(probe);
+    const isConfirmed = probe.refusedThere || probe.isDeclared || (isAlone && probe.refusedHere > 1);
+    if (probe.refusedHere > 0 && isConfirmed) this.gone(probe);
+    else if (probe.refusedHere === 1 && isAlone) this.dialAgain(probe);
+  }
+
+  private gone(probe: Probe): void {
+    this.end(probe);
+    this.listener.gone(probe.target);
   }
 
   private dialAgain(probe: Probe): void {
