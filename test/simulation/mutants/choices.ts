@@ -93,6 +93,16 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     from: 14,
   },
   {
+    fault: 'a node that is separated from a waiting side stays listed on it',
+    breaks: ['P4'],
+    file: 'store/partitions/recovery.js',
+    find: 'partitions.regroup(peer, message.apart);',
+    replace: ';',
+    also: { file: 'store/partitions/grouping.js', find: 'return !isEqual &&', replace: 'return false &&' },
+    scenarios: ['thirdSideLater'],
+    options: ['--strict'],
+  },
+  {
     fault: 'a node exchanges entries with a process that has left',
     breaks: ['P4'],
     file: 'store/replication/clock-exchange.js',

@@ -160,6 +160,24 @@ describe('random histories with manual recovery (P4)', () => {
     );
   });
 
+  it('list only nodes with equal stores on one side, so that a dry run of one node is valid for all', () => {
+    fc.assert(
+      fc.property(fc.nat(), fc.array(fc.oneof(...noise), { maxLength: 30, size: 'max' }), (some, moves) => {
+        const story = new Story(some);
+        story.play(moves as Move[]);
+        story.heal();
+        const { alive } = story.fleet;
+        for (const { nodes } of alive.flatMap(waitingAt).flatMap((partition) => partition.sides)) {
+          const members = alive.filter(({ info }) =>
+            nodes.some((node) => node.incarnation === info.incarnation),
+          );
+          expect(new Set(members.map((site) => story.keys(site).join())).size).toBeLessThanOrEqual(1);
+        }
+      }),
+      settings,
+    );
+  });
+
   const outcome = (
     groups: fc.Arbitrary<readonly number[]>,
     checks: (story: Story, sides: readonly string[][]) => void,

@@ -48,17 +48,10 @@ export function isBetween({ sides: [, there] }: Partition, concerned: ReadonlySe
   return there?.nodes.every(({ incarnation }) => concerned.has(incarnation)) === true;
 }
 
-export function isNamed({ sides }: Partition, side: Incarnation, { incarnation }: Replica): boolean {
-  return sides.some(({ id, nodes }) => id === side || nodes.some((node) => node.incarnation === incarnation));
-}
-
-/** Whether the peer, which was apart from `others`, belongs to the other side of this partition. */
-export function isOnOtherSide(
-  { sides: [, there] }: Partition,
-  others: readonly Replica[] | undefined,
-): boolean {
-  if (others === undefined || there === undefined || there.nodes.length === 0) return false;
-  return there.nodes.every((node) => others.every(({ incarnation }) => incarnation !== node.incarnation));
+/** Removes a node from the other side. */
+export function withoutThere({ sides }: Partition, incarnation: Incarnation): readonly Side[] {
+  const [here, there] = sides as [Side, Side];
+  return [here, { ...there, nodes: there.nodes.filter((node) => node.incarnation !== incarnation) }];
 }
 
 /** A new partition. The nodes of the other side are added later. */
@@ -92,16 +85,17 @@ export function withThere({ sides }: Partition, replica: Replica): readonly Side
   ];
 }
 
-/** The current sides. Replicas may have new generations, and nodes may have changed sides or left. */
-export function sidesNow({ sides }: Partition, core: Core): readonly Side[] {
+/** The current sides. Replicas may have new generations, and nodes may have changed sides or left. `waiting`: all partitions that wait. */
+export function sidesNow({ sides }: Partition, waiting: readonly Partition[], core: Core): readonly Side[] {
   const [here, there] = sides as [Side, Side];
   const { self, peers } = core;
-  const isThere = ({ incarnation }: Replica): boolean => {
+  const isApart = ({ incarnation }: Replica): boolean => {
     const peer = peers.get(incarnation);
     return peer !== undefined && !isTogether(peer);
   };
-  const theirs = there.nodes.filter(isThere);
-  const listed = incarnationsOf([theirs]);
+  const theirs = there.nodes.filter(isApart);
+  const elsewhere = waiting.flatMap((partition) => partition.sides[1]?.nodes.filter(isApart) ?? []);
+  const listed = incarnationsOf([elsewhere]);
   const all = new Map([...here.nodes, ...there.nodes].map((node) => [node.incarnation, node]));
   const ours = [...all.values()].filter(
     ({ incarnation }) =>

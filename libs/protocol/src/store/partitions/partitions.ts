@@ -11,13 +11,13 @@ import type { Tally } from '../state/entries.js';
 import type { Replica } from '../state/entry.js';
 import type { ChangedKeys } from './changed-keys.js';
 import { incarnationsOf, type Sides } from './decrees.js';
+import { isSideOf, isThere, isThirdSide, listing, possible } from './grouping.js';
 import {
   isBetween,
-  isOnOtherSide,
-  isNamed,
   newRecord,
   sidesNow,
   tallyInto,
+  withoutThere,
   withThere,
   type PartitionRecord,
 } from './partition-record.js';
@@ -41,8 +41,7 @@ export class Partitions {
 
   /** The replicas that this node is separated from. Includes ended processes of waiting partitions, whose names may return. */
   apart(): Replica[] {
-    const waiting = [...this.records.values()].filter(({ partition }) => partition.state === 'waiting');
-    const ended = waiting.flatMap(({ partition: { sides } }) =>
+    const ended = this.waiting().flatMap(({ sides }) =>
       (sides[1]?.nodes ?? []).filter(({ incarnation }) => this.core.peers.get(incarnation) === undefined),
     );
     return [...this.separated.apart(), ...ended];
@@ -76,6 +75,20 @@ export class Partitions {
     if (!wait) this.admit(peer);
   }
 
+  /** A peer that waits is apart from `others`. It moves to another partition if its side has split, or has merged with a third. */
+  regroup(peer: Peer, others: readonly Replica[]): void {
+    const { core } = this;
+    const waiting = this.open().filter(({ partition }) => partition.state === 'waiting');
+    const old = waiting.find(({ partition }) => isThere(partition, peer.node.incarnation));
+    if (old === undefined || peer.replica === undefined) return;
+    const home = waiting.find(({ partition }) => isSideOf(partition, peer, others, core));
+    if (home === old || (home === undefined && !isThirdSide(old.partition, peer, others, core))) return;
+    if (old.partition.sides[1]?.nodes.length === 1) this.heal(old);
+    else old.partition = { ...old.partition, sides: withoutThere(old.partition, peer.node.incarnation) };
+    if (home === undefined) this.record(peer, 'waiting', others);
+    else home.partition = { ...home.partition, sides: withThere(home.partition, peer.replica) };
+  }
+
   /** Starts the merge with these peers (P3, P4). */
   merge(peers: readonly Peer[]): void {
     for (const peer of peers) {
@@ -100,10 +113,18 @@ export class Partitions {
     return partition?.state === 'waiting' ? this.current(partition) : undefined;
   }
 
+  private open(): PartitionRecord[] {
+    return [...this.records.values()].filter(({ partition }) => partition.state !== 'healed');
+  }
+
+  private waiting(): Partition[] {
+    return this.open().flatMap(({ partition }) => (partition.state === 'waiting' ? partition : []));
+  }
+
   /** While a partition waits, its nodes may change sides. With old replicas, a new choice would be confused with an earlier one. */
   private current(partition: Partition): Partition {
     return partition.state === 'waiting'
-      ? { ...partition, sides: sidesNow(partition, this.core) }
+      ? { ...partition, sides: sidesNow(partition, this.waiting(), this.core) }
       : partition;
   }
 
@@ -221,13 +242,13 @@ export class Partitions {
     const merged =
       peer.side !== undefined && here.some(({ incarnation }) => incarnation === peer.side?.incarnation);
     const theirs = merged || peer.side === undefined ? replica.incarnation : peer.side.incarnation;
-    const open = [...this.records.values()].filter(({ partition }) => partition.state !== 'healed');
+    const fresh = newRecord(ours, theirs, here, state, this.core.now);
+    const met = { peer, replica, side: theirs, others };
+    const open = possible(this.open(), fresh.partition.id, met, this.core);
     const record =
-      open.find(({ partition }) => isNamed(partition, theirs, replica)) ??
-      open.find(({ partition }) => isOnOtherSide(partition, others)) ??
+      listing(open, met) ??
       (merged ? (open.find(({ partition }) => partition.state === 'merging') ?? open[0]) : undefined);
     if (record !== undefined) return record;
-    const fresh = newRecord(ours, theirs, here, state, this.core.now);
     const { partition } = fresh;
     this.records.delete(partition.id);
     this.records.set(partition.id, fresh);

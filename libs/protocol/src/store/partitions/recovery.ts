@@ -109,7 +109,8 @@ export class Recovery {
     const isMissed = isManual && peer.relation === 'together';
     const isMet = isElsewhere && !isMerged && (isFirst || isMissed || contradicting.length > 0);
     if (wasApart || isMet) {
-      if (!wasApart) partitions.met(peer, isManual, message.apart);
+      if (wasApart) partitions.regroup(peer, message.apart);
+      else partitions.met(peer, isManual, message.apart);
       if (isManual || peer.relation === 'apart') return;
     } else if (core.phase === 'joining' && isManual && message.phase === 'ready') {
       // A joining node is separated from the same nodes as its source.

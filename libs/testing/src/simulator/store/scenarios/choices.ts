@@ -133,7 +133,7 @@ export const rollingRestart = (
  * Separates the cluster in manual recovery, heals it, runs `operations`, and then makes choices until no
  * partition waits.
  */
-function manual(
+export function manual(
   name: string,
   fleet: StoreFleet,
   clients: Clients,

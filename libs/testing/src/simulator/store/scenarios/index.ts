@@ -7,6 +7,7 @@ import { contradiction, keepSteps, rollingRestart, successor, threeSides } from 
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
+import { thirdSideLater } from './third-side.js';
 import {
   congestion,
   restartDuringCut,
@@ -41,6 +42,7 @@ export function storeScenarios(
     contradiction(fleet, clients, outcomes, weight),
     keepSteps(fleet, clients, outcomes, weight),
     threeSides(fleet, clients, outcomes, weight),
+    thirdSideLater(fleet, clients, outcomes, weight / 2),
     successor(fleet, clients, outcomes, weight),
     rollingRestart(fleet, clients, outcomes, weight),
   ];
