@@ -96,7 +96,11 @@ export function sidesNow({ sides }: Partition, waiting: readonly Partition[], co
   const theirs = there.nodes.filter(isApart);
   const elsewhere = waiting.flatMap((partition) => partition.sides[1]?.nodes.filter(isApart) ?? []);
   const listed = incarnationsOf([elsewhere]);
-  const all = new Map([...here.nodes, ...there.nodes].map((node) => [node.incarnation, node]));
+  // A choice must cover nodes that have joined this side since. A joining node may still copy the other side.
+  const joined = peers
+    .where((peer) => isTogether(peer) && peer.phase === 'ready')
+    .flatMap(({ replica }) => replica ?? []);
+  const all = new Map([...here.nodes, ...there.nodes, ...joined].map((node) => [node.incarnation, node]));
   const ours = [...all.values()].filter(
     ({ incarnation }) =>
       !listed.has(incarnation) && (incarnation === self.incarnation || peers.get(incarnation) !== undefined),
@@ -105,5 +109,5 @@ export function sidesNow({ sides }: Partition, waiting: readonly Partition[], co
     ...side,
     nodes: nodes.map((node) => core.current(node)),
   });
-  return [now(here, ours), now(there, theirs)];
+  return [now(here, ours.sort(compareReplicas)), now(there, theirs)];
 }

@@ -43,7 +43,7 @@ describe('a node that is isolated while a partition waits', () => {
     fleet.run(12_000);
     const majority = 'majority0 majority1';
     expect(keys(fleet)).toEqual([majority, 'alone1 majority0', majority, majority, majority]);
-    expect(listed(fleet.at(3))).toEqual([expect.stringMatching(/n4 \| n1$/)]);
+    expect(listed(fleet.at(3))).toEqual(['n0 n2 n3 n4 | n1']);
   });
 
   it('is not merged with the kept side', () => {
@@ -51,6 +51,15 @@ describe('a node that is isolated while a partition waits', () => {
     choose(fleet, fleet.at(3), fleet.at(0), keep(fleet.at(0)));
     fleet.run(12_000);
     expect(keys(fleet)).toEqual(['alone0', 'alone1 majority0', 'alone0', 'alone0', 'alone0']);
+  });
+
+  it('can be kept by a node that has joined the majority meanwhile', () => {
+    const fleet = isolatedInTurn();
+    choose(fleet, fleet.at(3), fleet.at(0), keep(fleet.at(3)));
+    fleet.run(12_000);
+    choose(fleet, fleet.at(0), fleet.at(1), keep(fleet.at(1)));
+    fleet.run(12_000);
+    expect(new Set(keys(fleet))).toEqual(new Set(['alone1 majority0']));
   });
 
   it.each([0, 1, 4])('has all writes after node %d has merged both partitions', (at) => {
