@@ -15,7 +15,7 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
   },
   {
     fault: 'a node keeps its replica id after it has replaced its store',
-    breaks: ['P4', 'S2', 'S3', 'S4', 'S6', 'invariant'],
+    breaks: ['P3', 'P4', 'S2', 'S3', 'S4', 'S6', 'invariant'],
     file: 'store/partitions/replacing.js',
     find: 'core.self.generation + 1',
     replace: 'core.self.generation',

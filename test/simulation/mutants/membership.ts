@@ -36,10 +36,12 @@ export const MEMBERSHIP_MUTANTS = [
   },
   {
     fault: 'a report about a failed process marks its successor as failed',
-    breaks: ['M1', 'M4', 'convergence', 'throws'],
+    breaks: ['M1', 'M4', 'M6', 'convergence', 'throws'],
     file: 'membership/dissemination/claim-intake.js',
     find: 'return this.takeDown(claim, record, from);',
-    replace: 'return this.takeDown(claim, table.holder(claim.node.name) ?? record, from);',
+    replace: `const holder = table.holder(claim.node.name);
+      if (!holder || holder === record) return this.takeDown(claim, record, from);
+      return this.transitions.markDown(holder, { ...claim, node: holder.node, version: holder.claim.version });`,
     scenarios: ['quickRestarts', 'lostHost'],
   },
   {
