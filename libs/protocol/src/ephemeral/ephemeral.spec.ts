@@ -119,6 +119,29 @@ describe('ephemeral entries', () => {
     expect(Object.keys(b.sees(a))).toHaveLength(200);
   });
 
+  it('arrive in a snapshot that a late part of an older one interrupts', () => {
+    const [a, b] = three(new Mesh('abc'));
+    const origin = a.info.incarnation;
+    for (const [version, part, key] of [
+      [9, 0, 'first'],
+      [8, 0, 'old'],
+      [9, 1, 'second'],
+    ] as const) {
+      const entries = [{ key, value: valueOf('v') }];
+      const message = {
+        type: 'snapshot',
+        origin,
+        relays: [],
+        version,
+        part,
+        entries,
+        isLast: part === 1,
+      } as const;
+      b.feed({ type: 'message', from: origin, message });
+    }
+    expect(b.sees(a)).toEqual({ first: 'v', second: 'v' });
+  });
+
   it('cause no messages and no ticks while nothing changes', () => {
     const mesh = new Mesh('abc');
     const [a] = three(mesh);

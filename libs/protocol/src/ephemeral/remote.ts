@@ -132,7 +132,10 @@ export class Remote {
     const { version } = message;
     if (incoming?.from === from && incoming.version === version) return incoming;
     const isOrigin = from === this.node.incarnation;
-    if (incoming !== undefined && now - incoming.at <= this.options.silentMs && !isOrigin) return undefined;
+    // Only a later snapshot of the origin replaces one that still makes progress.
+    const isPreferred = isOrigin && (incoming?.from !== from || version > incoming.version);
+    if (incoming !== undefined && now - incoming.at <= this.options.silentMs && !isPreferred)
+      return undefined;
     const relays = new Set(isOrigin ? [] : [...message.relays, from]);
     return { from, version, relays, entries: new Map(), bytes: 0, parts: new Set(), last: Infinity, at: now };
   }
