@@ -21,7 +21,7 @@ export interface Met {
 }
 
 /** The partitions that the peer may belong to. `id`: the id that a new one would have. */
-export function possible(
+export function possibleRecords(
   open: readonly PartitionRecord[],
   id: string,
   { peer, others }: Met,
@@ -36,7 +36,7 @@ export function possible(
 }
 
 /** The partition that lists the peer or its side. */
-export function listing(
+export function findListed(
   records: readonly PartitionRecord[],
   { replica, side, others }: Met,
 ): PartitionRecord | undefined {

@@ -11,7 +11,7 @@ import type { Tally } from '../state/entries.js';
 import type { Replica } from '../state/entry.js';
 import type { ChangedKeys } from './changed-keys.js';
 import { incarnationsOf, type Sides } from './decrees.js';
-import { isSideOf, isThere, isThirdSide, listing, possible } from './grouping.js';
+import { isSideOf, isThere, isThirdSide, findListed, possibleRecords } from './grouping.js';
 import {
   isBetween,
   newRecord,
@@ -244,9 +244,9 @@ export class Partitions {
     const theirs = merged || peer.side === undefined ? replica.incarnation : peer.side.incarnation;
     const fresh = newRecord(ours, theirs, here, state, this.core.now);
     const met = { peer, replica, side: theirs, others };
-    const open = possible(this.open(), fresh.partition.id, met, this.core);
+    const open = possibleRecords(this.open(), fresh.partition.id, met, this.core);
     const record =
-      listing(open, met) ??
+      findListed(open, met) ??
       (merged ? (open.find(({ partition }) => partition.state === 'merging') ?? open[0]) : undefined);
     if (record !== undefined) return record;
     const { partition } = fresh;
