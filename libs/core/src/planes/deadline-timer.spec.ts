@@ -17,14 +17,13 @@ describe('DeadlineTimer', () => {
     expect(rang).toBeGreaterThanOrEqual(due - 1);
   });
 
-  it('moves forward to an earlier deadline', async () => {
-    const start = monotonicMs();
-    await new Promise<void>((resolve) => {
-      const timer = new DeadlineTimer(resolve);
-      timer.set(start + 900);
-      timer.set(start + 10);
-    });
-    expect(monotonicMs() - start).toBeLessThan(800);
+  it('moves forward to an earlier deadline', () => {
+    const pending = new Set<number>();
+    const after = (ms: number) => (pending.add(ms), () => void pending.delete(ms));
+    const timer = new DeadlineTimer(() => undefined, { ...NODE_RUNTIME, mono: () => 0, after });
+    timer.set(900);
+    timer.set(10);
+    expect([...pending]).toEqual([10]);
   });
 
   it('is postponed by `move`, and not by `set`', () => {

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { cpuMsOf } from '../cpu-time.fixture.js';
 import { isKeptExactly } from './exact-number.js';
 
 describe('a number in JSON', () => {
@@ -37,13 +38,14 @@ describe('a number in JSON', () => {
   ])('would lose precision: %s', (literal) => expect(isKeptExactly(literal)).toBe(false));
 
   it('is checked quickly, however long it is', () => {
-    const before = performance.now();
-    for (const literal of [
-      `0.${'0'.repeat(1_000_000)}1`,
-      '7'.repeat(1_000_000),
-      `1e${'9'.repeat(1_000_000)}`,
-    ])
-      expect(isKeptExactly(literal)).toBe(false);
-    expect(performance.now() - before).toBeLessThan(1_000);
+    const cpuMs = cpuMsOf(() => {
+      for (const literal of [
+        `0.${'0'.repeat(1_000_000)}1`,
+        '7'.repeat(1_000_000),
+        `1e${'9'.repeat(1_000_000)}`,
+      ])
+        expect(isKeptExactly(literal)).toBe(false);
+    });
+    expect(cpuMs).toBeLessThan(1_000);
   });
 });

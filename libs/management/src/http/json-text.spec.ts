@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { cpuMsOf } from '../cpu-time.fixture.js';
 import { parseJson } from './json-text.js';
 import { Problem } from './problem.js';
 
@@ -32,10 +33,11 @@ describe('untrusted JSON', () => {
   });
 
   it('is rejected early if it is too deep, and truncated in the error if it is long', () => {
-    const before = performance.now();
-    expect(() => parse('['.repeat(2 * 1024 * 1024))).toThrow('more than 64 levels');
-    expect(() => parse('[{"a":'.repeat(33))).toThrow('more than 64 levels');
-    expect(performance.now() - before).toBeLessThan(500);
+    const cpuMs = cpuMsOf(() => {
+      expect(() => parse('['.repeat(2 * 1024 * 1024))).toThrow('more than 64 levels');
+      expect(() => parse('[{"a":'.repeat(33))).toThrow('more than 64 levels');
+    });
+    expect(cpuMs).toBeLessThan(500);
     expect(() => parse(`[1${'0'.repeat(500)}]`)).toThrow(/the number 10{39}… cannot be kept exactly/);
   });
 });

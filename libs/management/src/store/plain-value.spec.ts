@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { cpuMsOf } from '../cpu-time.fixture.js';
 import { plainValue } from './plain-value.js';
 
 describe('a value as JSON', () => {
@@ -45,12 +46,13 @@ describe('a value as JSON', () => {
 
   it('contains the beginning of a very large integer, without a delay', () => {
     const huge = BigInt(`0x${'abc'.repeat(400_000)}`);
-    const before = performance.now();
-    expect(plainValue([huge, -huge]).value).toEqual([
-      `0x${'abc'.repeat(22).slice(0, 64)}… (1200000 hexadecimal digits)`,
-      `-0x${'abc'.repeat(22).slice(0, 64)}… (1200000 hexadecimal digits)`,
-    ]);
-    expect(performance.now() - before).toBeLessThan(500);
+    const cpuMs = cpuMsOf(() => {
+      expect(plainValue([huge, -huge]).value).toEqual([
+        `0x${'abc'.repeat(22).slice(0, 64)}… (1200000 hexadecimal digits)`,
+        `-0x${'abc'.repeat(22).slice(0, 64)}… (1200000 hexadecimal digits)`,
+      ]);
+    });
+    expect(cpuMs).toBeLessThan(500);
     expect(plainValue(2n ** 1_000n).value).toBe(String(2n ** 1_000n));
   });
 });

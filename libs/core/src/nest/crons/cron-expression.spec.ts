@@ -1,3 +1,4 @@
+import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
 import { scheduleOf } from './cron-expression.js';
 
 /** Instants of this job, without the year and the milliseconds. */
@@ -77,12 +78,13 @@ describe('the instants of a job (C1)', () => {
     const schedules = Array.from({ length: 200 }, () => scheduleOf('* * * * *', 'Europe/Warsaw'));
     const start = Date.parse('2026-01-01T00:00Z');
     const end = start + 3 * 3_600_000;
-    const before = performance.now();
-    for (const schedule of schedules) {
-      expect(schedule.last(schedule.next(start), end)).toBe(end);
-      expect(schedule.count(start, end, 100)).toBe(100);
-    }
-    expect(performance.now() - before).toBeLessThan(3_000);
+    const cpuMs = cpuMsOf(() => {
+      for (const schedule of schedules) {
+        expect(schedule.last(schedule.next(start), end)).toBe(end);
+        expect(schedule.count(start, end, 100)).toBe(100);
+      }
+    });
+    expect(cpuMs).toBeLessThan(3_000);
   });
 
   it('of a job with almost every hour are those of a job with fixed hours', () => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { isDeepStrictEqual } from 'node:util';
+import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
 import { unionSets } from './conflict-resolver.js';
 
 const unite = (...values: unknown[]): unknown =>
@@ -83,9 +84,8 @@ describe('unionSets', () => {
   ])('merges thousands of %s per side quickly (S7)', (_, make) => {
     const side = (from: number): unknown[] => Array.from({ length: COUNT }, (_each, at) => make(from + at));
     const [one, other] = [side(0), side(COUNT / 2)];
-    const start = performance.now();
-    const united = unite(one, other) as unknown[];
-    expect(performance.now() - start).toBeLessThan(1_000);
+    let united: unknown[] = [];
+    expect(cpuMsOf(() => (united = unite(one, other) as unknown[]))).toBeLessThan(1_000);
     expect(united).toHaveLength(1.5 * COUNT);
     expect(united.every((each, at) => isDeepStrictEqual(each, make(at)))).toBe(true);
   });

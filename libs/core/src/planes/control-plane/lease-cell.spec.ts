@@ -1,4 +1,5 @@
 import { NO_LEASE } from '@nest-cluster/protocol';
+import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
 import { monotonicMs, wallMs } from '../../ports/clock.js';
 import { LeaseCell } from './lease-cell.js';
 
@@ -60,13 +61,10 @@ describe('LeaseCell', () => {
     const cell = new LeaseCell();
     cell.set({ until: monotonicMs() + 60_000, wallUntil: wallMs() + 60_000, token: 1 });
     const rounds = 100_000;
-    // Processor time, because other processes may run meanwhile.
-    const cost = (read: () => number): number => {
-      const before = process.cpuUsage();
-      for (let round = 0; round < rounds; round++) if (read() === 0) throw new Error('the lease has ended');
-      const { user, system } = process.cpuUsage(before);
-      return user + system;
-    };
+    const cost = (read: () => number): number =>
+      cpuMsOf(() => {
+        for (let round = 0; round < rounds; round++) if (read() === 0) throw new Error('the lease has ended');
+      });
     const clocks = (): number => monotonicMs() + wallMs();
     const lease = (): number => cell.until();
     cost(clocks);
