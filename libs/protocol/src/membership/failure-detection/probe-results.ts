@@ -25,11 +25,13 @@ export class ProbeResults implements ProbeListener {
     this.nameConflicts.holderAnswered(target);
   }
 
-  unanswered({ target, reason, since, isDeclared }: Probe): void {
+  unanswered({ target, reason, since, version, isDeclared }: Probe): void {
     if (this.nameConflicts.isDisputed(target)) return this.gone(target);
     // A firewall may have dropped the connections, also those of the members that were asked (W7).
     if (target.linked) this.redial(target);
     this.transitions.setSeen(target, false);
+    // The member has refuted meanwhile. If only some nodes reach it, they would suspect each new version in turn (M6).
+    if (target.claim.kind === 'alive' && target.claim.version > version) return;
     this.suspicions.suspect(target, target.claim.version, this.context.table.self.node.incarnation);
     if (isDeclared) this.suspicions.declared(target);
     if (reason === 'scheduled') this.prober.probeSilentSince(since);

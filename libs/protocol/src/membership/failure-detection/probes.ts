@@ -25,6 +25,8 @@ export interface Probe {
   readonly reason: ProbeReason;
   readonly number: number;
   readonly since: number;
+  /** Version of the target's claim at `since`. */
+  readonly version: number;
   /** Duration of each of the two phases, in milliseconds. */
   readonly timeoutMs: number;
   /** Members that were asked to probe and have not answered. */
@@ -79,6 +81,7 @@ export class Probes {
       reason,
       number: step.number(),
       since: step.mono,
+      version: target.claim.version,
       timeoutMs: this.timeoutMs,
       asked: new Set(),
       answers: 0,

@@ -93,6 +93,18 @@ describe('D2 and P1: a partition', () => {
     expect(alarms).toEqual([]);
   });
 
+  it.each([1, 2, 3])('M6: causes little traffic if one node reaches both sides (seed %d)', (seed) => {
+    const cluster = new VirtualCluster({ seed });
+    const nodes = cluster.settle(16);
+    cluster.wires.cut(nodes.slice(1, 8), nodes.slice(8));
+    const seconds = 20;
+    cluster.run(seconds * 1_000);
+    const frames = nodes.flatMap(({ sent }) => [...sent.values()]).reduce((sum, count) => sum + count);
+    // About 50. It is 160 if a failed probe also counts against versions that arrived after its start.
+    expect(frames / nodes.length / seconds).toBeLessThan(80);
+    expect(nodes.flatMap((node) => node.eventsOf('nodeDown'))).toEqual([]);
+  });
+
   it('is not reported for a restart', () => {
     const cluster = new VirtualCluster();
     const nodes = cluster.settle(3);
