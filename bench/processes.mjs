@@ -60,9 +60,9 @@ export class Processes {
     });
   }
 
-  /** The writer among three nodes of the baseline. */
-  async baseline() {
-    const [writer, ...others] = await Promise.all([1, 2, 3].map(() => this.start(BASELINE)));
+  /** The writer among the nodes of the baseline. */
+  async baseline(size = 3) {
+    const [writer, ...others] = await Promise.all(Array.from({ length: size }, () => this.start(BASELINE)));
     for (const { hello } of others) await writer.ask('dial', hello.port);
     return writer;
   }

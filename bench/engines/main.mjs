@@ -19,7 +19,10 @@ async function measure(engine, env, quick, row) {
   await Processes.using(async (processes) => {
     const store = await processes.store(`${engine}-node`, { env });
     await until(async () => (await store.ask('state')).ready);
-    await writes(engine, store, await processes.start(CLIENT, env), quick, row);
+    const nodes = [store, await processes.start(CLIENT, env)];
+    if (engine === 'redis')
+      nodes.push(await processes.start(CLIENT, { ...env, BENCH_CLIENT: 'redisScript' }));
+    await writes(engine, nodes, quick, row);
     const { peek } = await store.ask('reads');
     row(`${engine}: peek`, {
       figure: `${k(peek)}/s`,
@@ -30,10 +33,10 @@ async function measure(engine, env, quick, row) {
   });
 }
 
-async function writes(engine, store, bare, quick, row) {
+async function writes(engine, nodes, quick, row) {
   for (const lanes of [1, 64]) {
-    const [ours, base] = await inTurns(
-      [store, bare],
+    const [ours, base, script] = await inTurns(
+      nodes,
       quick,
       async (node, ms) => (await node.ask('write', { lanes, ms })).p50,
     );
@@ -43,5 +46,10 @@ async function writes(engine, store, bare, quick, row) {
       ...ratioOf(ours, base),
       atMost: 1.3,
     });
+    if (script !== undefined)
+      row('  a minimal script in the bare client', {
+        figure: `${Math.round(median(script))} µs`,
+        ...ratioOf(script, base),
+      });
   }
 }

@@ -56,8 +56,9 @@ export async function benchMessages({ quick, peers: withPeers }, row) {
     const systems = await Promise.all(
       [{ system: 'cluster', title: 'nest-cluster' }, ...peers].map((system) => start(processes, system)),
     );
+    const answering = [...systems.filter(({ system }) => system !== 'redis'), await bareSocket(processes)];
     for (const { what, goal, isTime, isRequest, measure } of MEASURES) {
-      const measured = systems.filter(({ system }) => !isRequest || system !== 'redis');
+      const measured = isRequest ? answering : systems;
       const [ours, ...others] = await inTurns(measured, quick, ({ nodes }, ms) => measure(nodes, ms));
       const unit = isTime ? micros : perSecond;
       const show = (of) =>
@@ -88,6 +89,13 @@ async function withCpu(nodes, act) {
   const before = await cpuMicros(nodes);
   const { count, perSecond: figure } = await act();
   return { figure, cpu: ((await cpuMicros(nodes)) - before) / count };
+}
+
+/** The least that Node needs for a request. The answer is one byte for all requests of a turn. */
+async function bareSocket(processes) {
+  const writer = await processes.baseline(2);
+  const ask = (act, argument) => writer.ask(act === 'request' ? 'write' : act, argument);
+  return { title: 'a bare TLS socket, CPU of the sender', nodes: [{ ask }] };
 }
 
 async function start(processes, { system, title, env }) {
