@@ -93,7 +93,7 @@ export class Participation {
       this.nameConflicts,
       this.prober,
     );
-    this.own = new OwnClaim(context, this.disseminator, this.transitions, this.health);
+    this.own = new OwnClaim(context, this.disseminator, this.transitions);
     this.intake = new ClaimIntake(
       context,
       this.own,

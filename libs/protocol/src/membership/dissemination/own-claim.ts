@@ -7,7 +7,6 @@ import type { Claim } from '../../message.js';
 import type { Address } from '../../node.js';
 import type { Disseminator } from './disseminator.js';
 import type { MembershipContext } from '../context.js';
-import type { LocalHealth } from '../failure-detection/local-health.js';
 import { alive } from '../members/member-record.js';
 import type { MemberTransitions } from '../members/member-transitions.js';
 
@@ -19,7 +18,6 @@ export class OwnClaim {
     private readonly context: MembershipContext,
     private readonly disseminator: Disseminator,
     private readonly transitions: MemberTransitions,
-    private readonly health: LocalHealth,
   ) {}
 
   get version(): number {
@@ -35,7 +33,6 @@ export class OwnClaim {
   refute(claim: Claim): void {
     const { step, table } = this.context;
     if (!isPlausible(claim.version, step.wall)) return;
-    if (claim.kind === 'suspect' && claim.version === this.version) this.health.worse();
     const isWrong = claim.kind !== 'alive' || claim.degraded !== table.self.degraded;
     if (claim.version > this.version || (isWrong && claim.version === this.version))
       this.raise(claim.version);

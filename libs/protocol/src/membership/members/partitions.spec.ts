@@ -100,10 +100,23 @@ describe('D2 and P1: a partition', () => {
     const seconds = 20;
     cluster.run(seconds * 1_000);
     const frames = nodes.flatMap(({ sent }) => [...sent.values()]).reduce((sum, count) => sum + count);
-    // About 50. It is 160 if a failed probe also counts against versions that arrived after its start.
-    expect(frames / nodes.length / seconds).toBeLessThan(80);
+    // About 85. It is 350 if a failed probe also counts against versions that arrived after its start.
+    expect(frames / nodes.length / seconds).toBeLessThan(120);
     expect(nodes.flatMap((node) => node.eventsOf('nodeDown'))).toEqual([]);
   });
+
+  it.each([1, 2, 3])(
+    'M3: does not delay the detection of the node that reached both sides (seed %d)',
+    (seed) => {
+      const cluster = new VirtualCluster({ seed });
+      const [bridge, ...others] = cluster.settle(7) as [VirtualNode, ...VirtualNode[]];
+      cluster.wires.cut(others.slice(0, 3), others.slice(3));
+      cluster.run(15_000);
+      cluster.vanish(bridge);
+      const took = cluster.until(() => others.every((node) => !node.up().includes(bridge.info.name)), 30_000);
+      expect(took).toBeLessThan(5_000);
+    },
+  );
 
   it('is not reported for a restart', () => {
     const cluster = new VirtualCluster();
