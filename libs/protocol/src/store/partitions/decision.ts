@@ -173,6 +173,8 @@ export class Decision {
       else proposal.answers.push(answer);
       return;
     }
+    const overlapping = this.records.overlapping(request);
+    if (overlapping !== undefined) return answer(refusalOf(overlapping));
     const { token } = leading;
     if (leading.proposals.size >= WAITING_MAX) return answer(UNDECIDED);
     const decree = createDecree(this.core, `${token}-${++this.sequence}`, token, request);

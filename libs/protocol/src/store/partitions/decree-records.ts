@@ -67,6 +67,26 @@ export class DecreeRecords {
     return this.standing().find(({ decree }) => isAboutSame(decree, request))?.decree;
   }
 
+  /**
+   * A valid decree for one side of the request and a third one, which the request does not consider. It drops that side, or it merges
+   * the side that the request would drop.
+   */
+  overlapping(request: ChoiceRequest): Decree | undefined {
+    const overlaps = (decree: Decree): boolean => {
+      if (decree.choice.kind === 'merge')
+        return decree.sides.filter((side) => meets(side, droppedBy(request))).length === 1;
+      const replacing = droppedBy(decree).filter((replica) => this.isReachable(replica));
+      return meets(replacing, request.sides.flat());
+    };
+    return this.standing().find(({ decree }) => !isAboutSame(decree, request) && overlaps(decree))?.decree;
+  }
+
+  /** A node that is down may never execute its decree, and must not block further choices. */
+  private isReachable({ incarnation }: Replica): boolean {
+    const peer = this.core.peers.get(incarnation);
+    return peer === undefined ? incarnation === this.core.self.incarnation : isLinked(peer);
+  }
+
   /** Of several records for the same sides, only the latest counts. The others were never decided. */
   private standing(): Recorded[] {
     const valid = [...this.byId.values()].filter((recorded) => this.stands(recorded));
@@ -103,14 +123,23 @@ function isLater(one: Recorded, other: Recorded): boolean {
   return one.isDecided === other.isDecided ? one.decree.token > other.decree.token : one.isDecided;
 }
 
+function meets(some: readonly Replica[] = [], others: readonly Replica[] = []): boolean {
+  return some.some((one) =>
+    others.some(
+      ({ incarnation, generation }) => incarnation === one.incarnation && generation === one.generation,
+    ),
+  );
+}
+
+/** The replicas whose changes a choice drops. */
+function droppedBy({ choice, sides }: ChoiceRequest): readonly Replica[] {
+  if (choice.kind === 'merge') return [];
+  const kept = sideOf(sides, choice.side);
+  return sides.filter((side) => side !== kept).flat();
+}
+
 /** Whether each side of the decree shares a replica with a side of the request. */
 function isAboutSame({ sides: decreed }: Decree, { sides }: ChoiceRequest): boolean {
-  const meets = (some: readonly Replica[] = [], others: readonly Replica[] = []): boolean =>
-    some.some((one) =>
-      others.some(
-        ({ incarnation, generation }) => incarnation === one.incarnation && generation === one.generation,
-      ),
-    );
   const [a, b] = decreed;
   const [x, y] = sides;
   return (meets(a, x) && meets(b, y)) || (meets(a, y) && meets(b, x));
