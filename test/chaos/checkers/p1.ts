@@ -29,7 +29,8 @@ function unreported(history: History, { node, events }: StreamSection): Violatio
     const since = received.event === 'nodeUp' ? failed.get(incarnation) : undefined;
     if (since === undefined) return [];
     failed.delete(incarnation);
-    const by = received.t + REPORTED_WITHIN_MS;
+    const host = hostOf(history, name);
+    const by = deadline(history, [hostOf(history, node), host], received.t);
     const isTold = events.some(
       ({ event, t, data }) =>
         event === 'partitionDetected' &&
@@ -38,7 +39,6 @@ function unreported(history: History, { node, events }: StreamSection): Violatio
     );
     const isOver = (events.at(-1)?.t ?? 0) < by;
     // It may be up through other nodes. The two reconnect once there is a direct way between them.
-    const host = hostOf(history, name);
     const isMet = history.reach.isSound(hostOf(history, node), host, received.t, by);
     // A node that is shutting down no longer reports its store.
     const isEnding = history
@@ -48,6 +48,17 @@ function unreported(history: History, { node, events }: StreamSection): Violatio
     const what = `${node} reconnects to ${name} at ${at(history, received.t)}, which had failed at ${at(history, since)}, and reports no partition`;
     return [{ rule: 'P1', what }];
   });
+}
+
+/** The stores exchange their clocks on the main threads, so the limit begins again after a stop or block of either host. */
+function deadline(history: History, hosts: readonly number[], reconnected: number): number {
+  const halts = history.of('halt').filter(({ host }) => hosts.includes(host));
+  return halts
+    .sort((one, other) => one.t0 - other.t0)
+    .reduce(
+      (by, { t0, t1 }) => (t0 < by ? Math.max(by, t1 + REPORTED_WITHIN_MS) : by),
+      reconnected + REPORTED_WITHIN_MS,
+    );
 }
 
 /** A partition that was reported and still waits for a choice is not reported again. */

@@ -16,6 +16,13 @@ describe('P1', () => {
     expect(upAgain().receives('1.1', 'partitionDetected', 4, { partition: 'p' }).by('p1')).toEqual([]);
   });
 
+  it('allows five seconds after a stop of the node', () => {
+    const reportedAt = (t: number) =>
+      upAgain().stop(1, 3.2, 11).receives('1.1', 'partitionDetected', t, { partition: 'p' });
+    expect(reportedAt(12).by('p1')).toEqual([]);
+    expect(reportedAt(17).by('p1')).toHaveLength(1);
+  });
+
   it('holds if the partition was reported before and still waits for a choice', () => {
     const history = (healed: number) =>
       new HistoryBuilder()
