@@ -73,7 +73,7 @@ export class Decisions {
     if (outcome.reason === 'noLeader')
       throw new ClusterError(
         'CLUSTER_NO_LEADER',
-        `no leader was reachable for ${timeoutMs} ms; nothing was written`,
+        `no leader was reachable for ${Math.round(timeoutMs)} ms; nothing was written`,
       );
     throw new ClusterError(
       'CLUSTER_BUSY',

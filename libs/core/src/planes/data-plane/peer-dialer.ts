@@ -88,7 +88,9 @@ export class PeerDialer {
   failed(address: Address, failure: DialFailure): void {
     for (const peer of this.wanted.values()) {
       if (peer.address !== address || peer.isLinked) continue;
-      if (this.runtime.mono() - peer.missedAt >= UNREACHABLE_MS) {
+      // A single dial also fails if the main thread of this node was blocked during the handshake.
+      const isRepeated = peer.waitMs > REDIAL_MIN_MS;
+      if (isRepeated && this.runtime.mono() - peer.missedAt >= UNREACHABLE_MS) {
         peer.missedAt = Infinity;
         this.unreachable(peer.node, address, failure);
       }
