@@ -86,6 +86,11 @@ const acts = {
     size: store.size,
     ...store.status,
   }),
+  /** Processor time of this process so far, in milliseconds. */
+  cpuMs() {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  },
   nodes: () => cluster.nodes,
   heard: () => heard,
   subscribe: (key) =>
