@@ -95,7 +95,7 @@ async function withCpu(nodes, act) {
 async function bareSocket(processes) {
   const writer = await processes.baseline(2);
   const ask = (act, argument) => writer.ask(act === 'request' ? 'write' : act, argument);
-  return { title: 'a bare TLS socket, CPU of the sender', nodes: [{ ask }] };
+  return { title: 'a bare TLS socket (CPU: sender only)', nodes: [{ ask }] };
 }
 
 async function start(processes, { system, title, env }) {
