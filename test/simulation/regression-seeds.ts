@@ -103,6 +103,12 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     isStrict: true,
     was: 'P4: a joining node learned of a choice before it knew the sides, and merged them',
   },
+  {
+    seed: 6_002_408,
+    minutes: 3,
+    isStrict: true,
+    was: 'S2: the checker missed a loss of frames that lasted 0.3 s',
+  },
 ];
 
 export const REGRESSION_SEEDS: readonly RegressionSeed[] = [

@@ -35,6 +35,8 @@ export const CALM: NetworkQuality = {
 
 export class Conditions {
   quality: NetworkQuality = CALM;
+  /** Number of frames that `loss` has dropped. */
+  lost = 0;
   private readonly cuts: Uint8Array;
   private readonly extraDelays: Float64Array;
   /** Numbers of cut and of slowed connections. Counting them on demand would take too long. */
@@ -111,7 +113,9 @@ export class Conditions {
   }
 
   loses(): boolean {
-    return this.happens(this.quality.loss);
+    const isLost = this.happens(this.quality.loss);
+    if (isLost) this.lost++;
+    return isLost;
   }
 
   duplicates(): boolean {

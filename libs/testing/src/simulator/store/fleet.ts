@@ -30,6 +30,8 @@ export class StoreFleet implements Checker {
   phase: Phase;
   /** The latest time of any wall clock so far. Any node may have removed entries that expired before it. */
   wallMax = 0;
+  /** Number of lost frames at the last look. */
+  private lost = 0;
   private readonly memories = new Map<StoreNode, Memory>();
 
   constructor(
@@ -229,6 +231,9 @@ export class StoreFleet implements Checker {
     this.readWalls();
     const { loss, duplication, reordering, tail } = this.world.conditions.quality;
     this.phase.hadFaults ||= loss + duplication + reordering + tail > 0 || this.world.conditions.isSlowed;
+    // A loss may begin and end between two looks.
+    this.phase.hadFaults ||= this.world.conditions.lost > this.lost;
+    this.lost = this.world.conditions.lost;
     const looks = this.living.map((node) => node.read());
     for (const checker of this.checkers) checker.observed?.(looks);
     this.world.scheduler.in(LOOK_MS, () => this.look());
