@@ -138,4 +138,5 @@ export const REGISTER_REGRESSION_SEEDS: readonly RegressionSeed[] = [
   { seed: 800_453, was: 'K1: a follower whose connection was full got no answers' },
   { seed: 804_809, was: 'L4: a late message let the last leader ask for votes while its work still ran' },
   { seed: 4_000_376, was: 'L6: the simulated application began leader work during its shutdown' },
+  { seed: 6_000_098, was: 'L4: after a clock jump, a failed attempt released the lease of running work' },
 ];

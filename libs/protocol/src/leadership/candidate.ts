@@ -27,6 +27,8 @@ export class Candidate {
   private readonly options: LeadershipOptions;
   private lagMs = 0;
   private yieldsUntil = 0;
+  /** Monotonic end of the last lease that a clock jump has cut short. Its work may still run. */
+  private jumpedUntil = 0;
   private toRelease: { readonly ballots: readonly Ballot[]; readonly token: number } | undefined;
 
   constructor(
@@ -98,6 +100,7 @@ export class Candidate {
   endTerm(reason: LossReason): void {
     const term = this.proposer.end();
     if (!term) return;
+    if (reason === 'clockJump') this.jumpedUntil = term.lease.until;
     this.effects.lease(NO_LEASE);
     this.effects.event({ type: 'leadershipLost', token: term.token, reason });
     this.effects.sendToAll({ type: 'resigned', token: term.token });
@@ -153,8 +156,10 @@ export class Candidate {
 
   private onOutcome(outcome: PollOutcome, now: Instant): void {
     if (outcome.type === 'failed') {
-      // Votes for a failed attempt would block all candidates for a full lease (L6).
-      if (outcome.bound) this.askVoters({ type: 'release', ballot: outcome.bound }, now);
+      // Votes for a failed attempt would block all candidates for a full lease (L6). After a clock jump they have replaced
+      // the votes for the last lease, which must outlast its work (L4).
+      if (outcome.bound && now.mono >= this.jumpedUntil)
+        this.askVoters({ type: 'release', ballot: outcome.bound }, now);
       if (!this.term) this.electionTimer.retry(now.mono, outcome.blockedMs);
       return;
     }
