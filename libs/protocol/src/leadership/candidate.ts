@@ -113,7 +113,7 @@ export class Candidate {
     this.toRelease = undefined;
     // The other candidates have precedence for one lease, counted from the end of the work.
     this.yieldToOthers(now);
-    for (const ballot of ballots) this.askVoters({ type: 'release', ballot }, now);
+    this.releaseVotes(ballots, now);
   }
 
   /** If this node leads, informs a node that came up. */
@@ -156,10 +156,8 @@ export class Candidate {
 
   private onOutcome(outcome: PollOutcome, now: Instant): void {
     if (outcome.type === 'failed') {
-      // Votes for a failed attempt would block all candidates for a full lease (L6). After a clock jump they have replaced
-      // the votes for the last lease, which must outlast its work (L4).
-      if (outcome.bound && now.mono >= this.jumpedUntil)
-        this.askVoters({ type: 'release', ballot: outcome.bound }, now);
+      // Votes for a failed attempt would block all candidates for a full lease (L6).
+      if (outcome.bound) this.releaseVotes([outcome.bound], now);
       if (!this.term) this.electionTimer.retry(now.mono, outcome.blockedMs);
       return;
     }
@@ -171,6 +169,12 @@ export class Candidate {
     this.effects.sendToAll(leading);
     this.electionTimer.stop();
     this.effects.event({ type: 'leadershipAcquired', token: term.token });
+  }
+
+  /** After a clock jump, newer votes have replaced those for the lease that was cut short. They must outlast its work (L4). */
+  private releaseVotes(ballots: readonly Ballot[], now: Instant): void {
+    if (now.mono < this.jumpedUntil) return;
+    for (const ballot of ballots) this.askVoters({ type: 'release', ballot }, now);
   }
 
   private leading({ token }: Term): LeadershipMessage {

@@ -185,6 +185,24 @@ describe('holding', () => {
     );
   });
 
+  it('L4: after a clock jump, the end of the next term does not release the lease of the earlier work', () => {
+    const cluster = threeOf();
+    cluster.pass(500);
+    const { until } = cluster.node('a').lease;
+    cluster.wall += 900_000;
+    cluster.input('a', { type: 'tick' });
+    while (cluster.leaders().length === 0) cluster.pass(10);
+    expect(cluster.leaders()).toEqual(['a']);
+    const token = cluster.token('a');
+    cluster.input('a', { type: 'stepDown' });
+    cluster.input('a', { type: 'workEnded', token });
+    expect(cluster.mono).toBeLessThan(until - 500);
+    cluster.pass(until - cluster.mono);
+    expect(cluster.leaders()).toEqual([]);
+    cluster.pass(LEASE_MS);
+    expect(cluster.leaders()).toHaveLength(1);
+  });
+
   it('L8: a blocked application loses the lease, but a pause of a second does not matter', () => {
     const cluster = threeOf();
     cluster.pass(500);
