@@ -67,6 +67,11 @@ export class Core {
     return this.phase !== 'joining';
   }
 
+  /** Whole milliseconds since a monotonic time. The time may come from an age that a peer has forged (W7). */
+  ageOf(at: number): number {
+    return Math.min(Math.round(this.now.mono - at), Number.MAX_SAFE_INTEGER);
+  }
+
   /** The current replica of the same node, as last reported. A `keep` creates a new one (P4). */
   current(replica: Replica): Replica {
     if (replica.incarnation === this.config.self.incarnation) return this.self;

@@ -173,6 +173,7 @@ describe('after a node that sent false messages has left (W7)', () => {
     for (let number = 0; number < 300; number++)
       stage.saysToAll({
         type: 'decree',
+        ageMs: 0,
         decree: decreeOf(`1-${1000 + number}`, 1, 'merge', stage.malicious),
       });
     stage.leaves();
@@ -185,6 +186,7 @@ describe('after a node that sent false messages has left (W7)', () => {
     for (let number = 0; number < 70; number++)
       stage.saysToAll({
         type: 'decree',
+        ageMs: 0,
         decree: decreeOf(`x-${1000 + number}`, MAX, 'keep', stage.malicious),
       });
     stage.leaves();
@@ -192,11 +194,26 @@ describe('after a node that sent false messages has left (W7)', () => {
     expect(() => stage.expectChoice()).not.toThrow();
   });
 
+  it('a forged age of a decree stays a number that can be sent', () => {
+    const stage = new Stage();
+    stage.saysToAll({ type: 'decree', ageMs: MAX, decree: decreeOf('1-7', 1, 'keep', stage.malicious) });
+    stage.leaves();
+    const ages = new Set<number>();
+    stage.fleet.letThrough = (message) => {
+      if (message.type === 'decree') ages.add(message.ageMs);
+      return true;
+    };
+    stage.fleet.start('late');
+    stage.fleet.run(2_000);
+    expect([...ages]).toEqual([MAX]);
+  });
+
   it('all others replicate with each other, despite a forged merge and a forged keep with one id', () => {
     const stage = new Stage();
     for (const [at, site] of stage.honest.entries())
       stage.says(site, {
         type: 'decree',
+        ageMs: 0,
         decree: decreeOf('1-7', 1, at === 0 ? 'merge' : 'keep', stage.malicious),
       });
     stage.leaves();

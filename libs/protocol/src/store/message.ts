@@ -37,7 +37,7 @@ export interface Decree {
 export interface DecreeRecord {
   /** The decree. */
   readonly decree: Decree;
-  /** Time since it was recorded, in milliseconds. */
+  /** Time since it was recorded or decided, in milliseconds. */
   readonly ageMs: number;
 }
 
@@ -179,7 +179,8 @@ export type StoreMessage =
   | { readonly type: 'propose'; readonly token: number; readonly decree: Decree }
   | { readonly type: 'accepted'; readonly token: number; readonly decree: string }
   /** A decided decree. Sent to all nodes, and later to peers that do not know it. */
-  | { readonly type: 'decree'; readonly decree: Decree }
+  /** `ageMs`: time since the decision, in milliseconds. */
+  | { readonly type: 'decree'; readonly decree: Decree; readonly ageMs: number }
   /** Dry run: requests the changes that this clock does not cover (P4). */
   | {
       readonly type: 'compare';

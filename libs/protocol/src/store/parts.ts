@@ -4,7 +4,7 @@
 import type { Incarnation, NodeInfo } from '../node.js';
 import { Core } from './core.js';
 import type { ReplicaConfig } from './machine.js';
-import type { Decree } from './message.js';
+import type { DecreeRecord } from './message.js';
 import type { ChangedKeys } from './partitions/changed-keys.js';
 import { incarnationsOf, isOnOne } from './partitions/decrees.js';
 import { DryRun } from './partitions/dry-run.js';
@@ -56,7 +56,7 @@ export class Parts {
     });
     this.partitions = new Partitions(core, (peer) => this.admitted(peer));
     this.recovery = new Recovery(core, this.partitions, {
-      decreed: (decree, isOnListedSide) => this.decreed(decree, isOnListedSide),
+      decreed: (record, isOnListedSide) => this.decreed(record, isOnListedSide),
       restart: () => this.restartJoin(),
       ask: (peer) => this.clocks.sendClock([peer], true),
     });
@@ -82,6 +82,7 @@ export class Parts {
   review(): void {
     this.readiness.review();
     this.replacing.review();
+    this.recovery.quorum.review();
     this.clocks.sendLinkedJoiners();
   }
 
@@ -143,11 +144,11 @@ export class Parts {
     this.partitions.ended(peer);
   }
 
-  private decreed(decree: Decree, isOnListedSide: boolean): void {
+  private decreed(record: DecreeRecord, isOnListedSide: boolean): void {
     const { core } = this;
-    const listed = incarnationsOf(decree.sides);
+    const listed = incarnationsOf(record.decree.sides);
     // A joining node is on no side. It discards any partial copy with void dots.
-    const state = this.recovery.decrees.add(decree, isOnListedSide || core.phase === 'joining');
+    const state = this.recovery.decrees.add(record, isOnListedSide || core.phase === 'joining');
     if (state === 'applied' && isOnListedSide) this.partitions.carriedOut(listed, NOTHING);
     else if (state === 'pending' && core.phase === 'joining') this.restartJoin();
     for (const peer of core.peers.where(isLinked)) {

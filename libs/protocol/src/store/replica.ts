@@ -184,7 +184,7 @@ class StoreReplica implements StoreMachine {
       case 'accepted':
         return this.parts.recovery.receive(peer, message);
       case 'decree':
-        return this.parts.recovery.learn(message.decree);
+        return this.parts.recovery.learn(message.decree, message.ageMs);
       case 'compare':
         return this.parts.dryRun.answer(peer, message);
       case 'comparison':

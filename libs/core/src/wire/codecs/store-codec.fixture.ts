@@ -214,7 +214,7 @@ export const MESSAGES: StoreMessage[] = [
   },
   { type: 'propose', token: 12, decree },
   { type: 'accepted', token: 12, decree: 'd-1' },
-  { type: 'decree', decree },
+  { type: 'decree', decree, ageMs: 1_500 },
   { type: 'compare', id: 3, replicas, clock },
   comparison,
   { ...comparison, states: [state], total: 12 },

@@ -131,7 +131,7 @@ class StoreReader extends StorePartsReader {
       case 'accepted':
         return { type, token: this.uint(), decree: this.id() };
       case 'decree':
-        return { type, decree: this.decree() };
+        return { type, decree: this.decree(), ageMs: this.uint() };
       case 'compare':
         return { type, id: this.uint(), replicas: this.names(), clock: this.clock() };
       case 'comparison':

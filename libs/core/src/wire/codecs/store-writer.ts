@@ -102,7 +102,8 @@ class StoreWriter extends StorePartsWriter {
         this.uint(message.token);
         return this.id(message.decree);
       case 'decree':
-        return this.decree(message.decree);
+        this.decree(message.decree);
+        return this.uint(message.ageMs);
       case 'compare':
         this.uint(message.id);
         this.replicas(message.replicas);

@@ -54,8 +54,7 @@ export class DecreeRecords {
 
   /** The valid records, for the answer to a survey. */
   valid(): DecreeRecord[] {
-    const { mono } = this.core.now;
-    return this.standing().map(({ decree, at }) => ({ decree, ageMs: Math.round(mono - at) }));
+    return this.standing().map(({ decree, at }) => ({ decree, ageMs: this.core.ageOf(at) }));
   }
 
   undecided(): Decree[] {

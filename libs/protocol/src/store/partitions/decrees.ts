@@ -7,23 +7,31 @@
  *   pending                     applied            cancelled
  *   applied                                                         cancelled
  *   cancelled
+ *
+ * A node with void dots cancels a decree at once if it is on a third side, or if its side was a quorum after the decision.
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { Decree, DecreeState, KnownDecree } from '../message.js';
+import type { Decree, DecreeRecord, DecreeState, KnownDecree } from '../message.js';
 import type { Peer } from '../replication/peers.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
+import type { SideQuorum } from './side-quorum.js';
 
 interface Known {
   readonly decree: Decree;
+  /** Monotonic time of the decision. */
+  readonly decidedAt: number;
   state: DecreeState;
 }
 
 export class Decrees {
   private readonly known = new Map<string, Known>();
 
-  constructor(private readonly core: Core) {}
+  constructor(
+    private readonly core: Core,
+    private readonly quorum: SideQuorum,
+  ) {}
 
   list(): KnownDecree[] {
     return [...this.known.values()].map(({ decree, state }) => ({ id: decree.id, state }));
@@ -53,9 +61,11 @@ export class Decrees {
    * Adds a `keep` and forgets the oldest one above the limit. A node that never learned of a forgotten decree is merged (P4).
    * The order of age is the same on all nodes. Otherwise nodes would send each other forgotten decrees forever.
    */
-  add(decree: Decree, isOnListedSide: boolean): DecreeState {
-    const state = !this.holdsVoid(decree) ? 'applied' : isOnListedSide ? 'pending' : 'cancelled';
-    this.known.set(decree.id, { decree, state });
+  add({ decree, ageMs }: DecreeRecord, isOnListedSide: boolean): DecreeState {
+    const decidedAt = this.core.now.mono - ageMs;
+    const mayDrop = isOnListedSide && !this.quorum.hasOutlived(decidedAt);
+    const state = !this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled';
+    this.known.set(decree.id, { decree, decidedAt, state });
     const oldest = this.oldest();
     if (this.known.size > this.core.options.decreesMax && oldest !== undefined) this.known.delete(oldest.id);
     return state;
@@ -102,8 +112,10 @@ export class Decrees {
   }
 
   /** Decrees that the peer does not know. */
-  unknownTo(peer: Peer): Decree[] {
-    return [...this.known.values()].flatMap(({ decree }) => (peer.decrees.has(decree.id) ? [] : decree));
+  unknownTo(peer: Peer): DecreeRecord[] {
+    return [...this.known.values()]
+      .filter(({ decree }) => !peer.decrees.has(decree.id))
+      .map(({ decree, decidedAt }) => ({ decree, ageMs: this.core.ageOf(decidedAt) }));
   }
 
   /** Whether the peer knows the same decrees in the same states. */

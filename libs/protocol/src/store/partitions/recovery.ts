@@ -3,7 +3,15 @@
  * node sends a choice to the leader, which decides. Every node forwards a decree once to all others.
  */
 import type { Core } from '../core.js';
-import type { Choice, Decree, KnownDecree, MessageOf, RecoveryMode, StoreMessage } from '../message.js';
+import type {
+  Choice,
+  Decree,
+  DecreeRecord,
+  KnownDecree,
+  MessageOf,
+  RecoveryMode,
+  StoreMessage,
+} from '../message.js';
 import type { ClockMessage } from '../replication/clock-exchange.js';
 import { isLinked, isTogether, type Peer } from '../replication/peers.js';
 import { MERGE_STANDS_MS } from './decree-records.js';
@@ -13,6 +21,7 @@ import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
 import { SideChoice } from './side-choice.js';
+import { SideQuorum } from './side-quorum.js';
 
 interface Asked {
   readonly id: number;
@@ -24,7 +33,7 @@ const PATIENCE = 2;
 
 export interface RecoveryListener {
   /** Called for each new `keep`. `isOnListedSide`: this node is on one of its sides. */
-  decreed(decree: Decree, isOnListedSide: boolean): void;
+  decreed(record: DecreeRecord, isOnListedSide: boolean): void;
   /** Discards a partial copy that contradicts the decrees of the next source. */
   restart(): void;
   /** Asks a peer for its clock. */
@@ -35,6 +44,7 @@ export class Recovery {
   mode: RecoveryMode;
   time = 0;
   readonly decrees: Decrees;
+  readonly quorum: SideQuorum;
   private readonly decision: Decision;
   private readonly side: SideChoice;
   private readonly merges = new KnownMerges();
@@ -47,8 +57,9 @@ export class Recovery {
     private readonly listener: RecoveryListener,
   ) {
     this.mode = core.options.recovery;
-    this.decrees = new Decrees(core);
-    this.decision = new Decision(core, this.decrees, partitions, (decree) => this.learn(decree));
+    this.quorum = new SideQuorum(core);
+    this.decrees = new Decrees(core, this.quorum);
+    this.decision = new Decision(core, this.decrees, partitions, (decree) => this.learn(decree, 0));
     this.side = new SideChoice(core, (peer) => listener.ask(peer));
   }
 
@@ -80,8 +91,8 @@ export class Recovery {
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void {
     const { core, partitions, decrees } = this;
     this.adopt(message.recovery, message.recoveryTime);
-    for (const decree of decrees.unknownTo(peer))
-      core.effects.send(peer.node.incarnation, { type: 'decree', decree });
+    for (const record of decrees.unknownTo(peer))
+      core.effects.send(peer.node.incarnation, { type: 'decree', ...record });
     const isManual = this.mode === 'manual';
     const isJoining = core.phase === 'joining';
     const hasSource = core.peers.where((other) => isTogether(other) && other.phase === 'ready').length > 0;
@@ -172,16 +183,16 @@ export class Recovery {
   }
 
   /** Handles a decided decree. */
-  learn(decree: Decree): void {
+  learn(decree: Decree, ageMs: number): void {
     const isNew =
       decree.choice.kind === 'merge'
         ? this.merges.add(decree.id, this.core.now.mono)
         : !this.decrees.has(decree);
     if (!isNew) return;
     this.decision.note(decree);
-    this.sendToAll({ type: 'decree', decree });
+    this.sendToAll({ type: 'decree', decree, ageMs });
     if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
-    else this.listener.decreed(decree, this.isOnListedSide(decree));
+    else this.listener.decreed({ decree, ageMs }, this.isOnListedSide(decree));
   }
 
   tick(): void {

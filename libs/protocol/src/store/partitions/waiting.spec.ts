@@ -120,7 +120,11 @@ describe('more decrees than a node remembers (P4)', () => {
       for (const number of [1, 2, 3]) {
         const which = 1 + ((number + at) % 3);
         const from = fleet.at((at + 1) % 3).info.incarnation;
-        fleet.give(site, { type: 'message', from, message: { type: 'decree', decree: decree(which, site) } });
+        fleet.give(site, {
+          type: 'message',
+          from,
+          message: { type: 'decree', decree: decree(which, site), ageMs: 0 },
+        });
       }
     fleet.run(5_000);
     const { sent } = fleet;
