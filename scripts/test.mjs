@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, constants, setPriority, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundlePrograms } from './bundle-programs.mjs';
 
@@ -11,19 +11,23 @@ const ALL_CORES = '--maxWorkers=100%';
 // These tests wait half of the time, so two of them share a core.
 const TWO_PER_CORE = `--maxWorkers=${2 * availableParallelism()}`;
 
-// Simulations are in virtual time, so they run beside all steps.
-const simulations = ['--selectProjects', 'simulation', ALL_CORES];
-
-// Tests with real processes measure times, so only two of them run at the same time. They mostly wait, and leave most of the processor to
-// the packages.
+// Tests with real processes measure times, so at most two of them run at the same time. The browser needs the processor for itself.
+// Runs in the background measure no times. They have the lowest priority, and the next step does not wait for them.
 const steps = [
-  [['--selectProjects', 'unit', 'boundaries', 'docs', 'integration', TWO_PER_CORE]],
-  [
-    ['--selectProjects', 'cluster', '--runInBand'],
-    ['--selectProjects', 'chaos', 'hosts', 'browser', '--runInBand'],
-    ['--selectProjects', 'package', ALL_CORES],
-  ],
+  {
+    runs: [['unit', 'boundaries', 'docs', 'integration', TWO_PER_CORE]],
+    background: [['simulation', ALL_CORES]],
+  },
+  {
+    runs: [
+      ['cluster', '--runInBand'],
+      ['chaos', 'hosts', '--runInBand'],
+    ],
+    background: [['package', ALL_CORES]],
+  },
+  { runs: [['browser', '--runInBand']], background: [] },
 ];
+const FAILURE_LINES = 12;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const jest = join(root, 'node_modules/jest/bin/jest.js');
@@ -55,7 +59,7 @@ async function run(args, name, isFirst = true) {
   try {
     report = JSON.parse(readFileSync(file, 'utf8'));
   } catch {
-    return { passed: 0, failed: 1 };
+    return { passed: 0, failed: 1, failures: [`Jest wrote no report for ${name}`] };
   }
   // A suite that fails to load has no failed tests, and a skipped test proves nothing.
   const skipped = own.length === 0 ? report.numPendingTests + report.numTodoTests : 0;
@@ -64,15 +68,34 @@ async function run(args, name, isFirst = true) {
       `${skipped} tests were skipped, because a required program is not installed (see scripts/ci-packages.sh). In CI this counts as a failure`,
     );
   const failed = report.numFailedTests + report.numRuntimeErrorTestSuites + (process.env.CI ? skipped : 0);
-  return { passed: report.numPassedTests, failed: failed || (code === 0 ? 0 : 1) };
+  return {
+    passed: report.numPassedTests,
+    failed: failed || (code === 0 ? 0 : 1),
+    failures: failuresOf(report),
+  };
+}
+
+/** The first lines of each failure. Logs are often cut in the middle, so they are repeated at the end. */
+function failuresOf({ testResults }) {
+  return testResults
+    .filter(({ status }) => status === 'failed')
+    .flatMap(({ name, message, assertionResults }) => {
+      const tests = assertionResults.filter(({ status }) => status === 'failed');
+      const texts = tests.map(({ fullName, failureMessages }) => `${fullName}\n${failureMessages[0]}`);
+      return (texts.length > 0 ? texts : [message]).map(
+        (text) => `FAILED ${relative(root, name)}: ${text.split('\n', FAILURE_LINES).join('\n')}`,
+      );
+    });
 }
 
 async function runAll() {
-  const results = [run(simulations, 'simulations', false)];
-  for (const [index, runs] of steps.entries()) {
-    const step = runs.map((args, place) => run(args, `${index}-${place}`, place === 0));
+  const results = [];
+  for (const { runs, background } of steps) {
+    const step = [...runs, ...background].map((args, place) =>
+      run(['--selectProjects', ...args], args[0], place === 0),
+    );
     results.push(...step);
-    await Promise.all(step);
+    await Promise.all(step.slice(0, runs.length));
   }
   return Promise.all(results);
 }
@@ -81,6 +104,7 @@ process.env.PROGRAM_BUNDLES = await bundlePrograms();
 const results = own.length > 0 ? [await run(own, 'own')] : await runAll();
 rmSync(reports, { recursive: true, force: true });
 
+for (const failure of results.flatMap(({ failures }) => failures)) console.error(failure);
 const passed = results.reduce((sum, result) => sum + result.passed, 0);
 const failed = results.reduce((sum, result) => sum + result.failed, 0);
 console.log(`${passed} passed, ${failed} failed`);

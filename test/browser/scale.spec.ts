@@ -13,6 +13,8 @@ import { until, withRoom } from '../support/until.js';
 const MANY_NODES = join(__dirname, '../support/many-nodes.mjs');
 const KEYS = 100_000;
 const REAL_NODES = 50;
+/** Timeout of their start, in milliseconds. One thread starts all of them, which takes over a minute on a busy machine. */
+const START_MS = 300_000;
 /** Maximum time from an input event to its result on the page, including the node's answer, in milliseconds. */
 const PROMPT_MS = 500;
 /** Maximum processor time of a single task of the page, in milliseconds. */
@@ -127,41 +129,53 @@ describe('the page with a lot of data', () => {
     for (const tookMs of times) expect(tookMs).toBeLessThan(withRoom(PROMPT_MS));
   });
 
-  it.each([
-    ['fifty nodes, all real', REAL_NODES, 1],
-    ['two hundred, each of fifty real ones shown as four', 4 * REAL_NODES, 4],
-  ])('shows %s', async (_, count, times) => {
-    const many = DemoNode.start(
-      'many',
-      { NODES: String(REAL_NODES), CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN },
-      MANY_NODES,
-    );
-    ends.push(() => many.end('SIGKILL'));
-    await until('all are up and seen by all', async () => {
-      await many.listening();
-      const nodes = await fieldOf(await call(many, 'GET', ''), 'nodes');
-      return JSON.stringify(nodes).split(`node-050@test"`).length > REAL_NODES;
+  describe('with many nodes', () => {
+    let many: DemoNode;
+
+    beforeAll(async () => {
+      many = DemoNode.start(
+        'many',
+        { NODES: String(REAL_NODES), CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN },
+        MANY_NODES,
+      );
+      await until(
+        'all are up and seen by all',
+        async () => {
+          await many.listening();
+          const nodes = await fieldOf(await call(many, 'GET', ''), 'nodes');
+          return JSON.stringify(nodes).split(`node-050@test"`).length > REAL_NODES;
+        },
+        START_MS,
+      );
+    }, 2 * START_MS);
+
+    afterAll(() => many.end('SIGKILL'));
+
+    it.each([
+      ['fifty nodes, all real', REAL_NODES, 1],
+      ['two hundred, each of fifty real ones shown as four', 4 * REAL_NODES, 4],
+    ])('shows %s', async (_, count, times) => {
+      const opened = await stage.open(many);
+      const { page } = opened;
+      if (times > 1) await page.route('**/cluster', (route) => multiply(route, times));
+      await opened.says('#picture-text', `${count} nodes, and each sees all others.`);
+      const longestTask = await traceTasks(opened);
+      const tookMs = await timed(
+        opened,
+        { '#detail-name': 'node-042@test', '#detail-sees': 'node-050@test' },
+        () => page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
+      );
+      await opened.says('#link-rows', 'node-001@test');
+      await page.locator('#dots .dot.chosen').waitFor();
+      expect(await page.locator('#links .link.chosen').count()).toBe(count - 1);
+      // Several rounds of loading and drawing everything.
+      for (let round = 0; round < 4; round++)
+        await page.waitForResponse((response) => response.url().endsWith('/cluster'));
+      expect(await longestTask()).toBeLessThan(withRoom(BUSY_MS));
+      expect(tookMs).toBeLessThan(withRoom(PROMPT_MS));
+      expect(await opened.accessibility()).toEqual([]);
+      await opened.screenshot(`${count}-nodes`);
     });
-    const opened = await stage.open(many);
-    const { page } = opened;
-    if (times > 1) await page.route('**/cluster', (route) => multiply(route, times));
-    await opened.says('#picture-text', `${count} nodes, and each sees all others.`);
-    const longestTask = await traceTasks(opened);
-    const tookMs = await timed(
-      opened,
-      { '#detail-name': 'node-042@test', '#detail-sees': 'node-050@test' },
-      () => page.locator('#node-rows').getByRole('button', { name: 'node-042@test', exact: true }).click(),
-    );
-    await opened.says('#link-rows', 'node-001@test');
-    await page.locator('#dots .dot.chosen').waitFor();
-    expect(await page.locator('#links .link.chosen').count()).toBe(count - 1);
-    // Several rounds of loading and drawing everything.
-    for (let round = 0; round < 4; round++)
-      await page.waitForResponse((response) => response.url().endsWith('/cluster'));
-    expect(await longestTask()).toBeLessThan(withRoom(BUSY_MS));
-    expect(tookMs).toBeLessThan(withRoom(PROMPT_MS));
-    expect(await opened.accessibility()).toEqual([]);
-    await opened.screenshot(`${count}-nodes`);
   });
 });
 
