@@ -23,19 +23,20 @@ const room = (name, settings = {}) => ({
 // Real-time tests need more time on a busy machine. They wait for conditions and report the missing one.
 // Jest's default timeout of 5 s would end them before that.
 const real = { setupFilesAfterEnv: ['<rootDir>/test/support/test-timeout.cjs'] };
+const background = { setupFilesAfterEnv: ['<rootDir>/test/support/background-timeout.cjs'] };
 
 export default {
   projects: [
     room('unit', { ...real, testMatch: ['<rootDir>/{libs,apps}/*/src/**/*.spec.ts'] }),
     room('boundaries'),
     room('docs', real),
-    room('simulation', { setupFilesAfterEnv: ['<rootDir>/test/support/simulation-timeout.cjs'] }),
+    room('simulation', background),
     room('integration', real),
     room('cluster', real),
     room('hosts', real),
     room('chaos', real),
     room('browser', real),
-    room('package', real),
+    room('package', background),
     room('long', real),
   ],
   coverageProvider: 'v8',

@@ -19,7 +19,6 @@ import { packInto, run } from '../support/packing.js';
 const ROOT = join(__dirname, '../..');
 const PACKAGES = readdirSync(join(ROOT, 'libs'));
 const REPOSITORY = 'https://github.com/nest-cluster/nest-cluster';
-const MINUTES = 60_000;
 
 const versionOf = (name: string) =>
   (JSON.parse(readFileSync(join(ROOT, 'libs', name, 'package.json'), 'utf8')) as { version: string }).version;
@@ -42,7 +41,7 @@ beforeAll(() => {
     mkdirSync(folder, { recursive: true });
     execFileSync('tar', ['-xzf', tarball, '-C', folder]);
   }
-}, 10 * MINUTES);
+});
 
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 

@@ -12,8 +12,6 @@ import { packInto, run } from '../support/packing.js';
 import { until } from '../support/until.js';
 import { HEALTH, OWN_TEST, STATUS, TOKEN, withCluster } from './generated-sources.js';
 
-const MINUTES = 60_000;
-
 let workshop: string;
 let tarballs: string[];
 
@@ -128,7 +126,7 @@ async function isWatched(origin: string): Promise<void> {
 beforeAll(() => {
   workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-packed-'));
   tarballs = packInto(workshop);
-}, 5 * MINUTES);
+});
 
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 
@@ -151,5 +149,4 @@ it.each([
     run(folder, 'npm', ['test', ...patience], env);
     run(folder, 'npm', ['run', 'test:e2e', ...patience], env);
   },
-  10 * MINUTES,
 );

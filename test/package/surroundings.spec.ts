@@ -11,7 +11,6 @@ import { packInto, run } from '../support/packing.js';
 import { until } from '../support/until.js';
 import { ESBUILD, MAIN, OWN_WORKER, PM2, RSPACK, TRACED, WEBPACK } from './surroundings-sources.js';
 
-const MINUTES = 60_000;
 const SECRET = 'a-secret-of-the-test';
 const NEST = ['@nestjs/common@12', '@nestjs/core@12', 'reflect-metadata', 'rxjs'];
 const TOOLS = ['esbuild@0.28', 'webpack@5', '@rspack/core@2', 'pm2@7', 'pnpm@10', '@yarnpkg/cli-dist@4'];
@@ -78,7 +77,7 @@ beforeAll(() => {
     ...TRACING,
     ...tarballs,
   ]);
-}, 5 * MINUTES);
+});
 
 afterEach(async () => {
   for (const child of running.splice(0)) {
