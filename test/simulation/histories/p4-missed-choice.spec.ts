@@ -2,20 +2,21 @@
 import type { History } from '@nest-cluster/testing';
 import { expectOver, history, meet, parted } from './steps.js';
 
-/** {a,b,e,f} | {c,d}. c's side is kept while e and f are cut off. */
-function missed(seed: number): History {
-  const h = parted({ nodes: 'abcdef', seed }, 10, 'abef', 'cd');
-  meet(h);
-  h.part('abcd', 'ef');
-  h.until('a side with c has a leader', () => h.leaders().some((name) => 'abcd'.includes(name)));
+/** Waits for a leader that the node can reach, and keeps the side of this node. */
+function keepSideOf(h: History, name: string): void {
+  h.until(`${name} sees a leader`, () =>
+    h.leaders().some((leader) => leader === name || h.sees(name, leader)),
+  );
   h.pass(1_500);
-  h.acknowledged(h.choose('c', 'c'), 'the choice');
-  h.until('a and b have the kept store', () => h.all('ab', 'of-c').every((value) => value === '1'));
-  return h;
+  h.acknowledged(h.choose(name, name), 'the choice');
 }
 
 history('S2, P4: a side that became a quorum after a missed `keep` waits for a new choice', (seed) => {
-  const h = missed(seed);
+  const h = parted({ nodes: 'abcdef', seed }, 10, 'abef', 'cd');
+  meet(h);
+  h.part('abcd', 'ef');
+  keepSideOf(h, 'c');
+  h.until('a and b have the kept store', () => h.all('ab', 'of-c').every((value) => value === '1'));
   for (const name of 'ab') h.kill(name);
   for (const name of 'ab') h.start(name);
   h.cut('abef', 'cd');
@@ -29,12 +30,35 @@ history('S2, P4: a side that became a quorum after a missed `keep` waits for a n
   expect(h.all('abcdef', 'later')).toEqual(Array(6).fill('1'));
 });
 
-history('P4: a side without a quorum executes a missed `keep` when it returns', (seed) => {
-  const h = missed(seed);
+history('S2, P4: nodes that acknowledged a write without seeing a quorum themselves keep it', (seed) => {
+  const h = parted({ nodes: 'abcde', voters: 'abcde', seed }, 10, 'abc', 'de');
+  meet(h);
+  h.part('abc', 'd', 'e');
+  keepSideOf(h, 'a');
+  h.kill('c');
+  h.start('c');
+  h.cut('ab', 'cde');
+  // d and e still do not reach each other.
+  h.world.conditions.setCut(3, 4, true);
+  h.world.conditions.setCut(4, 3, true);
+  h.until('c has joined d and e', () => h.isReady('c'));
+  h.pass(3_000);
+  h.acknowledge('c', 'later', '1', 'quorum');
+  h.kill('c');
+  h.heal();
+  h.pass(20_000);
+  expect(h.all('de', 'later')).toEqual(['1', '1']);
+});
+
+history('P4: a single node executes a missed `keep` when it returns', (seed) => {
+  const h = parted({ nodes: 'abcde', seed }, 10, 'abc', 'de');
+  meet(h);
+  h.part('abcd', 'e');
+  keepSideOf(h, 'a');
   h.write('e', 'later', '1');
   h.pass(10_000);
   h.heal();
   expectOver(h);
-  expect(h.all('abcdef', 'of-c')).toEqual(Array(6).fill('1'));
-  expect(h.all('abcdef', 'later')).toEqual(Array(6).fill(undefined));
+  expect(h.all('abcde', 'of-a')).toEqual(Array(5).fill('1'));
+  expect(h.all('abcde', 'later')).toEqual(Array(5).fill(undefined));
 });

@@ -36,6 +36,8 @@ export class Core {
   tokenMax = 0;
   /** Number of all voters, including those that are down or unknown. */
   voterCount = 0;
+  /** Monotonic time of the last message from a peer in the relation `together`. */
+  replicatedAt = -Infinity;
 
   constructor(readonly config: ReplicaConfig) {
     const { self, options, voters } = config;

@@ -82,7 +82,6 @@ export class Parts {
   review(): void {
     this.readiness.review();
     this.replacing.review();
-    this.recovery.quorum.review();
     this.clocks.sendLinkedJoiners();
   }
 

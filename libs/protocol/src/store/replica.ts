@@ -146,6 +146,7 @@ class StoreReplica implements StoreMachine {
   private receive(from: Incarnation, message: StoreMessage): void {
     const peer = this.core.peers.get(from);
     if (peer === undefined || !isLinked(peer) || !this.parts.originLimit.hasRoomFor(message)) return;
+    if (isTogether(peer) && message.type !== 'decree') this.core.replicatedAt = this.core.now.mono;
     switch (message.type) {
       case 'deltas':
         this.parts.stream.sendDeltas();

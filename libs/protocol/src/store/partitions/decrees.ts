@@ -8,7 +8,9 @@
  *   applied                                                         cancelled
  *   cancelled
  *
- * A node with void dots cancels a decree at once if it is on a third side, or if its side was a quorum after the decision.
+ * A node with void dots cancels a decree at once if it is on a third side, or if it has replicated with another node since the
+ * decision. These nodes may have acknowledged quorum writes, for example together with restarted voters (S2). The age of a decree
+ * only counts the time that nodes have held it, so a decree that is forwarded at once has the age 0.
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
@@ -16,7 +18,6 @@ import type { Decree, DecreeRecord, DecreeState, KnownDecree } from '../message.
 import type { Peer } from '../replication/peers.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
-import type { SideQuorum } from './side-quorum.js';
 
 interface Known {
   readonly decree: Decree;
@@ -28,10 +29,7 @@ interface Known {
 export class Decrees {
   private readonly known = new Map<string, Known>();
 
-  constructor(
-    private readonly core: Core,
-    private readonly quorum: SideQuorum,
-  ) {}
+  constructor(private readonly core: Core) {}
 
   list(): KnownDecree[] {
     return [...this.known.values()].map(({ decree, state }) => ({ id: decree.id, state }));
@@ -63,7 +61,7 @@ export class Decrees {
    */
   add({ decree, ageMs }: DecreeRecord, isOnListedSide: boolean): DecreeState {
     const decidedAt = this.core.now.mono - ageMs;
-    const mayDrop = isOnListedSide && !this.quorum.hasOutlived(decidedAt);
+    const mayDrop = isOnListedSide && this.core.replicatedAt <= decidedAt;
     const state = !this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled';
     this.known.set(decree.id, { decree, decidedAt, state });
     const oldest = this.oldest();

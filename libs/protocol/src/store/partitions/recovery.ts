@@ -21,7 +21,6 @@ import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
 import { SideChoice } from './side-choice.js';
-import { SideQuorum } from './side-quorum.js';
 
 interface Asked {
   readonly id: number;
@@ -44,7 +43,6 @@ export class Recovery {
   mode: RecoveryMode;
   time = 0;
   readonly decrees: Decrees;
-  readonly quorum: SideQuorum;
   private readonly decision: Decision;
   private readonly side: SideChoice;
   private readonly merges = new KnownMerges();
@@ -57,8 +55,7 @@ export class Recovery {
     private readonly listener: RecoveryListener,
   ) {
     this.mode = core.options.recovery;
-    this.quorum = new SideQuorum(core);
-    this.decrees = new Decrees(core, this.quorum);
+    this.decrees = new Decrees(core);
     this.decision = new Decision(core, this.decrees, partitions, (decree) => this.learn(decree, 0));
     this.side = new SideChoice(core, (peer) => listener.ask(peer));
   }
