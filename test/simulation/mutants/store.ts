@@ -261,7 +261,7 @@ export const STORE_MUTANTS = [
     fault: 'a side that was not kept keeps its entries',
     breaks: ['P4', 'S2'],
     file: 'store/partitions/decrees.js',
-    find: "!this.holdsVoid(decree) ? 'applied' : isOnListedSide ? 'pending' : 'cancelled'",
+    find: "!this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled'",
     replace: "'applied'",
     scenarios: ['manualRecovery'],
     from: 3,

@@ -178,8 +178,7 @@ export type StoreMessage =
   /** Asks a voter to record a decree. It is decided when a quorum has recorded it. */
   | { readonly type: 'propose'; readonly token: number; readonly decree: Decree }
   | { readonly type: 'accepted'; readonly token: number; readonly decree: string }
-  /** A decided decree. Sent to all nodes, and later to peers that do not know it. */
-  /** `ageMs`: time since the decision, in milliseconds. */
+  /** A decided decree. Sent to all nodes, and later to peers that do not know it. `ageMs`: time since the decision. */
   | { readonly type: 'decree'; readonly decree: Decree; readonly ageMs: number }
   /** Dry run: requests the changes that this clock does not cover (P4). */
   | {
