@@ -10,6 +10,10 @@ describe('ephemeral entries in the simulation', () => {
     expect(await firstViolation(...seeds)).toBeNull();
   });
 
+  it('B6: are requested again if a part of their snapshot is lost (seed 8500382)', async () => {
+    expect(await firstViolation('--ephemeral', '--from', '8500382', '--seeds', '1')).toBeNull();
+  });
+
   it('B6: arrive within a second if each node is linked to only two others', async () => {
     expect(await firstViolation(...seeds, '--scenarios', 'ring')).toBeNull();
   });

@@ -142,6 +142,21 @@ describe('ephemeral entries', () => {
     expect(b.sees(a)).toEqual({ first: 'v', second: 'v' });
   });
 
+  it('are requested again if a part of their snapshot is missing', () => {
+    const mesh = new Mesh('abc');
+    const [a, b] = three(mesh);
+    a.write('key', 'v');
+    mesh.pass(1_000);
+    const origin = a.info.incarnation;
+    mesh.block(a, b);
+    b.feed({ type: 'peerDown', node: a.info });
+    b.feed({ type: 'peerUp', node: a.info });
+    const last = { origin, relays: [], version: 2, part: 1, entries: [], isLast: true };
+    b.feed({ type: 'message', from: origin, message: { type: 'snapshot', ...last } });
+    mesh.pass(1_000);
+    expect(b.sees(a)).toEqual({ key: 'v' });
+  });
+
   it('cause no messages and no ticks while nothing changes', () => {
     const mesh = new Mesh('abc');
     const [a] = three(mesh);

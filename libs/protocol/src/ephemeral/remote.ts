@@ -100,7 +100,8 @@ export class Remote {
     }
     if (incoming.bytes > this.options.bytesMax) this.incoming = undefined;
     else if (incoming.parts.size > incoming.last) this.adopt(incoming);
-    if (isOrigin) this.served();
+    // The origin does not repeat a part. This node asks again if the snapshot stays incomplete.
+    if (isOrigin && this.incoming === undefined) this.served();
   }
 
   /** A relaying node is down. Its entries may be outdated, so they are requested again. */
