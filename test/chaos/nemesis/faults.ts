@@ -140,7 +140,8 @@ export const FAULTS = {
     start: async (target, random) => {
       const node = target.cluster.on(random.pick(target.hosts));
       const ms = Math.round(random.between(...BLOCK_MS));
-      if (node?.isListening !== true) return { detail: 'no node', stop: () => undefined };
+      // A stopped process would execute the request later, and the history would lack that block.
+      if (node?.isListening !== true || node.isHalted) return { detail: 'no node', stop: () => undefined };
       return { detail: `${node.id} for ${ms} ms`, stop: await block(target, node, ms) };
     },
   },
