@@ -67,6 +67,7 @@ class StoreReplica implements StoreMachine {
       core.state.entries.expiry.next - core.now.wall + core.now.mono,
       this.parts.clocks.nextDeadline,
       this.parts.delivery.nextDeadline,
+      this.parts.sender.nextDeadline,
       this.parts.receiver.nextDeadline,
       this.parts.readiness.nextDeadline,
       this.parts.partitions.nextDeadline,
@@ -200,6 +201,7 @@ class StoreReplica implements StoreMachine {
     this.parts.writing.work();
     core.state.entries.expire(wall, EXPIRIES_PER_TICK);
     core.acks.expire(mono);
+    this.parts.sender.work();
     this.parts.receiver.work();
     this.parts.receiver.expire(mono);
     for (const peer of this.parts.delivery.late()) {

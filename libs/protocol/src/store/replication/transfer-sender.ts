@@ -49,6 +49,9 @@ interface Transfer {
   isDone: boolean;
 }
 
+const maySend = ({ source, seq, taken }: Transfer): boolean =>
+  seq - taken < WINDOW && (source.kind === 'recent' || source.buckets !== undefined);
+
 export class TransferSender {
   private readonly transfers = new Map<Peer, Transfer>();
 
@@ -56,6 +59,11 @@ export class TransferSender {
     private readonly core: Core,
     private readonly stream: Stream,
   ) {}
+
+  get nextDeadline(): number {
+    for (const transfer of this.transfers.values()) if (maySend(transfer)) return this.core.now.mono;
+    return Infinity;
+  }
 
   begin(peer: Peer, { session, replicas, clock, isBlank }: MessageOf<'pull'>): void {
     // A repeated request must not restart the transfer. Its parts would come from different states of the store.
@@ -100,7 +108,11 @@ export class TransferSender {
     const transfer = this.transfers.get(peer);
     if (transfer?.session !== session || seq < transfer.taken || seq >= transfer.seq) return;
     transfer.taken = seq + 1;
-    this.send(peer);
+  }
+
+  /** Sends one part of each transfer per tick. A whole window at once would block the node (S7). */
+  work(): void {
+    for (const peer of this.transfers.keys()) this.send(peer);
   }
 
   end(peer: Peer): void {
@@ -125,15 +137,12 @@ export class TransferSender {
 
   private send(peer: Peer): void {
     const transfer = this.transfers.get(peer);
-    if (transfer === undefined) return;
-    while (!transfer.isDone && transfer.seq - transfer.taken < WINDOW) {
-      const { source } = transfer;
-      if (source.kind === 'buckets' && source.buckets === undefined) return;
-      this.stream.sendDeltas();
-      const message = source.kind === 'recent' ? this.recent(transfer, source) : this.chunk(transfer, source);
-      this.core.effects.send(peer.node.incarnation, message);
-      transfer.seq++;
-    }
+    if (transfer === undefined || !maySend(transfer)) return;
+    const { source } = transfer;
+    this.stream.sendDeltas();
+    const message = source.kind === 'recent' ? this.recent(transfer, source) : this.chunk(transfer, source);
+    this.core.effects.send(peer.node.incarnation, message);
+    transfer.seq++;
     if (transfer.isDone) this.transfers.delete(peer);
   }
 

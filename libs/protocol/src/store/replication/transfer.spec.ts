@@ -77,6 +77,23 @@ describe('the first copy of a joining node (S7)', () => {
     expect(partsOf()).toEqual([26, 63, 127, 253, 288, 295, 303, 311, 319, 325, 333, 343, 14]);
   });
 
+  it('sends one part at a time, even if several are acknowledged at once', () => {
+    const fleet = Fleet.ready(1, { options: { recentMax: 10 } });
+    const source = fleet.at(0);
+    for (let at = 0; at < 3_000; at++) fleet.set(source, `k${at}`, 'v', 'local');
+    const acknowledgements: StoreMessage[] = [];
+    fleet.letThrough = (message) => message.type !== 'next' || acknowledgements.push(message) === 0;
+    const { incarnation: from } = fleet.start('b').info;
+    fleet.run(100);
+    const before = fleet.sent;
+    for (const message of acknowledgements) fleet.give(source, { type: 'message', from, message });
+    const sent = Array.from({ length: 5 }, () => {
+      fleet.give(source, { type: 'tick' });
+      return fleet.sent - before;
+    });
+    expect(sent).toEqual([1, 2, 3, 4, 4]);
+  });
+
   it('merges one part at a time, even if several arrive at once', () => {
     const fleet = Fleet.ready(1, { options: { recentMax: 10 } });
     const [source] = fleet.sites as [Site];
