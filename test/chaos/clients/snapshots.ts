@@ -12,6 +12,8 @@ export interface NodeSnapshot {
   readonly node: NodeProcess;
   readonly state: string;
   readonly isReady: boolean;
+  /** Number of keys, including those of an incomplete copy. */
+  readonly size: number;
   readonly leader: string;
   /** Number of connected replicas, and of those that hold everything this one holds. */
   readonly replicas: number;
@@ -35,6 +37,7 @@ export async function snapshotOf(node: NodeProcess): Promise<NodeSnapshot | unde
     node,
     state: textOf(body, 'state'),
     isReady: fieldOf(store, 'ready') === true,
+    size: Number(textOf(store, 'size')),
     leader: textOf(fieldOf(body, 'leader'), 'node'),
     replicas: Number(textOf(replicas, 'all')),
     inSync: Number(textOf(replicas, 'inSync')),
@@ -43,18 +46,25 @@ export async function snapshotOf(node: NodeProcess): Promise<NodeSnapshot | unde
 }
 
 /** All keys of the clients, sorted; undefined without a response or a store. */
-export async function keysOf(node: NodeProcess, prefix = KEYS): Promise<string[] | undefined> {
+export async function keysOf(node: NodeProcess): Promise<string[] | undefined> {
   const keys: string[] = [];
   let cursor = '';
   do {
     const from = cursor === '' ? '' : `&cursor=${encodeURIComponent(cursor)}`;
-    const path = `/cluster/keys?prefix=${encodeURIComponent(prefix)}&limit=${PAGE}${from}`;
+    const path = `/cluster/keys?prefix=${encodeURIComponent(KEYS)}&limit=${PAGE}${from}`;
     const { status, body } = await call(node, path, { timeoutMs: TIMEOUT_MS });
     if (status !== 200) return undefined;
     keys.push(...(fieldOf(body, 'keys') as string[]));
     cursor = textOf(body, 'cursor');
   } while (cursor !== '');
   return keys;
+}
+
+/** Number of keys with this prefix; undefined without a response or a store. */
+export async function countOf(node: NodeProcess, prefix: string): Promise<number | undefined> {
+  const path = `/cluster/keys?prefix=${encodeURIComponent(prefix)}&limit=1`;
+  const { status, body } = await call(node, path, { timeoutMs: TIMEOUT_MS });
+  return status === 200 ? Number(textOf(body, 'total')) : undefined;
 }
 
 export async function entriesOf(node: NodeProcess): Promise<Record<string, string> | undefined> {

@@ -2,11 +2,11 @@
  * The faults. Each one starts, lasts for some time, and is stopped. Each has its own source of random
  * numbers, so a seed reproduces the run.
  */
+import { block } from '../clients/block.js';
 import { call } from '../clients/http.js';
-import type { NodeProcess } from '../lab/node-process.js';
 import { among, between } from '../lab/links.js';
 import type { Random } from '../random.js';
-import { hold, now } from '../until.js';
+import { hold } from '../until.js';
 import type { FaultTarget } from './fault-target.js';
 
 /** Ends the fault. Resolves when the affected processes run again. */
@@ -142,7 +142,7 @@ export const FAULTS = {
       const ms = Math.round(random.between(...BLOCK_MS));
       // A stopped process would execute the request later, and the history would lack that block.
       if (node?.isListening !== true || node.isHalted) return { detail: 'no node', stop: () => undefined };
-      return { detail: `${node.id} for ${ms} ms`, stop: await block(target, node, ms) };
+      return { detail: `${node.id} for ${ms} ms`, stop: await block(node, ms, target.cluster.recorder) };
     },
   },
   clockStep: {
@@ -253,25 +253,6 @@ async function down(
     if (node !== undefined && !cluster.isTaken(host)) await cluster.listening(cluster.start(host, isRenamed));
   };
   return { detail, stop };
-}
-
-async function block(target: FaultTarget, node: NodeProcess, ms: number): Promise<Stop> {
-  const t0 = now();
-  node.isHalted = true;
-  await call(node, `/demo/block?ms=${ms}`, { method: 'POST', timeoutMs: 3_000 });
-  return async () => {
-    // It responds as soon as its main thread continues.
-    await call(node, '/demo/status', { timeoutMs: ms + 5_000 });
-    node.isHalted = false;
-    target.cluster.recorder.add({
-      type: 'halt',
-      node: node.id,
-      host: node.host,
-      t0,
-      t1: now(),
-      how: 'blocked',
-    });
-  };
 }
 
 async function roll(target: FaultTarget, hosts: readonly number[], isRenamed: boolean): Promise<void> {

@@ -6,12 +6,14 @@ import {
   restartWhileWaiting,
   threeSides,
 } from './choices.js';
-import { renamedRestarts, rollingRestartInCut, sideRestartedInCut } from './restarts.js';
+import { clockBehind, cutDuringCopy } from './joins.js';
+import { deletesOnThreeSides, renamedRestarts, rollingRestartInCut, sideRestartedInCut } from './restarts.js';
 import type { Scenario } from './scenario.js';
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'side-restarted-in-cut': sideRestartedInCut,
   'rolling-restart-in-cut': rollingRestartInCut,
+  'deletes-on-three-sides': deletesOnThreeSides,
   'crossed-choices': crossedChoices,
   'crossed-choices-of-one-side': crossedChoicesOfOneSide,
   'keep-then-kill': keepThenKill,
@@ -19,4 +21,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'restart-while-waiting': restartWhileWaiting,
   'three-sides': threeSides,
   'renamed-restarts': renamedRestarts,
+  'clock-behind': clockBehind,
+  'cut-during-copy': cutDuringCopy,
 };

@@ -50,6 +50,34 @@ export const rollingRestartInCut: Scenario = {
   },
 };
 
+export const deletesOnThreeSides: Scenario = {
+  title: 'S4: deleted keys do not return after restarts on three sides',
+  profile: { hosts: 6 },
+  tries: 2,
+  isSettled: true,
+  async run(cluster) {
+    for (const key of ['deleted-1', 'deleted-2', 'kept']) await cluster.write(1, key, 'all');
+    const sides = [[1, 2], [3, 4, 6], [5]];
+    const mend = cluster.cut(...sides);
+    await cluster.apart(...sides);
+    for (const host of [1, 2]) {
+      await cluster.restart(host);
+      await cluster.inSync(1, 2);
+    }
+    await cluster.restart(5);
+    for (const key of ['deleted-1', 'deleted-2']) await cluster.delete(1, key, 'local');
+    const mendRest = cluster.cut([1, 2, 5], [3, 4, 6]);
+    mend();
+    cluster.step('{1,2} and {5} meet');
+    await cluster.inSync(1, 2, 5);
+    mendRest();
+  },
+  async after(cluster) {
+    for (const host of cluster.processes.hosts)
+      for (const key of ['deleted-1', 'deleted-2']) await cluster.expectAbsent('S4', host, key);
+  },
+};
+
 export const renamedRestarts: Scenario = {
   title: 'L1: with only `size`, there is one leader although processes return with new names',
   profile: { hosts: 5, voters: 'size' },

@@ -1,6 +1,6 @@
 /** Controls the cluster of a scenario. Each step waits for its effect. */
 import { call, fieldOf, textOf } from '../clients/http.js';
-import { snapshotOf, keysOf, type PartitionSnapshot } from '../clients/snapshots.js';
+import { countOf, snapshotOf, type PartitionSnapshot } from '../clients/snapshots.js';
 import { choose, type Decision } from '../clients/operator.js';
 import { KEYS, type StoreClients } from '../clients/store-clients.js';
 import type { Violation } from '../history/history.js';
@@ -99,17 +99,19 @@ export class ScenarioCluster {
     for (const node of this.processes.running()) {
       const seen = await snapshotOf(node);
       if (seen?.isReady !== true) continue;
-      const keys = await keysOf(node, FILLED);
-      this.step(`${node.id} is ready and has ${keys?.length ?? 'no answer for'} of ${count} keys`);
-      if (keys !== undefined && keys.length < count)
-        this.broken.push({ rule, what: `${node.id} is ready with ${keys.length} of ${count} keys` });
+      const keys = await countOf(node, FILLED);
+      this.step(`${node.id} is ready and has ${keys ?? 'no answer for'} of ${count} keys`);
+      if (keys !== count)
+        this.broken.push({
+          rule,
+          what: `${node.id} is ready with ${keys ?? 'no answer for'} of ${count} keys`,
+        });
     }
   }
 
   async expectAbsent(rule: string, host: number, key: string): Promise<void> {
     const { value } = await this.users.read('scenario', this.node(host), `${KEYS}${key}`);
-    if (value !== null)
-      this.broken.push({ rule, what: `host ${host} shows ${key}, which no choice admitted` });
+    if (value !== null) this.broken.push({ rule, what: `host ${host} shows ${key}, which it must not have` });
   }
 
   async restart(host: number, isRenamed = false): Promise<NodeProcess> {
