@@ -36,11 +36,11 @@ export const EPHEMERAL_MUTANTS: readonly Mutant[] = [
     scenarios: ['congestedLinks', 'ring'],
   },
   {
-    fault: 'a snapshot counts as complete when its last part arrives',
+    fault: 'a snapshot counts as complete when its first part arrives',
     breaks: ['B6'],
     file: 'ephemeral/remote.js',
-    find: 'incoming.parts.size > incoming.last',
-    replace: 'message.isLast',
+    find: 'incoming.entries.size >= message.total',
+    replace: 'true',
     scenarios: ['badNetwork', 'congestedLinks'],
   },
   {

@@ -8,6 +8,14 @@ function three(mesh: Mesh): [MeshNode, MeshNode, MeshNode] {
   return [a, b, c];
 }
 
+/** Delivers one part of a snapshot with two entries. */
+function feedPart(to: MeshNode, { info }: MeshNode, version: number, key: string): void {
+  const origin = info.incarnation;
+  const entries = [{ key, value: valueOf('v') }];
+  const message = { type: 'snapshot', origin, relays: [], version, total: 2, entries } as const;
+  to.feed({ type: 'message', from: origin, message });
+}
+
 describe('ephemeral entries', () => {
   it('are visible on every node at once, and can be changed and deleted', () => {
     const mesh = new Mesh('abc');
@@ -121,24 +129,19 @@ describe('ephemeral entries', () => {
 
   it('arrive in a snapshot that a late part of an older one interrupts', () => {
     const [a, b] = three(new Mesh('abc'));
-    const origin = a.info.incarnation;
-    for (const [version, part, key] of [
-      [9, 0, 'first'],
-      [8, 0, 'old'],
-      [9, 1, 'second'],
-    ] as const) {
-      const entries = [{ key, value: valueOf('v') }];
-      const message = {
-        type: 'snapshot',
-        origin,
-        relays: [],
-        version,
-        part,
-        entries,
-        isLast: part === 1,
-      } as const;
-      b.feed({ type: 'message', from: origin, message });
-    }
+    feedPart(b, a, 9, 'first');
+    feedPart(b, a, 8, 'old');
+    feedPart(b, a, 9, 'second');
+    expect(b.sees(a)).toEqual({ first: 'v', second: 'v' });
+  });
+
+  it('arrive completely if a snapshot is repeated in another order', () => {
+    const [a, b] = three(new Mesh('abc'));
+    // The first part is lost. The repeated snapshot begins with the entry that has arrived.
+    feedPart(b, a, 9, 'second');
+    feedPart(b, a, 9, 'second');
+    expect(b.sees(a)).toEqual({});
+    feedPart(b, a, 9, 'first');
     expect(b.sees(a)).toEqual({ first: 'v', second: 'v' });
   });
 
@@ -147,12 +150,10 @@ describe('ephemeral entries', () => {
     const [a, b] = three(mesh);
     a.write('key', 'v');
     mesh.pass(1_000);
-    const origin = a.info.incarnation;
     mesh.block(a, b);
     b.feed({ type: 'peerDown', node: a.info });
     b.feed({ type: 'peerUp', node: a.info });
-    const last = { origin, relays: [], version: 2, part: 1, entries: [], isLast: true };
-    b.feed({ type: 'message', from: origin, message: { type: 'snapshot', ...last } });
+    feedPart(b, a, 2, 'other');
     mesh.pass(1_000);
     expect(b.sees(a)).toEqual({ key: 'v' });
   });
@@ -197,9 +198,8 @@ describe('relayed entries of a node', () => {
     origin: origin.info.incarnation,
     relays: [],
     version,
-    part: 0,
+    total: 1,
     entries: [{ key: 'forged', value: valueOf('') }],
-    isLast: true,
   });
 
   it('are ignored while the node itself is connected, however high their version', () => {

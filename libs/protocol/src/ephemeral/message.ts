@@ -44,10 +44,9 @@ export type EphemeralMessage =
   | ({
       readonly type: 'snapshot';
       readonly version: number;
-      /** Index of the part, starting at 0. */
-      readonly part: number;
+      /** Number of entries in all parts. The receiver counts entries, because a repeated snapshot may be cut differently. */
+      readonly total: number;
       readonly entries: readonly KeyEntry[];
-      readonly isLast: boolean;
     } & About);
 
 /** A request for the changes of one origin after a version. */

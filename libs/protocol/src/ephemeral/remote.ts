@@ -11,10 +11,6 @@ interface Incoming {
   readonly relays: ReadonlySet<Incarnation>;
   readonly entries: Map<string, EphemeralValue>;
   bytes: number;
-  /** Received parts, in any order. */
-  readonly parts: Set<number>;
-  /** Index of the last part; Infinity until it has arrived. */
-  last: number;
   /** Monotonic time of the last received part. */
   at: number;
 }
@@ -40,7 +36,7 @@ export class Remote {
 
   /** The origin itself keeps these entries up to date, so relayed ones are ignored. */
   isServed(now: number): boolean {
-    return now <= this.unservedSince + this.options.silentMs;
+    return now < this.unservedSince + this.options.silentMs;
   }
 
   get isUnserved(): boolean {
@@ -92,14 +88,12 @@ export class Remote {
     if (incoming === undefined) return;
     this.incoming = incoming;
     incoming.at = now;
-    incoming.parts.add(message.part);
-    if (message.isLast) incoming.last = message.part;
     for (const { key, value } of message.entries) {
       if (!incoming.entries.has(key)) incoming.bytes += sizeOf(key, value);
       incoming.entries.set(key, value);
     }
     if (incoming.bytes > this.options.bytesMax) this.incoming = undefined;
-    else if (incoming.parts.size > incoming.last) this.adopt(incoming);
+    else if (incoming.entries.size >= message.total) this.adopt(incoming);
     // The origin does not repeat a part. This node asks again if the snapshot stays incomplete.
     if (isOrigin && this.incoming === undefined) this.served();
   }
@@ -138,7 +132,7 @@ export class Remote {
     if (incoming !== undefined && now - incoming.at <= this.options.silentMs && !isPreferred)
       return undefined;
     const relays = new Set(isOrigin ? [] : [...message.relays, from]);
-    return { from, version, relays, entries: new Map(), bytes: 0, parts: new Set(), last: Infinity, at: now };
+    return { from, version, relays, entries: new Map(), bytes: 0, at: now };
   }
 
   private adopt({ version, relays, entries, bytes }: Incoming): void {

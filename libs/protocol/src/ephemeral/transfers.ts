@@ -14,7 +14,6 @@ interface Transfer {
   /** Entries at `version`. */
   readonly entries: readonly KeyEntry[];
   next: number;
-  part: number;
 }
 
 export class Transfers {
@@ -43,7 +42,7 @@ export class Transfers {
     const transfers = this.running.get(to) ?? new Map<Incarnation, Transfer>();
     if (transfers.has(origin)) return;
     const entries = Array.from(state.entries, ([key, value]) => ({ key, value }));
-    transfers.set(origin, { origin, relays, version: state.version, entries, next: 0, part: 0 });
+    transfers.set(origin, { origin, relays, version: state.version, entries, next: 0 });
     this.running.set(to, transfers);
   }
 
@@ -69,13 +68,12 @@ export class Transfers {
 
   /** Returns true for the last part. */
   private sendPart(to: Incarnation, transfer: Transfer): boolean {
-    const { origin, relays, version, part } = transfer;
+    const { origin, relays, version } = transfer;
     const entries = cut(transfer.entries, transfer.next, this.partBytes);
     transfer.next += entries.length;
-    transfer.part++;
-    const isLast = transfer.next === transfer.entries.length;
-    this.send([to], { type: 'snapshot', origin, relays, version, part, entries, isLast });
-    return isLast;
+    const total = transfer.entries.length;
+    this.send([to], { type: 'snapshot', origin, relays, version, total, entries });
+    return transfer.next === total;
   }
 }
 

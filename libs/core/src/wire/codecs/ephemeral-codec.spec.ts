@@ -27,7 +27,7 @@ const MESSAGES: readonly EphemeralMessage[] = [
       { key: 'gone', value: undefined },
     ],
   },
-  { type: 'snapshot', origin, relays: [], version: 9, part: 3, isLast: true, entries: [{ key: 'k', value }] },
+  { type: 'snapshot', origin, relays: [], version: 9, total: 3, entries: [{ key: 'k', value }] },
 ];
 
 describe('messages for ephemeral entries', () => {
@@ -59,8 +59,7 @@ describe('messages for ephemeral entries', () => {
       origin,
       relays: [],
       version: 1,
-      part: 0,
-      isLast: true,
+      total: 1,
       entries: [],
     });
     const item = deleted.subarray(deleted.length - 4);

@@ -62,8 +62,7 @@ class Writer extends ByteWriter {
       return this.items(message.changes);
     }
     this.uint(message.version);
-    this.uint(message.part);
-    this.flag(message.isLast);
+    this.uint(message.total);
     this.items(message.entries);
   }
 
@@ -103,8 +102,7 @@ class Reader {
           type,
           ...this.about(),
           version: this.bytes.uint(VERSION_MAX),
-          part: this.bytes.uint(),
-          isLast: this.bytes.flag(),
+          total: this.bytes.uint(),
           entries: this.bytes.list(ITEMS_MAX, ITEM_BYTES_MIN, () => this.entry()),
         };
       case 'ack':
