@@ -22,6 +22,11 @@ export function isClockJump(before: Instant, now: Instant): boolean {
   return Math.abs(now.wall - before.wall - (now.mono - before.mono)) > CLOCK_JUMP_MS;
 }
 
+/** Milliseconds between two readings, including a suspend (T2). Never less than the monotonic clock shows. */
+export function elapsedMs(before: Instant, now: Instant): number {
+  return Math.max(now.mono - before.mono, now.wall - before.wall);
+}
+
 const CENTURY_MS = 100 * 365.25 * 86_400_000;
 
 /**

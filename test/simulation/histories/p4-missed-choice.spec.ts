@@ -50,6 +50,58 @@ history('S2, P4: nodes that acknowledged a write without seeing a quorum themsel
   expect(h.all('de', 'later')).toEqual(['1', '1']);
 });
 
+/** {a,b,c} | {d,e} wait for a choice, and a and b are cut off. Returns the leader. */
+function withoutAAndB(h: History): string {
+  meet(h);
+  h.part('cde', 'ab');
+  const leader = () => h.leaders().find((name) => 'cde'.includes(name));
+  h.until('c, d or e leads', () => leader() !== undefined);
+  h.pass(1_500);
+  return leader() ?? '';
+}
+
+/** c restarts and forms a quorum with a and b, which have missed the choice. */
+function acknowledgeLater(h: History): void {
+  h.kill('c');
+  h.start('c');
+  h.cut('abc', 'de');
+  h.until('c is ready', () => h.isReady('c'));
+  h.pass(20_000);
+  h.acknowledge('a', 'later', '1', 'quorum');
+}
+
+history('S2, P4: a `keep` that waited in the socket of a paused node does not drop later writes', (seed) => {
+  const h = parted({ nodes: 'abcde', voters: 'abcde', seed }, 10, 'abc', 'de');
+  const [kept, paused] = withoutAAndB(h) === 'e' ? ['e', 'd'] : ['d', 'e'];
+  for (const name of ['c', kept]) h.delay(name, paused, 20);
+  const choice = h.choose(kept, kept);
+  for (let ms = 0; ms < 1_000 && choice.state === 'waiting'; ms++) h.pass(1);
+  h.pause(paused, 60_000);
+  h.acknowledged(choice, 'the choice');
+  h.pass(1_000);
+  acknowledgeLater(h);
+  h.pass(15_000);
+  // The paused node is the first one that tells a, b and c.
+  h.cut(`abc${paused}`, kept);
+  h.pass(45_000);
+  h.heal();
+  h.pass(30_000);
+  expect(h.all('abc', 'later')).toEqual(['1', '1', '1']);
+});
+
+history('S2, P4: a `keep` that only suspended nodes knew does not drop later writes', (seed) => {
+  const h = parted({ nodes: 'abcde', voters: 'abcde', seed }, 10, 'abc', 'de');
+  withoutAAndB(h);
+  h.acknowledged(h.choose('d', 'd'), 'the choice');
+  h.pass(1_000);
+  for (const name of 'de') h.suspend(name, 120_000);
+  acknowledgeLater(h);
+  h.pass(105_000);
+  h.heal();
+  h.pass(30_000);
+  expect(h.all('abc', 'later')).toEqual(['1', '1', '1']);
+});
+
 history('P4: a single node executes a missed `keep` when it returns', (seed) => {
   const h = parted({ nodes: 'abcde', seed }, 10, 'abc', 'de');
   meet(h);

@@ -7,6 +7,7 @@ import { StoreEffects } from './effects.js';
 import type { ReplicaConfig } from './machine.js';
 import type { ReplicaPhase } from './message.js';
 import type { StoreOptions } from './options.js';
+import { Pauses } from './pauses.js';
 import { Acknowledgements } from './replication/acknowledgements.js';
 import {
   isPresent,
@@ -28,6 +29,7 @@ export class Core {
   readonly votes: boolean;
   readonly time: HybridTime;
   readonly acks: Acknowledgements;
+  readonly pauses: Pauses;
   state: StoreState;
   now: Instant = { mono: 0, wall: 0 };
   phase: ReplicaPhase = 'joining';
@@ -47,6 +49,7 @@ export class Core {
     this.peers = new Peers(named);
     this.time = new HybridTime(options.skewMaxMs);
     this.acks = new Acknowledgements(this.peers, this.effects, options.writeTimeoutMs, this.votes);
+    this.pauses = new Pauses(options.clockIntervalMs);
     this.state = this.newState(0, (effect) => this.effects.push(effect));
   }
 
@@ -67,11 +70,6 @@ export class Core {
   /** This node has the whole store and serves reads from it (S7). */
   get hasStore(): boolean {
     return this.phase !== 'joining';
-  }
-
-  /** Whole milliseconds since a monotonic time. The time may come from an age that a peer has forged (W7). */
-  ageOf(at: number): number {
-    return Math.min(Math.round(this.now.mono - at), Number.MAX_SAFE_INTEGER);
   }
 
   /** The current replica of the same node, as last reported. A `keep` creates a new one (P4). */

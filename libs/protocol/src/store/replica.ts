@@ -50,6 +50,7 @@ class StoreReplica implements StoreMachine {
 
   step(input: StoreInput, now: Instant): StoreEffect[] {
     this.core.now = now;
+    this.core.pauses.step(now);
     this.core.state.origins.counterMax = plausibleMax(now.wall);
     if (input.type !== 'tick') this.parts.clocks.wake();
     this.handle(input);

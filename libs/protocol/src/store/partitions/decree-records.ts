@@ -6,7 +6,7 @@ import type { Choice, Decree, DecreeRecord } from '../message.js';
 import { isLinked } from '../replication/peers.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
-import { sideOf, type Decrees } from './decrees.js';
+import { sideOf, wholeAge, type Decrees } from './decrees.js';
 import type { Partitions } from './partitions.js';
 import { clockOf } from './create-decree.js';
 
@@ -54,7 +54,8 @@ export class DecreeRecords {
 
   /** The valid records, for the answer to a survey. */
   valid(): DecreeRecord[] {
-    return this.standing().map(({ decree, at }) => ({ decree, ageMs: this.core.ageOf(at) }));
+    const { mono } = this.core.now;
+    return this.standing().map(({ decree, at }) => ({ decree, ageMs: wholeAge(mono - at) }));
   }
 
   undecided(): Decree[] {

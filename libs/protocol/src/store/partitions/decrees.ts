@@ -10,8 +10,10 @@
  *
  * A node with void dots cancels a decree at once if it is on a third side, or if it has replicated with another node since the
  * decision. These nodes may have acknowledged quorum writes, for example together with restarted voters (S2). The age of a decree
- * only counts the time that nodes have held it, so a decree that is forwarded at once has the age 0.
+ * counts the time that nodes have held it, and their pauses before they read it. It does not count the time on the network, so a
+ * decree that is forwarded at once has the age 0.
  */
+import { elapsedMs, type Instant } from '../../instant.js';
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Decree, DecreeRecord, DecreeState, KnownDecree } from '../message.js';
@@ -21,8 +23,9 @@ import { counterIn } from '../state/version-vector.js';
 
 interface Known {
   readonly decree: Decree;
-  /** Monotonic time of the decision. */
-  readonly decidedAt: number;
+  readonly learnedAt: Instant;
+  /** Its age at that time, in milliseconds. */
+  readonly ageMs: number;
   state: DecreeState;
 }
 
@@ -60,10 +63,11 @@ export class Decrees {
    * The order of age is the same on all nodes. Otherwise nodes would send each other forgotten decrees forever.
    */
   add({ decree, ageMs }: DecreeRecord, isOnListedSide: boolean): DecreeState {
-    const decidedAt = this.core.now.mono - ageMs;
-    const mayDrop = isOnListedSide && this.core.replicatedAt <= decidedAt;
+    const { now, replicatedAt, pauses } = this.core;
+    // This node has acknowledged nothing during a pause of its own, but others may have.
+    const mayDrop = isOnListedSide && replicatedAt <= now.mono - ageMs;
     const state = !this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled';
-    this.known.set(decree.id, { decree, decidedAt, state });
+    this.known.set(decree.id, { decree, learnedAt: now, ageMs: ageMs + pauses.waitedMs, state });
     const oldest = this.oldest();
     if (this.known.size > this.core.options.decreesMax && oldest !== undefined) this.known.delete(oldest.id);
     return state;
@@ -113,7 +117,10 @@ export class Decrees {
   unknownTo(peer: Peer): DecreeRecord[] {
     return [...this.known.values()]
       .filter(({ decree }) => !peer.decrees.has(decree.id))
-      .map(({ decree, decidedAt }) => ({ decree, ageMs: this.core.ageOf(decidedAt) }));
+      .map(({ decree, learnedAt, ageMs }) => ({
+        decree,
+        ageMs: wholeAge(ageMs + elapsedMs(learnedAt, this.core.now)),
+      }));
   }
 
   /** Whether the peer knows the same decrees in the same states. */
@@ -163,6 +170,11 @@ export class Decrees {
         isSame(replica, self) || counterIn(highest, state.origins.of(replica).index) > counter,
     );
   }
+}
+
+/** An age for a message. It may be based on one that a peer has forged (W7). */
+export function wholeAge(ms: number): number {
+  return Math.min(Math.round(ms), Number.MAX_SAFE_INTEGER);
 }
 
 function isSame(one: Replica, other: Replica): boolean {

@@ -16,7 +16,7 @@ import type { ClockMessage } from '../replication/clock-exchange.js';
 import { isLinked, isTogether, type Peer } from '../replication/peers.js';
 import { MERGE_STANDS_MS } from './decree-records.js';
 import { Decision, type ChoiceRefusal } from './decision.js';
-import { Decrees, incarnationsOf, isOnOne, sideOf } from './decrees.js';
+import { Decrees, incarnationsOf, isOnOne, sideOf, wholeAge } from './decrees.js';
 import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
@@ -187,7 +187,7 @@ export class Recovery {
         : !this.decrees.has(decree);
     if (!isNew) return;
     this.decision.note(decree);
-    this.sendToAll({ type: 'decree', decree, ageMs });
+    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + this.core.pauses.waitedMs) });
     if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
     else this.listener.decreed({ decree, ageMs }, this.isOnListedSide(decree));
   }

@@ -3,7 +3,7 @@
  * letter, and each has a store.
  */
 import type { AckLevel, Choice, RecoveryMode } from '@nest-cluster/protocol';
-import { block, crash, leave, loseHost, partition, pause, slow } from '../faults.js';
+import { block, crash, leave, loseHost, partition, pause, slow, suspend } from '../faults.js';
 import { HistoryNodes } from './history-nodes.js';
 import type { Outcome } from './history-stores.js';
 
@@ -89,6 +89,11 @@ export class History extends HistoryNodes {
   /** SIGSTOP, and SIGCONT after this time. */
   pause(name: string, ms: number): void {
     pause(this.world, this.process(name), ms);
+  }
+
+  /** Suspends the host of a node. Its monotonic clock stops, and its wall clock continues. */
+  suspend(name: string, ms: number): void {
+    suspend(this.world, this.process(name), ms);
   }
 
   /** Adds a delay between two nodes. */
