@@ -153,6 +153,8 @@ export const threeSides: Scenario = {
     mend();
     cluster.step('three sides meet');
     for (const host of [1, 2, 3, 4]) await cluster.waiting(host);
+    // No side had a quorum. A choice is refused until the node knows the new leader.
+    await until('3 knows a leader', TIMEOUT_MS, async () => (await cluster.leaderSeenBy(3)) !== '');
     await cluster.choose(3, await cluster.waiting(3, 3, 4), { choose: 'keep', side: cluster.name(3) });
     const isOne = await within(COPIED_WITHIN_MS, async () => {
       const waiting = [...(await cluster.partitions(3)), ...(await cluster.partitions(4))];
