@@ -6,7 +6,7 @@ import { Core } from './core.js';
 import type { ReplicaConfig } from './machine.js';
 import type { DecreeRecord } from './message.js';
 import type { ChangedKeys } from './partitions/changed-keys.js';
-import { incarnationsOf, isOnOne } from './partitions/decrees.js';
+import { incarnationsOf, isOnOne, oppositeOf } from './partitions/decrees.js';
 import { DryRun } from './partitions/dry-run.js';
 import { Partitions } from './partitions/partitions.js';
 import { Recovery } from './partitions/recovery.js';
@@ -145,15 +145,15 @@ export class Parts {
 
   private decreed(record: DecreeRecord, isOnListedSide: boolean): void {
     const { core } = this;
-    const listed = incarnationsOf(record.decree.sides);
+    const opposite = oppositeOf(record.decree.sides, core);
     // A joining node is on no side. It discards any partial copy with void dots.
     const state = this.recovery.decrees.add(record, isOnListedSide || core.phase === 'joining');
-    if (state === 'applied' && isOnListedSide) this.partitions.carriedOut(listed, NOTHING);
+    if (state === 'applied' && isOnListedSide) this.partitions.carriedOut(opposite, NOTHING);
     else if (state === 'pending' && core.phase === 'joining') this.restartJoin();
     for (const peer of core.peers.where(isLinked)) {
       // The first clock determines the relation.
       if (peer.relation === 'unknown' || this.recovery.decrees.equals(peer)) continue;
-      core.relate(peer, isOnListedSide && isOnOne(listed, peer) ? 'decreed' : 'unequalDecrees');
+      core.relate(peer, isOnListedSide && isOnOne(opposite, peer) ? 'decreed' : 'unequalDecrees');
       if (!isTogether(peer)) this.receiver.drop(peer);
     }
     this.clocks.sendClock(core.peers.where(isLinked), true);

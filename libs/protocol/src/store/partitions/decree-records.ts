@@ -6,7 +6,7 @@ import type { Choice, Decree, DecreeRecord } from '../message.js';
 import { isLinked } from '../replication/peers.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
-import { sideOf, wholeAge, type Decrees } from './decrees.js';
+import { sideOf, wholeAge, type Decrees, type Sides } from './decrees.js';
 import type { Partitions } from './partitions.js';
 import { clockOf } from './create-decree.js';
 
@@ -22,6 +22,8 @@ interface Recorded {
   readonly isDecided: boolean;
   /** Monotonic time of the record on this node. */
   readonly at: number;
+  /** The sides with replicas that this node knew at that time. */
+  readonly knownSides: Sides;
 }
 
 /**
@@ -44,7 +46,9 @@ export class DecreeRecords {
     if (before?.isDecided === true) return;
     const at = before?.at ?? this.core.now.mono - ageMs;
     const latest = before !== undefined && before.decree.token > decree.token ? before.decree : decree;
-    this.byId.set(decree.id, { decree: latest, isDecided, at });
+    const knownSides =
+      before?.knownSides ?? decree.sides.filter((side) => side.every((one) => this.isKnown(one)));
+    this.byId.set(decree.id, { decree: latest, isDecided, at, knownSides });
     // All records must fit into the answer to a survey.
     for (const oldest of this.byId.keys()) {
       if (this.byId.size <= this.core.options.decreesMax) return;
@@ -81,6 +85,11 @@ export class DecreeRecords {
     return this.standing().find(({ decree }) => !isAboutSame(decree, request) && overlaps(decree))?.decree;
   }
 
+  /** A peer is known until it leaves, or until a new process takes its name. */
+  private isKnown({ incarnation }: Replica): boolean {
+    return incarnation === this.core.self.incarnation || this.core.peers.get(incarnation) !== undefined;
+  }
+
   /** A node that is down may never execute its decree, and must not block further choices. */
   private isReachable({ incarnation }: Replica): boolean {
     const peer = this.core.peers.get(incarnation);
@@ -102,8 +111,10 @@ export class DecreeRecords {
   }
 
   /** Whether the decree applies to the current partition. The same sides may have merged and separated again since. */
-  private stands({ decree, isDecided, at }: Recorded): boolean {
+  private stands({ decree, isDecided, at, knownSides }: Recorded): boolean {
     if (this.isCancelled(decree)) return false;
+    // The partition ends with one of its sides. A later leader must not decide the choice for another partition.
+    if (!isDecided && knownSides.some((side) => !side.some((one) => this.isKnown(one)))) return false;
     const isForgotten = isDecided && this.decrees.stateOf(decree.id) === undefined;
     if (decree.choice.kind === 'keep') return !isForgotten && !this.hasMerged(decree);
     const isFresh = this.core.now.mono < at + MERGE_STANDS_MS;
@@ -138,10 +149,12 @@ function droppedBy({ choice, sides }: ChoiceRequest): readonly Replica[] {
   return sides.filter((side) => side !== kept).flat();
 }
 
-/** Whether each side of the decree shares a replica with a side of the request. */
-function isAboutSame({ sides: decreed }: Decree, { sides }: ChoiceRequest): boolean {
+/** Whether each side of the decree shares a replica with a side of the request, and its kept side has not split since. */
+function isAboutSame({ choice, sides: decreed }: Decree, { sides }: ChoiceRequest): boolean {
   const [a, b] = decreed;
   const [x, y] = sides;
+  const kept = choice.kind === 'keep' ? sideOf(decreed, choice.side) : undefined;
+  if (meets(kept, x) && meets(kept, y)) return false;
   return (meets(a, x) && meets(b, y)) || (meets(a, y) && meets(b, x));
 }
 

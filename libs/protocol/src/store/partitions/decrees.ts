@@ -195,3 +195,14 @@ export function isOnOne(listed: ReadonlySet<Incarnation>, { node, side }: Peer):
 export function sideOf(sides: Sides, incarnation: Incarnation): readonly Replica[] | undefined {
   return sides.find((side) => side.some((replica) => replica.incarnation === incarnation));
 }
+
+/**
+ * The nodes that a decree reunites with this one. Its own side is not among them: if that has split since, the parts need a
+ * choice of their own.
+ */
+export function oppositeOf(sides: Sides, { config, peers }: Core): ReadonlySet<Incarnation> {
+  const own = sideOf(sides, config.self.incarnation);
+  const isTogether = ({ incarnation }: Replica): boolean => peers.get(incarnation)?.relation === 'together';
+  const opposite = sides.filter((side) => (own === undefined ? !side.some(isTogether) : side !== own));
+  return incarnationsOf(opposite.length > 0 ? opposite : sides);
+}
