@@ -81,7 +81,7 @@ history('S2, P4: a `keep` that waited in the socket of a paused node does not dr
   h.pass(1_000);
   acknowledgeLater(h);
   h.pass(15_000);
-  // The paused node is the first one that tells a, b and c.
+  // a, b and c get the decree from the paused node first.
   h.cut(`abc${paused}`, kept);
   h.pass(45_000);
   h.heal();
