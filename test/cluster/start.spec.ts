@@ -55,7 +55,8 @@ it('runs three green nodes with one leader within 10 s, and Ctrl-C ends all of t
   }
 });
 
-const withRedis = installedProgram('redis-server') === undefined ? it.skip : it;
+const withRedis =
+  installedProgram('redis-server') !== undefined || process.env['CI'] === 'true' ? it : it.skip;
 withRedis('starts a server for --engine, and its nodes use it', async () => {
   const started = start('--engine', 'redis', '--port', String(await freePorts(3)));
   try {

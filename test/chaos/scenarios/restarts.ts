@@ -15,10 +15,7 @@ export const sideRestartedInCut: Scenario = {
     await cluster.write(3, 'w');
     const mendFifth = cluster.cut([3, 4], [5]);
     await cluster.apart([1, 2], [3, 4], [5]);
-    for (const host of [1, 2]) {
-      await cluster.restart(host);
-      await cluster.inSync(1, 2);
-    }
+    await cluster.restartOneByOne(1, 2);
     await cluster.write(1, 'other', 'local');
     const mendRest = cluster.cut([1, 2], [5]);
     mendHalves();
@@ -40,10 +37,7 @@ export const rollingRestartInCut: Scenario = {
     const mend = cluster.cut([1, 2], [3]);
     await cluster.apart([1, 2], [3]);
     for (let key = 1; key <= 5; key++) await cluster.write(3, `alone-${key}`, 'local');
-    for (const host of [1, 2]) {
-      await cluster.restart(host);
-      await cluster.inSync(1, 2);
-    }
+    await cluster.restartOneByOne(1, 2);
     await cluster.hold(CUT_MS / 4);
     mend();
     cluster.step('healed');
@@ -60,10 +54,7 @@ export const deletesOnThreeSides: Scenario = {
     const sides = [[1, 2], [3, 4, 6], [5]];
     const mend = cluster.cut(...sides);
     await cluster.apart(...sides);
-    for (const host of [1, 2]) {
-      await cluster.restart(host);
-      await cluster.inSync(1, 2);
-    }
+    await cluster.restartOneByOne(1, 2);
     await cluster.restart(5);
     for (const key of ['deleted-1', 'deleted-2']) await cluster.delete(1, key, 'local');
     const mendRest = cluster.cut([1, 2, 5], [3, 4, 6]);

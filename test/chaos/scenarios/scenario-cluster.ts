@@ -119,6 +119,14 @@ export class ScenarioCluster {
     return this.processes.restart(host, 'SIGTERM', isRenamed);
   }
 
+  /** Waits after each restart until these hosts are in sync. */
+  async restartOneByOne(...hosts: readonly number[]): Promise<void> {
+    for (const host of hosts) {
+      await this.restart(host);
+      await this.inSync(...hosts);
+    }
+  }
+
   async kill(host: number): Promise<void> {
     this.step(`kill ${host}`);
     await this.node(host).end('SIGKILL');

@@ -22,7 +22,7 @@ interface Recorded {
   readonly isDecided: boolean;
   /** Monotonic time of the record on this node. */
   readonly at: number;
-  /** The sides with replicas that this node knew at that time. */
+  /** The sides of which this node knew every replica at that time. */
   readonly knownSides: Sides;
 }
 
