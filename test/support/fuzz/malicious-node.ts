@@ -192,9 +192,13 @@ export function testsMaliciousNode(defaultSeconds: number): void {
       } catch (cause) {
         const logs = [...cluster.nodes.values()].map(({ name, log }) => `== ${name}\n${log.join('\n')}\n`);
         writeFileSync(`${frames}.log`, logs.join(''));
-        throw new Error(`FUZZ_SEED=${seed} repeats this; its frames and the logs are in ${frames}*`, {
-          cause,
-        });
+        // A CI service may keep only the output.
+        const ends = [...cluster.nodes.values()].flatMap(({ name, log }) => [
+          `== ${name}`,
+          ...log.slice(-10),
+        ]);
+        const hint = `FUZZ_SEED=${seed} repeats the choices; its frames and the logs are in ${frames}*`;
+        throw new Error([hint, ...ends].join('\n'), { cause });
       } finally {
         await cluster.stop();
       }

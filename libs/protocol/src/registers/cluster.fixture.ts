@@ -20,6 +20,8 @@ export class RegisterNode {
   /** The token of its lease; undefined without one. */
   lease: number | undefined;
   isAlive = true;
+  /** The last report about a leader. */
+  private reported: Extract<RegisterInput, { readonly type: 'leader' }> | undefined;
 
   constructor(
     private readonly cluster: RegisterCluster,
@@ -56,8 +58,16 @@ export class RegisterNode {
     return this.call({ type: 'write', key, value, condition, ttlMs: 0, waitMs: 0, isUnique: false, ...more });
   }
 
+  /** Reports a leader as membership does: only if it has changed. */
+  report(leader: RegisterNode | undefined, token: number): void {
+    const { reported } = this;
+    if (reported?.leader === leader?.info.incarnation && reported?.token === token) return;
+    this.feed({ type: 'leader', leader: leader?.info.incarnation, token });
+  }
+
   feed(input: RegisterInput): void {
     if (!this.isAlive) return;
+    if (input.type === 'leader') this.reported = input;
     const { now } = this.cluster;
     for (const effect of this.machine.step(input, { mono: now, wall: now })) {
       if (effect.type === 'answered') this.outcomes.set(effect.id, effect.outcome);

@@ -100,6 +100,12 @@ export class Decider {
     this.lead([...context.peers.keys()]);
   }
 
+  /** This peer does not count until it follows again. */
+  left(peer: Incarnation): void {
+    this.followers.unfollow(peer);
+    this.repeatAt = Math.min(this.repeatAt, this.context.now.mono + REPEAT_MS);
+  }
+
   closed(peer: Incarnation): void {
     this.followers.forget(peer);
     this.operations.waiters.removeFrom(peer);

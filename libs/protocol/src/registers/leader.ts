@@ -83,6 +83,11 @@ export class RegisterLeader {
     return state.type === 'deciding' && state.term === term && this.context.config.leads(state.token);
   }
 
+  /** This replica does not follow any more. The leader asks it again until it does. */
+  left(from: Incarnation): void {
+    this.decider?.left(from);
+  }
+
   /** A replica has promised a later term. The voters that knew it have restarted. */
   outdated({ term }: RegisterMessageOf<'outdated'>): void {
     const { state, context } = this;

@@ -270,6 +270,49 @@ describe('registers', () => {
     expect([a.machine.registers.has('session'), b.machine.registers.has('session')]).toEqual([true, false]);
   });
 
+  it('a follower that rejects a term while the lease is late follows again (K1)', () => {
+    const [cluster, a, b, c] = three();
+    a.lease = undefined;
+    b.report(c, 11);
+    b.report(a, 10);
+    cluster.pass(10);
+    a.lease = 10;
+    cluster.pass(100);
+    const id = b.write('seat', 'ada');
+    cluster.pass(10);
+    expect(b.outcomes.get(id)).toMatchObject({ type: 'done' });
+  });
+
+  it('a follower that fetches the state while the lease is late follows again (K1)', () => {
+    const [cluster, a, b] = three();
+    cluster.letThrough = (message, _from, to) => message.type !== 'changes' || to !== b;
+    a.write('missed', 'v');
+    cluster.pass(10);
+    a.write('next', 'v');
+    a.lease = undefined;
+    // Acknowledgements would make the leader notice its late lease, and begin a new term.
+    cluster.letThrough = (message) => message.type !== 'ack';
+    cluster.pass(10);
+    cluster.letThrough = () => true;
+    a.lease = 10;
+    cluster.pass(100);
+    a.write('seat', 'ada');
+    cluster.pass(10);
+    expect(b.machine.registers.get('seat')?.value).toBe('ada');
+  });
+
+  it('a follower acknowledges nothing in a term that it has not promised (K3)', () => {
+    const [cluster, a, b, c] = three();
+    b.report(undefined, 0);
+    cluster.lead(a, 12, [a, c]);
+    a.write('seat', 'ada');
+    cluster.pass(10);
+    expect(b.machine.position?.term).toBe(10);
+    b.report(a, 12);
+    cluster.pass(100);
+    expect(b.machine.position).toEqual(a.machine.position);
+  });
+
   it('a replica that has missed a change fetches the state', () => {
     const [cluster, a, b] = three();
     cluster.letThrough = ({ type }, _from, to) => type !== 'changes' || to !== b;

@@ -110,10 +110,12 @@ class Registers implements RegisterMachine {
       case 'surveyed':
         return leader.surveyed(from, message);
       case 'outdated':
+        leader.left(from);
         return leader.outdated(message);
       case 'lead':
         return replica.lead(from, message);
       case 'fetch':
+        leader.left(from);
         // The next changes continue after this state.
         leader.flush();
         return replica.serve(from, message.term, leader.decidesIn(message.term));

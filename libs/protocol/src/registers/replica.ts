@@ -133,7 +133,7 @@ export class RegisterReplica {
   changed(from: Incarnation, message: RegisterMessageOf<'changes'>): void {
     const { state, context } = this;
     const { term, after, version, changes } = message;
-    if (term < context.promised || state.type !== 'following' || state.leader !== from) return;
+    if (term !== context.promised || state.type !== 'following' || state.leader !== from) return;
     const { position } = context.table;
     if (position?.term !== term || position.version !== after) return this.fetch(from, term);
     if (context.table.bytes > 2 * context.config.options.bytesMax) return;
