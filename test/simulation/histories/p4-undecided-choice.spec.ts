@@ -1,16 +1,16 @@
-// One side crashes while a `keep` is recorded, but not decided. The other side splits later. Found by seed 9104812.
+// One side crashes while a `keep` is accepted, but not decided. The other side splits later. Found by seed 9104812.
 import type { History } from '@nest-cluster/testing';
 import { expectOver, history, meet, parted } from './steps.js';
 
-/** d and e record a `keep`. a, b and c crash before it is decided. */
+/** d and e accept a `keep`. a, b and c crash before it is decided. */
 function crashedBeforeDecision(seed: number, kept: string): History {
   const h = parted({ nodes: 'abcde', seed }, 10, 'abc', 'de');
   meet(h);
   const [leader = ''] = h.leaders();
   for (const name of 'abcde') if (name !== leader) h.delay(leader, name, 100);
-  // The survey and its answers take 200 ms, and the proposal another 100 ms.
+  // The proposal takes 100 ms, and the answers another 100 ms.
   h.choose(leader, kept);
-  h.pass(350);
+  h.pass(150);
   for (const name of 'abc') h.kill(name);
   return h;
 }
@@ -50,11 +50,7 @@ for (const kept of 'ad') {
     for (const name of 'fgh') h.start(name);
     h.pass(40_000);
     splitAgain(h, 'fd', 'ghe');
-    // The leader completes the old choice first, and may refuse this one meanwhile.
-    const first = keepSideOfE(h);
-    h.pass(5_000);
-    expect(h.all('ghe', 'dropped')).toEqual(Array(3).fill(undefined));
-    if (first.state !== 'acked') h.acknowledged(keepSideOfE(h), 'the repeated choice');
+    h.acknowledged(keepSideOfE(h), 'the later choice');
     expectSideOfE(h, 'fdghe');
   });
 }

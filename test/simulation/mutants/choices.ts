@@ -1,5 +1,11 @@
 /** Mutants of manual recovery: decisions, void dots, and replaced stores (P4). Also of the quorum that starts a store (S7). */
-import type { Mutant } from './mutant.js';
+import type { Edit, Mutant } from './mutant.js';
+
+const NEVER_OPPOSITE: Edit = {
+  file: 'store/partitions/separation.js',
+  find: 'this.namesHere().some(',
+  replace: 'false && this.namesHere().some(',
+};
 
 export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
@@ -46,32 +52,58 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
     fault: 'the leader decides a second choice for the same sides',
     breaks: ['P4'],
-    file: 'store/partitions/decision.js',
-    find: 'if (earlier !== undefined)',
-    replace: 'if (false)',
+    file: 'store/partitions/decree-records.js',
+    find: 'return this.standing().find(({ decree }) => isAboutSame(decree, request));',
+    replace: 'return undefined;',
     scenarios: ['contradiction'],
     options: ['--strict', '--nodes', '3'],
     from: 6,
   },
   {
-    fault: 'a choice counts as decided before a quorum has recorded it',
+    fault: 'a choice counts as decided before a quorum has accepted it',
     breaks: ['P4'],
     file: 'store/partitions/decision.js',
-    find: 'if (!this.isQuorum(accepted))',
+    find: 'if (!this.isQuorum(confirmed))',
     replace: 'if (false)',
     scenarios: ['successor'],
     options: ['--strict', '--lease', '800'],
     from: 3,
   },
   {
-    fault: 'a new leader decides before a quorum has reported earlier choices to it',
+    fault: 'a leader decides its proposal after the reservations have expired',
     breaks: ['P4'],
     file: 'store/partitions/decision.js',
-    find: '!this.isQuorum(leading.surveyed)',
+    find: 'elapsedMs(since, this.core.now) >= DECISION_MS',
     replace: 'false',
+    also: { file: 'store/partitions/recovery.js', find: 'ageMs < STANDS_MS', replace: 'true' },
+    scenarios: ['lateLeader'],
+    options: ['--strict'],
+    from: 13,
+  },
+  {
+    fault: 'a voter accepts a second choice for reserved sides',
+    breaks: ['P4'],
+    file: 'store/partitions/decision.js',
+    find: '!== node.incarnation || records.excludes(decree)',
+    replace: '!== node.incarnation',
     scenarios: ['successor'],
     options: ['--strict', '--lease', '800'],
-    from: 8,
+  },
+  {
+    fault: 'a choice succeeds although its decree arrives too late to be executed',
+    breaks: ['P4'],
+    file: 'store/partitions/recovery.js',
+    find: 'if (ageMs === 0)',
+    replace: 'if (true)',
+    scenarios: ['successor'],
+    options: ['--strict', '--lease', '800'],
+  },
+  {
+    fault: 'nodes that restarted on different sides merge when they meet',
+    breaks: ['P4'],
+    ...NEVER_OPPOSITE,
+    scenarios: ['restartsOnBothSides'],
+    options: ['--strict'],
   },
   {
     fault: 'a node without a vote counts for the quorum that starts a store',
@@ -85,7 +117,7 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a restarted node joins the side of the first ready peer',
     breaks: ['P4'],
-    file: 'store/partitions/recovery.js',
+    file: 'store/partitions/relations.js',
     find: '!this.side.accepts(peer, message.apart)',
     replace: 'false',
     scenarios: ['rollingRestart'],
@@ -95,7 +127,7 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a node that is separated from a waiting side stays listed on it',
     breaks: ['P4'],
-    file: 'store/partitions/recovery.js',
+    file: 'store/partitions/relations.js',
     find: 'partitions.regroup(peer, message.apart);',
     replace: ';',
     also: { file: 'store/partitions/grouping.js', find: 'return !isEqual &&', replace: 'return false &&' },
@@ -108,6 +140,7 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     file: 'store/replication/clock-exchange.js',
     find: "peer.presence === 'unknown'",
     replace: 'false',
+    also: NEVER_OPPOSITE,
     scenarios: ['rollingRestart'],
     options: ['--strict'],
     from: 3,

@@ -106,9 +106,8 @@ const clockOf = (malicious: Site, replicas: readonly Replica[]): StoreMessage =>
   reply: false,
 });
 
-const decreeOf = (id: string, token: number, kind: 'merge' | 'keep', malicious: Site): Decree => ({
+const decreeOf = (id: string, kind: 'merge' | 'keep', malicious: Site): Decree => ({
   id,
-  token,
   partition: 'p',
   choice: kind === 'merge' ? { kind } : { kind, side: malicious.info.incarnation },
   sides: [[], [replicaOf(malicious)]],
@@ -116,17 +115,13 @@ const decreeOf = (id: string, token: number, kind: 'merge' | 'keep', malicious: 
 });
 
 describe('after a node that sent false messages has left (W7)', () => {
-  it.each(['survey', 'propose'] as const)(
-    'a choice can be decided, despite its %s with the highest possible token',
-    (type) => {
-      const stage = new Stage();
-      const decree = decreeOf('x', MAX, 'merge', stage.malicious);
-      stage.saysToAll(type === 'survey' ? { type, token: MAX } : { type, token: MAX, decree });
-      stage.leaves();
-      expect(() => stage.expectWhole()).not.toThrow();
-      expect(() => stage.expectChoice()).not.toThrow();
-    },
-  );
+  it('a choice can be decided, despite its proposal', () => {
+    const stage = new Stage();
+    stage.saysToAll({ type: 'propose', decree: decreeOf('x', 'merge', stage.malicious) });
+    stage.leaves();
+    expect(() => stage.expectWhole()).not.toThrow();
+    expect(() => stage.expectChoice()).not.toThrow();
+  });
 
   it('the recovery mode can be changed, despite its change with the latest possible time', () => {
     const stage = new Stage();
@@ -174,7 +169,7 @@ describe('after a node that sent false messages has left (W7)', () => {
       stage.saysToAll({
         type: 'decree',
         ageMs: 0,
-        decree: decreeOf(`1-${1000 + number}`, 1, 'merge', stage.malicious),
+        decree: decreeOf(`1-${1000 + number}`, 'merge', stage.malicious),
       });
     stage.leaves();
     expect(() => stage.expectWhole()).not.toThrow();
@@ -187,7 +182,7 @@ describe('after a node that sent false messages has left (W7)', () => {
       stage.saysToAll({
         type: 'decree',
         ageMs: 0,
-        decree: decreeOf(`x-${1000 + number}`, MAX, 'keep', stage.malicious),
+        decree: decreeOf(`x-${1000 + number}`, 'keep', stage.malicious),
       });
     stage.leaves();
     expect(() => stage.expectWhole()).not.toThrow();
@@ -196,7 +191,7 @@ describe('after a node that sent false messages has left (W7)', () => {
 
   it('a forged age of a decree stays a number that can be sent', () => {
     const stage = new Stage();
-    stage.saysToAll({ type: 'decree', ageMs: MAX, decree: decreeOf('1-7', 1, 'keep', stage.malicious) });
+    stage.saysToAll({ type: 'decree', ageMs: MAX, decree: decreeOf('1-7', 'keep', stage.malicious) });
     stage.leaves();
     const ages = new Set<number>();
     stage.fleet.letThrough = (message) => {
@@ -214,7 +209,7 @@ describe('after a node that sent false messages has left (W7)', () => {
       stage.says(site, {
         type: 'decree',
         ageMs: 0,
-        decree: decreeOf('1-7', 1, at === 0 ? 'merge' : 'keep', stage.malicious),
+        decree: decreeOf('1-7', at === 0 ? 'merge' : 'keep', stage.malicious),
       });
     stage.leaves();
     expect(() => stage.expectWhole()).not.toThrow();

@@ -19,10 +19,8 @@ export type Choice = { readonly kind: 'merge' } | { readonly kind: 'keep'; reado
  * A replica with void dots replaces its store with a copy of the kept side.
  */
 export interface Decree {
-  /** Unique id: the token of the first leader that proposed it, and a number. */
+  /** Unique id: the token of the leader, and a number. */
   readonly id: string;
-  /** Fencing token of the last leader that proposed it. */
-  readonly token: number;
   /** Id of the partition. */
   readonly partition: string;
   /** The decided choice. */
@@ -33,11 +31,11 @@ export interface Decree {
   readonly voided: readonly { readonly replica: Replica; readonly counter: number }[];
 }
 
-/** A decree that a voter has recorded, and its age in milliseconds. */
+/** A decided decree and its age. */
 export interface DecreeRecord {
   /** The decree. */
   readonly decree: Decree;
-  /** Time since it was recorded or decided, in milliseconds. */
+  /** Time since the decision, in milliseconds. */
   readonly ageMs: number;
 }
 
@@ -172,12 +170,9 @@ export type StoreMessage =
       /** Null if the leader decided as requested. */
       readonly refusal: { readonly code: RefusalCode; readonly reason: string } | null;
     }
-  /** A new leader asks for recorded decrees before it decides anything (P4). */
-  | { readonly type: 'survey'; readonly token: number }
-  | { readonly type: 'surveyed'; readonly token: number; readonly records: readonly DecreeRecord[] }
-  /** Asks a voter to record a decree. It is decided when a quorum has recorded it. */
-  | { readonly type: 'propose'; readonly token: number; readonly decree: Decree }
-  | { readonly type: 'accepted'; readonly token: number; readonly decree: string }
+  /** Asks a voter to reserve the sides for a decree. It is decided when a quorum has accepted it (P4). */
+  | { readonly type: 'propose'; readonly decree: Decree }
+  | { readonly type: 'accepted'; readonly decree: string }
   /** A decided decree. Sent to all nodes, and later to peers that do not know it. `ageMs`: time since the decision. */
   | { readonly type: 'decree'; readonly decree: Decree; readonly ageMs: number }
   /** Dry run: requests the changes that this clock does not cover (P4). */

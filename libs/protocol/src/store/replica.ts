@@ -135,7 +135,7 @@ class StoreReplica implements StoreMachine {
       case 'leader':
         core.leader = { node: input.leader, token: input.token };
         core.tokenMax = Math.max(core.tokenMax, input.token);
-        return this.parts.recovery.leaderChanged();
+        return;
       case 'recovery':
         return this.parts.recovery.choose(input.mode);
       case 'resolve':
@@ -181,13 +181,12 @@ class StoreReplica implements StoreMachine {
         return this.parts.recovery.choiceRequested(peer, message);
       case 'chosen':
         return this.parts.recovery.answered(message.request, message.refusal);
-      case 'survey':
-      case 'surveyed':
       case 'propose':
+        return this.parts.recovery.decision.propose(peer, message.decree);
       case 'accepted':
-        return this.parts.recovery.receive(peer, message);
+        return this.parts.recovery.decision.confirm(peer, message.decree, 'proposed');
       case 'decree':
-        return this.parts.recovery.learn(message.decree, message.ageMs);
+        return this.parts.recovery.decreeReceived(peer, message);
       case 'compare':
         return this.parts.dryRun.answer(peer, message);
       case 'comparison':

@@ -32,11 +32,7 @@ import {
 import { encodeStoreMessage } from './store-writer.js';
 
 describe('limits on store messages', () => {
-  const surveyed = (list: Decree[]): StoreMessage => ({
-    type: 'surveyed',
-    token: 1,
-    records: list.map((each) => ({ ageMs: 1, decree: each })),
-  });
+  const proposed = (each: Decree): StoreMessage => ({ type: 'propose', decree: each });
   const states = (count: number): KeyState[] => times(count, { key: 'k', siblings: [] });
   const siblings = (count: number): KeyState[] => [{ key: 'k', siblings: times(count, sibling) }];
   const two = (count: number): BucketPart[] => [
@@ -80,7 +76,6 @@ describe('limits on store messages', () => {
       { decreesMax: 2 },
       (count) => ({ ...greeting, decrees: times(count, { id: 'd', state: 'applied' } as const) }),
     ],
-    ['decrees', 2, { decreesMax: 2 }, (count) => surveyed(times(count, decree))],
     ['replicas in a message', REPLICAS_MAX, {}, (count) => ({ ...pull, replicas: times(count, one) })],
     [
       'entries of a clock',
@@ -114,12 +109,12 @@ describe('limits on store messages', () => {
       (count) => ({ ...chunk, parts: times(count, { ...part, states: [] }) }),
     ],
     ['sides of a choice', SIDES_MAX, {}, (count) => ({ ...choose, sides: sides(count) })],
-    ['sides of a decree', SIDES_MAX, {}, (count) => surveyed([{ ...decree, sides: sides(count) }])],
+    ['sides of a decree', SIDES_MAX, {}, (count) => proposed({ ...decree, sides: sides(count) })],
     [
       'replicas with voided writes',
       REPLICAS_MAX,
       {},
-      (count) => surveyed([{ ...decree, voided: times(count, { replica: one, counter: 1 }) }]),
+      (count) => proposed({ ...decree, voided: times(count, { replica: one, counter: 1 }) }),
     ],
   ])('accept the maximum of %s, and reject one more (W5, S9)', (_, max, bounds, message) => {
     expect(pass(message(max), bounds) !== undefined).toBe(true);
@@ -146,7 +141,7 @@ describe('encoding invalid store messages', () => {
     ['digests of some buckets only', { ...digests, digests: times(DIGESTS - 1, 0) }],
     ['a digest of more than 32 bits', { ...digests, digests: times(DIGESTS, 2 ** 32) }],
     ['an origin without a counter', { ...chunk, parts: [{ ...part, dots: [0, 1, 1] }] }],
-    ['an id that is too long', { type: 'accepted', token: 1, decree: 'd'.repeat(256) }],
+    ['an id that is too long', { type: 'accepted', decree: 'd'.repeat(256) }],
   ])('throws for %s (S9)', (_, message) => {
     expect(() => encodeStoreMessage(message)).toThrow(
       expect.objectContaining({ code: 'CLUSTER_INVARIANT_BROKEN' }),

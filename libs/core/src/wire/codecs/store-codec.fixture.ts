@@ -60,7 +60,6 @@ export const state: KeyState = { key: '__proto__', siblings: [sibling, { ...sibl
 export const part: BucketPart = { bucket: 0, states: [state], dots: null, beyond: undefined, isLast: false };
 export const decree: Decree = {
   id: 'd-1',
-  token: 12,
   partition: 'a-b',
   choice: { kind: 'keep', side: replica('f').incarnation },
   sides: [replicas, []],
@@ -199,21 +198,12 @@ export const MESSAGES: StoreMessage[] = [
   { ...refused, refusal: { code: 'CLUSTER_PARTITION_DECIDED', reason: 'schon entschieden: behält „a“' } },
   { ...refused, refusal: { code: 'CLUSTER_QUORUM_UNAVAILABLE', reason: 'r'.repeat(1_024) } },
   { ...refused, refusal: null },
-  { type: 'survey', token: 12 },
-  { type: 'surveyed', token: 12, records: [] },
+  { type: 'propose', decree },
   {
-    type: 'surveyed',
-    token: 12,
-    records: [
-      { ageMs: 0, decree },
-      {
-        ageMs: 86_400_000,
-        decree: { ...decree, id: 'd'.repeat(255), choice: { kind: 'merge' }, sides: [], voided: [] },
-      },
-    ],
+    type: 'propose',
+    decree: { ...decree, id: 'd'.repeat(255), choice: { kind: 'merge' }, sides: [], voided: [] },
   },
-  { type: 'propose', token: 12, decree },
-  { type: 'accepted', token: 12, decree: 'd-1' },
+  { type: 'accepted', decree: 'd-1' },
   { type: 'decree', decree, ageMs: 1_500 },
   { type: 'compare', id: 3, replicas, clock },
   comparison,

@@ -54,8 +54,6 @@ export const TYPES: readonly StoreMessage['type'][] = [
   'recovery',
   'choose',
   'chosen',
-  'survey',
-  'surveyed',
   'propose',
   'accepted',
   'decree',
@@ -84,4 +82,3 @@ export const SIBLING_BYTES_MIN = 6;
 export const STATE_BYTES_MIN = 3;
 export const PART_BYTES_MIN = 5;
 export const KNOWN_DECREE_BYTES_MIN = 3;
-export const DECREE_BYTES_MIN = 8;

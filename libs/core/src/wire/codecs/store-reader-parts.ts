@@ -162,7 +162,6 @@ export class StorePartsReader extends ByteReader {
   protected decree(): Decree {
     return {
       id: this.id(),
-      token: this.uint(),
       partition: this.id(),
       choice: this.choice(),
       sides: this.sides(),

@@ -6,7 +6,6 @@ import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import {
   BUCKETS,
-  DECREE_BYTES_MIN,
   DIGESTS,
   KNOWN_DECREE_BYTES_MIN,
   JOINERS_MAX,
@@ -115,21 +114,10 @@ class StoreReader extends StorePartsReader {
         };
       case 'chosen':
         return { type, request: this.uint(), refusal: this.flag() ? this.refusal() : null };
-      case 'survey':
-        return { type, token: this.uint() };
-      case 'surveyed':
-        return {
-          type,
-          token: this.uint(),
-          records: this.list(this.bounds.decreesMax, DECREE_BYTES_MIN, () => ({
-            ageMs: this.uint(),
-            decree: this.decree(),
-          })),
-        };
       case 'propose':
-        return { type, token: this.uint(), decree: this.decree() };
+        return { type, decree: this.decree() };
       case 'accepted':
-        return { type, token: this.uint(), decree: this.id() };
+        return { type, decree: this.id() };
       case 'decree':
         return { type, decree: this.decree(), ageMs: this.uint() };
       case 'compare':

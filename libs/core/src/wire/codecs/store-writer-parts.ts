@@ -102,9 +102,8 @@ export class StorePartsWriter extends ByteWriter {
     this.list(sides, (side) => this.replicas(side));
   }
 
-  protected decree({ id, token, partition, choice, sides, voided }: Decree): void {
+  protected decree({ id, partition, choice, sides, voided }: Decree): void {
     this.id(id);
-    this.uint(token);
     this.id(partition);
     this.choice(choice);
     this.sides(sides);

@@ -87,19 +87,9 @@ class StoreWriter extends StorePartsWriter {
         this.uint(message.request);
         this.flag(message.refusal !== null);
         return message.refusal === null ? undefined : this.refusal(message.refusal);
-      case 'survey':
-        return this.uint(message.token);
-      case 'surveyed':
-        this.uint(message.token);
-        return this.list(message.records, ({ ageMs, decree }) => {
-          this.uint(ageMs);
-          this.decree(decree);
-        });
       case 'propose':
-        this.uint(message.token);
         return this.decree(message.decree);
       case 'accepted':
-        this.uint(message.token);
         return this.id(message.decree);
       case 'decree':
         this.decree(message.decree);

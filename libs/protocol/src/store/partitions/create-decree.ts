@@ -10,14 +10,9 @@ import type { ChoiceRequest } from './decree-records.js';
 import { sideOf } from './decrees.js';
 
 /** Undefined if no node of the kept side is reachable. */
-export function createDecree(
-  core: Core,
-  id: string,
-  token: number,
-  request: ChoiceRequest,
-): Decree | undefined {
+export function createDecree(core: Core, id: string, request: ChoiceRequest): Decree | undefined {
   const { partition, choice, sides } = request;
-  const decree = { id, token, partition, choice, sides };
+  const decree = { id, partition, choice, sides };
   if (choice.kind === 'merge') return { ...decree, voided: [] };
   const kept = sideOf(sides, choice.side) ?? [];
   const clock = clockOf(core, kept);

@@ -1,5 +1,6 @@
 import type { Fleet, Site } from '../fleet.fixture.js';
 import type { Choice, StoreMessage } from '../message.js';
+import { STANDS_MS } from './decree-records.js';
 import {
   allShown,
   choose,
@@ -52,7 +53,7 @@ describe('a choice (P4)', () => {
   it('is rejected after a timeout if the leader has no quorum, and has no effect', () => {
     const { fleet } = metAgain([3, 2]);
     const leader = fleet.at(0);
-    fleet.letThrough = ({ type }) => type !== 'survey';
+    fleet.letThrough = ({ type }) => type !== 'propose';
     const id = choose(fleet, fleet.at(1), fleet.at(3), keep(leader));
     fleet.run(20_000);
     expect(resultOf(fleet.at(1), id)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
@@ -142,6 +143,7 @@ describe('a leader that fails during a decision (P4)', () => {
     if (!hasDied) fleet.crash(leader);
     fleet.run(1_000);
     fleet.lead(next, 2);
+    fleet.run(STANDS_MS);
     const id = choose(fleet, fleet.at(4), fleet.at(1), keep(fleet.at(3)));
     fleet.run(8_000);
     return { fleet, hasDied, contrary: id === undefined ? 'none' : resultOf(fleet.at(4), id) };
@@ -149,100 +151,63 @@ describe('a leader that fails during a decision (P4)', () => {
 
   it.each<[StoreMessage['type'], boolean]>([
     ['choose', false],
-    ['survey', true],
-    ['survey', false],
-    ['surveyed', true],
     ['propose', true],
     ['propose', false],
     ['accepted', true],
     ['accepted', false],
     ['decree', true],
     ['decree', false],
-  ])(
-    'at any %s (received: %s) leaves at most one decision, which the next leader completes',
-    (type, arrives) => {
-      for (let time = 0; time < 5; time++) {
-        const { fleet, hasDied, contrary } = dies(type, time, arrives);
-        const [shown, ...others] = allShown(fleet);
-        expect(others).toEqual([]);
-        if (contrary === 'acked') expect(shown).toBe('1');
-        else expect(shown).toBe('0');
-        for (const site of fleet.alive) expect(waitingAt(site)).toEqual([]);
-        if (!hasDied) break;
-      }
-    },
-  );
+  ])('at any %s (received: %s) lets exactly one choice take effect', (type, arrives) => {
+    for (let time = 0; time < 5; time++) {
+      const { fleet, hasDied, contrary } = dies(type, time, arrives);
+      const [shown, ...others] = allShown(fleet);
+      expect(others).toEqual([]);
+      if (contrary === 'acked') expect(shown).toBe('1');
+      else expect(shown).toBe('0');
+      for (const site of fleet.alive) expect(waitingAt(site)).toEqual([]);
+      if (!hasDied) break;
+    }
+  });
 
-  it('may leave a record of the choice, which takes effect if the next leader receives it', () => {
-    const { fleet } = metAgain([3, 3]);
-    const [leader, next] = [fleet.at(0), fleet.at(1)];
-    fleet.letThrough = ({ type }, _from, to) => type !== 'propose' || to === fleet.at(5);
-    choose(fleet, fleet.at(2), fleet.at(3), keep(fleet.at(1)));
-    fleet.run(100);
-    fleet.crash(leader);
+  it('leaves reservations, which exclude other choices until they expire', () => {
+    const { fleet } = metAgain([3, 2]);
+    const [first, second, , , asked] = fleet.sites as [Site, Site, Site, Site, Site];
+    // The next leader knows nothing of the proposal.
+    fleet.letThrough = ({ type }, _from, to) => type !== 'accepted' && (type !== 'propose' || to !== second);
+    choose(fleet, first, asked, keep(first));
+    fleet.run(50);
+    fleet.crash(first);
     fleet.letThrough = () => true;
-    fleet.run(500);
-    fleet.lead(next, 2);
-    const id = choose(fleet, fleet.at(2), fleet.at(4), { kind: 'merge' });
-    fleet.run(5_000);
-    const isKept = resultOf(fleet.at(2), id) === 'CLUSTER_PARTITION_DECIDED';
-    expect(allShown(fleet)).toEqual([isKept ? '0' : '0+1']);
-  });
-
-  it('may leave a record, which no later leader completes after a contradicting decision', () => {
-    const { fleet } = metAgain([3, 2]);
-    const [first, second, third, , late] = fleet.sites as [Site, Site, Site, Site, Site];
-    const decided = new Set<string>();
-    // Only the leader has the proposal, and the next leader does not receive it.
-    fleet.letThrough = ({ type }, from) => from !== first || (type !== 'propose' && type !== 'surveyed');
-    choose(fleet, first, late, keep(first));
-    fleet.run(50);
     fleet.lead(second, 2);
-    // One node does not receive the decision, and still accepts a choice.
-    fleet.letThrough = ({ type }, from, to) =>
-      (type !== 'decree' || to !== late) && (type !== 'surveyed' || from !== first);
-    const id = choose(fleet, second, late, keep(late));
-    fleet.run(20);
-    expect(resultOf(second, id)).toBe('acked');
-    // The third leader receives both records.
-    fleet.letThrough = (message, from) => {
-      if (message.type === 'decree') decided.add(message.decree.id);
-      return message.type !== 'surveyed' || from === first || from === second;
-    };
-    fleet.lead(third, 3);
-    expect(choose(fleet, late, first, { kind: 'merge' })).toBeDefined();
-    fleet.run(8_000);
-    expect([...decided]).toEqual(['2-1']);
+    const early = choose(fleet, asked, second, keep(asked));
+    fleet.run(STANDS_MS + 1_000);
+    expect(resultOf(asked, early)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
+    expect(allShown(fleet)).toEqual(['0', '1']);
+    const late = choose(fleet, asked, second, keep(asked));
+    fleet.run(3_000);
+    expect(resultOf(asked, late)).toBe('acked');
     expect(allShown(fleet)).toEqual(['1']);
   });
 
-  it('may leave a record, of which the latest counts if two leaders left contradicting ones', () => {
+  it('has not reported success unless a quorum knows the decision', () => {
     const { fleet } = metAgain([3, 2]);
-    const [first, second, third] = [fleet.at(0), fleet.at(1), fleet.at(2)];
-    fleet.letThrough = ({ type }, from) => type !== 'propose' && !(type === 'surveyed' && from === first);
-    choose(fleet, first, fleet.at(3), keep(first));
-    fleet.run(50);
-    fleet.lead(second, 2);
-    choose(fleet, second, fleet.at(3), keep(fleet.at(3)));
-    fleet.run(50);
-    fleet.letThrough = ({ type }, from) => type !== 'surveyed' || from === first || from === second;
-    fleet.lead(third, 3);
-    const id = choose(fleet, third, fleet.at(3), { kind: 'merge' });
+    const leader = fleet.at(0);
+    fleet.letThrough = ({ type }) => type !== 'decree';
+    const id = choose(fleet, leader, fleet.at(3), { kind: 'merge' });
     fleet.run(8_000);
-    expect(resultOf(third, id)).toBe('CLUSTER_PARTITION_DECIDED');
-    expect(allShown(fleet)).toEqual(['1']);
-    for (const site of fleet.alive) expect(waitingAt(site)).toEqual([]);
+    expect(resultOf(leader, id)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
   });
 
-  it('records nothing more after another node leads (P4, L3)', () => {
+  it('gets no reservations after another node leads (P4, L3)', () => {
     const { fleet } = metAgain([3, 3]);
     const [old, next] = [fleet.at(0), fleet.at(1)];
-    fleet.letThrough = ({ type }) => type !== 'propose' && type !== 'survey';
+    fleet.letThrough = ({ type }) => type !== 'propose';
     const first = choose(fleet, old, fleet.at(3), keep(old));
     fleet.run(50);
     fleet.letThrough = () => true;
     for (const site of fleet.alive.filter((each) => each !== old))
       fleet.give(site, { type: 'leader', leader: next.info.incarnation, token: 2 });
+    fleet.run(1_000);
     const second = choose(fleet, fleet.at(4), fleet.at(1), keep(fleet.at(3)));
     fleet.run(8_000);
     expect([resultOf(old, first), resultOf(fleet.at(4), second)]).toEqual([

@@ -1,21 +1,19 @@
 /**
- * Decides one choice per partition (P4). The leader decides, and a quorum of voters records the decree before any node
- * executes it. A new leader first asks a quorum for recorded decrees. This is single-decree Paxos (Lamport 1998). The fencing
- * token of the leader is the ballot, and leadership ensures that there is one proposer at a time.
+ * Decides one choice per partition (P4). The leader proposes a decree, and a quorum of voters reserves the sides for it. A voter
+ * accepts no other decree for reserved sides, and any two quorums share a voter. The leader decides within `DECISION_MS` or never,
+ * and reservations last longer. No other leader completes a proposal, because the sides may have changed meanwhile.
  *
- *   leader's state   request                 surveyed by a quorum     accepted by a quorum   another leader
- *   following        forwarded, or refused
- *   surveying        waits                   deciding                                        following
- *   deciding         proposed, or refused                             decided, answered      following
+ *   proposal   accepted by a quorum   learned by a quorum and by the sides that stay   `DECISION_MS` have passed
+ *   proposed   decided                                                                 refused
+ *   decided                           answered                                         refused; the decree still spreads
  */
-import type { Incarnation } from '../../node.js';
+import { elapsedMs, type Instant } from '../../instant.js';
 import type { Core } from '../core.js';
-import type { Decree, MessageOf, RefusalCode } from '../message.js';
+import type { Decree, RefusalCode } from '../message.js';
 import { isLinked, type Peer } from '../replication/peers.js';
-import { DecreeRecords, isSameChoice, type ChoiceRequest } from './decree-records.js';
-import type { Decrees } from './decrees.js';
-import type { Partitions } from './partitions.js';
 import { createDecree } from './create-decree.js';
+import { isSameChoice, type ChoiceRequest, type DecreeRecords } from './decree-records.js';
+import { incarnationsOf, isOnOne, sideOf } from './decrees.js';
 
 export interface ChoiceRefusal {
   readonly code: RefusalCode;
@@ -25,209 +23,147 @@ export interface ChoiceRefusal {
 type ChoiceAnswer = (refusal: ChoiceRefusal | null) => void;
 
 interface Proposal {
+  readonly stage: 'proposed' | 'decided';
   readonly decree: Decree;
-  readonly accepted: Set<Incarnation>;
+  readonly since: Instant;
+  /** The peers that have accepted the proposal, or have learned of the decision. */
+  readonly confirmed: Set<Peer>;
   readonly answers: ChoiceAnswer[];
 }
 
-type Leading =
-  | { readonly type: 'following' }
-  | {
-      readonly type: 'surveying';
-      readonly token: number;
-      readonly surveyed: Set<Incarnation>;
-      readonly waiting: (readonly [ChoiceRequest, ChoiceAnswer])[];
-    }
-  | { readonly type: 'deciding'; readonly token: number; readonly proposals: Map<string, Proposal> };
-
+/** Timeout of a choice, in milliseconds. It includes pauses and suspends of the leader. */
+export const DECISION_MS = 6_000;
+/** Maximum number of proposals, and of requests that wait for one. */
 const WAITING_MAX = 64;
 
 export class Decision {
-  private leading: Leading = { type: 'following' };
-  /** The highest token that this voter has promised. It records nothing for lower tokens. */
-  private promised = 0;
-  private readonly records: DecreeRecords;
+  private readonly proposals = new Map<string, Proposal>();
   private sequence = 0;
   private retryAt = Infinity;
 
   constructor(
     private readonly core: Core,
-    decrees: Decrees,
-    partitions: Partitions,
-    /** Called when a quorum has recorded a decree. */
+    private readonly records: DecreeRecords,
+    /** Called when a quorum has accepted a decree. */
     private readonly decided: (decree: Decree) => void,
-  ) {
-    this.records = new DecreeRecords(core, decrees, partitions);
-  }
+  ) {}
 
   get nextDeadline(): number {
     return this.retryAt;
   }
 
-  /** Repeats unanswered messages, because messages may be lost and voters may be unreachable. */
+  /** Repeats proposals, because a voter may be unreachable, or may not know the leader yet. */
   tick(): void {
-    const { leading } = this;
-    const { mono } = this.core.now;
-    if (mono < this.retryAt) return;
+    if (this.core.now.mono < this.retryAt) return;
     this.retryAt = Infinity;
-    if (leading.type === 'surveying')
-      this.askAgain({ type: 'survey', token: leading.token }, leading.surveyed);
-    if (leading.type !== 'deciding') return;
-    for (const { decree, accepted } of leading.proposals.values())
-      this.askAgain({ type: 'propose', token: leading.token, decree }, accepted);
-  }
-
-  /** Stops deciding if this node is not the leader any more, or leads in a new term. */
-  follow(): void {
-    const { leading } = this;
-    const { leader, config } = this.core;
-    if (leading.type === 'following') return;
-    if (leader.node === config.self.incarnation && leader.token === leading.token) return;
-    const answers =
-      leading.type === 'surveying'
-        ? leading.waiting.map(([, answer]) => answer)
-        : [...leading.proposals.values()].flatMap((proposal) => proposal.answers);
-    this.leading = { type: 'following' };
-    for (const answer of answers) answer(UNDECIDED);
+    for (const proposal of this.proposals.values())
+      if (this.isLate(proposal)) this.end(proposal, UNDECIDED);
+      else this.ask(proposal);
   }
 
   /** Only on the leader: decides a choice, or answers with the earlier decision. */
   request(request: ChoiceRequest, answer: ChoiceAnswer): void {
-    const { token } = this.core.leader;
-    if (this.leading.type === 'following') {
-      this.leading = { type: 'surveying', token, surveyed: new Set(), waiting: [] };
-      this.askAgain({ type: 'survey', token }, NO_VOTERS);
+    const { core, records } = this;
+    const earlier = records.earlier(request);
+    if (earlier !== undefined && isSameChoice(earlier.decree, request)) {
+      const answers = this.proposals.get(earlier.decree.id)?.answers;
+      if (answers === undefined) return answer(earlier.isDecided ? null : RESERVED);
+      return answers.length < WAITING_MAX ? void answers.push(answer) : answer(UNDECIDED);
     }
-    if (this.leading.type === 'deciding') return this.decide(this.leading, request, answer);
-    if (this.leading.waiting.length >= WAITING_MAX) return answer(UNDECIDED);
-    this.leading.waiting.push([request, answer]);
-    this.reviewSurvey();
+    const other = earlier ?? records.overlapping(request);
+    if (other !== undefined) {
+      const isInProgress = other.isDecided || this.proposals.has(other.decree.id);
+      return answer(isInProgress ? refusalOf(other.decree) : RESERVED);
+    }
+    // After a pause, the request may be older than its timeout.
+    if (this.proposals.size >= WAITING_MAX || core.pauses.waitedMs > 0) return answer(UNDECIDED);
+    if (!this.coversSides(request, core.peers.where(isLinked))) return answer(SIDE_GONE);
+    const decree = createDecree(core, `${core.leader.token}-${++this.sequence}`, request);
+    if (decree === undefined) return answer(SIDE_GONE);
+    records.reserve(decree);
+    this.begin({ stage: 'proposed', decree, since: core.now, confirmed: new Set(), answers: [answer] });
   }
 
-  survey(peer: Peer, token: number): void {
-    if (!this.promises(peer, token)) return;
-    this.core.effects.send(peer.node.incarnation, { type: 'surveyed', token, records: this.records.valid() });
+  /** A voter accepts proposals only from the leader that it knows. Otherwise any node could block all choices (W7). */
+  propose({ node }: Peer, decree: Decree): void {
+    const { core, records } = this;
+    if (core.leader.node !== node.incarnation || records.excludes(decree)) return;
+    records.reserve(decree);
+    core.effects.send(node.incarnation, { type: 'accepted', decree: decree.id });
   }
 
-  surveyed(peer: Peer, { token, records }: MessageOf<'surveyed'>): void {
-    const { leading } = this;
-    if (leading.type !== 'surveying' || leading.token !== token || !peer.votes) return;
-    for (const { decree, ageMs } of records) this.records.add(decree, false, ageMs);
-    leading.surveyed.add(peer.node.incarnation);
-    this.reviewSurvey();
+  /** A peer has accepted a proposal, or has passed on a decided decree. */
+  confirm(peer: Peer, id: string, stage: Proposal['stage']): void {
+    const proposal = this.proposals.get(id);
+    if (proposal?.stage !== stage) return;
+    proposal.confirmed.add(peer);
+    this.review(proposal);
   }
 
-  propose(peer: Peer, { token, decree }: MessageOf<'propose'>): void {
-    if (!this.promises(peer, token)) return;
-    this.records.add(decree, false);
-    this.core.effects.send(peer.node.incarnation, { type: 'accepted', token, decree: decree.id });
+  private begin(proposal: Proposal): void {
+    this.proposals.set(proposal.decree.id, proposal);
+    this.ask(proposal);
+    this.review(proposal);
   }
 
-  accepted(peer: Peer, { token, decree: id }: MessageOf<'accepted'>): void {
-    const { leading } = this;
-    if (leading.type !== 'deciding' || leading.token !== token || !peer.votes) return;
-    const proposal = leading.proposals.get(id);
-    if (proposal === undefined) return;
-    proposal.accepted.add(peer.node.incarnation);
-    this.reviewProposal(leading, proposal);
-  }
-
-  /** Records a decided decree. */
-  note(decree: Decree): void {
-    this.records.add(decree, true);
-  }
-
-  /**
-   * A voter makes promises only to the leader that it knows from leadership. A promise for a false, very high token would block
-   * all later leaders. A leader that this voter does not know yet repeats its request.
-   */
-  private promises({ node }: Peer, token: number): boolean {
-    const { leader } = this.core;
-    if (leader.node !== node.incarnation || leader.token !== token || token < this.promised) return false;
-    this.promised = token;
-    return true;
-  }
-
-  private reviewSurvey(): void {
-    const { leading } = this;
-    if (leading.type !== 'surveying' || !this.isQuorum(leading.surveyed)) return;
-    const { token, waiting } = leading;
-    this.promised = Math.max(this.promised, token);
-    const deciding = { type: 'deciding', token, proposals: new Map<string, Proposal>() } as const;
-    this.leading = deciding;
-    // An earlier leader may have decided these decrees. The new token makes their records the latest ones.
-    for (const decree of this.records.undecided()) this.start(deciding, { ...decree, token }, []);
-    for (const [request, answer] of waiting) this.decide(deciding, request, answer);
-  }
-
-  private decide(
-    leading: Leading & { type: 'deciding' },
-    request: ChoiceRequest,
-    answer: ChoiceAnswer,
-  ): void {
-    const earlier = this.records.earlier(request);
-    if (earlier !== undefined) {
-      if (!isSameChoice(earlier, request)) return answer(refusalOf(earlier));
-      const proposal = leading.proposals.get(earlier.id);
-      if (proposal === undefined) answer(null);
-      else proposal.answers.push(answer);
+  private review(proposal: Proposal): void {
+    const { stage, decree, confirmed } = proposal;
+    if (!this.isQuorum(confirmed)) return;
+    if (stage === 'decided') {
+      if (this.coversSides(decree, [...confirmed])) this.end(proposal, null);
       return;
     }
-    const overlapping = this.records.overlapping(request);
-    if (overlapping !== undefined) return answer(refusalOf(overlapping));
-    const { token } = leading;
-    if (leading.proposals.size >= WAITING_MAX) return answer(UNDECIDED);
-    const decree = createDecree(this.core, `${token}-${++this.sequence}`, token, request);
-    if (decree === undefined) return answer(KEPT_SIDE_GONE);
-    this.start(leading, decree, [answer]);
-  }
-
-  private start(leading: Leading & { type: 'deciding' }, decree: Decree, answers: ChoiceAnswer[]): void {
-    const proposal: Proposal = { decree, accepted: new Set(), answers };
-    this.records.add(decree, false);
-    leading.proposals.set(decree.id, proposal);
-    this.askAgain({ type: 'propose', token: leading.token, decree }, NO_VOTERS);
-    this.reviewProposal(leading, proposal);
-  }
-
-  private reviewProposal(
-    leading: Leading & { type: 'deciding' },
-    { decree, accepted, answers }: Proposal,
-  ): void {
-    if (!this.isQuorum(accepted)) return;
-    leading.proposals.delete(decree.id);
-    this.records.add(decree, true);
+    if (this.isLate(proposal) || this.records.excludes(decree)) return this.end(proposal, UNDECIDED);
     this.decided(decree);
-    for (const answer of answers) answer(null);
+    this.begin({ ...proposal, stage: 'decided', confirmed: new Set() });
   }
 
-  private isQuorum(others: ReadonlySet<Incarnation>): boolean {
-    return others.size + Number(this.core.votes) >= this.core.acks.needed;
+  private end({ decree, answers }: Proposal, refusal: ChoiceRefusal | null): void {
+    this.proposals.delete(decree.id);
+    for (const answer of answers) answer(refusal);
   }
 
-  private askAgain(
-    message: MessageOf<'survey'> | MessageOf<'propose'>,
-    answered: ReadonlySet<Incarnation>,
-  ): void {
-    const { now, options, effects } = this.core;
-    this.retryAt = now.mono + options.clockIntervalMs;
-    const to = this.core
-      .voters((peer) => isLinked(peer) && !answered.has(peer.node.incarnation))
+  private isLate({ since }: Proposal): boolean {
+    return elapsedMs(since, this.core.now) >= DECISION_MS;
+  }
+
+  private isQuorum(peers: ReadonlySet<Peer>): boolean {
+    const { core } = this;
+    return [...peers].filter(({ votes }) => votes).length + Number(core.votes) >= core.acks.needed;
+  }
+
+  /** Whether these peers and this node include a node of each side whose entries stay. */
+  private coversSides({ choice, sides }: ChoiceRequest, peers: readonly Peer[]): boolean {
+    const staying = choice.kind === 'merge' ? sides : [sideOf(sides, choice.side) ?? []];
+    return staying
+      .map((side) => incarnationsOf([side]))
+      .every((side) => side.has(this.core.self.incarnation) || peers.some((peer) => isOnOne(side, peer)));
+  }
+
+  private ask({ stage, decree, confirmed }: Proposal): void {
+    const { core } = this;
+    this.retryAt = Math.min(this.retryAt, core.now.mono + core.options.clockIntervalMs);
+    if (stage === 'decided') return;
+    const to = core
+      .voters((peer) => isLinked(peer) && !confirmed.has(peer))
       .map(({ node }) => node.incarnation);
-    if (to.length > 0) effects.push({ type: 'send', to, message });
+    if (to.length > 0) core.effects.push({ type: 'send', to, message: { type: 'propose', decree } });
   }
 }
-
-const NO_VOTERS: ReadonlySet<Incarnation> = new Set();
 
 const UNDECIDED: ChoiceRefusal = {
   code: 'CLUSTER_QUORUM_UNAVAILABLE',
   reason:
-    'no leader with a quorum decided the choice in time; it may still take effect: check the partition before you choose again',
+    'no quorum confirmed the choice in time; it may still take effect: check the partition before you choose again',
 };
-const KEPT_SIDE_GONE: ChoiceRefusal = {
+const RESERVED: ChoiceRefusal = {
   code: 'CLUSTER_QUORUM_UNAVAILABLE',
-  reason: 'the leader cannot reach any node of the side to keep; choose again when it can',
+  reason: 'an earlier choice for this partition was interrupted; choose again in 10 s, when it has expired',
+};
+const SIDE_GONE: ChoiceRefusal = {
+  code: 'CLUSTER_QUORUM_UNAVAILABLE',
+  reason:
+    'the leader cannot reach any node of a side to keep or to merge; choose again when it can, or keep a side that it reaches',
 };
 
 function refusalOf({ partition, choice }: Decree): ChoiceRefusal {

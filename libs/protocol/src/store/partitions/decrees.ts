@@ -54,6 +54,10 @@ export class Decrees {
     return this.known.get(id)?.state;
   }
 
+  all(): Decree[] {
+    return [...this.known.values()].map(({ decree }) => decree);
+  }
+
   pending(): Decree[] {
     return [...this.known.values()].flatMap(({ decree, state }) => (state === 'pending' ? decree : []));
   }
@@ -139,10 +143,7 @@ export class Decrees {
     });
   }
 
-  /**
-   * Orders by the id: by its term, then by its number. The order is the same on all nodes. A later leader may change the token of
-   * a decree, but not its id.
-   */
+  /** Orders by the id: by its term, then by its number. The order is the same on all nodes. */
   private isBefore({ id }: Decree, other: Decree): boolean {
     const [term, otherTerm] = [this.termIn(id), this.termIn(other.id)];
     if (term !== otherTerm) return term < otherTerm;

@@ -43,9 +43,14 @@ export function tallyInto(record: PartitionRecord, keysMax: number): Tally {
   };
 }
 
-/** Whether the choice names all nodes of the other side. */
-export function isBetween({ sides: [, there] }: Partition, concerned: ReadonlySet<Incarnation>): boolean {
-  return there?.nodes.every(({ incarnation }) => concerned.has(incarnation)) === true;
+/** Whether the choice names all nodes of the other side, except those that have ended. */
+export function isBetween(
+  { sides }: Partition,
+  concerned: ReadonlySet<Incarnation>,
+  { peers }: Core,
+): boolean {
+  const there = sides[1]?.nodes ?? [];
+  return there.every(({ incarnation }) => concerned.has(incarnation) || peers.get(incarnation) === undefined);
 }
 
 /** Removes a node from the other side. */

@@ -163,7 +163,7 @@ export class Partitions {
   /** This node starts to copy the kept side (P4). `concerned`: all nodes in the decree. */
   copying(concerned: ReadonlySet<Incarnation>): void {
     for (const record of this.records.values())
-      if (record.partition.state === 'waiting' && isBetween(record.partition, concerned))
+      if (record.partition.state === 'waiting' && isBetween(record.partition, concerned, this.core))
         record.partition = { ...record.partition, state: 'copying' };
   }
 
@@ -177,7 +177,7 @@ export class Partitions {
   carriedOut(concerned: ReadonlySet<Incarnation>, { total: dropped, keys: droppedKeys }: ChangedKeys): void {
     for (const incarnation of concerned) this.separated.delete(incarnation);
     for (const record of this.records.values()) {
-      if (!isBetween(record.partition, concerned)) continue;
+      if (record.partition.state === 'healed' || !isBetween(record.partition, concerned, this.core)) continue;
       record.report = { ...record.report, dropped, droppedKeys };
       this.heal(record);
     }
@@ -188,9 +188,8 @@ export class Partitions {
     return (
       there?.nodes.every(({ incarnation }) => {
         const peer = this.core.peers.get(incarnation);
-        return (
-          !this.separated.has(incarnation) && (peer === undefined || !isLinked(peer) || isTogether(peer))
-        );
+        if (peer === undefined) return true;
+        return !this.separated.has(incarnation) && (!isLinked(peer) || isTogether(peer));
       }) === true
     );
   }

@@ -13,38 +13,32 @@ import type {
   StoreMessage,
 } from '../message.js';
 import type { ClockMessage } from '../replication/clock-exchange.js';
-import { isLinked, isTogether, type Peer } from '../replication/peers.js';
-import { MERGE_STANDS_MS } from './decree-records.js';
-import { Decision, type ChoiceRefusal } from './decision.js';
+import { isLinked, type Peer } from '../replication/peers.js';
+import { DecreeRecords, STANDS_MS } from './decree-records.js';
+import { Decision, DECISION_MS, type ChoiceRefusal } from './decision.js';
 import { Decrees, incarnationsOf, isOnOne, sideOf, wholeAge } from './decrees.js';
 import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
-import { SideChoice } from './side-choice.js';
+import { Relations, type JoinListener } from './relations.js';
 
 interface Asked {
   readonly id: number;
   readonly until: number;
 }
 
-/** Timeout of a choice, as a multiple of `pullTimeoutMs`. */
-const PATIENCE = 2;
-
-export interface RecoveryListener {
+export interface RecoveryListener extends JoinListener {
   /** Called for each new `keep`. `isOnListedSide`: this node is on one of its sides. */
   decreed(record: DecreeRecord, isOnListedSide: boolean): void;
-  /** Discards a partial copy that contradicts the decrees of the next source. */
-  restart(): void;
-  /** Asks a peer for its clock. */
-  ask(peer: Peer): void;
 }
 
 export class Recovery {
   mode: RecoveryMode;
   time = 0;
   readonly decrees: Decrees;
-  private readonly decision: Decision;
-  private readonly side: SideChoice;
+  readonly decision: Decision;
+  private readonly records: DecreeRecords;
+  private readonly relations: Relations;
   private readonly merges = new KnownMerges();
   private readonly asked = new Map<number, Asked>();
   private sequence = 0;
@@ -56,8 +50,9 @@ export class Recovery {
   ) {
     this.mode = core.options.recovery;
     this.decrees = new Decrees(core);
-    this.decision = new Decision(core, this.decrees, partitions, (decree) => this.learn(decree, 0));
-    this.side = new SideChoice(core, (peer) => listener.ask(peer));
+    this.records = new DecreeRecords(core, this.decrees, partitions);
+    this.decision = new Decision(core, this.records, (decree) => this.learn(decree, 0));
+    this.relations = new Relations(core, partitions, this.decrees, listener);
   }
 
   get nextDeadline(): number {
@@ -84,53 +79,15 @@ export class Recovery {
     if (mode === 'automatic') this.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
   }
 
-  /** Determines the relation to a peer from its clock message. */
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void {
-    const { core, partitions, decrees } = this;
     this.adopt(message.recovery, message.recoveryTime);
-    for (const record of decrees.unknownTo(peer))
-      core.effects.send(peer.node.incarnation, { type: 'decree', ...record });
-    const isManual = this.mode === 'manual';
-    const isJoining = core.phase === 'joining';
-    const hasSource = core.peers.where((other) => isTogether(other) && other.phase === 'ready').length > 0;
-    // A joining node is on no side yet. It joins the side of its source.
-    const mayBeSource = isJoining && !hasSource && core.state.isBlank && message.phase === 'ready';
-    if (isManual && mayBeSource && !this.side.accepts(peer, message.apart)) return;
-    if (isJoining && !hasSource && (core.state.isBlank || message.phase === 'ready')) {
-      if (!core.state.isBlank && decrees.hasCancelledWhatIsApplied(peer)) return this.listener.restart();
-      decrees.adopt(peer);
-    }
-    const hasSides = !isJoining && message.phase !== 'joining';
-    const opposite = decrees.contradicting(peer);
-    const isWithoutSide = isJoining && message.phase === 'joining';
-    if (!isManual || isWithoutSide) for (const id of opposite) decrees.cancel(id);
-    const contradicting = hasSides ? opposite : [];
-    const me = core.config.self.incarnation;
-    const isNamed = message.apart.some(({ incarnation }) => incarnation === me);
-    const isElsewhere =
-      partitions.separated.has(peer.node.incarnation) || (isManual && contradicting.length > 0) || isNamed;
-    const isMerged = this.isMerged(peer);
-    // The peer has learned of the merge, so it is apart from now on only if it says so again.
-    if (!isNamed) peer.mergedAt = -Infinity;
-    const wasApart = peer.relation === 'apart';
-    // One node may have missed that the other one considered it failed. Both wait, as soon as one of them does.
-    const isMissed = isManual && peer.relation === 'together';
-    const isMet = isElsewhere && !isMerged && (isFirst || isMissed || contradicting.length > 0);
-    if (wasApart || isMet) {
-      if (wasApart) partitions.regroup(peer, message.apart);
-      else partitions.met(peer, isManual, message.apart);
-      if (isManual || peer.relation === 'apart') return;
-    } else if (core.phase === 'joining' && isManual && message.phase === 'ready') {
-      // A joining node is separated from the same nodes as its source.
-      for (const { incarnation } of message.apart) partitions.separated.add(incarnation);
-    }
-    core.relate(peer, decrees.equals(peer) ? 'equalDecrees' : 'unequalDecrees');
-    // The sides had already met. Only a decree that one of them had not executed kept them separated.
-    if (isTogether(peer) && partitions.separated.has(peer.node.incarnation)) partitions.merge([peer]);
+    for (const record of this.decrees.unknownTo(peer))
+      this.core.effects.send(peer.node.incarnation, { type: 'decree', ...record });
+    this.relations.update({ peer, message, isFirst, isManual: this.mode === 'manual' });
   }
 
   resolve(id: number, partitionId: string, choice: Choice): void {
-    const { leader, config, now, options, effects, peers } = this.core;
+    const { leader, config, now, effects, peers } = this.core;
     const partition = this.partitions.find(partitionId);
     if (partition === undefined) return this.refuse(id, this.refusalFor(partitionId));
     const sides = partition.sides.map(({ nodes }) => nodes);
@@ -139,7 +96,7 @@ export class Recovery {
       return this.refuse(id, { code: 'CLUSTER_PARTITION_UNKNOWN', reason });
     }
     const request = ++this.sequence;
-    this.asked.set(request, { id, until: now.mono + PATIENCE * options.pullTimeoutMs });
+    this.asked.set(request, { id, until: now.mono + DECISION_MS });
     const asked = { partition: partitionId, choice, sides };
     if (leader.node === config.self.incarnation)
       return this.decision.request(asked, (refusal) => this.answered(request, refusal));
@@ -165,31 +122,11 @@ export class Recovery {
     else this.refuse(asked.id, refusal);
   }
 
-  receive(
-    peer: Peer,
-    message: MessageOf<'survey'> | MessageOf<'surveyed'> | MessageOf<'propose'> | MessageOf<'accepted'>,
-  ): void {
-    if (message.type === 'survey') this.decision.survey(peer, message.token);
-    else if (message.type === 'surveyed') this.decision.surveyed(peer, message);
-    else if (message.type === 'propose') this.decision.propose(peer, message);
-    else this.decision.accepted(peer, message);
-  }
-
-  leaderChanged(): void {
-    this.decision.follow();
-  }
-
-  /** Handles a decided decree. */
-  learn(decree: Decree, ageMs: number): void {
-    const isNew =
-      decree.choice.kind === 'merge'
-        ? this.merges.add(decree.id, this.core.now.mono)
-        : !this.decrees.has(decree);
-    if (!isNew) return;
-    this.decision.note(decree);
-    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + this.core.pauses.waitedMs) });
-    if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
-    else this.listener.decreed({ decree, ageMs }, this.isOnListedSide(decree));
+  decreeReceived(peer: Peer, { decree, ageMs }: DecreeRecord): void {
+    // The other side may cancel a decree that arrives late, so that is no success.
+    if (ageMs === 0) this.decision.confirm(peer, decree.id, 'decided');
+    // A node that was paused may pass on a `merge` after a later choice has replaced it.
+    if (decree.choice.kind === 'keep' || ageMs < STANDS_MS) this.learn(decree, ageMs);
   }
 
   tick(): void {
@@ -201,6 +138,19 @@ export class Recovery {
 
   list(): KnownDecree[] {
     return this.decrees.list();
+  }
+
+  /** Handles a decided decree. */
+  private learn(decree: Decree, ageMs: number): void {
+    const isNew =
+      decree.choice.kind === 'merge'
+        ? this.merges.add(decree.id, this.core.now.mono)
+        : !this.decrees.has(decree);
+    if (!isNew) return;
+    this.records.decided(decree);
+    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + this.core.pauses.waitedMs) });
+    if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
+    else this.listener.decreed({ decree, ageMs }, this.isOnListedSide(decree));
   }
 
   private carryOutMerge(decree: Decree): void {
@@ -221,11 +171,6 @@ export class Recovery {
       .map(({ node }) => node.incarnation);
     const listed = incarnationsOf(sides);
     return [config.self.incarnation, ...peersHere].some((incarnation) => listed.has(incarnation));
-  }
-
-  /** Whether the sides have merged, and the peer may have sent its clock before it learned of that. */
-  private isMerged({ mergedAt }: Peer): boolean {
-    return this.core.now.mono < mergedAt + MERGE_STANDS_MS;
   }
 
   private merge(peers: readonly Peer[]): void {

@@ -103,7 +103,7 @@ export class Replacing {
     this.receiver.copyBeside(source, target);
   }
 
-  /** Whether the whole kept side is down. This can happen when a later leader completes an old choice. */
+  /** Whether the whole kept side is down. */
   private isDown({ choice, sides }: Decree): boolean {
     const kept = choice.kind === 'keep' ? incarnationsOf([sideOf(sides, choice.side) ?? []]) : NONE;
     return this.core.peers.where((peer) => peer.presence !== 'failed' && isOnOne(kept, peer)).length === 0;

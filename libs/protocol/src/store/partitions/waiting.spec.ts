@@ -106,7 +106,6 @@ describe('two recovery modes that are set at the same time (P4)', () => {
 describe('more decrees than a node remembers (P4)', () => {
   const decree = (number: number, side: Site): Decree => ({
     id: `1-${number}`,
-    token: 1,
     partition: 'p',
     choice: { kind: 'keep', side: side.info.incarnation },
     sides: [[], []],

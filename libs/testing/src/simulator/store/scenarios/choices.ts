@@ -179,7 +179,7 @@ function* meet(world: World, fleet: StoreFleet, sides: NodeSides): Wait {
 }
 
 /** Waits until the condition holds for all nodes. Reports a violation after a limit. */
-function* untilAll(fleet: StoreFleet, holds: (node: StoreNode) => boolean, violation: string): Wait {
+export function* untilAll(fleet: StoreFleet, holds: (node: StoreNode) => boolean, violation: string): Wait {
   const { nodes } = fleet.world.settings;
   for (let waited = 0; fleet.living.length < nodes || !fleet.living.every(holds); waited += POLL_MS) {
     if (waited > MEET_MS_MAX) return fleet.violate('P4', violation);
@@ -204,7 +204,10 @@ function* chooseUntilOver(world: World, fleet: StoreFleet): Wait {
 }
 
 /** Waits for the leader after this one, up to a limit. */
-function* leaderAfter(fleet: StoreFleet, last: Process): Generator<number, StoreNode | undefined, void> {
+export function* leaderAfter(
+  fleet: StoreFleet,
+  last: Process,
+): Generator<number, StoreNode | undefined, void> {
   for (let waited = 0; waited < LEADER_MS_MAX; waited += POLL_MS) {
     const leader = fleet.world.leader();
     if (leader !== undefined && leader !== last) return fleet.nodes.get(leader);
@@ -213,7 +216,7 @@ function* leaderAfter(fleet: StoreFleet, last: Process): Generator<number, Store
   return undefined;
 }
 
-function choose(fleet: StoreFleet, node: StoreNode, choice: Choice, outcomes?: Outcomes): void {
+export function choose(fleet: StoreFleet, node: StoreNode, choice: Choice, outcomes?: Outcomes): void {
   if (!node.isResponsive) return;
   const partition = waitingAt(node)?.id ?? '';
   fleet.note(node, `chooses ${JSON.stringify(choice)} for ${partition}`);
@@ -224,7 +227,7 @@ function keeping(world: World, sides: NodeSides): Choice {
   return world.random() < 0.2 ? { kind: 'merge' } : keep(pick(sides, world.random));
 }
 
-function keep(side: readonly StoreNode[]): Choice {
+export function keep(side: readonly StoreNode[]): Choice {
   const [first] = side;
   return first === undefined ? { kind: 'merge' } : { kind: 'keep', side: first.info.incarnation };
 }

@@ -4,6 +4,7 @@ import type { Clients } from '../clients.js';
 import type { StoreCheckers } from '../checkers/index.js';
 import type { StoreFleet } from '../fleet.js';
 import { contradiction, keepSteps, rollingRestart, successor, threeSides } from './choices.js';
+import { lateLeader, restartsOnBothSides } from './interruptions.js';
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
@@ -45,5 +46,7 @@ export function storeScenarios(
     thirdSideLater(fleet, clients, outcomes, weight / 2),
     successor(fleet, clients, outcomes, weight),
     rollingRestart(fleet, clients, outcomes, weight),
+    lateLeader(fleet, clients, outcomes, apart, weight / 2),
+    restartsOnBothSides(fleet, clients, outcomes, weight / 2),
   ];
 }
