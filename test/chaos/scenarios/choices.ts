@@ -16,10 +16,12 @@ async function sidesWait(
   cluster: ScenarioCluster,
   one: readonly number[],
   other: readonly number[],
+  duringCut?: () => Promise<void>,
 ): Promise<void> {
   const mend = cluster.cut(one, other);
   await cluster.apart(one, other);
   for (const [host = 0] of [one, other]) await cluster.writeMany(host, `side-${host}`, 5, 'local');
+  await duringCut?.();
   mend();
   cluster.step('the sides meet');
   for (const host of [...one, ...other]) await cluster.waiting(host);
@@ -135,6 +137,27 @@ export const restartWhileWaiting: Scenario = {
       await cluster.waiting(host);
     }
     await cluster.hold(2_000);
+    await cluster.expectAbsent('P4', 2, 'side-3-0');
+    await cluster.expectAbsent('P4', 4, 'side-1-0');
+  },
+};
+
+export const restartsOnBothSides: Scenario = {
+  title: 'P4: nodes that restart on both sides during a cut do not merge the sides',
+  profile: { hosts: 5, recovery: 'manual' },
+  isSettled: true,
+  async run(cluster) {
+    await sidesWait(cluster, [1, 2], [3, 4, 5], async () => {
+      for (const host of [1, 3]) {
+        await cluster.restart(host);
+        await until(
+          `${host} is ready`,
+          2 * TIMEOUT_MS,
+          async () => (await cluster.isReady(host)) || undefined,
+        );
+      }
+    });
+    await cluster.hold(5_000);
     await cluster.expectAbsent('P4', 2, 'side-3-0');
     await cluster.expectAbsent('P4', 4, 'side-1-0');
   },

@@ -3,6 +3,7 @@ import {
   crossedChoicesOfOneSide,
   keepThenCut,
   keepThenKill,
+  restartsOnBothSides,
   restartWhileWaiting,
   threeSides,
 } from './choices.js';
@@ -19,6 +20,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'keep-then-kill': keepThenKill,
   'keep-then-cut': keepThenCut,
   'restart-while-waiting': restartWhileWaiting,
+  'restarts-on-both-sides': restartsOnBothSides,
   'three-sides': threeSides,
   'renamed-restarts': renamedRestarts,
   'clock-behind': clockBehind,
