@@ -5,7 +5,7 @@ import { expectOver, history, meet, parted } from './steps.js';
 
 const NODES = 'abcde';
 const FROM = Number(process.env['CHOICE_FROM'] ?? 1);
-const SEEDS = Array.from({ length: Number(process.env['CHOICE_RUNS'] ?? 20) }, (_, index) => FROM + index);
+const SEEDS = Array.from({ length: Number(process.env['CHOICE_RUNS'] ?? 50) }, (_, index) => FROM + index);
 /** Longer than a decision and a short cut together. */
 const EXPIRED_MS = 20_000;
 const PAUSE_MS_MAX = 30_000;
