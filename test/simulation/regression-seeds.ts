@@ -109,6 +109,12 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     isStrict: true,
     was: 'S2: the checker missed a loss of frames that lasted 0.3 s',
   },
+  {
+    seed: 9_110_038,
+    minutes: 3,
+    isStrict: true,
+    was: 'S7: the checker expected a node to know of a source that had become ready behind a cut',
+  },
 ];
 
 export const REGRESSION_SEEDS: readonly RegressionSeed[] = [

@@ -3,8 +3,8 @@ import type { Edit, Mutant } from './mutant.js';
 
 const NEVER_OPPOSITE: Edit = {
   file: 'store/partitions/separation.js',
-  find: 'this.namesHere().some(',
-  replace: 'false && this.namesHere().some(',
+  find: 'isOpposite(peer, others) {',
+  replace: 'isOpposite(peer, others) { return false;',
 };
 
 export const CHOICE_MUTANTS: readonly Mutant[] = [

@@ -31,6 +31,12 @@ export interface Decree {
   readonly voided: readonly { readonly replica: Replica; readonly counter: number }[];
 }
 
+/** A replica that a node is separated from. */
+export interface Absence extends Replica {
+  /** Time since the separation, in milliseconds. */
+  readonly ageMs: number;
+}
+
 /** A decided decree and its age. */
 export interface DecreeRecord {
   /** The decree. */
@@ -79,7 +85,7 @@ export type StoreMessage =
       /** The smallest replica of the sender's side. */
       readonly side: Replica;
       /** Replicas that the sender is still separated from (P4). */
-      readonly apart: readonly Replica[];
+      readonly apart: readonly Absence[];
       readonly decrees: readonly KnownDecree[];
       readonly recovery: RecoveryMode;
       /** Hybrid time of the choice of the mode. The latest choice wins on all nodes. */

@@ -67,7 +67,7 @@ export class Parts {
     });
     this.clocks = new ClockExchange(core, this.stream, this.receiver, {
       clockReceived: (peer, message, isFirst) => this.recovery.clockReceived(peer, message, isFirst),
-      apart: () => this.partitions.apart(),
+      apart: () => this.partitions.separated.apart(),
       decrees: () => this.recovery.list(),
       recovery: () => this.recovery,
     });

@@ -83,7 +83,12 @@ describe('limits on store messages', () => {
       {},
       (count) => ({ ...pull, clock: times(count, { origin: 0, counter: 1 }) }),
     ],
-    ['separated replicas', REPLICAS_MAX, {}, (count) => ({ ...greeting, apart: times(count, one) })],
+    [
+      'separated replicas',
+      REPLICAS_MAX,
+      {},
+      (count) => ({ ...greeting, apart: times(count, { ...one, ageMs: 1 }) }),
+    ],
     [
       'linked voters of a replica',
       JOINERS_MAX,

@@ -77,7 +77,7 @@ export const greeting: MessageOf<'clock'> = {
   phase: 'joining',
   linkedJoiners: [replica('e').incarnation, replica('f').incarnation],
   side: replica('c'),
-  apart: [replica('d')],
+  apart: [{ ...replica('d'), ageMs: 12_000 }],
   decrees: [
     { id: 'd-1', state: 'applied' },
     { id: 'd-2', state: 'pending' },

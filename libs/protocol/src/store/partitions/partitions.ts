@@ -39,14 +39,6 @@ export class Partitions {
     return [...this.records.values()].map(({ partition }) => this.current(partition));
   }
 
-  /** The replicas that this node is separated from. Includes ended processes of waiting partitions, whose names may return. */
-  apart(): Replica[] {
-    const ended = this.waiting().flatMap(({ sides }) =>
-      (sides[1]?.nodes ?? []).filter(({ incarnation }) => this.core.peers.get(incarnation) === undefined),
-    );
-    return [...this.separated.apart(), ...ended];
-  }
-
   get nextDeadline(): number {
     let next = Infinity;
     for (const { partition, pending, quietAt } of this.records.values()) {
@@ -55,22 +47,19 @@ export class Partitions {
     return next;
   }
 
-  /** Forgets a peer that cannot return in this incarnation. */
+  /** Called after a peer has ended for good. Its separation stays, because a new process may take its name. */
   forget(peer: Peer): void {
-    this.separated.delete(peer.node.incarnation);
     this.ended(peer);
-    for (const record of this.records.values()) {
-      const isOver = record.partition.sides[1]?.nodes.every(
-        ({ incarnation }) =>
-          !this.separated.has(incarnation) && this.core.peers.get(incarnation)?.relation !== 'apart',
-      );
-      if (record.partition.state === 'waiting' && isOver === true) this.heal(record);
-    }
+    for (const record of this.records.values())
+      if (record.partition.state === 'waiting' && this.isOver(record.partition)) this.heal(record);
   }
 
   /** A peer of another side is reachable. It was apart from `others`. With `wait`, it stays apart until a choice (P4). */
   met(peer: Peer, wait: boolean, others: readonly Replica[]): void {
-    if (wait) this.core.relate(peer, 'separated');
+    if (wait) {
+      this.separated.add(peer);
+      this.core.relate(peer, 'separated');
+    }
     this.record(peer, wait ? 'waiting' : 'merging', others);
     if (!wait) this.admit(peer);
   }

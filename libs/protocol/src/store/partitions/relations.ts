@@ -76,10 +76,11 @@ export class Relations {
     const { separated } = this.partitions;
     const { peer, message, isFirst, isManual } = contact;
     const contradicts = this.contradicts(contact);
-    if (this.isOpposite(contact)) separated.add(peer.node.incarnation);
-    separated.forgetFormer(peer);
+    const isSeparated = separated.has(peer.node.incarnation) || this.isOpposite(contact);
+    // A joining peer looks for its name in the separations of both sides.
+    if (message.phase !== 'joining' || !core.hasStore) separated.forgetFormer(peer);
     const isNamed = message.apart.some(({ incarnation }) => incarnation === core.self.incarnation);
-    const isElsewhere = separated.has(peer.node.incarnation) || (isManual && contradicts) || isNamed;
+    const isElsewhere = isSeparated || (isManual && contradicts) || isNamed;
     // The peer may have sent its clock before it learned of a merge.
     const isMerged = core.now.mono < peer.mergedAt + STANDS_MS;
     // The peer has learned of the merge, so it is apart from now on only if it says so again.
@@ -101,7 +102,7 @@ export class Relations {
   private isOpposite({ peer, message, isFirst, isManual }: Contact): boolean {
     if (!isManual || !isFirst || !this.hasSide()) return false;
     const hasCopied = message.phase !== 'joining' || !this.core.state.origins.covers(peer.clock);
-    return hasCopied && this.partitions.separated.isOpposite(message.apart);
+    return hasCopied && this.partitions.separated.isOpposite(peer, message.apart);
   }
 
   /** This node has a store, or a source for it. */

@@ -5,7 +5,7 @@
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { KnownDecree, MessageOf, RecoveryMode } from '../message.js';
+import type { Absence, KnownDecree, MessageOf, RecoveryMode } from '../message.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import { ReplicaList } from '../state/replica-list.js';
 import { counterIn } from '../state/version-vector.js';
@@ -27,7 +27,7 @@ const CALM_ROUNDS = 5;
 export interface ClockListener {
   /** Determines the relation to the peer before the rest of its clock is processed (P3, P4). */
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void;
-  apart(): readonly Replica[];
+  apart(): readonly Absence[];
   decrees(): readonly KnownDecree[];
   recovery(): { readonly mode: RecoveryMode; readonly time: number };
 }
@@ -130,10 +130,11 @@ export class ClockExchange {
     if (isTogether(peer)) this.compare(peer, false);
   }
 
-  /** The smallest replica of this node's side. */
+  /** The smallest replica of this node's side. A joining peer may still choose another one. */
   side(): Replica {
     let smallest = this.core.self;
     for (const peer of this.core.peers.all()) {
+      if (peer.phase === 'joining') continue;
       if (isTogether(peer) && peer.replica !== undefined && compareReplicas(peer.replica, smallest) < 0)
         smallest = peer.replica;
     }

@@ -37,7 +37,7 @@ export class PeerLifecycle {
     if (left) return this.remove(peer);
     peer.presence = 'failed';
     peer.mergedAt = -Infinity;
-    this.partitions.separated.add(node.incarnation);
+    this.partitions.separated.add(peer);
     this.unlink(peer, peer.link === 'none' ? 'none' : 'shut');
     this.core.acks.review();
     this.forgetFailed();
@@ -93,8 +93,8 @@ export class PeerLifecycle {
 
   private remove(peer: Peer): void {
     this.unlink(peer);
-    this.partitions.forget(peer);
     this.core.peers.forget(peer);
+    this.partitions.forget(peer);
     this.core.acks.review();
   }
 

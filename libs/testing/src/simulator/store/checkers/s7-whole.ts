@@ -15,6 +15,9 @@ const MERGED_MS = 1_000;
 const KNOWN_MS = 50;
 
 export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
+  /** Sources that became ready behind a cut, and the last time of that cut. The joining node cannot know of them earlier. */
+  let hidden: { readonly node: StoreNode; readonly source: StoreNode; at: number; isCut: boolean }[] = [];
+
   /** An old word that the other node has and this one lacks. */
   function lacking(node: StoreNode, other: StoreNode): string | undefined {
     const { held } = fleet.memoryOf(node);
@@ -38,9 +41,22 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
     return conditions.isCut(here, there) || conditions.isCut(there, here);
   }
 
+  function readyFor(node: StoreNode, source: StoreNode): number {
+    return hidden.find((one) => one.node === node && one.source === source)?.at ?? source.readyAt ?? Infinity;
+  }
+
   return {
+    observed() {
+      hidden = hidden.filter(({ node }) => !node.ready && !node.ended);
+      for (const one of hidden) {
+        one.isCut &&= isCut(one.node, one.source);
+        if (one.isCut) one.at = fleet.world.scheduler.now;
+      }
+    },
     effect(node, news) {
       if (news.type !== 'ready') return;
+      for (const other of fleet.living.filter((one) => !one.ready && isCut(one, node)))
+        hidden.push({ node: other, source: node, at: fleet.world.scheduler.now, isCut: true });
       // The node may not know yet that some of them have ended.
       const spoken = [...fleet.allNodes].filter(({ info }) => node.connected.has(info.incarnation));
       const near = spoken.filter(({ ended }) => !ended);
@@ -63,7 +79,7 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
         if (isCut(node, source)) continue;
         const since = Math.max(
           node.connected.get(source.info.incarnation) ?? Infinity,
-          source.readyAt ?? Infinity,
+          readyFor(node, source),
         );
         const word = fleet.world.scheduler.now - since > MERGED_MS ? lacking(node, source) : undefined;
         if (word !== undefined)
