@@ -1,6 +1,6 @@
 // Manual recovery: nodes of the dropped side are cut off before the `keep`, and learn of it later.
 import type { History } from '@nest-cluster/testing';
-import { expectOver, history, meet, parted } from './steps.js';
+import { cluster, expectOver, history, meet, parted } from './steps.js';
 
 /** Waits for a leader that the node can reach, and keeps the side of this node. */
 function keepSideOf(h: History, name: string): void {
@@ -114,3 +114,20 @@ history('P4: a single node executes a missed `keep` when it returns', (seed) => 
   expect(h.all('abcde', 'of-a')).toEqual(Array(5).fill('1'));
   expect(h.all('abcde', 'later')).toEqual(Array(5).fill(undefined));
 });
+
+for (const choice of ['a', 'c', 'merge'])
+  history(`P4: the choice ${choice} succeeds at once after a pause has caused the partition`, (seed) => {
+    const h = cluster({ nodes: 'abc', seed });
+    h.begin();
+    h.recovery('a', 'manual');
+    h.pass(1_000);
+    h.pause('c', 8_000);
+    h.pass(7_000);
+    h.acknowledge('a', 'of-a', '1', 'quorum');
+    // The decree reaches a and b through c first.
+    h.delay('a', 'b', 20);
+    h.until('all nodes wait', () => ['a', 'b', 'c'].every((name) => h.waiting(name).length > 0));
+    h.acknowledged(h.choose('a', choice), 'the choice');
+    expectOver(h);
+    expect(h.all('abc', 'of-a')).toEqual(Array(3).fill(choice === 'c' ? undefined : '1'));
+  });

@@ -1,11 +1,5 @@
 /** Mutants of manual recovery: decisions, void dots, and replaced stores (P4). Also of the quorum that starts a store (S7). */
-import type { Edit, Mutant } from './mutant.js';
-
-const NEVER_OPPOSITE: Edit = {
-  file: 'store/partitions/separation.js',
-  find: 'isOpposite(peer, others) {',
-  replace: 'isOpposite(peer, others) { return false;',
-};
+import type { Mutant } from './mutant.js';
 
 export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
@@ -101,7 +95,9 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
   {
     fault: 'nodes that restarted on different sides merge when they meet',
     breaks: ['P4'],
-    ...NEVER_OPPOSITE,
+    file: 'store/partitions/separation.js',
+    find: 'isOpposite(peer, others) {',
+    replace: 'isOpposite(peer, others) { return false;',
     scenarios: ['restartsOnBothSides'],
     options: ['--strict'],
   },
@@ -140,7 +136,11 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     file: 'store/replication/clock-exchange.js',
     find: "peer.presence === 'unknown'",
     replace: 'false',
-    also: NEVER_OPPOSITE,
+    also: {
+      file: 'store/partitions/partitions.js',
+      find: 'forget(peer) {',
+      replace: 'forget(peer) { this.separated.delete(peer.node.incarnation);',
+    },
     scenarios: ['rollingRestart'],
     options: ['--strict'],
     from: 3,

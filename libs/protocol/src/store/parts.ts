@@ -4,9 +4,8 @@
 import type { Incarnation, NodeInfo } from '../node.js';
 import { Core } from './core.js';
 import type { ReplicaConfig } from './machine.js';
-import type { DecreeRecord } from './message.js';
 import type { ChangedKeys } from './partitions/changed-keys.js';
-import { incarnationsOf, isOnOne, oppositeOf } from './partitions/decrees.js';
+import { incarnationsOf, isOnOne, oppositeOf, type Learned } from './partitions/decrees.js';
 import { DryRun } from './partitions/dry-run.js';
 import { Partitions } from './partitions/partitions.js';
 import { Recovery } from './partitions/recovery.js';
@@ -143,7 +142,7 @@ export class Parts {
     this.partitions.ended(peer);
   }
 
-  private decreed(record: DecreeRecord, isOnListedSide: boolean): void {
+  private decreed(record: Learned, isOnListedSide: boolean): void {
     const { core } = this;
     const opposite = oppositeOf(record.decree.sides, core);
     // A joining node is on no side. It discards any partial copy with void dots.

@@ -3,6 +3,7 @@
  * they are older than they say.
  */
 import { elapsedMs, type Instant } from '../instant.js';
+import type { Peer } from './replication/peers.js';
 
 /** An idle store is stepped every five clock intervals. A longer gap is a pause. */
 const PAUSE_INTERVALS = 6;
@@ -11,24 +12,32 @@ export class Pauses {
   private readonly minMs: number;
   private last: Instant | undefined;
   private pausedMs = 0;
-  /** Monotonic time by which the messages of the pause are read. */
-  private readBy = -Infinity;
+  /** Monotonic time of the end of the last pause. */
+  private endedAt = -Infinity;
 
   constructor(clockIntervalMs: number) {
     this.minMs = PAUSE_INTERVALS * clockIntervalMs;
   }
 
-  /** How long a message of this step may have waited, in milliseconds. 0 without a recent pause. */
-  get waitedMs(): number {
-    return this.last !== undefined && this.last.mono <= this.readBy ? this.pausedMs : 0;
+  /**
+   * How long a message of this step may have waited, in milliseconds. 0 without a recent pause, and if the sender was met after it: a
+   * link keeps the order, so its older messages were read before.
+   */
+  waitedMs({ metAt }: Peer): number {
+    return metAt < this.endedAt && this.isRecent(this.last) ? this.pausedMs : 0;
   }
 
   step(now: Instant): void {
     const gapMs = elapsedMs(this.last ?? now, now);
     if (gapMs > this.minMs) {
-      this.pausedMs = this.waitedMs + gapMs;
-      this.readBy = now.mono + this.minMs;
+      this.pausedMs = (this.isRecent(this.last) ? this.pausedMs : 0) + gapMs;
+      this.endedAt = now.mono;
     }
     this.last = now;
+  }
+
+  /** Whether messages of the last pause may be unread at this time. */
+  private isRecent(at: Instant | undefined): boolean {
+    return at !== undefined && at.mono <= this.endedAt + this.minMs;
   }
 }

@@ -75,8 +75,7 @@ export class Decision {
       const isInProgress = other.isDecided || this.proposals.has(other.decree.id);
       return answer(isInProgress ? refusalOf(other.decree) : RESERVED);
     }
-    // After a pause, the request may be older than its timeout.
-    if (this.proposals.size >= WAITING_MAX || core.pauses.waitedMs > 0) return answer(UNDECIDED);
+    if (this.proposals.size >= WAITING_MAX) return answer(UNDECIDED);
     if (!this.coversSides(request, core.peers.where(isLinked))) return answer(SIDE_GONE);
     const decree = createDecree(core, `${core.leader.token}-${++this.sequence}`, request);
     if (decree === undefined) return answer(SIDE_GONE);
@@ -151,7 +150,7 @@ export class Decision {
   }
 }
 
-const UNDECIDED: ChoiceRefusal = {
+export const UNDECIDED: ChoiceRefusal = {
   code: 'CLUSTER_QUORUM_UNAVAILABLE',
   reason:
     'no quorum confirmed the choice in time; it may still take effect: check the partition before you choose again',

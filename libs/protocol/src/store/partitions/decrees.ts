@@ -21,6 +21,11 @@ import type { Peer } from '../replication/peers.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
 
+export interface Learned extends DecreeRecord {
+  /** How long the message may have waited during a pause of this node, in milliseconds. */
+  readonly waitedMs: number;
+}
+
 interface Known {
   readonly decree: Decree;
   readonly learnedAt: Instant;
@@ -66,12 +71,12 @@ export class Decrees {
    * Adds a `keep` and forgets the oldest one above the limit. A node that never learned of a forgotten decree is merged (P4).
    * The order of age is the same on all nodes. Otherwise nodes would send each other forgotten decrees forever.
    */
-  add({ decree, ageMs }: DecreeRecord, isOnListedSide: boolean): DecreeState {
-    const { now, replicatedAt, pauses } = this.core;
+  add({ decree, ageMs, waitedMs }: Learned, isOnListedSide: boolean): DecreeState {
+    const { now, replicatedAt } = this.core;
     // This node has acknowledged nothing during a pause of its own, but others may have.
     const mayDrop = isOnListedSide && replicatedAt <= now.mono - ageMs;
     const state = !this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled';
-    this.known.set(decree.id, { decree, learnedAt: now, ageMs: ageMs + pauses.waitedMs, state });
+    this.known.set(decree.id, { decree, learnedAt: now, ageMs: ageMs + waitedMs, state });
     const oldest = this.oldest();
     if (this.known.size > this.core.options.decreesMax && oldest !== undefined) this.known.delete(oldest.id);
     return state;

@@ -15,8 +15,8 @@ import type {
 import type { ClockMessage } from '../replication/clock-exchange.js';
 import { isLinked, type Peer } from '../replication/peers.js';
 import { DecreeRecords, STANDS_MS } from './decree-records.js';
-import { Decision, DECISION_MS, type ChoiceRefusal } from './decision.js';
-import { Decrees, incarnationsOf, isOnOne, sideOf, wholeAge } from './decrees.js';
+import { Decision, DECISION_MS, UNDECIDED, type ChoiceRefusal } from './decision.js';
+import { Decrees, incarnationsOf, isOnOne, sideOf, wholeAge, type Learned } from './decrees.js';
 import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
@@ -29,7 +29,7 @@ interface Asked {
 
 export interface RecoveryListener extends JoinListener {
   /** Called for each new `keep`. `isOnListedSide`: this node is on one of its sides. */
-  decreed(record: DecreeRecord, isOnListedSide: boolean): void;
+  decreed(record: Learned, isOnListedSide: boolean): void;
 }
 
 export class Recovery {
@@ -51,7 +51,9 @@ export class Recovery {
     this.mode = core.options.recovery;
     this.decrees = new Decrees(core);
     this.records = new DecreeRecords(core, this.decrees, partitions);
-    this.decision = new Decision(core, this.records, (decree) => this.learn(decree, 0));
+    this.decision = new Decision(core, this.records, (decree) =>
+      this.learn({ decree, ageMs: 0, waitedMs: 0 }),
+    );
     this.relations = new Relations(core, partitions, this.decrees, listener);
   }
 
@@ -111,6 +113,8 @@ export class Recovery {
     const answer = (refusal: ChoiceRefusal | null): void =>
       effects.send(peer.node.incarnation, { type: 'chosen', request, refusal });
     if (leader.node !== config.self.incarnation) return answer(NO_LEADER);
+    // The request may be older than its timeout.
+    if (this.core.pauses.waitedMs(peer) > 0) return answer(UNDECIDED);
     this.decision.request(choice, answer);
   }
 
@@ -126,7 +130,8 @@ export class Recovery {
     // The other side may cancel a decree that arrives late, so that is no success.
     if (ageMs === 0) this.decision.confirm(peer, decree.id, 'decided');
     // A node that was paused may pass on a `merge` after a later choice has replaced it.
-    if (decree.choice.kind === 'keep' || ageMs < STANDS_MS) this.learn(decree, ageMs);
+    if (decree.choice.kind === 'keep' || ageMs < STANDS_MS)
+      this.learn({ decree, ageMs, waitedMs: this.core.pauses.waitedMs(peer) });
   }
 
   tick(): void {
@@ -141,16 +146,17 @@ export class Recovery {
   }
 
   /** Handles a decided decree. */
-  private learn(decree: Decree, ageMs: number): void {
+  private learn(learned: Learned): void {
+    const { decree, ageMs, waitedMs } = learned;
     const isNew =
       decree.choice.kind === 'merge'
         ? this.merges.add(decree.id, this.core.now.mono)
         : !this.decrees.has(decree);
     if (!isNew) return;
     this.records.decided(decree);
-    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + this.core.pauses.waitedMs) });
+    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + waitedMs) });
     if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
-    else this.listener.decreed({ decree, ageMs }, this.isOnListedSide(decree));
+    else this.listener.decreed(learned, this.isOnListedSide(decree));
   }
 
   private carryOutMerge(decree: Decree): void {

@@ -43,6 +43,7 @@ export class Relations {
     if (core.phase === 'joining' && !this.prepareJoin(contact)) return;
     const wasApart = peer.relation === 'apart';
     const isMet = this.isMet(contact);
+    if (isMet) peer.metAt = core.now.mono;
     if (wasApart || isMet) {
       if (wasApart) partitions.regroup(peer, message.apart);
       else partitions.met(peer, isManual, message.apart);

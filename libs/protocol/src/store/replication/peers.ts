@@ -81,6 +81,8 @@ export interface Peer {
   served: number;
   /** Monotonic time of the last failed transfer from the peer. */
   pullFailedAt: number;
+  /** Monotonic time at which the peer last returned from another side. */
+  metAt: number;
   /** Monotonic time of a merge with the peer's side. Reset when the peer's clock shows that it knows of the merge, or when it fails. */
   mergedAt: number;
   /** Monotonic time at which missing writes in its clock become late. Undefined if none are missing. */
@@ -193,6 +195,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     connected: false,
     served: 0,
     pullFailedAt: -Infinity,
+    metAt: -Infinity,
     mergedAt: -Infinity,
     lateAt: undefined,
   };
