@@ -115,6 +115,12 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     isStrict: true,
     was: 'S7: the checker expected a node to know of a source that had become ready behind a cut',
   },
+  {
+    seed: 9_112_886,
+    minutes: 3,
+    isStrict: true,
+    was: 'P4: a restarted node chose a side without a clock that had arrived before its sender was up',
+  },
 ];
 
 export const REGRESSION_SEEDS: readonly RegressionSeed[] = [

@@ -34,7 +34,10 @@ export class SideChoice {
     const lostAt = this.heard.get(peer)?.lostAt ?? this.lostAt(apart);
     this.heard.set(peer, { lostAt, apart: apart.length });
     const isLate = now.mono >= this.since + WAIT_ROUNDS * options.clockIntervalMs;
-    const isMissing = peers.where((other) => isPresent(other) && other.replica === undefined).length > 0;
+    // A clock is ignored if it arrives before membership has reported its sender.
+    const isUnheard = (other: Peer): boolean =>
+      other.replica === undefined || (other.phase === 'ready' && !this.heard.has(other));
+    const isMissing = peers.where((other) => isPresent(other) && isUnheard(other)).length > 0;
     // Membership may not have reported the other side yet.
     const isUnmet = ({ name }: Absence): boolean =>
       name !== self.name && !peers.all().some(({ node }) => node.name === name);
