@@ -145,7 +145,6 @@ export class Recovery {
     return this.decrees.list();
   }
 
-  /** Handles a decided decree. */
   private learn(learned: Learned): void {
     const { decree, ageMs, waitedMs } = learned;
     const isNew =
