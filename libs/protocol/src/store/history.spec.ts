@@ -77,7 +77,7 @@ class Story {
     this.fleet = Fleet.ready(4, {
       seed,
       options: faults.tight
-        ? { writeTimeoutMs: 500, batchBytesMax: 6, logMax: 4, recentMax: 4, inboxMax: 16 }
+        ? { writeTimeoutMs: 500, batchBytesMax: 6, logMax: 4, recentMax: 4, inboxMax: 16, stepWritesMax: 1 }
         : { writeTimeoutMs: 500 },
       resolver: (name, writes) => {
         this.resolved.push([name, writes]);

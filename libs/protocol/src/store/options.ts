@@ -35,6 +35,8 @@ export interface StoreOptions {
   readonly siblingsMax: number;
   /** Maximum number of writes of a peer that wait for writes they depend on. Above it, a transfer fetches them. */
   readonly inboxMax: number;
+  /** Number of waiting writes after which a step applies no further message. The next tick continues (S7). */
+  readonly stepWritesMax: number;
   /** Number of remembered choices. Nodes that return learn of them (P4). */
   readonly decreesMax: number;
   /** Maximum lead of a received hybrid time over the wall clock, in milliseconds. Later times do not advance the own one. */
@@ -65,6 +67,7 @@ export const STORE_DEFAULTS: StoreOptions = {
   recentMax: 8_192,
   siblingsMax: 64,
   inboxMax: 65_536,
+  stepWritesMax: 256,
   decreesMax: 64,
   skewMaxMs: 5 * 60_000,
   reportKeysMax: 1_000,

@@ -202,6 +202,7 @@ class StoreReplica implements StoreMachine {
     core.state.entries.expire(wall, EXPIRIES_PER_TICK);
     core.acks.expire(mono);
     this.parts.sender.work();
+    if (this.parts.delivery.hasWork) this.parts.delivery.drainDue();
     this.parts.receiver.work();
     this.parts.receiver.expire(mono);
     for (const peer of this.parts.delivery.late()) {

@@ -7,13 +7,17 @@ import type { Sibling } from '../state/entry.js';
 import { bucketOf } from '../state/key-map.js';
 import { readPairs } from '../state/replica-list.js';
 import { contextOf, raise, type DotContext } from '../state/version-vector.js';
-import type { Deltas, Waiting } from './inbox.js';
+import { sizeOf, type Deltas, type Waiting } from './inbox.js';
 import { isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 
 export class WriteDelivery {
   /** Number of writes that were not applied, because a transfer had already completed their bucket. */
   skipped = 0;
+  /** Some writes are due, and wait for the next tick. */
+  hasWork = false;
+  /** Number of writes that the current step may still apply. */
+  private room = 0;
 
   constructor(
     private readonly core: Core,
@@ -21,8 +25,9 @@ export class WriteDelivery {
     private readonly stream: Stream,
   ) {}
 
-  /** Monotonic time at which the next waiting write becomes late. */
+  /** Monotonic time at which the next waiting write is applied, or becomes late. */
   get nextDeadline(): number {
+    if (this.hasWork) return this.core.now.mono;
     let next = Infinity;
     for (const { inbox } of this.core.peers.all())
       if (inbox.blockedSince !== undefined)
@@ -50,13 +55,18 @@ export class WriteDelivery {
     core.state.origins.readInto(peer.clock, message.context, numbers);
     const last = message.deltas[message.deltas.length - 1];
     if (last !== undefined) raise(peer.clock, peer.origin, last.counter);
-    this.drain(peer);
-    this.drainOthers(peer);
+    this.drainDue(peer);
   }
 
-  /** Applies all writes that do not wait any more. */
-  drainAll(): void {
-    this.drainOthers(undefined);
+  /**
+   * Applies writes that do not wait any more, starting with those of `first`. Thousands may become due at the end of a transfer.
+   * One step applies only some of them, because all together would block the node (S7).
+   */
+  drainDue(first?: Peer): void {
+    this.room = this.core.options.stepWritesMax;
+    this.hasWork = false;
+    if (first !== undefined) this.drain(first);
+    this.drainOthers(first);
   }
 
   /** Peers whose writes have waited too long for other writes. */
@@ -88,6 +98,12 @@ export class WriteDelivery {
         inbox.blockedSince ??= this.core.now.mono;
         return moved;
       }
+      if (this.room <= 0) {
+        inbox.blockedSince = undefined;
+        this.hasWork = true;
+        return moved;
+      }
+      this.room -= sizeOf(first);
       inbox.shift();
       this.apply(peer, first);
       this.stream.scheduleAck(peer);

@@ -12,6 +12,11 @@ export interface Waiting {
   readonly numbers: readonly number[];
 }
 
+/** Number of writes in a message. An empty message counts as one, so the limits also apply to it (W5). */
+export function sizeOf({ message }: Waiting): number {
+  return Math.max(1, message.deltas.length);
+}
+
 /** `next`: the expected message. `old`: a repeated one. `gap`: an earlier message is missing. */
 export type StreamPlace = 'next' | 'old' | 'gap';
 
@@ -49,7 +54,7 @@ export class StreamInbox {
   push(waiting: Waiting, max: number): boolean {
     this.stream = waiting.message.stream;
     this.queue.push(waiting);
-    this.size += waiting.message.deltas.length;
+    this.size += sizeOf(waiting);
     if (this.size <= max) return true;
     this.reset();
     return false;
@@ -57,7 +62,7 @@ export class StreamInbox {
 
   shift(): void {
     const taken = this.queue.shift();
-    this.size -= taken?.message.deltas.length ?? 0;
+    if (taken !== undefined) this.size -= sizeOf(taken);
     this.blockedSince = undefined;
   }
 

@@ -26,6 +26,12 @@ describe('an inbox', () => {
     expect([5, 6].map((stream) => inbox.place(deltasOf(stream)))).toEqual(['old', 'next']);
   });
 
+  it('counts an empty message as one write (W5)', () => {
+    const inbox = new StreamInbox();
+    inbox.start(0);
+    expect([1, 2, 3].map((stream) => inbox.push(waiting(stream, 0), 2))).toEqual([true, true, false]);
+  });
+
   it('keeps its messages when the stream is lost, and drops them when it starts again', () => {
     const inbox = new StreamInbox();
     inbox.start(0);
@@ -142,6 +148,27 @@ describe('writes of another node', () => {
     expect([fleet.get(b, 'effect'), a.results.get(id)]).toEqual([undefined, undefined]);
     fleet.run(1_000);
     expect([fleet.get(b, 'effect'), a.results.get(id)]).toEqual(['v', 'acked']);
+  });
+
+  it('that become due together are applied over several steps, without a transfer (S7)', () => {
+    const { fleet, a, b, c } = slow(80, { options: { stepWritesMax: 3, lateMs: 5_000 } });
+    const pulls = counted(fleet, 'pull');
+    fleet.set(c, 'cause', 'v');
+    fleet.run(2);
+    for (let at = 0; at < 30; at++) {
+      fleet.set(a, `effect${at}`, 'v');
+      fleet.run(1);
+    }
+    const step = b.machine.step.bind(b.machine);
+    const added: number[] = [];
+    b.machine.step = (input, now) => {
+      const before = b.machine.size;
+      const effects = step(input, now);
+      added.push(b.machine.size - before);
+      return effects;
+    };
+    fleet.run(100);
+    expect([b.machine.size, Math.max(...added), pulls()]).toEqual([31, 3, 0]);
   });
 
   it('are transferred if more of them wait than the limit allows (W5)', () => {

@@ -43,13 +43,14 @@ export class TransferReceiver {
     private readonly listener: TransferListener,
   ) {}
 
+  /** No transfer starts while writes are due, because it would fetch them again. */
   get isBusy(): boolean {
-    return this.current !== undefined;
+    return this.current !== undefined || this.delivery.hasWork;
   }
 
   get nextDeadline(): number {
     const { current } = this;
-    if (current === undefined) return Infinity;
+    if (current === undefined) return this.wanted.size > 0 ? this.core.now.mono : Infinity;
     return current.arrived.has(current.seq) ? this.core.now.mono : current.until;
   }
 
@@ -138,6 +139,7 @@ export class TransferReceiver {
 
   /** Merges one part per tick. A socket may deliver many at once, which together would block the node (S7). */
   work(): void {
+    this.startNext();
     const { current } = this;
     const part = current?.arrived.get(current.seq);
     const session = current && part && this.sessionOf(current.peer, current.number);
@@ -188,7 +190,7 @@ export class TransferReceiver {
     if (floor !== undefined) target.knowledge.raiseAll(floor);
     peer.aheadTaken = session.ahead;
     this.end();
-    if (target === this.core.state) this.delivery.drainAll();
+    if (target === this.core.state) this.delivery.drainDue();
     else this.beside = undefined;
     this.listener.pulled(peer);
     this.startNext();
@@ -214,6 +216,7 @@ export class TransferReceiver {
   private startNext(): void {
     if (this.current !== undefined) return;
     if (this.beside !== undefined) return this.begin(this.beside.source, this.beside.target);
+    if (this.isBusy) return;
     for (const peer of this.wanted) {
       this.wanted.delete(peer);
       if (!isTogether(peer)) continue;

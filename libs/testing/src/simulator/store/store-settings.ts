@@ -19,7 +19,7 @@ export function drawSettings(random: Random, loses: boolean, isStrict: boolean):
     ...STORE_DEFAULTS,
     writeTimeoutMs: random() < 0.5 ? 1_000 : 5_000,
     minority: random() < 0.1 ? 'read-only' : 'available',
-    ...(isTight && { batchBytesMax: 64, logMax: 16, recentMax: 8, inboxMax: 64 }),
+    ...(isTight && { batchBytesMax: 64, logMax: 16, recentMax: 8, inboxMax: 64, stepWritesMax: 1 }),
   };
   const union = random() < 0.8;
   return {
