@@ -100,6 +100,7 @@ const clockOf = (malicious: Site, replicas: readonly Replica[]): StoreMessage =>
   linkedJoiners: [],
   side: replicaOf(malicious),
   apart: [],
+  marks: [],
   decrees: [],
   recovery: 'automatic',
   recoveryTime: 0,

@@ -4,7 +4,7 @@
  *
  * Every list has a limit (W5, S9). The codec drops messages that exceed one.
  */
-import type { Incarnation } from '../node.js';
+import type { Incarnation, NodeName } from '../node.js';
 import type { BucketPart, Clock, Delta, KeyState } from './message-parts.js';
 import type { Replica } from './state/entry.js';
 
@@ -31,11 +31,20 @@ export interface Decree {
   readonly voided: readonly { readonly replica: Replica; readonly counter: number }[];
 }
 
-/** A replica that a node is separated from. */
-export interface Absence extends Replica {
-  /** Time since the separation, in milliseconds. */
-  readonly ageMs: number;
+/** The last time that a node with this name reported to be on a side (P4). */
+export interface Mark {
+  /** Name of the node. */
+  readonly name: NodeName;
+  /** Increases when the node becomes ready, and when it is separated from another node. */
+  readonly count: number;
+  /** The last `count` of a separation that has had time to reach the whole side. 0 if there is none. */
+  readonly stable: number;
+  /** The node is a voter (L5). */
+  readonly votes: boolean;
 }
+
+/** Maximum number of marks of a node. The lowest ones are forgotten first. */
+export const MARKS_MAX = 256;
 
 /** A decided decree and its age. */
 export interface DecreeRecord {
@@ -85,7 +94,9 @@ export type StoreMessage =
       /** The smallest replica of the sender's side. */
       readonly side: Replica;
       /** Replicas that the sender is still separated from (P4). */
-      readonly apart: readonly Absence[];
+      readonly apart: readonly Replica[];
+      /** The marks of the sender's side. Empty with automatic recovery (P4). */
+      readonly marks: readonly Mark[];
       readonly decrees: readonly KnownDecree[];
       readonly recovery: RecoveryMode;
       /** Hybrid time of the choice of the mode. The latest choice wins on all nodes. */

@@ -9,6 +9,7 @@ import { incarnationsOf, isOnOne, oppositeOf, type Learned } from './partitions/
 import { DryRun } from './partitions/dry-run.js';
 import { Partitions } from './partitions/partitions.js';
 import { Recovery } from './partitions/recovery.js';
+import { SideMarks } from './partitions/side-marks.js';
 import { Replacing } from './partitions/replacing.js';
 import { swapChanges } from './partitions/swap-changes.js';
 import { ClockExchange } from './replication/clock-exchange.js';
@@ -33,6 +34,7 @@ export class Parts {
   readonly receiver: TransferReceiver;
   readonly clocks: ClockExchange;
   readonly readiness: Readiness;
+  readonly marks: SideMarks;
   readonly partitions: Partitions;
   readonly recovery: Recovery;
   readonly replacing: Replacing;
@@ -53,18 +55,19 @@ export class Parts {
       pullFailed: (peer) => this.pullFailed(peer),
       taking: (take) => this.partitions.counting(take),
     });
-    this.partitions = new Partitions(core, (peer) => this.admitted(peer));
-    this.recovery = new Recovery(core, this.partitions, {
+    this.marks = new SideMarks(core, () => this.recovery.mode === 'manual');
+    this.partitions = new Partitions(core, this.marks, (peer) => this.admitted(peer));
+    this.recovery = new Recovery(core, this.partitions, this.marks, {
       decreed: (record, isOnListedSide) => this.decreed(record, isOnListedSide),
       restart: () => this.restartJoin(),
       ask: (peer) => this.clocks.sendClock([peer], true),
     });
-    this.replacing = new Replacing(core, this.recovery.decrees, this.receiver, {
+    this.replacing = new Replacing(core, this.recovery.decrees, this.marks, this.receiver, {
       began: () => this.beganReplacing(),
       cancelled: () => this.cancelledReplacing(),
       swapped: (old, dropped, concerned) => this.swapped(old, dropped, concerned),
     });
-    this.clocks = new ClockExchange(core, this.stream, this.receiver, {
+    this.clocks = new ClockExchange(core, this.stream, this.receiver, this.marks, {
       clockReceived: (peer, message, isFirst) => this.recovery.clockReceived(peer, message, isFirst),
       apart: () => this.partitions.separated.apart(),
       decrees: () => this.recovery.list(),
@@ -131,6 +134,7 @@ export class Parts {
   private becameReady(isComplete: boolean): void {
     const { core } = this;
     core.effects.push({ type: 'ready', isComplete });
+    this.marks.raise('joined');
     this.clocks.sendClocks();
     for (const peer of core.peers.where(isTogether)) this.receiver.want(peer);
   }
@@ -147,8 +151,10 @@ export class Parts {
     const opposite = oppositeOf(record.decree.sides, core);
     // A joining node is on no side. It discards any partial copy with void dots.
     const state = this.recovery.decrees.add(record, isOnListedSide || core.phase === 'joining');
-    if (state === 'applied' && isOnListedSide) this.partitions.carriedOut(opposite, NOTHING);
-    else if (state === 'pending' && core.phase === 'joining') this.restartJoin();
+    const isRestarting = state === 'pending' && core.phase === 'joining';
+    if (isRestarting || (state === 'applied' && isOnListedSide))
+      this.partitions.carriedOut(opposite, NOTHING);
+    if (isRestarting) this.restartJoin();
     for (const peer of core.peers.where(isLinked)) {
       // The first clock determines the relation.
       if (peer.relation === 'unknown' || this.recovery.decrees.equals(peer)) continue;
@@ -159,7 +165,7 @@ export class Parts {
     this.review();
   }
 
-  /** Discards a partial copy of a side that was not kept. Subscribers have already received its entries (S6). */
+  /** Discards a partial copy of a side that was not kept, or is gone. Subscribers have already received its entries (S6). */
   private restartJoin(): void {
     const { core } = this;
     const old = core.state;
@@ -167,6 +173,7 @@ export class Parts {
     core.state = core.newState(core.self.generation + 1, (effect) => core.effects.push(effect));
     this.emitChanges(old);
     this.recovery.decrees.change('pending', 'applied');
+    this.marks.clear();
     this.resetPeers();
     this.readiness.restart();
   }

@@ -1,4 +1,12 @@
-import type { BucketPart, Decree, Delta, KeyState, Replica, StoreMessage } from '@nest-cluster/protocol';
+import {
+  MARKS_MAX,
+  type BucketPart,
+  type Decree,
+  type Delta,
+  type KeyState,
+  type Replica,
+  type StoreMessage,
+} from '@nest-cluster/protocol';
 import { ByteWriter } from './byte-writer.js';
 import {
   choose,
@@ -83,11 +91,12 @@ describe('limits on store messages', () => {
       {},
       (count) => ({ ...pull, clock: times(count, { origin: 0, counter: 1 }) }),
     ],
+    ['separated replicas', REPLICAS_MAX, {}, (count) => ({ ...greeting, apart: times(count, one) })],
     [
-      'separated replicas',
-      REPLICAS_MAX,
+      'marks',
+      MARKS_MAX,
       {},
-      (count) => ({ ...greeting, apart: times(count, { ...one, ageMs: 1 }) }),
+      (count) => ({ ...greeting, marks: times(count, { name: one.name, count: 2, stable: 1, votes: true }) }),
     ],
     [
       'linked voters of a replica',

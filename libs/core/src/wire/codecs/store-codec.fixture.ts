@@ -77,7 +77,8 @@ export const greeting: MessageOf<'clock'> = {
   phase: 'joining',
   linkedJoiners: [replica('e').incarnation, replica('f').incarnation],
   side: replica('c'),
-  apart: [{ ...replica('d'), ageMs: 12_000 }],
+  apart: [replica('d')],
+  marks: [{ name: replica('d').name, count: 1_700_000_000_000, stable: 12_000, votes: true }],
   decrees: [
     { id: 'd-1', state: 'applied' },
     { id: 'd-2', state: 'pending' },
@@ -151,6 +152,7 @@ export const MESSAGES: StoreMessage[] = [
     phase: 'ready',
     linkedJoiners: [],
     apart: [],
+    marks: [],
     decrees: [],
     recovery: 'automatic',
     recoveryTime: 0,

@@ -82,3 +82,4 @@ export const SIBLING_BYTES_MIN = 6;
 export const STATE_BYTES_MIN = 3;
 export const PART_BYTES_MIN = 5;
 export const KNOWN_DECREE_BYTES_MIN = 3;
+export const MARK_BYTES_MIN = 5;

@@ -11,6 +11,7 @@ import type {
   Incarnation,
   KeyState,
   KnownDecree,
+  Mark,
   NodeName,
   Replica,
   WireSibling,
@@ -170,6 +171,11 @@ export class StorePartsReader extends ByteReader {
         counter: this.uint(),
       })),
     };
+  }
+
+  protected mark(): Mark {
+    const name = this.text(NAME_BYTES_MAX) as NodeName;
+    return { name, count: this.uint(), stable: this.uint(), votes: this.flag() };
   }
 
   protected knownDecree(): KnownDecree {

@@ -2,20 +2,19 @@
  * Decodes store messages: the fields in a fixed order. Decoded messages always match their type, whatever
  * bytes the peer sent (W5).
  */
-import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
+import { MARKS_MAX, type MessageOf, type StoreMessage } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import {
   BUCKETS,
   DIGESTS,
   KNOWN_DECREE_BYTES_MIN,
   JOINERS_MAX,
+  MARK_BYTES_MIN,
   MODES,
   PART_BYTES_MIN,
   PARTS_MAX,
   PHASES,
   REFUSALS,
-  REPLICA_BYTES_MIN,
-  REPLICAS_MAX,
   TEXT_BYTES_MAX,
   TYPES,
   type StoreBounds,
@@ -43,10 +42,8 @@ class StoreReader extends StorePartsReader {
           phase: this.oneOf(PHASES),
           linkedJoiners: this.incarnations(JOINERS_MAX),
           side: this.replica(),
-          apart: this.list(REPLICAS_MAX, REPLICA_BYTES_MIN, () => ({
-            ...this.replica(),
-            ageMs: this.uint(),
-          })),
+          apart: this.replicas(),
+          marks: this.list(MARKS_MAX, MARK_BYTES_MIN, () => this.mark()),
           decrees: this.list(this.bounds.decreesMax, KNOWN_DECREE_BYTES_MIN, () => this.knownDecree()),
           recovery: this.oneOf(MODES),
           recoveryTime: this.uint(),

@@ -8,6 +8,7 @@ import type {
   Incarnation,
   KeyState,
   KnownDecree,
+  Mark,
   Replica,
   StoredValue,
 } from '@nest-cluster/protocol';
@@ -111,6 +112,13 @@ export class StorePartsWriter extends ByteWriter {
       this.replica(replica);
       this.uint(counter);
     });
+  }
+
+  protected mark({ name, count, stable, votes }: Mark): void {
+    this.text(name, NAME_BYTES_MAX);
+    this.uint(count);
+    this.uint(stable);
+    this.flag(votes);
   }
 
   protected knownDecree({ id, state }: KnownDecree): void {

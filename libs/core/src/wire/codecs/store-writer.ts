@@ -26,10 +26,8 @@ class StoreWriter extends StorePartsWriter {
         this.byte(PHASES.indexOf(message.phase));
         this.incarnations(message.linkedJoiners);
         this.replica(message.side);
-        this.list(message.apart, (absence) => {
-          this.replica(absence);
-          this.uint(absence.ageMs);
-        });
+        this.replicas(message.apart);
+        this.list(message.marks, (mark) => this.mark(mark));
         this.list(message.decrees, (known) => this.knownDecree(known));
         this.byte(MODES.indexOf(message.recovery));
         this.uint(message.recoveryTime);

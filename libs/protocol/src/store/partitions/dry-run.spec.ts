@@ -9,7 +9,7 @@ function separated(): { fleet: Fleet; deleter: Site; writer: Site; deleted: stri
   for (let at = 0; at < 200; at++) fleet.set(first, `k${at}`, 'v', 'local');
   fleet.run(1_000);
   const deleter = fleet.start('deleter', [first], [second]);
-  fleet.run(20);
+  while (deleter.machine.size < 2) fleet.run(1);
   for (const source of [second, first]) fleet.crash(source, true);
   const writer = fleet.start('writer');
   fleet.run(40_000);

@@ -17,7 +17,7 @@ describe('a joining node with a partial copy (S7, P4)', () => {
       fleet.unlink(n1, n3);
       fleet.run(6_000);
       const joiner = fleet.start('n4', [n0]);
-      fleet.run(1_000);
+      fleet.run(2_500);
       fleet.crash(n0, true);
       fleet.crash(n1, true);
       fleet.letThrough = () => true;

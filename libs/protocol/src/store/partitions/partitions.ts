@@ -22,6 +22,7 @@ import {
   type PartitionRecord,
 } from './partition-record.js';
 import { Separation } from './separation.js';
+import type { SideMarks } from './side-marks.js';
 
 export class Partitions {
   readonly separated: Separation;
@@ -29,10 +30,11 @@ export class Partitions {
 
   constructor(
     private readonly core: Core,
+    private readonly marks: SideMarks,
     /** Called when a peer may exchange entries again. */
     private readonly joined: (peer: Peer) => void,
   ) {
-    this.separated = new Separation(core);
+    this.separated = new Separation(core, marks);
   }
 
   list(): Partition[] {
@@ -47,8 +49,9 @@ export class Partitions {
     return next;
   }
 
-  /** Called after a peer has ended for good. Its separation stays, because a new process may take its name. */
+  /** Called after a peer has ended for good. */
   forget(peer: Peer): void {
+    this.separated.delete(peer.node.incarnation);
     this.ended(peer);
     for (const record of this.records.values())
       if (record.partition.state === 'waiting' && this.isOver(record.partition)) this.heal(record);
@@ -72,8 +75,11 @@ export class Partitions {
     if (old === undefined || peer.replica === undefined) return;
     const home = waiting.find(({ partition }) => isSideOf(partition, peer, others, core));
     if (home === old || (home === undefined && !isThirdSide(old.partition, peer, others, core))) return;
-    if (old.partition.sides[1]?.nodes.length === 1) this.heal(old);
-    else old.partition = { ...old.partition, sides: withoutThere(old.partition, peer.node.incarnation) };
+    const sides = withoutThere(old.partition, peer.node.incarnation);
+    // Nodes that are down get a partition again if they return.
+    if (sides[1]?.nodes.some(({ incarnation }) => core.peers.get(incarnation)?.presence === 'up') === true)
+      old.partition = { ...old.partition, sides };
+    else this.heal(old);
     if (home === undefined) this.record(peer, 'waiting', others);
     else home.partition = { ...home.partition, sides: withThere(home.partition, peer.replica) };
   }
@@ -177,7 +183,8 @@ export class Partitions {
     return (
       there?.nodes.every(({ incarnation }) => {
         const peer = this.core.peers.get(incarnation);
-        if (peer === undefined) return true;
+        // The side of a failed node may have merged without it. The node gets a new partition if it returns.
+        if (peer === undefined || (peer.presence === 'failed' && this.marks.covers(peer.marks))) return true;
         return !this.separated.has(incarnation) && (!isLinked(peer) || isTogether(peer));
       }) === true
     );

@@ -21,6 +21,7 @@ import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
 import { Relations, type JoinListener } from './relations.js';
+import type { SideMarks } from './side-marks.js';
 
 interface Asked {
   readonly id: number;
@@ -46,6 +47,7 @@ export class Recovery {
   constructor(
     private readonly core: Core,
     private readonly partitions: Partitions,
+    private readonly marks: SideMarks,
     private readonly listener: RecoveryListener,
   ) {
     this.mode = core.options.recovery;
@@ -54,7 +56,7 @@ export class Recovery {
     this.decision = new Decision(core, this.records, (decree) =>
       this.learn({ decree, ageMs: 0, waitedMs: 0 }),
     );
-    this.relations = new Relations(core, partitions, this.decrees, listener);
+    this.relations = new Relations(core, partitions, this.decrees, marks, listener);
   }
 
   get nextDeadline(): number {
@@ -78,7 +80,9 @@ export class Recovery {
     if (mode === this.mode) return;
     this.mode = mode;
     this.core.effects.push({ type: 'recoveryChanged', mode });
-    if (mode === 'automatic') this.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
+    if (mode === 'manual') return this.marks.raise('joined');
+    this.marks.clear();
+    this.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
   }
 
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void {

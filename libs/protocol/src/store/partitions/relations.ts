@@ -9,9 +9,10 @@ import { STANDS_MS } from './decree-records.js';
 import type { Decrees } from './decrees.js';
 import type { Partitions } from './partitions.js';
 import { SideChoice } from './side-choice.js';
+import type { SideMarks } from './side-marks.js';
 
 export interface JoinListener {
-  /** Discards a partial copy that contradicts the decrees of the next source. */
+  /** Discards a partial copy that contradicts the next source. */
   restart(): void;
   /** Asks a peer for its clock. */
   ask(peer: Peer): void;
@@ -32,6 +33,7 @@ export class Relations {
     private readonly core: Core,
     private readonly partitions: Partitions,
     private readonly decrees: Decrees,
+    private readonly marks: SideMarks,
     private readonly listener: JoinListener,
   ) {
     this.side = new SideChoice(core, (peer) => listener.ask(peer));
@@ -41,6 +43,7 @@ export class Relations {
     const { core, partitions, decrees } = this;
     const { peer, message, isManual } = contact;
     if (core.phase === 'joining' && !this.prepareJoin(contact)) return;
+    if (isManual && this.isSideless(contact)) this.release(peer);
     const wasApart = peer.relation === 'apart';
     const isMet = this.isMet(contact);
     if (isMet) peer.metAt = core.now.mono;
@@ -52,23 +55,67 @@ export class Relations {
       partitions.separated.inherit(message.apart);
     }
     core.relate(peer, decrees.equals(peer) ? 'equalDecrees' : 'unequalDecrees');
+    if (isManual && isTogether(peer) && message.phase !== 'joining') this.marks.merge(message.marks);
     // The sides had already met. Only a decree that one of them had not executed kept them separated.
     if (isTogether(peer) && partitions.separated.has(peer.node.incarnation)) partitions.merge([peer]);
   }
 
   /** A joining node is on no side yet. It joins the side of its source. Returns false if it ignores this clock. */
-  private prepareJoin({ peer, message, isManual }: Contact): boolean {
+  private prepareJoin({ peer, message, isFirst, isManual }: Contact): boolean {
     const { core, decrees } = this;
     const isReady = message.phase === 'ready';
-    if (this.hasSide()) return true;
+    if (this.hasSide(peer, isFirst && isManual)) return true;
     const { isBlank } = core.state;
-    if (isManual && isBlank && isReady && !this.side.accepts(peer, message.apart)) return false;
-    if (!isBlank && isReady && decrees.hasCancelledWhatIsApplied(peer)) {
+    if (isManual && isBlank && isReady) {
+      // The relation may be from the time when both nodes were joining.
+      if (peer.relation === 'together') core.relate(peer, 'unlinked');
+      if (!this.side.accepts(peer)) return false;
+      this.forgetSide();
+    }
+    const hasLostSide = isManual && this.hasLostSide(peer, message);
+    if (!isBlank && isReady && (hasLostSide || decrees.hasCancelledWhatIsApplied(peer))) {
       this.listener.restart();
       return false;
     }
     if (isBlank || isReady) decrees.adopt(peer);
     return true;
+  }
+
+  /** Whether all ready peers are on other sides, so none of them may complete this node's copy. */
+  private hasLostSide(sender: Peer, message: ClockMessage): boolean {
+    const isElsewhere = (peer: Peer): boolean =>
+      this.partitions.separated.has(peer.node.incarnation) ||
+      this.marks.isConcurrent(peer.marks) ||
+      (peer === sender && this.isNamed(message));
+    return this.core.peers
+      .where(({ presence, phase }) => presence === 'up' && phase === 'ready')
+      .every(isElsewhere);
+  }
+
+  /** A node without entries is separated only from the nodes that its source is separated from. */
+  private forgetSide(): void {
+    const { core } = this;
+    this.marks.clear();
+    this.partitions.separated.clear();
+    for (const peer of core.peers.where(({ relation }) => relation === 'apart'))
+      core.relate(peer, 'unlinked');
+  }
+
+  /** Whether the peer has no entries, and has not chosen another side. An earlier failure of it needs no choice then. */
+  private isSideless({ peer, message }: Contact): boolean {
+    const isBlank =
+      message.phase === 'joining' && peer.ahead === 0 && peer.clock.every((counter) => counter === 0);
+    return isBlank && !this.isNamed(message) && !this.marks.isConcurrent(message.marks);
+  }
+
+  private release(peer: Peer): void {
+    this.partitions.separated.delete(peer.node.incarnation);
+    if (peer.relation === 'apart') this.partitions.merge([peer]);
+  }
+
+  /** Whether the sender is separated from this node. */
+  private isNamed({ apart }: ClockMessage): boolean {
+    return apart.some(({ incarnation }) => incarnation === this.core.self.incarnation);
   }
 
   /** Whether this clock shows that the peer comes from another side. */
@@ -77,10 +124,10 @@ export class Relations {
     const { separated } = this.partitions;
     const { peer, message, isFirst, isManual } = contact;
     const contradicts = this.contradicts(contact);
-    const isSeparated = separated.has(peer.node.incarnation) || this.isOpposite(contact);
-    // A joining peer looks for its name in the separations of both sides.
-    if (message.phase !== 'joining' || !core.hasStore) separated.forgetFormer(peer);
-    const isNamed = message.apart.some(({ incarnation }) => incarnation === core.self.incarnation);
+    const isOpposite = isManual && isFirst && this.marks.isConcurrent(message.marks);
+    const isSeparated = separated.has(peer.node.incarnation) || isOpposite;
+    separated.forgetFormer(peer);
+    const isNamed = this.isNamed(message) && (!isManual || core.hasStore || !core.state.isBlank);
     const isElsewhere = isSeparated || (isManual && contradicts) || isNamed;
     // The peer may have sent its clock before it learned of a merge.
     const isMerged = core.now.mono < peer.mergedAt + STANDS_MS;
@@ -99,16 +146,9 @@ export class Relations {
     return joining === 0 && opposite.length > 0;
   }
 
-  /** Whether the nodes have copied different sides, although neither has seen the other one fail. */
-  private isOpposite({ peer, message, isFirst, isManual }: Contact): boolean {
-    if (!isManual || !isFirst || !this.hasSide()) return false;
-    const hasCopied = message.phase !== 'joining' || !this.core.state.origins.covers(peer.clock);
-    return hasCopied && this.partitions.separated.isOpposite(peer, message.apart);
-  }
-
-  /** This node has a store, or a source for it. */
-  private hasSide(): boolean {
-    const { hasStore, peers } = this.core;
-    return hasStore || peers.where((peer) => isTogether(peer) && peer.phase === 'ready').length > 0;
+  /** Whether this joining node had a source before this clock. */
+  private hasSide(sender: Peer, isFirst: boolean): boolean {
+    const isSource = (peer: Peer): boolean => isTogether(peer) && peer.phase === 'ready';
+    return this.core.peers.all().some((peer) => isSource(peer) && !(isFirst && peer === sender));
   }
 }

@@ -16,6 +16,7 @@ import type { TransferReceiver } from '../replication/transfer-receiver.js';
 import type { StoreState } from '../state/store-state.js';
 import { changedKeys, type ChangedKeys, type KnownDots } from './changed-keys.js';
 import { incarnationsOf, isOnOne, sideOf, type Decrees } from './decrees.js';
+import type { SideMarks } from './side-marks.js';
 
 const NONE: ReadonlySet<Incarnation> = new Set();
 
@@ -44,6 +45,7 @@ export class Replacing {
   constructor(
     private readonly core: Core,
     private readonly decrees: Decrees,
+    private readonly marks: SideMarks,
     private readonly receiver: TransferReceiver,
     private readonly listener: ReplacingListener,
   ) {}
@@ -78,6 +80,8 @@ export class Replacing {
     core.state = state.target;
     const sides = this.decrees.pending().flatMap((decree) => decree.sides);
     this.decrees.takeOver(peer);
+    this.marks.merge(peer.marks);
+    this.marks.raise('joined');
     this.listener.swapped(old, dropped, incarnationsOf(sides));
   }
 

@@ -1,23 +1,18 @@
 /**
- * The side of a waiting partition that a joining node copies (P4). The node returns to the side of its earlier incarnation, which is
- * the one that lost it last, or never. With a new name, it joins the side that was larger. Otherwise a rolling restart could move all
- * nodes of a side to the other one, and end the partition without a choice.
+ * The side of a waiting partition that a joining node copies (P4). The node returns to the side with the highest mark of its name.
+ * Without such a side, it joins the one that was larger. Otherwise a rolling restart could move all nodes of a side to the other one,
+ * and end the partition without a choice.
  */
 import type { Core } from '../core.js';
-import type { Absence } from '../message.js';
 import { isLinked, isPresent, type Peer } from '../replication/peers.js';
+import { counterIn } from '../state/version-vector.js';
+import { countsOf } from './side-marks.js';
 
-interface Heard {
-  /** Monotonic time at which the peer lost a process with this node's name. Infinity if it has not. */
-  readonly lostAt: number;
-  /** Number of replicas that it is apart from. */
-  readonly apart: number;
-}
+/** Number of clock intervals that the node waits for nodes that it has not heard. */
+const WAIT_ROUNDS = 2;
 
 export class SideChoice {
-  /** The ready peers that were heard. */
-  private readonly heard = new Map<Peer, Heard>();
-  /** Monotonic time of the first of them. */
+  /** Monotonic time of the first clock of a ready peer, since the node last chose a side. */
   private since = Infinity;
 
   constructor(
@@ -27,42 +22,54 @@ export class SideChoice {
   ) {}
 
   /** Whether this node joins the side of this ready peer now. If it prefers another peer, it asks that one for its clock. */
-  accepts(peer: Peer, apart: readonly Absence[]): boolean {
-    const { self, now, peers, options } = this.core;
+  accepts(peer: Peer): boolean {
+    const { now, peers, options } = this.core;
     this.since = Math.min(this.since, now.mono);
-    // Delays vary, so later clocks would change the order of the peers.
-    const lostAt = this.heard.get(peer)?.lostAt ?? this.lostAt(apart);
-    this.heard.set(peer, { lostAt, apart: apart.length });
     const isLate = now.mono >= this.since + WAIT_ROUNDS * options.clockIntervalMs;
-    // A clock is ignored if it arrives before membership has reported its sender.
-    const isUnheard = (other: Peer): boolean =>
-      other.replica === undefined || (other.phase === 'ready' && !this.heard.has(other));
-    const isMissing = peers.where((other) => isPresent(other) && isUnheard(other)).length > 0;
-    // Membership may not have reported the other side yet.
-    const isUnmet = ({ name }: Absence): boolean =>
-      name !== self.name && !peers.all().some(({ node }) => node.name === name);
-    const isUnsure = (apart.length > 0 && isMissing) || (lostAt < Infinity && apart.some(isUnmet));
-    if (isUnsure && !isLate) return false;
-    const best = this.best() ?? peer;
-    if (best !== peer) this.ask(best);
-    else this.heard.clear();
-    return best === peer;
+    if (!isLate && this.mayMissSide(peer)) return false;
+    const best = peers
+      .where((other) => other.presence === 'up' && isLinked(other) && other.phase === 'ready')
+      .reduce<Peer | undefined>((one, other) => (one && !this.prefers(other, one) ? one : other), undefined);
+    const isBest = best === undefined || !this.prefers(best, peer);
+    if (isBest) this.since = Infinity;
+    else this.ask(best);
+    return isBest;
   }
 
-  /** A side that was apart from fewer nodes is larger. */
-  private best(): Peer | undefined {
-    const linked = [...this.heard].filter(([peer]) => isLinked(peer));
-    const order = (one: Heard, other: Heard): number =>
-      one.lostAt === other.lostAt ? one.apart - other.apart : other.lostAt - one.lostAt;
-    return linked.sort(([, one], [, other]) => order(one, other))[0]?.[0];
+  /** Whether a member has sent no clock yet, or membership has not reported a node that the peer knows. */
+  private mayMissSide({ marks }: Peer): boolean {
+    const { self, peers } = this.core;
+    const present = peers.where(isPresent);
+    const names = new Set([self.name, ...present.map(({ node }) => node.name)]);
+    return (
+      present.some(({ presence, replica }) => presence !== 'up' || replica === undefined) ||
+      marks.some(({ name }) => !names.has(name))
+    );
   }
 
-  private lostAt(apart: readonly Absence[]): number {
-    const { self, now } = this.core;
-    const ages = apart.filter(({ name }) => name === self.name).map(({ ageMs }) => ageMs);
-    return ages.length === 0 ? Infinity : now.mono - ages.reduce((one, other) => Math.min(one, other));
+  private prefers(one: Peer, other: Peer): boolean {
+    const [ones, others] = [this.rank(one, other), this.rank(other, one)];
+    const differences = ones.map((value, at) => value - (others[at] ?? 0));
+    return (differences.find((difference) => difference !== 0) ?? 0) > 0;
+  }
+
+  /**
+   * The criteria for a side, most important first. Its members are the names with a higher mark than on the other side. The names
+   * that both sides know were members before the split. Crashes and replacements since then do not change their number.
+   */
+  private rank({ marks, clock }: Peer, other: Peer): number[] {
+    const { self, state } = this.core;
+    const counts = countsOf(other.marks);
+    const members = marks.filter(({ name, count }) => count > (counts.get(name) ?? 0));
+    const original = members.filter(({ name }) => counts.has(name));
+    const ownOrigins = state.origins.list.filter(({ replica }) => replica.name === self.name);
+    return [
+      members.filter(({ name }) => name === self.name).length,
+      // The node may have ended before it noticed the split. Only its own side has its last writes.
+      ownOrigins.reduce((sum, { index }) => sum + counterIn(clock, index), 0),
+      original.filter(({ votes }) => votes).length,
+      original.length,
+      members.length,
+    ];
   }
 }
-
-/** Number of clock intervals that the node waits for members that are up and unreachable. */
-const WAIT_ROUNDS = 2;

@@ -5,7 +5,8 @@
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { Absence, KnownDecree, MessageOf, RecoveryMode } from '../message.js';
+import type { KnownDecree, MessageOf, RecoveryMode } from '../message.js';
+import type { SideMarks } from '../partitions/side-marks.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import { ReplicaList } from '../state/replica-list.js';
 import { counterIn } from '../state/version-vector.js';
@@ -27,7 +28,7 @@ const CALM_ROUNDS = 5;
 export interface ClockListener {
   /** Determines the relation to the peer before the rest of its clock is processed (P3, P4). */
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void;
-  apart(): readonly Absence[];
+  apart(): readonly Replica[];
   decrees(): readonly KnownDecree[];
   recovery(): { readonly mode: RecoveryMode; readonly time: number };
 }
@@ -42,6 +43,7 @@ export class ClockExchange {
     private readonly core: Core,
     private readonly stream: Stream,
     private readonly receiver: TransferReceiver,
+    private readonly marks: SideMarks,
     private readonly listener: ClockListener,
   ) {}
 
@@ -68,9 +70,12 @@ export class ClockExchange {
     this.nextRound = mono + this.core.options.clockIntervalMs;
     this.core.state.knowledge.settle();
     this.beginRound();
+    this.marks.nextRound();
     for (const peer of this.core.peers.where(isTogether)) this.compare(peer, false);
     this.stream.resumeAll();
-    if (!this.isCalm()) return this.sendRound();
+    // A joining node ignores clocks until it chooses a side, so it asks for new ones (P4).
+    const isChoosing = !this.core.hasStore && this.listener.recovery().mode === 'manual';
+    if (!this.isCalm()) return this.sendRound(undefined, isChoosing);
     const side = this.side();
     const differing = this.core.peers.where((peer) => peer.link === 'open' && !this.agrees(peer, side));
     if (differing.length > 0 && this.round % CALM_ROUNDS === 0) this.sendRound(differing, true);
@@ -154,6 +159,7 @@ export class ClockExchange {
     // Acknowledgements from its time as a joining node count from now on (S2).
     if (isOther) this.core.acks.review();
     peer.side = message.side;
+    peer.marks = message.marks;
     peer.recoveryTime = message.recoveryTime;
     peer.linkedJoiners = new Set(message.linkedJoiners);
     peer.decrees = new Map(message.decrees.map(({ id, state }) => [id, state]));
@@ -204,7 +210,7 @@ export class ClockExchange {
 
   private isCalm(): boolean {
     const { phase, state } = this.core;
-    return phase === 'ready' && state.origins.list.every(({ news }) => news === 0);
+    return phase === 'ready' && !this.marks.hasNews && state.origins.list.every(({ news }) => news === 0);
   }
 
   /** Whether the last clock of the peer equals this node's, and both streams work. */
@@ -242,6 +248,7 @@ export class ClockExchange {
       linkedJoiners: this.linkedJoiners(),
       side: this.side(),
       apart: this.listener.apart(),
+      marks: this.marks.list(),
       decrees: this.listener.decrees(),
       recovery: mode,
       recoveryTime: time,

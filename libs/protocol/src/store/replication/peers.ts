@@ -2,7 +2,7 @@
  * The other nodes: their state in membership, their links, and their last messages.
  */
 import { hasVote, type Incarnation, type NodeInfo } from '../../node.js';
-import type { DecreeState, ReplicaPhase } from '../message.js';
+import type { DecreeState, Mark, ReplicaPhase } from '../message.js';
 import type { Replica } from '../state/entry.js';
 import { StreamInbox } from './inbox.js';
 
@@ -60,6 +60,7 @@ export interface Peer {
   aheadTaken: number;
   /** The smallest replica of its side. */
   side: Replica | undefined;
+  marks: readonly Mark[];
   /** Hybrid time at which its mode of recovery was chosen. */
   recoveryTime: number;
   /** Voters that are not ready and linked to the peer (S7). */
@@ -184,6 +185,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     ahead: 0,
     aheadTaken: 0,
     side: undefined,
+    marks: [],
     recoveryTime: 0,
     linkedJoiners: new Set(),
     decrees: new Map(),

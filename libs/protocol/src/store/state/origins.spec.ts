@@ -73,6 +73,7 @@ describe('counters', () => {
       linkedJoiners: [],
       side,
       apart: [],
+      marks: [],
       decrees: [],
       recovery: 'manual',
       recoveryTime: end,
