@@ -121,6 +121,12 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     isStrict: true,
     was: 'P4: a restarted node chose a side without a clock that had arrived before its sender was up',
   },
+  {
+    seed: 9_130_254,
+    minutes: 3,
+    isStrict: true,
+    was: 'L6: after a clock jump, the next term did not release its lease although all work had ended',
+  },
 ];
 
 export const REGRESSION_SEEDS: readonly RegressionSeed[] = [

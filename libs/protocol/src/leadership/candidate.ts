@@ -27,8 +27,8 @@ export class Candidate {
   private readonly options: LeadershipOptions;
   private lagMs = 0;
   private yieldsUntil = 0;
-  /** Monotonic end of the last lease that a clock jump has cut short. Its work may still run. */
-  private jumpedUntil = 0;
+  /** Terms that a clock jump has cut short, until their work or their lease has ended. */
+  private jumped: readonly Term[] = [];
   private toRelease: { readonly ballots: readonly Ballot[]; readonly token: number } | undefined;
 
   constructor(
@@ -64,6 +64,7 @@ export class Candidate {
   /** Ends a term that has expired, or that can no longer change the configuration. */
   reviewTerm(now: Instant): void {
     const { term } = this;
+    this.jumped = this.jumped.filter(({ lease }) => now.mono < lease.until);
     if (term && !isHeld(term.lease, now)) this.endTerm(now.mono < term.lease.until ? 'clockJump' : 'expired');
     else if (term && this.electorate.isOutdated(term.token)) this.stepDown('steppedDown', now);
   }
@@ -100,7 +101,7 @@ export class Candidate {
   endTerm(reason: LossReason): void {
     const term = this.proposer.end();
     if (!term) return;
-    if (reason === 'clockJump') this.jumpedUntil = term.lease.until;
+    if (reason === 'clockJump') this.jumped = [...this.jumped, term];
     this.effects.lease(NO_LEASE);
     this.effects.event({ type: 'leadershipLost', token: term.token, reason });
     this.effects.sendToAll({ type: 'resigned', token: term.token });
@@ -108,6 +109,7 @@ export class Candidate {
 
   /** The lease is released after the leader work has ended. The message identifies the exact lease (L4). */
   release(token: number, now: Instant): void {
+    this.jumped = this.jumped.filter((term) => term.token !== token);
     if (this.toRelease?.token !== token) return;
     const { ballots } = this.toRelease;
     this.toRelease = undefined;
@@ -173,7 +175,7 @@ export class Candidate {
 
   /** After a clock jump, newer votes have replaced those for the lease that was cut short. They must outlast its work (L4). */
   private releaseVotes(ballots: readonly Ballot[], now: Instant): void {
-    if (now.mono < this.jumpedUntil) return;
+    if (this.jumped.some(({ lease }) => now.mono < lease.until)) return;
     for (const ballot of ballots) this.askVoters({ type: 'release', ballot }, now);
   }
 

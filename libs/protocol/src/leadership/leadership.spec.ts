@@ -203,6 +203,22 @@ describe('holding', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 
+  it('L6: after a clock jump, the next term hands over at once if the earlier work has ended', () => {
+    const cluster = threeOf();
+    cluster.pass(500);
+    const jumped = cluster.token('a');
+    cluster.wall += 900_000;
+    cluster.input('a', { type: 'tick' });
+    cluster.input('a', { type: 'workEnded', token: jumped });
+    while (cluster.leaders().length === 0) cluster.pass(10);
+    expect(cluster.leaders()).toEqual(['a']);
+    const token = cluster.token('a');
+    cluster.input('a', { type: 'stepDown' });
+    cluster.input('a', { type: 'workEnded', token });
+    cluster.pass(200);
+    expect(cluster.leaders()).toEqual(['b']);
+  });
+
   it('L8: a blocked application loses the lease, but a pause of a second does not matter', () => {
     const cluster = threeOf();
     cluster.pass(500);
