@@ -92,14 +92,32 @@ history('P4: the sides stay apart if all nodes get new names during the cut', (s
   expect([h.get('f', 'of-e'), h.get('j', 'of-a')]).toEqual([undefined, undefined]);
 });
 
-history('P4: a node that is paused while it joins needs no choice', (seed) => {
-  for (const ms of [1, 50]) {
+history(
+  'P4: the sides stay apart if both switch to manual recovery after a restart during the cut',
+  (seed) => {
+    const h = cluster({ nodes: 'abc', voters: 'abc', seed });
+    h.begin();
+    h.part('ab', 'c');
+    for (const name of 'bc') h.write(name, `of-${name}`, '1');
+    h.kill('a');
+    h.start('a');
+    h.cut('ab', 'c');
+    h.until('a is ready', () => h.isReady('a'));
+    for (const name of 'bc') h.recovery(name, 'manual');
+    h.pass(5_000);
+    meet(h);
+    expect(h.all('ab', 'of-c')).toEqual([undefined, undefined]);
+  },
+);
+
+history('P4: a joining node that is paused before it has entries needs no choice', (seed) => {
+  for (const ms of [1, 3]) {
     const h = manual(seed);
     h.kill('a');
     h.pass(500);
     h.start('a');
     h.pass(ms);
-    if (h.isReady('a')) continue;
+    if (h.size('a') > 0) continue;
     h.pause('a', 20_000);
     h.pass(9_000);
     h.write('b', 'meanwhile', '1');

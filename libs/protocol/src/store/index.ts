@@ -3,7 +3,6 @@ export { createReplica } from './replica.js';
 export { STORE_DEFAULTS, type StoreOptions } from './options.js';
 export { contentOf } from './checks.js';
 export { isDiscoveryComplete, type ClusterSnapshot } from './discovery.js';
-export { MARKS_MAX } from './message.js';
 export { wallOf } from './state/hybrid-time.js';
 export { textOf, type EntryView, type ReadValue, type Replica, type StoredValue } from './state/entry.js';
 export type * from './machine.js';

@@ -43,9 +43,6 @@ export interface Mark {
   readonly votes: boolean;
 }
 
-/** Maximum number of marks of a node. The lowest ones are forgotten first. */
-export const MARKS_MAX = 256;
-
 /** A decided decree and its age. */
 export interface DecreeRecord {
   /** The decree. */

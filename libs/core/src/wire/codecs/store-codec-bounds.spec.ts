@@ -1,12 +1,4 @@
-import {
-  MARKS_MAX,
-  type BucketPart,
-  type Decree,
-  type Delta,
-  type KeyState,
-  type Replica,
-  type StoreMessage,
-} from '@nest-cluster/protocol';
+import type { BucketPart, Decree, Delta, KeyState, Replica, StoreMessage } from '@nest-cluster/protocol';
 import { ByteWriter } from './byte-writer.js';
 import {
   choose,
@@ -32,6 +24,7 @@ import {
   DIGESTS,
   DOTS_MAX,
   JOINERS_MAX,
+  MARKS_MAX,
   PARTS_MAX,
   REPLICAS_MAX,
   SIDES_MAX,

@@ -23,6 +23,8 @@ export const REPLICAS_MAX = 65_536;
 export const SIDES_MAX = 4_096;
 /** Maximum voters that a replica may report as linked. */
 export const JOINERS_MAX = 4_096;
+/** Marks of a side. Equal to the limit in the protocol. */
+export const MARKS_MAX = 256;
 /** Ids of partitions and decrees, in bytes. */
 export const TEXT_BYTES_MAX = 255;
 /**

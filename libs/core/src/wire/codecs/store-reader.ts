@@ -2,7 +2,7 @@
  * Decodes store messages: the fields in a fixed order. Decoded messages always match their type, whatever
  * bytes the peer sent (W5).
  */
-import { MARKS_MAX, type MessageOf, type StoreMessage } from '@nest-cluster/protocol';
+import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import {
   BUCKETS,
@@ -10,6 +10,7 @@ import {
   KNOWN_DECREE_BYTES_MIN,
   JOINERS_MAX,
   MARK_BYTES_MIN,
+  MARKS_MAX,
   MODES,
   PART_BYTES_MIN,
   PARTS_MAX,

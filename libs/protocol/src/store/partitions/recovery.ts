@@ -80,7 +80,8 @@ export class Recovery {
     if (mode === this.mode) return;
     this.mode = mode;
     this.core.effects.push({ type: 'recoveryChanged', mode });
-    if (mode === 'manual') return this.marks.raise('joined');
+    // The nodes may have been separated before.
+    if (mode === 'manual') return this.marks.raise('separated');
     this.marks.clear();
     this.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
   }

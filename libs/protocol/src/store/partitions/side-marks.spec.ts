@@ -1,10 +1,10 @@
 import type { NodeInfo, NodeName } from '../../node.js';
 import { seededRandom } from '../../random.js';
 import { Core } from '../core.js';
-import { MARKS_MAX, type Mark } from '../message.js';
+import type { Mark } from '../message.js';
 import { STORE_DEFAULTS } from '../options.js';
 import { createSite, ORIGIN_MS } from '../site.fixture.js';
-import { SideMarks } from './side-marks.js';
+import { MARKS_MAX, SideMarks } from './side-marks.js';
 
 function marksOf(name: string): SideMarks {
   const random = seededRandom(1);

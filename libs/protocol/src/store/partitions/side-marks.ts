@@ -7,7 +7,10 @@
 import { plausibleMax } from '../../instant.js';
 import type { NodeName } from '../../node.js';
 import type { Core } from '../core.js';
-import { MARKS_MAX, type Mark } from '../message.js';
+import type { Mark } from '../message.js';
+
+/** Maximum number of marks. The lowest ones are forgotten first. The codec has the same limit. */
+export const MARKS_MAX = 256;
 
 /** Number of clock rounds until a mark is stable, and that repeat a change. A blocked node runs no rounds. */
 const ROUNDS = 4;

@@ -1,6 +1,20 @@
 import { Fleet } from '../fleet.fixture.js';
 import type { MessageOf } from '../message.js';
 
+describe('a process that has left and still runs', () => {
+  it('adds no entries when it opens a link again (P4)', () => {
+    const fleet = Fleet.ready(2);
+    const [stays, left] = [fleet.at(0), fleet.at(1)];
+    fleet.unlink(stays, left);
+    fleet.lose(stays, left, true);
+    for (const site of [stays, left]) fleet.set(site, site.info.name, 'v', 'local');
+    stays.sees.add(left);
+    fleet.meet(stays, left);
+    fleet.run(5_000);
+    expect(fleet.content(stays)).toEqual({ n0: 'v' });
+  });
+});
+
 describe('a congested peer', () => {
   it('receives nothing, delays no write, and is repaired when it has drained', () => {
     const fleet = Fleet.ready(3);
