@@ -7,6 +7,8 @@ export interface RegressionSeed {
   readonly scenarios?: readonly string[];
   /** Virtual minutes. Default: 2 with a store, 10 without. */
   readonly minutes?: number;
+  /** Number of nodes. Default: chosen by the seed. */
+  readonly nodes?: number;
   /** Also use scenarios that combine faults, and strict checkers. */
   readonly isStrict?: boolean;
   readonly was: string;
@@ -126,6 +128,13 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     minutes: 3,
     isStrict: true,
     was: 'L6: after a clock jump, the next term did not release its lease although all work had ended',
+  },
+  {
+    seed: 9_350_179,
+    minutes: 3,
+    nodes: 9,
+    isStrict: true,
+    was: 'P4: a partition ended although it listed a node whose link had opened before it was up',
   },
 ];
 

@@ -7,7 +7,7 @@ import {
   type RegressionSeed,
 } from './regression-seeds.js';
 
-const replay = ({ seed, scenarios, minutes }: RegressionSeed, ...options: readonly string[]) =>
+const replay = ({ seed, scenarios, minutes, nodes }: RegressionSeed, ...options: readonly string[]) =>
   firstViolation(
     '--from',
     `${seed}`,
@@ -15,6 +15,7 @@ const replay = ({ seed, scenarios, minutes }: RegressionSeed, ...options: readon
     '1',
     ...options,
     ...(minutes ? ['--minutes', `${minutes}`] : []),
+    ...(nodes ? ['--nodes', `${nodes}`] : []),
     ...(scenarios ? ['--scenarios', scenarios.join(',')] : []),
   );
 

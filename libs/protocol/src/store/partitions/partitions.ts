@@ -6,7 +6,7 @@
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Partition, Side } from '../machine.js';
-import { isLinked, isTogether, type Peer } from '../replication/peers.js';
+import { isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
 import type { Tally } from '../state/entries.js';
 import type { Replica } from '../state/entry.js';
 import type { ChangedKeys } from './changed-keys.js';
@@ -75,10 +75,9 @@ export class Partitions {
     if (old === undefined || peer.replica === undefined) return;
     const home = waiting.find(({ partition }) => isSideOf(partition, peer, others, core));
     if (home === old || (home === undefined && !isThirdSide(old.partition, peer, others, core))) return;
-    const sides = withoutThere(old.partition, peer.node.incarnation);
+    const rest = { ...old.partition, sides: withoutThere(old.partition, peer.node.incarnation) };
     // Nodes that are down get a partition again if they return.
-    if (sides[1]?.nodes.some(({ incarnation }) => core.peers.get(incarnation)?.presence === 'up') === true)
-      old.partition = { ...old.partition, sides };
+    if (core.peers.where(isPresent).some(({ node }) => isThere(rest, node.incarnation))) old.partition = rest;
     else this.heal(old);
     if (home === undefined) this.record(peer, 'waiting', others);
     else home.partition = { ...home.partition, sides: withThere(home.partition, peer.replica) };
@@ -184,7 +183,7 @@ export class Partitions {
       there?.nodes.every(({ incarnation }) => {
         const peer = this.core.peers.get(incarnation);
         // The side of a failed node may have merged without it. The node gets a new partition if it returns.
-        if (peer === undefined || (peer.presence === 'failed' && this.marks.covers(peer.marks))) return true;
+        if (peer === undefined || (!isPresent(peer) && this.marks.covers(peer.marks))) return true;
         return !this.separated.has(incarnation) && (!isLinked(peer) || isTogether(peer));
       }) === true
     );
