@@ -111,13 +111,13 @@ history(
 );
 
 history('P4: a joining node that is paused before it has entries needs no choice', (seed) => {
-  for (const ms of [1, 3]) {
+  for (const ms of [1, 2]) {
     const h = manual(seed);
     h.kill('a');
     h.pass(500);
     h.start('a');
     h.pass(ms);
-    if (h.size('a') > 0) continue;
+    expect(h.size('a')).toBe(0);
     h.pause('a', 20_000);
     h.pass(9_000);
     h.write('b', 'meanwhile', '1');

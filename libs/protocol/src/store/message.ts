@@ -31,7 +31,7 @@ export interface Decree {
   readonly voided: readonly { readonly replica: Replica; readonly counter: number }[];
 }
 
-/** The last time that a node with this name reported to be on a side (P4). */
+/** The counter of one node name in the version vector of a side (P4). */
 export interface Mark {
   /** Name of the node. */
   readonly name: NodeName;

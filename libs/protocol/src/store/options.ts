@@ -37,6 +37,8 @@ export interface StoreOptions {
   readonly inboxMax: number;
   /** Number of waiting writes after which a step applies no further message. The next tick continues (S7). */
   readonly stepWritesMax: number;
+  /** Maximum number of marks of a side. The lowest ones are forgotten first (P4). */
+  readonly marksMax: number;
   /** Number of remembered choices. Nodes that return learn of them (P4). */
   readonly decreesMax: number;
   /** Maximum lead of a received hybrid time over the wall clock, in milliseconds. Later times do not advance the own one. */
@@ -68,6 +70,7 @@ export const STORE_DEFAULTS: StoreOptions = {
   siblingsMax: 64,
   inboxMax: 65_536,
   stepWritesMax: 256,
+  marksMax: 256,
   decreesMax: 64,
   skewMaxMs: 5 * 60_000,
   reportKeysMax: 1_000,

@@ -24,7 +24,6 @@ import {
   DIGESTS,
   DOTS_MAX,
   JOINERS_MAX,
-  MARKS_MAX,
   PARTS_MAX,
   REPLICAS_MAX,
   SIDES_MAX,
@@ -87,8 +86,8 @@ describe('limits on store messages', () => {
     ['separated replicas', REPLICAS_MAX, {}, (count) => ({ ...greeting, apart: times(count, one) })],
     [
       'marks',
-      MARKS_MAX,
-      {},
+      3,
+      { marksMax: 3 },
       (count) => ({ ...greeting, marks: times(count, { name: one.name, count: 2, stable: 1, votes: true }) }),
     ],
     [

@@ -21,6 +21,7 @@ const STORE_DEFAULTS: StoreBounds = {
   keyBytesMax: 512,
   valueBytesMax: 1024 * 1024,
   batchEntriesMax: 1_024,
+  marksMax: 256,
   siblingsMax: 64,
   decreesMax: 64,
   reportKeysMax: 1_000,

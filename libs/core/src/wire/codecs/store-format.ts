@@ -15,7 +15,13 @@ import { INCARNATION_BYTES } from '../limits.js';
 /** Limits that apply between replicas. */
 export type StoreBounds = Pick<
   StoreOptions,
-  'keyBytesMax' | 'valueBytesMax' | 'batchEntriesMax' | 'siblingsMax' | 'decreesMax' | 'reportKeysMax'
+  | 'keyBytesMax'
+  | 'valueBytesMax'
+  | 'batchEntriesMax'
+  | 'siblingsMax'
+  | 'marksMax'
+  | 'decreesMax'
+  | 'reportKeysMax'
 >;
 
 /** Maximum replicas whose dots a node may have seen, including past incarnations. */
@@ -23,8 +29,6 @@ export const REPLICAS_MAX = 65_536;
 export const SIDES_MAX = 4_096;
 /** Maximum voters that a replica may report as linked. */
 export const JOINERS_MAX = 4_096;
-/** Marks of a side. Equal to the limit in the protocol. */
-export const MARKS_MAX = 256;
 /** Ids of partitions and decrees, in bytes. */
 export const TEXT_BYTES_MAX = 255;
 /**

@@ -4,7 +4,9 @@ import { Core } from '../core.js';
 import type { Mark } from '../message.js';
 import { STORE_DEFAULTS } from '../options.js';
 import { createSite, ORIGIN_MS } from '../site.fixture.js';
-import { MARKS_MAX, SideMarks } from './side-marks.js';
+import { SideMarks } from './side-marks.js';
+
+const MARKS_MAX = STORE_DEFAULTS.marksMax;
 
 function marksOf(name: string): SideMarks {
   const random = seededRandom(1);
@@ -52,6 +54,13 @@ describe('the marks of two nodes (P4)', () => {
     runRounds(10, a);
     a.merge(b.list());
     expect(a.hasNews).toBe(false);
+  });
+
+  it('include a new own mark after a peer has filled the list with higher ones (W7)', () => {
+    const a = marksOf('a');
+    a.merge(Array.from({ length: MARKS_MAX }, (_, at) => mark(`n${at}`, 2 * ORIGIN_MS)));
+    a.raise('separated');
+    expect(a.list().map(({ name }) => name)).toContain('a');
   });
 
   it('exclude numbers that could never be raised again (W7)', () => {

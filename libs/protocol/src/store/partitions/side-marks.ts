@@ -9,9 +9,6 @@ import type { NodeName } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Mark } from '../message.js';
 
-/** Maximum number of marks. The lowest ones are forgotten first. The codec has the same limit. */
-export const MARKS_MAX = 256;
-
 /** Number of clock rounds until a mark is stable, and that repeat a change. A blocked node runs no rounds. */
 const ROUNDS = 4;
 
@@ -40,8 +37,9 @@ export class SideMarks {
   raise(cause: 'joined' | 'separated'): void {
     const { self, now, hasStore, config } = this.core;
     if (!this.isManual() || !hasStore || config.self.role === 'observer') return;
+    const last = this.marks.get(self.name)?.count ?? this.forgottenUpTo(this.list());
     // An earlier process with this name may have left a mark on an unreachable side. The wall clock orders the two.
-    const count = Math.max((this.marks.get(self.name)?.count ?? 0) + 1, Math.floor(now.wall));
+    const count = Math.max(last + 1, Math.floor(now.wall));
     this.setOwn(count, 0);
     if (cause === 'separated') this.unstable.set(this.round + ROUNDS, count);
   }
@@ -66,7 +64,7 @@ export class SideMarks {
   /** Whether each node has a stable mark that the other lacks. Newer marks may still be on their way within one side. */
   isConcurrent(theirs: readonly Mark[]): boolean {
     const mine = this.list();
-    return hasUnknown(mine, theirs) && hasUnknown(theirs, mine);
+    return this.hasUnknown(mine, theirs) && this.hasUnknown(theirs, mine);
   }
 
   /** Whether this side has merged with the one that had these marks. */
@@ -76,6 +74,16 @@ export class SideMarks {
     );
   }
 
+  private hasUnknown(marks: readonly Mark[], others: readonly Mark[]): boolean {
+    const [counts, forgotten] = [countsOf(others), this.forgottenUpTo(others)];
+    return marks.some(({ name, stable }) => stable > (counts.get(name) ?? forgotten));
+  }
+
+  /** A full list has dropped the lowest marks. */
+  private forgottenUpTo(marks: readonly Mark[]): number {
+    return marks.length < this.core.options.marksMax ? 0 : Math.min(...marks.map(({ count }) => count));
+  }
+
   private setOwn(count: number, stable: number): void {
     this.set({ name: this.core.self.name, count, stable, votes: this.core.votes });
   }
@@ -83,26 +91,16 @@ export class SideMarks {
   private set(mark: Mark): void {
     const { marks } = this;
     const known = marks.get(mark.name);
-    if (known === undefined && mark.count <= forgottenUpTo(this.list())) return;
+    if (known === undefined && mark.count <= this.forgottenUpTo(this.list())) return;
     if (known !== undefined && known.count >= mark.count && known.stable >= mark.stable) return;
     const latest = known === undefined || mark.count > known.count ? mark : known;
     marks.set(mark.name, { ...latest, stable: Math.max(mark.stable, known?.stable ?? 0) });
     this.changedIn = this.round;
-    if (marks.size <= MARKS_MAX) return;
+    if (marks.size <= this.core.options.marksMax) return;
     marks.delete(this.list().reduce((one, other) => (other.count < one.count ? other : one)).name);
   }
 }
 
 export function countsOf(marks: readonly Mark[]): ReadonlyMap<NodeName, number> {
   return new Map(marks.map(({ name, count }) => [name, count]));
-}
-
-function hasUnknown(marks: readonly Mark[], others: readonly Mark[]): boolean {
-  const [counts, forgotten] = [countsOf(others), forgottenUpTo(others)];
-  return marks.some(({ name, stable }) => stable > (counts.get(name) ?? forgotten));
-}
-
-/** A full list has dropped the lowest marks. */
-function forgottenUpTo(marks: readonly Mark[]): number {
-  return marks.length < MARKS_MAX ? 0 : Math.min(...marks.map(({ count }) => count));
 }
