@@ -43,6 +43,21 @@ history('S2, P4: a node that crashes while it joins returns to its side', (seed)
   }
 });
 
+for (const [fault, ms] of [
+  ['block', 20_000],
+  ['pause', 3_000],
+] as const)
+  history(`S2, P4: a restarted node waits for its side during a ${fault} of ${ms} ms`, (seed) => {
+    const h = parted({ nodes: 'abc', voters: 'abc', seed }, 10, 'ab', 'c');
+    h.acknowledge('a', 'later', '1', 'quorum');
+    meet(h);
+    h[fault]('b', ms);
+    replace(h, 'a', 'a');
+    h.pass(ms);
+    replace(h, 'b', 'b');
+    expect(h.all('ab', 'later')).toEqual(['1', '1']);
+  });
+
 history(
   'P4: a node that ended before it noticed the cut returns to the side with its last writes',
   (seed) => {

@@ -69,7 +69,7 @@ export class Relations {
     if (isManual && isBlank && isReady) {
       // The relation may be from the time when both nodes were joining.
       if (peer.relation === 'together') core.relate(peer, 'unlinked');
-      if (!this.side.accepts(peer)) return false;
+      if (!this.side.accepts(peer, message.apart)) return false;
       this.forgetSide();
     }
     const hasLostSide = isManual && this.hasLostSide(peer, message);

@@ -5,6 +5,8 @@
  */
 import type { Core } from '../core.js';
 import { isLinked, isPresent, type Peer } from '../replication/peers.js';
+import { holderWaitMs } from '../replication/unmerged-peers.js';
+import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
 import { countsOf } from './side-marks.js';
 
@@ -21,12 +23,14 @@ export class SideChoice {
     private readonly ask: (peer: Peer) => void,
   ) {}
 
-  /** Whether this node joins the side of this ready peer now. If it prefers another peer, it asks that one for its clock. */
-  accepts(peer: Peer): boolean {
-    const { now, peers, options } = this.core;
+  /**
+   * Whether this node joins the side of this ready peer now. If it prefers another peer, it asks that one for its clock.
+   * `apart`: the replicas that the peer is separated from.
+   */
+  accepts(peer: Peer, apart: readonly Replica[]): boolean {
+    const { now, peers } = this.core;
     this.since = Math.min(this.since, now.mono);
-    const isLate = now.mono >= this.since + WAIT_ROUNDS * options.clockIntervalMs;
-    if (!isLate && this.mayMissSide(peer)) return false;
+    if (now.mono < this.since + this.waitMs(peer, apart)) return false;
     const best = peers
       .where((other) => other.presence === 'up' && isLinked(other) && other.phase === 'ready')
       .reduce<Peer | undefined>((one, other) => (one && !this.prefers(other, one) ? one : other), undefined);
@@ -34,6 +38,13 @@ export class SideChoice {
     if (isBest) this.since = Infinity;
     else this.ask(best);
     return isBest;
+  }
+
+  /** A member of another side may be the only holder of acknowledged writes, and its main thread may be blocked (S2). */
+  private waitMs(peer: Peer, apart: readonly Replica[]): number {
+    const { core } = this;
+    if (apart.some(({ incarnation }) => isSilent(core.peers.get(incarnation)))) return holderWaitMs(core);
+    return this.mayMissSide(peer) ? WAIT_ROUNDS * core.options.clockIntervalMs : 0;
   }
 
   /** Whether a member has sent no clock yet, or membership has not reported a node that the peer knows. */
@@ -72,4 +83,8 @@ export class SideChoice {
       members.length,
     ];
   }
+}
+
+function isSilent(peer: Peer | undefined): boolean {
+  return peer?.presence === 'up' && (peer.replica === undefined || !isLinked(peer));
 }

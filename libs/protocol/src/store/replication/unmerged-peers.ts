@@ -5,22 +5,25 @@
 import type { Core } from '../core.js';
 import { isPresent, type Peer } from './peers.js';
 
-/** Limit of the wait for voters that are up and may be the only holders of acknowledged writes, in units of `joinTimeoutMs`. */
 const HOLDER_TIMEOUTS = 6;
+
+/** Limit of the wait for nodes that are up and may be the only holders of acknowledged writes, in milliseconds. */
+export function holderWaitMs({ options }: Core): number {
+  return HOLDER_TIMEOUTS * options.joinTimeoutMs;
+}
 
 /** The wait after the first copy, in milliseconds. */
 export function waitMs(core: Core, isDiscovered: boolean): number {
-  const { joinTimeoutMs } = core.options;
-  if (lacksHolder(core)) return HOLDER_TIMEOUTS * joinTimeoutMs;
+  if (lacksHolder(core)) return holderWaitMs(core);
   const isMissing = core.peers.all().some(isAwaited) || (!isDiscovered && isQuorumUnmerged(core));
-  return isMissing ? joinTimeoutMs : 0;
+  return isMissing ? core.options.joinTimeoutMs : 0;
 }
 
 /** The wait before joining nodes start a store, in milliseconds. Limited if a quorum has no store, because a majority was lost. */
 export function beginWaitMs(core: Core): number {
   if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
   if (!core.config.isCounted) return Infinity;
-  return (awaitsVoter(core) ? HOLDER_TIMEOUTS : 1) * core.options.joinTimeoutMs;
+  return awaitsVoter(core) ? holderWaitMs(core) : core.options.joinTimeoutMs;
 }
 
 /** Whether a voter is up, and its store is not merged. */
