@@ -58,6 +58,36 @@ for (const [fault, ms] of [
     expect(h.all('ab', 'later')).toEqual(['1', '1']);
   });
 
+history('S2, P4, T3: a restarted node does not count its own block as waiting for its side', (seed) => {
+  const h = parted({ nodes: 'abc', voters: 'abc', seed }, 10, 'ab', 'c');
+  h.acknowledge('a', 'later', '1', 'quorum');
+  meet(h);
+  h.kill('b');
+  h.block('a', 3_000);
+  h.start('b');
+  h.pass(300);
+  h.block('b', 35_000);
+  h.until('b is ready', () => h.isReady('b'), 45_000);
+  expect(h.get('b', 'later')).toBe('1');
+});
+
+history('P4: a node that joins while a `keep` is cancelled copies only one side', (seed) => {
+  const h = parted({ nodes: 'abcde', seed }, 5_000, 'abc', 'de');
+  meet(h);
+  for (const name of 'bd') h.kill(name);
+  h.pass(200);
+  for (const name of 'bd') {
+    h.start(name);
+    for (const other of 'ce') h.delay(name, other, 15);
+  }
+  h.choose('c', 'e');
+  h.pass(5);
+  h.block('e', 7_000);
+  h.pass(15_000);
+  for (const name of 'bd')
+    expect([h.get(name, 'of-a'), h.get(name, 'of-e')].sort()).toEqual(['1', undefined]);
+});
+
 history(
   'P4: a node that ended before it noticed the cut returns to the side with its last writes',
   (seed) => {

@@ -114,7 +114,7 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     fault: 'a restarted node joins the side of the first ready peer',
     breaks: ['P4'],
     file: 'store/partitions/relations.js',
-    find: '!this.side.accepts(peer)',
+    find: '!this.side.accepts(peer, message.apart)',
     replace: 'false',
     scenarios: ['rollingRestart'],
     options: ['--strict'],

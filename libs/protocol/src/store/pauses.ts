@@ -27,6 +27,11 @@ export class Pauses {
     return metAt < this.endedAt && this.isRecent(this.last) ? this.pausedMs : 0;
   }
 
+  /** The start of a wait for peers, in monotonic time. A pause restarts the wait, because this node could not hear them meanwhile. */
+  runningSince(mono: number): number {
+    return Math.max(mono, this.endedAt);
+  }
+
   step(now: Instant): void {
     const gapMs = elapsedMs(this.last ?? now, now);
     if (gapMs > this.minMs) {

@@ -122,8 +122,9 @@ export class Relations {
   private isMet(contact: Contact): boolean {
     const { core } = this;
     const { separated } = this.partitions;
-    const { peer, message, isFirst, isManual } = contact;
+    const { peer, message, isManual } = contact;
     const contradicts = this.contradicts(contact);
+    const isFirst = contact.isFirst || (isManual && this.hasCaughtUp(peer));
     const isOpposite = isManual && isFirst && this.marks.isConcurrent(message.marks);
     const isSeparated = separated.has(peer.node.incarnation) || isOpposite;
     separated.forgetFormer(peer);
@@ -138,11 +139,18 @@ export class Relations {
     return isElsewhere && !isMerged && (isFirst || isMissed || contradicts);
   }
 
+  /** Whether only decrees kept this joining node and the peer apart until now. It may have chosen its side since their first clock. */
+  private hasCaughtUp(peer: Peer): boolean {
+    return this.core.phase === 'joining' && peer.relation === 'behind' && this.decrees.equals(peer);
+  }
+
   /** Whether one side has applied a decree that the other has cancelled. Cancels it here if no choice is needed. */
   private contradicts({ peer, message, isManual }: Contact): boolean {
     const opposite = this.decrees.contradicting(peer);
     const joining = [this.core.phase, message.phase].filter((phase) => phase === 'joining').length;
-    if (!isManual || joining === 2) for (const id of opposite) this.decrees.cancel(id);
+    // A joining node with a source keeps the states of that source.
+    const isFree = joining === 2 && !this.hasSide(peer, false);
+    if (!isManual || isFree) for (const id of opposite) this.decrees.cancel(id);
     return joining === 0 && opposite.length > 0;
   }
 

@@ -28,9 +28,9 @@ export class SideChoice {
    * `apart`: the replicas that the peer is separated from.
    */
   accepts(peer: Peer, apart: readonly Replica[]): boolean {
-    const { now, peers } = this.core;
+    const { now, peers, pauses } = this.core;
     this.since = Math.min(this.since, now.mono);
-    if (now.mono < this.since + this.waitMs(peer, apart)) return false;
+    if (now.mono < pauses.runningSince(this.since) + this.waitMs(peer, apart)) return false;
     const best = peers
       .where((other) => other.presence === 'up' && isLinked(other) && other.phase === 'ready')
       .reduce<Peer | undefined>((one, other) => (one && !this.prefers(other, one) ? one : other), undefined);

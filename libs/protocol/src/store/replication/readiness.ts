@@ -13,7 +13,7 @@ import type { Core } from '../core.js';
 import type { VersionVector } from '../state/version-vector.js';
 import { bestSource, isTogether, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
-import { awaitsVoter, beginWaitMs, lacksHolder, waitMs } from './unmerged-peers.js';
+import { awaitsVoter, beginsAt, lacksHolder, waitsUntil } from './unmerged-peers.js';
 
 export type JoinState =
   | { readonly type: 'stopped' }
@@ -67,8 +67,8 @@ export class Readiness {
     const { joinTimeoutMs } = core.options;
     const times =
       state.type === 'discovering'
-        ? [state.since + joinTimeoutMs, (this.mayBeginSince ?? Infinity) + beginWaitMs(core)]
-        : [state.copiedAt + waitMs(core, this.isDiscovered)];
+        ? [core.pauses.runningSince(state.since) + joinTimeoutMs, beginsAt(core, this.mayBeginSince)]
+        : [waitsUntil(core, state.copiedAt, this.isDiscovered)];
     return Math.min(Infinity, ...times.filter((at) => at > core.now.mono));
   }
 
@@ -150,8 +150,7 @@ export class Readiness {
       return { ...state, goals };
     }
     const open = this.openOf(state.goals);
-    const until = state.copiedAt + waitMs(this.core, this.isDiscovered);
-    if (open.length === 0 && this.core.now.mono >= until) {
+    if (open.length === 0 && this.core.now.mono >= waitsUntil(this.core, state.copiedAt, this.isDiscovered)) {
       // The other nodes have accepted writes while this node waited for a peer.
       if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.copiedAt);
       // No ready peer is left. This node must not become ready alone.
@@ -205,11 +204,10 @@ export class Readiness {
       core.votes &&
       (core.config.isCounted ? this.hasQuorum() : this.readyPeers().length === 0);
     this.mayBeginSince = hasCompany ? (this.mayBeginSince ?? mono) : undefined;
-    if (this.mayBeginSince === undefined) return false;
     // A peer without a clock may have the store.
-    if (mono < this.mayBeginSince + beginWaitMs(core)) return false;
+    if (mono < beginsAt(core, this.mayBeginSince)) return false;
     const isHalf = !core.config.isCounted && core.state.knowledge.isPartial;
-    if (isHalf && mono < since + joinTimeoutMs) return false;
+    if (isHalf && mono < core.pauses.runningSince(since) + joinTimeoutMs) return false;
     const lacking = bestSource(core.peers.where((peer) => isTogether(peer) && receiver.lacks(peer)));
     if (lacking === undefined) return true;
     if (!receiver.isBusy) receiver.want(lacking);

@@ -12,15 +12,24 @@ export function holderWaitMs({ options }: Core): number {
   return HOLDER_TIMEOUTS * options.joinTimeoutMs;
 }
 
-/** The wait after the first copy, in milliseconds. */
-export function waitMs(core: Core, isDiscovered: boolean): number {
+/** Monotonic time until which the node waits after its first copy. */
+export function waitsUntil(core: Core, copiedAt: number, isDiscovered: boolean): number {
+  return core.pauses.runningSince(copiedAt) + waitMs(core, isDiscovered);
+}
+
+/** Monotonic time at which joining nodes start a store. `since`: the time from which they are enough for that. */
+export function beginsAt(core: Core, since: number | undefined): number {
+  return since === undefined ? Infinity : core.pauses.runningSince(since) + beginWaitMs(core);
+}
+
+function waitMs(core: Core, isDiscovered: boolean): number {
   if (lacksHolder(core)) return holderWaitMs(core);
   const isMissing = core.peers.all().some(isAwaited) || (!isDiscovered && isQuorumUnmerged(core));
   return isMissing ? core.options.joinTimeoutMs : 0;
 }
 
-/** The wait before joining nodes start a store, in milliseconds. Limited if a quorum has no store, because a majority was lost. */
-export function beginWaitMs(core: Core): number {
+/** Limited if a quorum has no store, because a majority was lost. */
+function beginWaitMs(core: Core): number {
   if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
   if (!core.config.isCounted) return Infinity;
   return awaitsVoter(core) ? holderWaitMs(core) : core.options.joinTimeoutMs;
