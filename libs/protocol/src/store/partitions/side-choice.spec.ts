@@ -56,11 +56,13 @@ describe('a node that joins while a partition waits for a choice (P4)', () => {
     }
   });
 
-  it('does not wait long for a node that is up and unreachable', () => {
+  it('waits 30 s for a node of its side that is up and unreachable', () => {
     const { fleet, sides } = metAgain([3, 2]);
     const [mate, ended] = sides[1] as [Site, Site];
     fleet.crash(ended, true);
     const joiner = fleet.start(ended.info.name, sides[0], [mate]);
+    fleet.run(29_000);
+    expect(fleet.content(joiner)).toEqual({});
     fleet.run(4_000);
     expect(fleet.content(joiner)).not.toEqual({});
   });
