@@ -75,6 +75,8 @@ export class Replacing {
     if (state.type !== 'copying' || state.source !== peer) return;
     const { options } = core;
     const old = core.state;
+    // Ticks do not reach the copy, and the swap reports every difference between the stores (S5).
+    for (const { entries } of [old, state.target]) entries.expire(core.now.wall, Infinity);
     const dropped = changedKeys(old, knownTo(state.target, old), options.reportKeysMax);
     this.state = { type: 'idle' };
     core.state = state.target;

@@ -290,4 +290,13 @@ describe('an entry that another node does not have (S4)', () => {
     entries.prune(bucket, NO_DOTS, contextOf([3]), replicaOf('b'), 0);
     expect(rig.lines().at(-1)).toBe('deleted k');
   });
+
+  it('does not uncover a sibling that has expired (S5)', () => {
+    const rig = rigOf();
+    write(rig, 'k', 'latest', 0, 9);
+    const brief = rig.sibling('b', 1, 'brief', { expiresAt: 50 });
+    rig.state.entries.apply('k', brief, brief.origin, NO_DOTS, 0);
+    rig.state.entries.prune(bucketOf('k'), NO_DOTS, contextOf([1]), replicaOf('c'), 60);
+    expect(rig.lines()).toEqual(['written k=latest', 'deleted k']);
+  });
 });

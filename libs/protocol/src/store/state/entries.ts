@@ -155,7 +155,8 @@ export class Entries {
       const expired = mine.every((sibling) => kept.includes(sibling) || this.mayHaveExpired(sibling, wall));
       if (!expired) this.tally?.merged(key);
       if (mine.some((sibling) => sibling.expiresAt === 0 && !kept.includes(sibling))) this.merges++;
-      this.install(key, bucket, entry, kept, { node: source, local: false, expired }, false);
+      const live = kept.filter((sibling) => !hasExpired(sibling, wall));
+      this.install(key, bucket, entry, live, { node: source, local: false, expired }, false);
     }
   }
 
