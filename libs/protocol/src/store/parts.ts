@@ -23,6 +23,7 @@ import { Stream } from './replication/stream.js';
 import { TransferReceiver } from './replication/transfer-receiver.js';
 import { TransferSender } from './replication/transfer-sender.js';
 import { Writing } from './replication/writing.js';
+import { resolvedExpiry } from './state/resolve.js';
 import type { StoreState } from './state/store-state.js';
 
 export class Parts {
@@ -243,11 +244,8 @@ export class Parts {
     for (const key of entries.overfull) {
       const entry = entries.table.get(key);
       if (entry === undefined) continue;
-      this.stream.appendWrite(
-        key,
-        entry.value,
-        entry.expiresAt === 0 ? 0 : Math.max(1, entry.expiresAt - wall),
-      );
+      const expiresAt = resolvedExpiry(entry);
+      this.stream.appendWrite(key, entry.value, expiresAt === 0 ? 0 : Math.max(1, expiresAt - wall));
     }
     entries.overfull.clear();
   }

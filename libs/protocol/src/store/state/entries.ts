@@ -92,6 +92,7 @@ export class Entries {
     context: DotContext,
     wall: number,
   ): string {
+    this.expireIfDue(key, wall);
     const bucket = bucketOf(key);
     const entry = this.table.getIn(bucket, key);
     const isSeen =
@@ -126,6 +127,7 @@ export class Entries {
     source: Replica,
     wall: number,
   ): void {
+    this.expireIfDue(key, wall);
     const entry = this.table.getIn(bucket, key);
     const known = { has: (origin: number, counter: number) => this.knowledge.has(bucket, origin, counter) };
     const mine = siblingsOf(entry);
@@ -164,12 +166,22 @@ export class Entries {
   expire(wall: number, limit: number): void {
     for (let count = 0; count < limit; count++) {
       const key = this.expiry.take(wall);
-      const entry = key === undefined ? undefined : this.table.get(key);
-      if (key === undefined || entry === undefined) return;
-      const kept = siblingsOf(entry).filter((sibling) => !hasExpired(sibling, wall));
-      const node = this.at(entry.origin);
-      this.install(key, bucketOf(key), entry, kept, { node, local: false, expired: true }, false);
+      if (key === undefined) return;
+      this.expireKey(key, wall);
     }
+  }
+
+  /** Call it before a key changes. A late tick would otherwise hide the expiry from listeners (S5). */
+  expireIfDue(key: string, wall: number): void {
+    if (this.expiry.next <= wall) this.expireKey(key, wall);
+  }
+
+  private expireKey(key: string, wall: number): void {
+    const entry = this.table.get(key);
+    if (entry === undefined || !hasExpired(entry, wall)) return;
+    const kept = siblingsOf(entry).filter((sibling) => !hasExpired(sibling, wall));
+    const node = this.at(entry.origin);
+    this.install(key, bucketOf(key), entry, kept, { node, local: false, expired: true }, false);
   }
 
   private create(key: string, bucket: number, write: Write, origin: number, cause: Cause): void {
@@ -230,7 +242,9 @@ export class Entries {
     if (siblings.length > this.siblingsMax) this.overfull.add(key);
     const previous = entry?.value;
     const isShown = previous !== undefined && textOf(previous) === textOf(value);
-    if (!isShown) this.written(key, value, previous, cause);
+    // Without a new sibling, the removal of one has uncovered an earlier write.
+    const writer = isConflict ? cause : { ...this.causeOf(latest.origin), local: false };
+    if (!isShown) this.written(key, value, previous, writer);
     if (!isConflict) return;
     this.conflicts++;
     this.tally?.conflict(key);

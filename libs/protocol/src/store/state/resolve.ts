@@ -2,7 +2,7 @@
  * Determines the visible value of siblings (S3). It depends only on the siblings, so all nodes show the same value.
  */
 import type { Resolver } from '../machine.js';
-import type { Sibling, StoredValue } from './entry.js';
+import { siblingsOf, textOf, type Entry, type Sibling, type StoredValue } from './entry.js';
 import type { Origins } from './origins.js';
 import { sameDot } from './version-vector.js';
 
@@ -22,6 +22,12 @@ export function earliestExpiry(siblings: readonly Sibling[]): number {
   for (const { expiresAt } of siblings)
     if (expiresAt !== 0 && (earliest === 0 || expiresAt < earliest)) earliest = expiresAt;
   return earliest;
+}
+
+/** The expiry of the sibling that won. A value that the resolver has combined expires with the earliest sibling. */
+export function resolvedExpiry(entry: Entry): number {
+  const shown = textOf(entry.value);
+  return (siblingsOf(entry).find(({ value }) => textOf(value) === shown) ?? entry).expiresAt;
 }
 
 export function sameDots(some: readonly Sibling[], others: readonly Sibling[]): boolean {
