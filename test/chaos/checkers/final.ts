@@ -1,7 +1,7 @@
 /** Compares the final entries of each node with the acknowledged operations, key by key. */
 import { at, describe, type History } from '../history/history.js';
 import { Guarantees } from '../history/guarantees.js';
-import { isWithin, keepWindows } from '../history/keeps.js';
+import { isWithin, keepWindows, predatesKeptSide } from '../history/keeps.js';
 import { Knowledge } from '../history/knowledge.js';
 import type { Operation, Settled } from '../history/records.js';
 
@@ -113,6 +113,7 @@ class FinalState {
   }
 
   private isGuaranteed(operation: Operation, t: number): boolean {
-    return this.guarantees.isGuaranteed(operation, t) && !isWithin(this.windows, operation.t0);
+    if (!this.guarantees.isGuaranteed(operation, t) || isWithin(this.windows, operation.t0)) return false;
+    return !predatesKeptSide(this.history, operation);
   }
 }

@@ -66,6 +66,24 @@ describe('P3', () => {
     expect(alone().end(1, 4).begin(1, 6, 2).settle(10, ['1.2', '2.1', '3.1'], {}).by('p3')).toEqual([]);
   });
 
+  it('allows the loss of a local write from before the cut only if the whole kept side has restarted', () => {
+    const lost = (restarted: readonly number[], kept: string) => {
+      const history = new HistoryBuilder()
+        .write('1.1', 'a', 'v1', 2, { ack: 'local' })
+        .apart(3, [1, 2], [1, 3]);
+      for (const host of restarted) history.end(host, 4).begin(host, 5, 2);
+      const nodes = [1, 2, 3].map((host) => `${host}.${restarted.includes(host) ? 2 : 1}`);
+      return history
+        .cut(7)
+        .choose(8, kept, [['n1'], ['n2', 'n3']])
+        .settle(10, nodes, {})
+        .by('p3');
+    };
+    expect(lost([2, 3], 'n2')).toEqual([]);
+    expect(lost([2], 'n2')).toHaveLength(1);
+    expect(lost([2, 3], 'n1')).toHaveLength(1);
+  });
+
   it('is violated by a partition that never ends', () => {
     const told = () =>
       new HistoryBuilder()

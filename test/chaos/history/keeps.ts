@@ -3,7 +3,7 @@
  * choice until all nodes were together again.
  */
 import type { History } from './history.js';
-import type { Choice } from './records.js';
+import type { Choice, Operation } from './records.js';
 
 export interface KeepWindow {
   readonly from: number;
@@ -35,4 +35,19 @@ export function keepWindows(history: History): readonly KeepWindow[] {
 
 export function isWithin(windows: readonly KeepWindow[], t: number): boolean {
   return windows.some(({ from, to }) => t >= from && t <= to);
+}
+
+/**
+ * A `local` write is guaranteed only on its node until the cluster has settled. It may be lost if a `keep`
+ * chose a side on which every process started after the write.
+ */
+export function predatesKeptSide(history: History, { ack, t0 }: Operation): boolean {
+  if (ack !== 'local') return false;
+  const settledAt = history.of('settled').find(({ healedAt }) => healedAt > t0)?.equalAt ?? Infinity;
+  return history.of('choice').some((choice) => {
+    if (choice.choose !== 'keep' || !mayCount(choice) || choice.t0 > settledAt) return false;
+    const started = history.of('began').filter(({ t }) => t > t0 && t < choice.t0);
+    const kept = choice.sides.find((side) => side.some((name) => name === choice.side));
+    return kept?.every((name) => started.some((node) => node.name === name)) === true;
+  });
 }
