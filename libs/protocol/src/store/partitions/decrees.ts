@@ -138,6 +138,13 @@ export class Decrees {
     return [...this.known].every(([id, { state }]) => peer.decrees.get(id) === state);
   }
 
+  /** Whether one of the two has yet to learn or execute a decree that this node knows. */
+  isUnfinished(peer: Peer): boolean {
+    return [...this.known].some(
+      ([id, { state }]) => state === 'pending' || (peer.decrees.get(id) ?? 'pending') === 'pending',
+    );
+  }
+
   /** Decrees that one of the two has applied and the other has cancelled. Only a merge can reunite these replicas. */
   contradicting(peer: Peer): string[] {
     return [...this.known].flatMap(([id, { state }]) => {

@@ -151,7 +151,8 @@ export class Relations {
     // A joining node with a source keeps the states of that source.
     const isFree = joining === 2 && !this.hasSide(peer, false);
     if (!isManual || isFree) for (const id of opposite) this.decrees.cancel(id);
-    return joining === 0 && opposite.length > 0;
+    // After a later `keep`, one of the two takes over the states of the other.
+    return joining === 0 && opposite.length > 0 && !this.decrees.isUnfinished(peer);
   }
 
   /** Whether this joining node had a source before this clock. */
