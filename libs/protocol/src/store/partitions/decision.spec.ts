@@ -26,6 +26,18 @@ function when(
 }
 
 describe('a choice (P4)', () => {
+  it('says that it may still take effect if the answer of the leader is lost', () => {
+    const { fleet } = metAgain([3, 2]);
+    fleet.letThrough = ({ type }) => type !== 'chosen';
+    choose(fleet, fleet.at(1), fleet.at(3), keep(fleet.at(0)));
+    fleet.run(7_000);
+    expect(allShown(fleet)).toEqual(['0']);
+    expect(fleet.at(1).effects.findLast(({ type }) => type === 'failed')).toMatchObject({
+      code: 'CLUSTER_QUORUM_UNAVAILABLE',
+      reason: expect.stringContaining('may still take effect'),
+    });
+  });
+
   it('is rejected without a leader, and changes nothing', () => {
     const { fleet } = metAgain([3, 2]);
     fleet.lead(undefined, 2);

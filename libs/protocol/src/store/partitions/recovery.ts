@@ -143,7 +143,8 @@ export class Recovery {
     const { mono } = this.core.now;
     this.merge(this.partitions.separated.equal());
     this.decision.tick();
-    for (const [request, { until }] of this.asked) if (until <= mono) this.answered(request, NO_LEADER);
+    // The leader may have decided a request that it has not answered.
+    for (const [request, { until }] of this.asked) if (until <= mono) this.answered(request, UNDECIDED);
   }
 
   list(): KnownDecree[] {
