@@ -113,7 +113,9 @@ class FinalState {
   }
 
   private isGuaranteed(operation: Operation, t: number): boolean {
-    if (!this.guarantees.isGuaranteed(operation, t) || isWithin(this.windows, operation.t0)) return false;
+    if (!this.guarantees.isGuaranteed(operation, t)) return false;
+    // An operation that was in progress when the sides parted may have reached only one of them.
+    if (isWithin(this.windows, operation.t0) || isWithin(this.windows, operation.t1)) return false;
     return !predatesKeptSide(this.history, operation);
   }
 }
