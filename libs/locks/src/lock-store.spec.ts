@@ -15,7 +15,8 @@ describe('a lock store', () => {
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
-      options: { store: { writeTimeoutMs: 2_000 } },
+      // A pause of the process that outlasts the lease makes the outcome of a pending call unknown.
+      options: { leadership: { leaseMs: 10_000, stallMs: 10_000 }, membership: { suspicionMs: 10_000 } },
       module: (node) => ({ imports: [node], providers: [ClusterLockStore] }),
     });
     await eventually('the stores are ready', () => cluster.nodes.every(({ store }) => store.ready));
