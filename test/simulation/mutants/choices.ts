@@ -34,6 +34,16 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     from: 3,
   },
   {
+    fault: 'a disagreement about an earlier choice separates the sides during the next one',
+    breaks: ['P4'],
+    file: 'store/partitions/relations.js',
+    find: ' && !this.decrees.isUnfinished(peer)',
+    replace: '',
+    scenarios: ['secondChoice'],
+    options: ['--strict'],
+    from: 3,
+  },
+  {
     fault: 'a choice voids writes that the kept side has',
     breaks: ['P4', 'S2'],
     file: 'store/partitions/create-decree.js',

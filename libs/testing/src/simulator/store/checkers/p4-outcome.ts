@@ -1,6 +1,6 @@
 /**
  * P4: after any choices, all nodes finally show the entries of one side, or the merged entries of several sides. No other entries
- * may be missing.
+ * may be missing. Without a new fault, no partition follows a choice.
  */
 import type { ReplicaNews } from '@nest-cluster/core/internal';
 import type { Choice } from '@nest-cluster/protocol';
@@ -25,6 +25,7 @@ export class Outcomes implements StoreChecker {
   private sides: readonly Side[] = [];
   private readonly requests = new Map<number, string>();
   private lastId = FIRST_ID;
+  private isEndExpected = false;
   private acknowledged: { readonly choice: string; readonly at: number } | undefined;
 
   constructor(private readonly fleet: StoreFleet) {}
@@ -37,6 +38,11 @@ export class Outcomes implements StoreChecker {
     });
   }
 
+  /** Called before a choice, when all faults have ended. */
+  expectEnd(): void {
+    this.isEndExpected = true;
+  }
+
   /** Choices of a scenario, made at almost the same time. At most one of two different ones may be acknowledged. Returns a call id. */
   request(choice: Choice): number {
     this.requests.set(--this.lastId, JSON.stringify(choice));
@@ -44,6 +50,8 @@ export class Outcomes implements StoreChecker {
   }
 
   effect(node: StoreNode, news: ReplicaNews): void {
+    if (this.isEndExpected && news.type === 'partitionDetected')
+      this.fleet.violate('P4', `${node.name} detected a partition after a choice, without a new fault`);
     const choice = news.type === 'acked' ? this.requests.get(news.id) : undefined;
     if (choice === undefined) return;
     const { now } = this.fleet.world.scheduler;
@@ -60,6 +68,7 @@ export class Outcomes implements StoreChecker {
     this.sides = [];
     this.requests.clear();
     this.acknowledged = undefined;
+    this.isEndExpected = false;
   }
 
   converged(): void {

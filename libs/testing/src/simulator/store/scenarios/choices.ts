@@ -104,6 +104,7 @@ export const threeSides = (
 ): Scenario =>
   manual('threeSides', fleet, clients, outcomes, weight, 3, function* (world, sides) {
     const [told] = pickTwo(world, sides);
+    outcomes.expectEnd();
     choose(fleet, told, keeping(world, sides));
     yield between(world, 0, 6_000);
   });
@@ -155,7 +156,7 @@ export function manual(
         outcomes.expect(parted.sides);
         yield* meet(world, fleet, parted.sides);
         yield* operations(world, parted.sides);
-        yield* chooseUntilOver(world, fleet);
+        yield* chooseUntilOver(fleet, outcomes);
       }
       fleet.living[0]?.feed({ type: 'recovery', mode: 'automatic' });
       yield 500;
@@ -188,13 +189,15 @@ export function* untilAll(fleet: StoreFleet, holds: (node: StoreNode) => boolean
 }
 
 /** Nodes with a waiting partition choose until none is left. Fails after too many choices. */
-function* chooseUntilOver(world: World, fleet: StoreFleet): Wait {
+function* chooseUntilOver(fleet: StoreFleet, outcomes: Outcomes): Wait {
   const isOver = (): boolean => fleet.living.every((node) => node.ready && !isWaiting(node));
   for (let round = 0; round < CHOICES_MAX; round++) {
     for (let waited = 0; !isOver() && waited < CHOICE_MS_MAX; waited += POLL_MS) yield POLL_MS;
     if (isOver()) return;
     const told = fleet.living.find((node) => isWaiting(node) && node.isResponsive);
-    if (told !== undefined) choose(fleet, told, { kind: 'merge' });
+    if (told === undefined) continue;
+    outcomes.expectEnd();
+    choose(fleet, told, { kind: 'merge' });
   }
   const stuck = fleet.living.find((node) => !node.ready || isWaiting(node));
   fleet.violate(

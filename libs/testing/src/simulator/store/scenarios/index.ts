@@ -7,6 +7,7 @@ import { contradiction, keepSteps, rollingRestart, successor, threeSides } from 
 import { lateLeader, restartsOnBothSides } from './interruptions.js';
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
+import { secondChoice } from './second-choice.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
 import { thirdSideLater } from './third-side.js';
 import {
@@ -48,5 +49,6 @@ export function storeScenarios(
     rollingRestart(fleet, clients, outcomes, weight),
     lateLeader(fleet, clients, outcomes, apart, weight / 2),
     restartsOnBothSides(fleet, clients, outcomes, weight / 2),
+    secondChoice(fleet, clients, outcomes, weight / 2),
   ];
 }
