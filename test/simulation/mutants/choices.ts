@@ -44,6 +44,16 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     from: 3,
   },
   {
+    fault: 'a node of the kept side replaces its store if it has void dots',
+    breaks: ['P4'],
+    file: 'store/parts.js',
+    find: "role === 'dropped' || core.phase",
+    replace: 'isOnListedSide || core.phase',
+    scenarios: ['keepAfterShortCut'],
+    options: ['--strict'],
+    from: 3,
+  },
+  {
     fault: 'a choice voids writes that the kept side has',
     breaks: ['P4', 'S2'],
     file: 'store/partitions/create-decree.js',

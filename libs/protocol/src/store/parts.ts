@@ -9,6 +9,7 @@ import { incarnationsOf, isOnOne, oppositeOf, type Learned } from './partitions/
 import { DryRun } from './partitions/dry-run.js';
 import { Partitions } from './partitions/partitions.js';
 import { Recovery } from './partitions/recovery.js';
+import type { Role } from './partitions/role.js';
 import { SideMarks } from './partitions/side-marks.js';
 import { Replacing } from './partitions/replacing.js';
 import { swapChanges } from './partitions/swap-changes.js';
@@ -59,7 +60,7 @@ export class Parts {
     this.marks = new SideMarks(core, () => this.recovery.mode === 'manual');
     this.partitions = new Partitions(core, this.marks, (peer) => this.admitted(peer));
     this.recovery = new Recovery(core, this.partitions, this.marks, {
-      decreed: (record, isOnListedSide) => this.decreed(record, isOnListedSide),
+      decreed: (record, role) => this.decreed(record, role),
       restart: () => this.restartJoin(),
       ask: (peer) => this.clocks.sendClock([peer], true),
     });
@@ -147,11 +148,12 @@ export class Parts {
     this.partitions.ended(peer);
   }
 
-  private decreed(record: Learned, isOnListedSide: boolean): void {
+  private decreed(record: Learned, role: Role): void {
     const { core } = this;
+    const isOnListedSide = role !== 'third';
     const opposite = oppositeOf(record.decree.sides, core);
     // A joining node is on no side. It discards any partial copy with void dots.
-    const state = this.recovery.decrees.add(record, isOnListedSide || core.phase === 'joining');
+    const state = this.recovery.decrees.add(record, role === 'dropped' || core.phase === 'joining');
     const isRestarting = state === 'pending' && core.phase === 'joining';
     if (isRestarting || (state === 'applied' && isOnListedSide))
       this.partitions.carriedOut(opposite, NOTHING);

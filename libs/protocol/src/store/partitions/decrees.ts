@@ -8,7 +8,7 @@
  *   applied                                                         cancelled
  *   cancelled
  *
- * A node with void dots cancels a decree at once if it is on a third side, or if it has replicated with another node since the
+ * A node with void dots cancels a decree at once if its side is not dropped, or if it has replicated with another node since the
  * decision. These nodes may have acknowledged quorum writes, for example together with restarted voters (S2). The age of a decree
  * counts the time that nodes have held it, and their pauses before they read it. It does not count the time on the network, so a
  * decree that is forwarded at once has the age 0.
@@ -71,10 +71,10 @@ export class Decrees {
    * Adds a `keep` and forgets the oldest one above the limit. A node that never learned of a forgotten decree is merged (P4).
    * The order of age is the same on all nodes. Otherwise nodes would send each other forgotten decrees forever.
    */
-  add({ decree, ageMs, waitedMs }: Learned, isOnListedSide: boolean): DecreeState {
+  add({ decree, ageMs, waitedMs }: Learned, isDropped: boolean): DecreeState {
     const { now, replicatedAt } = this.core;
     // This node has acknowledged nothing during a pause of its own, but others may have.
-    const mayDrop = isOnListedSide && replicatedAt <= now.mono - ageMs;
+    const mayDrop = isDropped && replicatedAt <= now.mono - ageMs;
     const state = !this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled';
     this.known.set(decree.id, { decree, learnedAt: now, ageMs: ageMs + waitedMs, state });
     const oldest = this.oldest();

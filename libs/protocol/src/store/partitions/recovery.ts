@@ -21,6 +21,7 @@ import { wallOf } from '../state/hybrid-time.js';
 import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
 import { Relations, type JoinListener } from './relations.js';
+import { roleIn, type Role } from './role.js';
 import type { SideMarks } from './side-marks.js';
 
 interface Asked {
@@ -29,8 +30,8 @@ interface Asked {
 }
 
 export interface RecoveryListener extends JoinListener {
-  /** Called for each new `keep`. `isOnListedSide`: this node is on one of its sides. */
-  decreed(record: Learned, isOnListedSide: boolean): void;
+  /** Called for each new `keep`. */
+  decreed(record: Learned, role: Role): void;
 }
 
 export class Recovery {
@@ -161,27 +162,17 @@ export class Recovery {
     this.records.decided(decree);
     this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + waitedMs) });
     if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
-    else this.listener.decreed(learned, this.isOnListedSide(decree));
+    else this.listener.decreed(learned, roleIn(decree, this.core));
   }
 
   private carryOutMerge(decree: Decree): void {
     // The merge replaces an earlier `keep` between the same sides.
     this.decrees.cancelBetween(decree.sides);
-    if (!this.isOnListedSide(decree)) return;
+    if (roleIn(decree, this.core) === 'third') return;
     const listed = incarnationsOf(decree.sides);
     const others = this.core.peers.where((peer) => isOnOne(listed, peer));
     for (const peer of others) peer.mergedAt = this.core.now.mono;
     this.merge(others.filter(({ relation }) => relation === 'apart'));
-  }
-
-  /** Whether this node is on one of the sides. A third side ignores the decree and waits for its own choice. */
-  private isOnListedSide({ sides }: Decree): boolean {
-    const { config, peers } = this.core;
-    const peersHere = peers
-      .where(({ relation }) => relation === 'together')
-      .map(({ node }) => node.incarnation);
-    const listed = incarnationsOf(sides);
-    return [config.self.incarnation, ...peersHere].some((incarnation) => listed.has(incarnation));
   }
 
   private merge(peers: readonly Peer[]): void {

@@ -8,6 +8,7 @@ import { lateLeader, restartsOnBothSides } from './interruptions.js';
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
 import { secondChoice } from './second-choice.js';
+import { keepAfterShortCut } from './short-cut.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
 import { thirdSideLater } from './third-side.js';
 import {
@@ -50,5 +51,6 @@ export function storeScenarios(
     lateLeader(fleet, clients, outcomes, apart, weight / 2),
     restartsOnBothSides(fleet, clients, outcomes, weight / 2),
     secondChoice(fleet, clients, outcomes, weight / 2),
+    keepAfterShortCut(fleet, clients, weight / 2),
   ];
 }

@@ -1,0 +1,76 @@
+/** Manual recovery: a cut ends while only some nodes have noticed it. The others replicate with both sides (P4). */
+import { slow } from '../../faults.js';
+import { between, shuffledProcesses, type Scenario } from '../../scenario.js';
+import { pick } from '../../settings.js';
+import type { World } from '../../world.js';
+import type { Clients } from '../clients.js';
+import type { StoreFleet } from '../fleet.js';
+import { choose, untilAll } from './choices.js';
+import { cutInto, divide } from './groups.js';
+import { isQuiet, isWaiting, waitingAt } from './partitions.js';
+
+type Wait = Generator<number, void, void>;
+
+const POLL_MS = 5;
+const NOTICED_MS_MAX = 15_000;
+/** Pending writes of the clients are complete after this time. */
+const QUIET_MS = 8_000;
+/** Longer than a decision. */
+const CHOICE_MS = 8_000;
+
+/** All nodes write before and during the `keep`. No node of the kept side may replace its store. */
+export const keepAfterShortCut = (fleet: StoreFleet, clients: Clients, weight: number): Scenario => ({
+  name: 'keepAfterShortCut',
+  weight,
+  applies: isQuiet(fleet),
+  *run(world) {
+    fleet.living[0]?.feed({ type: 'recovery', mode: 'manual' });
+    clients.stop();
+    yield QUIET_MS;
+    yield* cutUntilNoticed(world, fleet);
+    yield* write(world, fleet, 20, 100);
+    for (const from of fleet.living)
+      for (const to of fleet.living)
+        if (world.random() < 0.3) slow(world, from.process, to.process, between(world, 1, 100));
+    yield* write(world, fleet, 5, 4);
+    yield* keepOneSide(world, fleet);
+    world.conditions.clear();
+    fleet.living[0]?.feed({ type: 'recovery', mode: 'automatic' });
+    yield* untilAll(fleet, (node) => !isWaiting(node), 'automatic recovery does not end a partition');
+  },
+});
+
+function* cutUntilNoticed(world: World, fleet: StoreFleet): Wait {
+  const { living } = fleet;
+  const isNoticed = (): boolean =>
+    living.some((node) =>
+      living.some((other) => other !== node && !world.viewOf(node.process).sees(other.info)),
+    );
+  cutInto(world, divide(shuffledProcesses(world), 2));
+  for (let waited = 0; !isNoticed() && waited < NOTICED_MS_MAX; waited += POLL_MS) yield POLL_MS;
+  world.conditions.clear();
+  world.disturbed('a short cut ends');
+}
+
+function* keepOneSide(world: World, fleet: StoreFleet): Wait {
+  const told = fleet.living.find(isWaiting);
+  if (told === undefined) return;
+  const { nodes: listed = [] } = pick(waitingAt(told)?.sides ?? [], world.random);
+  const kept = fleet.living.filter(({ info }) => listed.some((one) => one.incarnation === info.incarnation));
+  const [first] = kept;
+  if (first === undefined) return;
+  const drops = kept.map((node) => node.drops);
+  choose(fleet, told, { kind: 'keep', side: first.info.incarnation });
+  yield* write(world, fleet, 10, 4);
+  yield CHOICE_MS;
+  const replaced = kept.find((node, index) => node.drops !== drops[index]);
+  if (replaced !== undefined) fleet.violate('P4', `${replaced.name} of the kept side replaced its store`);
+}
+
+/** These keys belong to no phase, because the writes of one side may be dropped. */
+function* write(world: World, fleet: StoreFleet, rounds: number, pauseMs: number): Wait {
+  for (let round = 0; round < rounds; round++) {
+    for (const node of fleet.living) fleet.ask(node, 'write', `busy-${node.name}`, 'local');
+    yield between(world, 1, 2 * pauseMs);
+  }
+}
