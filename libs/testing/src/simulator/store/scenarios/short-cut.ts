@@ -55,7 +55,7 @@ function* cutUntilNoticed(world: World, fleet: StoreFleet): Wait {
 function* keepOneSide(world: World, fleet: StoreFleet): Wait {
   const told = fleet.living.find(isWaiting);
   if (told === undefined) return;
-  const { nodes: listed = [] } = pick(waitingAt(told)?.sides ?? [], world.random);
+  const listed = pick(waitingAt(told)?.sides ?? [], world.random).nodes;
   const kept = fleet.living.filter(({ info }) => listed.some((one) => one.incarnation === info.incarnation));
   const [first] = kept;
   if (first === undefined) return;
