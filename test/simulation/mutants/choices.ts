@@ -54,6 +54,16 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     from: 3,
   },
   {
+    fault: 'a node replaces its store with a copy that lacks writes of the kept side',
+    breaks: ['S2'],
+    file: 'store/partitions/replacing.js',
+    find: 'known(old, replica) > known(copy, replica)',
+    replace: 'false',
+    scenarios: ['keepAfterShortCut'],
+    options: ['--strict'],
+    from: 3,
+  },
+  {
     fault: 'a choice voids writes that the kept side has',
     breaks: ['P4', 'S2'],
     file: 'store/partitions/create-decree.js',

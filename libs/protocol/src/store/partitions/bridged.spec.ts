@@ -33,4 +33,19 @@ describe('a `keep` while nodes of the kept side replicate with the other side (P
     toAutomatic(fleet);
     expect(fleet.alive.map((site) => fleet.get(site, 'kept'))).toEqual(Array(5).fill('v'));
   });
+
+  it('keeps a write of the kept side on the dropped node that acknowledged it', () => {
+    const fleet = bridged(1);
+    const [writer, dropped] = [fleet.at(2), fleet.at(4)];
+    fleet.letThrough = (_message, from, to) => from !== writer || [fleet.at(3), dropped].includes(to);
+    const id = fleet.set(writer, 'kept', 'v');
+    fleet.set(dropped, 'busy', 'last', 'local');
+    fleet.run(20);
+    expect(writer.effects).toContainEqual({ type: 'acked', id });
+    expect(choose(fleet, fleet.at(0), dropped, keep(fleet.at(0)))).toBeDefined();
+    fleet.run(200);
+    for (const site of [writer, fleet.at(3)]) fleet.crash(site);
+    toAutomatic(fleet);
+    expect(fleet.alive.map((site) => fleet.get(site, 'kept'))).toEqual(Array(3).fill('v'));
+  });
 });

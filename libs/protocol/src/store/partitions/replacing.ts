@@ -1,7 +1,8 @@
 /**
  * Replaces the store of a node whose side was not kept (P4). The node copies the kept side beside its own store, as a new
  * replica, and swaps the stores when the copy is complete. Until then it serves reads from the old store and rejects writes. If
- * the kept side becomes unreachable before that, the node cancels the decree and keeps the old store.
+ * the kept side becomes unreachable before that, the node cancels the decree and keeps the old store. It also cancels if
+ * the copy lacks writes of the kept side that the old store has. That happens after a short cut, while the sides are not fully apart.
  *
  *   state     kept side in reach   kept side out of reach   copy whole   down, or out of reach for `joinTimeoutMs`
  *   idle      copying              waiting                               idle (cancelled)
@@ -13,7 +14,9 @@ import type { Core } from '../core.js';
 import { bestSource, isLinked, type Peer } from '../replication/peers.js';
 import type { Decree } from '../message.js';
 import type { TransferReceiver } from '../replication/transfer-receiver.js';
+import type { Replica } from '../state/entry.js';
 import type { StoreState } from '../state/store-state.js';
+import { counterIn } from '../state/version-vector.js';
 import { changedKeys, type ChangedKeys, type KnownDots } from './changed-keys.js';
 import { incarnationsOf, isOnOne, sideOf, type Decrees } from './decrees.js';
 import type { SideMarks } from './side-marks.js';
@@ -75,6 +78,10 @@ export class Replacing {
     if (state.type !== 'copying' || state.source !== peer) return;
     const { options } = core;
     const old = core.state;
+    if (this.decrees.pending().some((decree) => lacksKeptWrites(state.target, old, decree))) {
+      this.decrees.change('pending', 'cancelled');
+      return this.cancelled();
+    }
     // Ticks do not reach the copy, and the swap reports every difference between the stores (S5).
     for (const { entries } of [old, state.target]) entries.expire(core.now.wall, Infinity);
     const dropped = changedKeys(old, knownTo(state.target, old), options.reportKeysMax);
@@ -125,6 +132,14 @@ export class Replacing {
       return kept.some(({ incarnation }) => sideOfPeer.includes(incarnation));
     });
   }
+}
+
+/** This node may be part of the quorum that acknowledged such a write (S2). */
+function lacksKeptWrites(copy: StoreState, old: StoreState, { choice, sides }: Decree): boolean {
+  const known = ({ knowledge, origins }: StoreState, replica: Replica): number =>
+    counterIn(knowledge.highest(), origins.of(replica).index);
+  const kept = choice.kind === 'keep' ? (sideOf(sides, choice.side) ?? []) : [];
+  return kept.some((replica) => known(old, replica) > known(copy, replica));
 }
 
 /** The dots that the new store knows, with the origin indexes of the old one. */

@@ -1,10 +1,11 @@
 /** Manual recovery: a cut ends while only some nodes have noticed it. The others replicate with both sides (P4). */
 import { slow } from '../../faults.js';
 import { between, shuffledProcesses, type Scenario } from '../../scenario.js';
-import { pick } from '../../settings.js';
+import { pick, quorumOf } from '../../settings.js';
 import type { World } from '../../world.js';
 import type { Clients } from '../clients.js';
 import type { StoreFleet } from '../fleet.js';
+import type { StoreNode } from '../store-node.js';
 import { choose, untilAll } from './choices.js';
 import { cutInto, divide } from './groups.js';
 import { isQuiet, isWaiting, waitingAt } from './partitions.js';
@@ -18,7 +19,7 @@ const QUIET_MS = 8_000;
 /** Longer than a decision. */
 const CHOICE_MS = 8_000;
 
-/** All nodes write before and during the `keep`. No node of the kept side may replace its store. */
+/** All nodes write before and during the `keep`. The kept side must keep its stores, and the copies of its writes. */
 export const keepAfterShortCut = (fleet: StoreFleet, clients: Clients, weight: number): Scenario => ({
   name: 'keepAfterShortCut',
   weight,
@@ -65,12 +66,34 @@ function* keepOneSide(world: World, fleet: StoreFleet): Wait {
   yield CHOICE_MS;
   const replaced = kept.find((node, index) => node.drops !== drops[index]);
   if (replaced !== undefined) fleet.violate('P4', `${replaced.name} of the kept side replaced its store`);
+  for (const node of kept) checkCopies(fleet, node);
+}
+
+/** A quorum still has the last acknowledged write of this node, or a later one (S2). */
+function checkCopies(fleet: StoreFleet, writer: StoreNode): void {
+  const key = keyOf(writer);
+  const writes = [...fleet.operations.byId.values()].filter((operation) => operation.key === key);
+  const last = writes.findLastIndex(({ state }) => state === 'acked');
+  if (last < 0) return;
+  const words = writes.slice(last).map(({ word }) => word);
+  const holders = fleet.living.filter((node) =>
+    fleet.visible(node, key).some((word) => words.includes(word)),
+  );
+  if (holders.length < quorumOf(fleet.world.settings))
+    fleet.violate(
+      'S2',
+      `only ${holders.length} nodes hold ${words[0]}, which ${writer.name} of the kept side acknowledged`,
+    );
 }
 
 /** These keys belong to no phase, because the writes of one side may be dropped. */
+function keyOf({ name }: StoreNode): string {
+  return `busy-${name}`;
+}
+
 function* write(world: World, fleet: StoreFleet, rounds: number, pauseMs: number): Wait {
   for (let round = 0; round < rounds; round++) {
-    for (const node of fleet.living) fleet.ask(node, 'write', `busy-${node.name}`, 'local');
+    for (const node of fleet.living) fleet.ask(node, 'write', keyOf(node), 'quorum');
     yield between(world, 1, 2 * pauseMs);
   }
 }
