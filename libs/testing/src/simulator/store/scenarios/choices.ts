@@ -16,6 +16,8 @@ import { isQuiet, isWaiting, part, sees, waitingAt } from './partitions.js';
 type Wait = Generator<number, void, void>;
 type NodeSides = readonly (readonly StoreNode[])[];
 
+/** Longer than the interval of clocks between nodes that differ. */
+export const SETTLE_MS = 6_000;
 const POLL_MS = 100;
 const MEET_MS_MAX = 40_000;
 /** Timeout of a choice before the next one, and the maximum number of choices. */

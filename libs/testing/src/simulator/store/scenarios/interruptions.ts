@@ -6,15 +6,13 @@ import type { ManualRecovery } from '../checkers/p4-manual.js';
 import type { Outcomes } from '../checkers/p4-outcome.js';
 import type { Clients } from '../clients.js';
 import type { StoreFleet } from '../fleet.js';
-import { choose, keep, leaderAfter, manual, untilAll } from './choices.js';
+import { choose, keep, leaderAfter, manual, untilAll, SETTLE_MS } from './choices.js';
 import { cutInto } from './groups.js';
 import { isWaiting } from './partitions.js';
 
 /** The reservations have expired after the first time. The leader continues after the second one. */
 const EXPIRED_MS = 12_000;
 const STOPPED_MS = 30_000;
-/** Longer than the interval of clocks between nodes that differ. */
-const SETTLE_MS = 6_000;
 
 /** The leader stops while it proposes a `merge`. The next leader decides a `keep`, which the old proposal must not undo. */
 export const lateLeader = (

@@ -8,7 +8,7 @@ import type { Outcomes } from '../checkers/p4-outcome.js';
 import type { Clients } from '../clients.js';
 import type { StoreFleet } from '../fleet.js';
 import type { StoreNode } from '../store-node.js';
-import { choose, keep, manual, untilAll } from './choices.js';
+import { choose, keep, manual, untilAll, SETTLE_MS } from './choices.js';
 import { cutInto } from './groups.js';
 import { isWaiting, sees } from './partitions.js';
 
@@ -17,8 +17,6 @@ type Side = readonly StoreNode[];
 
 /** A choice reaches all nodes within this time. */
 const CHOICE_MS = 2_000;
-/** Longer than the interval of clocks between nodes that differ. */
-const SETTLE_MS = 6_000;
 const WRITES = 40;
 
 /** The sides disagree about the first `keep` if one has applied it and the other has cancelled it. */

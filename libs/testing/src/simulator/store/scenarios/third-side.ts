@@ -4,14 +4,12 @@ import type { Outcomes } from '../checkers/p4-outcome.js';
 import type { Clients } from '../clients.js';
 import type { StoreFleet } from '../fleet.js';
 import type { StoreNode } from '../store-node.js';
-import { manual } from './choices.js';
+import { manual, SETTLE_MS } from './choices.js';
 import { cutInto } from './groups.js';
 import { sees } from './partitions.js';
 
 const POLL_MS = 100;
 const WAIT_MS_MAX = 40_000;
-/** Longer than the interval of clocks between nodes that differ. */
-const SETTLE_MS = 6_000;
 
 /** The separated node writes. No node may list it on one side with others, because a dry run asks only one node of a side. */
 export const thirdSideLater = (
