@@ -143,6 +143,7 @@ export class Recovery {
   tick(): void {
     const { mono } = this.core.now;
     this.merge(this.partitions.separated.equal());
+    this.merge(this.partitions.separated.bridged());
     this.decision.tick();
     // The leader may have decided a request that it has not answered.
     for (const [request, { until }] of this.asked) if (until <= mono) this.answered(request, UNDECIDED);

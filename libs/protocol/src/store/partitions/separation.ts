@@ -1,7 +1,7 @@
 /**
  * Tracks the nodes on this node's side, and the nodes that it is separated from (P1).
  */
-import type { Incarnation, NodeName } from '../../node.js';
+import type { Incarnation, NodeInfo, NodeName } from '../../node.js';
 import type { Core } from '../core.js';
 import { isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
@@ -82,6 +82,22 @@ export class Separation {
   }
 
   /**
+   * Peers that are apart, although other nodes replicate with both. That happens if only some nodes noticed a cut. There are no two
+   * sides to choose from, and a `keep` could drop writes that nodes of both sides have acknowledged together (P4, S2).
+   */
+  bridged(): Peer[] {
+    const { peers, phase, config } = this.core;
+    if (!hasMark(config.self, phase)) return [];
+    return peers.where(
+      (peer) =>
+        peer.relation === 'apart' &&
+        isLinked(peer) &&
+        hasMark(peer.node, peer.phase) &&
+        this.marks.isBridged(peer.marks),
+    );
+  }
+
+  /**
    * The nodes on this node's side, seen from a peer that was apart from `others`. After a pause, this node may not have noticed
    * yet that some nodes are on the peer's side. The peer was not apart from those.
    */
@@ -106,4 +122,9 @@ export class Separation {
     const oldest = [...lost.keys()].find((each) => this.core.peers.get(each) === undefined);
     if (oldest !== undefined) lost.delete(oldest);
   }
+}
+
+/** Whether the node raises its mark when it is separated. Both nodes must, or only one of them would merge. */
+function hasMark({ role }: NodeInfo, phase: Peer['phase']): boolean {
+  return phase === 'ready' && role !== 'observer';
 }

@@ -74,6 +74,19 @@ export class SideMarks {
     );
   }
 
+  /**
+   * Whether a peer has the same marks, including this node's own. This node raised its mark when it was separated from the peer, so
+   * other nodes have connected the two since.
+   */
+  isBridged(theirs: readonly Mark[]): boolean {
+    const counts = countsOf(theirs);
+    return (
+      counts.has(this.core.self.name) &&
+      counts.size === this.marks.size &&
+      this.list().every(({ name, count }) => counts.get(name) === count)
+    );
+  }
+
   private hasUnknown(marks: readonly Mark[], others: readonly Mark[]): boolean {
     const [counts, forgotten] = [countsOf(others), this.forgottenUpTo(others)];
     return marks.some(({ name, stable }) => stable > (counts.get(name) ?? forgotten));

@@ -8,7 +8,7 @@ import { lateLeader, restartsOnBothSides } from './interruptions.js';
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
 import { secondChoice } from './second-choice.js';
-import { keepAfterShortCut } from './short-cut.js';
+import { keepAfterShortCut, shortCut } from './short-cut.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
 import { thirdSideLater } from './third-side.js';
 import {
@@ -52,5 +52,6 @@ export function storeScenarios(
     restartsOnBothSides(fleet, clients, outcomes, weight / 2),
     secondChoice(fleet, clients, outcomes, weight / 2),
     keepAfterShortCut(fleet, clients, weight / 2),
+    shortCut(fleet, clients, weight / 2),
   ];
 }

@@ -1,4 +1,5 @@
 /** Manual recovery: a cut ends while only some nodes have noticed it. The others replicate with both sides (P4). */
+import type { Replica } from '@nest-cluster/protocol';
 import { slow } from '../../faults.js';
 import { between, shuffledProcesses, type Scenario } from '../../scenario.js';
 import { pick, quorumOf } from '../../settings.js';
@@ -19,27 +20,72 @@ const QUIET_MS = 8_000;
 /** Longer than a decision. */
 const CHOICE_MS = 8_000;
 
-/** All nodes write before and during the `keep`. The kept side must keep its stores, and the copies of its writes. */
-export const keepAfterShortCut = (fleet: StoreFleet, clients: Clients, weight: number): Scenario => ({
-  name: 'keepAfterShortCut',
-  weight,
-  applies: isQuiet(fleet),
-  *run(world) {
-    fleet.living[0]?.feed({ type: 'recovery', mode: 'manual' });
-    clients.stop();
-    yield QUIET_MS;
-    yield* cutUntilNoticed(world, fleet);
+/** All nodes keep writing, and no choice is made. The sides must merge by themselves, or exchange nothing. */
+export const shortCut = (fleet: StoreFleet, clients: Clients, weight: number): Scenario =>
+  afterShortCut('shortCut', fleet, clients, weight, function* (world) {
+    yield* write(world, fleet, 80, 100);
+    const waiting = fleet.living.flatMap((node) =>
+      othersOf(fleet, node).map((other) => ({ node, other, before: shown(node, other) })),
+    );
     yield* write(world, fleet, 20, 100);
+    const crossed = waiting.find(({ node, other, before }) => shown(node, other) !== before);
+    if (crossed !== undefined)
+      fleet.violate(
+        'P4',
+        `${crossed.node.name} waits for a choice, but gets the writes of ${crossed.other.name} on the other side`,
+      );
+
+    function shown(node: StoreNode, writer: StoreNode): string {
+      return fleet.visible(node, keyOf(writer)).join();
+    }
+  });
+
+/** All nodes write before and during the `keep`. The kept side must keep its stores, and the copies of its writes. */
+export const keepAfterShortCut = (fleet: StoreFleet, clients: Clients, weight: number): Scenario =>
+  afterShortCut('keepAfterShortCut', fleet, clients, weight, function* (world) {
+    // The choice must come before the sides merge by themselves.
+    for (let round = 0; round < 40 && !fleet.living.some(isWaiting); round++)
+      yield* write(world, fleet, 1, 50);
+    yield* write(world, fleet, between(world, 0, 6), 50);
     for (const from of fleet.living)
       for (const to of fleet.living)
         if (world.random() < 0.3) slow(world, from.process, to.process, between(world, 1, 100));
     yield* write(world, fleet, 5, 4);
     yield* keepOneSide(world, fleet);
-    world.conditions.clear();
-    fleet.living[0]?.feed({ type: 'recovery', mode: 'automatic' });
-    yield* untilAll(fleet, (node) => !isWaiting(node), 'automatic recovery does not end a partition');
-  },
-});
+  });
+
+function afterShortCut(
+  name: string,
+  fleet: StoreFleet,
+  clients: Clients,
+  weight: number,
+  operations: (world: World) => Wait,
+): Scenario {
+  return {
+    name,
+    weight,
+    applies: isQuiet(fleet),
+    *run(world) {
+      fleet.living[0]?.feed({ type: 'recovery', mode: 'manual' });
+      clients.stop();
+      yield QUIET_MS;
+      yield* cutUntilNoticed(world, fleet);
+      yield* operations(world);
+      world.conditions.clear();
+      fleet.living[0]?.feed({ type: 'recovery', mode: 'automatic' });
+      yield* untilAll(fleet, (node) => !isWaiting(node), 'automatic recovery does not end a partition');
+    },
+  };
+}
+
+/** The nodes on the other side of the node's waiting partition. */
+function othersOf(fleet: StoreFleet, node: StoreNode): StoreNode[] {
+  return livingOf(fleet, waitingAt(node)?.sides[1]?.nodes);
+}
+
+function livingOf(fleet: StoreFleet, listed: readonly Replica[] = []): StoreNode[] {
+  return fleet.living.filter(({ info }) => listed.some((one) => one.incarnation === info.incarnation));
+}
 
 function* cutUntilNoticed(world: World, fleet: StoreFleet): Wait {
   const { living } = fleet;
