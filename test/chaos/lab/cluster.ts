@@ -18,8 +18,8 @@ export interface ClusterSettings {
   readonly main: string;
   /** Folder for logs, clocks and the history. */
   readonly folder: string;
-  /** Environment variables that override the profile. */
-  readonly env?: Readonly<Record<string, string>>;
+  /** Environment variables of a host that override the profile. */
+  readonly env?: ((host: number) => Readonly<Record<string, string>>) | undefined;
 }
 
 export class ChaosCluster {
@@ -132,7 +132,7 @@ export class ChaosCluster {
   }
 
   private environment(host: number): Record<string, string> {
-    const { profile, env = {} } = this.settings;
+    const { profile, env } = this.settings;
     const address = this.network.addressOf(host);
     const named = {
       CLUSTER_STRATEGY: 'static',
@@ -150,7 +150,7 @@ export class ChaosCluster {
       CLUSTER_MINORITY: profile.minority,
       ...(profile.voters === 'named' ? named : found),
       ...(profile.voters === 'size' ? { CLUSTER_SIZE: String(profile.hosts) } : {}),
-      ...env,
+      ...env?.(host),
     };
   }
 }

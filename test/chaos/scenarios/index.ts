@@ -10,6 +10,7 @@ import {
 import { clockBehind, cutDuringCopy } from './joins.js';
 import { deletesOnThreeSides, renamedRestarts, rollingRestartInCut, sideRestartedInCut } from './restarts.js';
 import type { Scenario } from './scenario.js';
+import { shortCut } from './short-cut.js';
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'side-restarted-in-cut': sideRestartedInCut,
@@ -22,6 +23,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'restart-while-waiting': restartWhileWaiting,
   'restarts-on-both-sides': restartsOnBothSides,
   'three-sides': threeSides,
+  'short-cut': shortCut,
   'renamed-restarts': renamedRestarts,
   'clock-behind': clockBehind,
   'cut-during-copy': cutDuringCopy,

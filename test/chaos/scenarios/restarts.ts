@@ -72,7 +72,7 @@ export const deletesOnThreeSides: Scenario = {
 export const renamedRestarts: Scenario = {
   title: 'L1: with only `size`, there is one leader although processes return with new names',
   profile: { hosts: 5, voters: 'size' },
-  env: { CLUSTER_LEASE_MS: '30000', CLUSTER_MEMBERSHIP_SUSPICION_MS: '5000' },
+  env: () => ({ CLUSTER_LEASE_MS: '30000', CLUSTER_MEMBERSHIP_SUSPICION_MS: '5000' }),
   tries: 3,
   isSettled: false,
   async run(cluster) {

@@ -26,7 +26,7 @@ export async function runScenario(
   const recorder = new Recorder(path);
   const profile = { ...DEFAULTS, ...scenario.profile };
   recorder.add({ type: 'setup', seed: 0, profile, what: scenario.title });
-  const cluster = new ChaosCluster(network, { profile, main, folder, env: scenario.env ?? {} }, recorder);
+  const cluster = new ChaosCluster(network, { profile, main, folder, env: scenario.env }, recorder);
   watch(cluster, recorder);
   const users = new StoreClients(cluster, recorder);
   const steps = new ScenarioCluster(cluster, users, recorder, print, attempt);

@@ -52,11 +52,17 @@ export class ScenarioCluster {
   async apart(...groups: readonly (readonly number[])[]): Promise<void> {
     for (const group of groups)
       for (const host of group)
-        await until(`host ${host} sees ${group.length}`, TIMEOUT_MS, async () => {
-          const { body } = await call(this.node(host), '/demo/status');
-          const nodes = (fieldOf(body, 'nodes') ?? []) as { up: boolean }[];
-          return nodes.filter(({ up }) => up).length === group.length;
-        });
+        await until(
+          `host ${host} sees ${group.length}`,
+          TIMEOUT_MS,
+          async () => (await this.upSeenBy(host)) === group.length,
+        );
+  }
+
+  async upSeenBy(host: number): Promise<number> {
+    const { body } = await call(this.node(host), '/demo/status');
+    const nodes = (fieldOf(body, 'nodes') ?? []) as { up: boolean }[];
+    return nodes.filter(({ up }) => up).length;
   }
 
   /** Waits until these hosts are connected and have the same store. */
