@@ -2,12 +2,13 @@
  * Disables rules one at a time, with the checkers that must detect each. Verifies that the chaos tests find
  * real bugs.
  */
+import { CHOICE_MUTANTS } from '../simulation/mutants/choices.js';
 import { LEADERSHIP_MUTANTS } from '../simulation/mutants/leadership.js';
 import type { Mutant } from '../simulation/mutants/mutant.js';
 import { STORE_MUTANTS } from '../simulation/mutants/store.js';
 import type { PlanSettings } from './nemesis/plan.js';
 
-const MUTANTS = [...LEADERSHIP_MUTANTS, ...STORE_MUTANTS] as const;
+const MUTANTS = [...LEADERSHIP_MUTANTS, ...STORE_MUTANTS, ...CHOICE_MUTANTS] as const;
 
 export interface ChaosMutant {
   /** Description of the bug, as in the simulator's list of mutants. */
@@ -47,6 +48,12 @@ export const CHAOS_MUTANTS: Readonly<Record<string, ChaosMutant>> = {
     fault: 'some changes are reported twice',
     rules: ['S6'],
     plan: { hosts: 3, phases: 1, faults: ['halves', 'restart'], profile: { recovery: 'automatic' } },
+    seedsMax: 3,
+  },
+  'merged-without-choice': {
+    fault: 'separated sides merge although their marks differ',
+    rules: ['P4'],
+    plan: { hosts: 3, phases: 2, faults: ['halves'], profile: { recovery: 'manual', minority: 'available' } },
     seedsMax: 3,
   },
 };

@@ -11,6 +11,7 @@ import { n6 } from './n6.js';
 import { p1 } from './p1.js';
 import { p2 } from './p2.js';
 import { p3 } from './p3.js';
+import { p4Apart } from './p4-apart.js';
 import { p4 } from './p4.js';
 import { s2 } from './s2.js';
 import { s3 } from './s3.js';
@@ -31,6 +32,7 @@ export const CHECKERS: Readonly<Record<string, Checker>> = {
   p2,
   p3,
   p4,
+  p4Apart,
   k1,
   x1,
   c1,

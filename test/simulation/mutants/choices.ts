@@ -1,7 +1,7 @@
 /** Mutants of manual recovery: decisions, void dots, and replaced stores (P4). Also of the quorum that starts a store (S7). */
 import type { Mutant } from './mutant.js';
 
-export const CHOICE_MUTANTS: readonly Mutant[] = [
+export const CHOICE_MUTANTS = [
   {
     fault: 'a node replaces its store before the copy of the kept side is complete',
     breaks: ['P3', 'P4', 'S2', 'S7'],
@@ -196,4 +196,4 @@ export const CHOICE_MUTANTS: readonly Mutant[] = [
     scenarios: ['restartsOnBothSides', 'rollingRestart'],
     options: ['--strict'],
   },
-];
+] as const satisfies readonly Mutant[];
