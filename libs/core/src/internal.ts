@@ -29,7 +29,7 @@ export {
   type Runtime,
 } from './ports/runtime.js';
 export { asError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
-export type { Transport, TransportListener } from './ports/transport.js';
+export type { CloseMode, Transport, TransportListener } from './ports/transport.js';
 // Drivers for the protocol's state machines.
 export {
   createControlPlane,

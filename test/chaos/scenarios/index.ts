@@ -10,7 +10,7 @@ import {
 import { clockBehind, cutDuringCopy } from './joins.js';
 import { deletesOnThreeSides, renamedRestarts, rollingRestartInCut, sideRestartedInCut } from './restarts.js';
 import type { Scenario } from './scenario.js';
-import { shortCut } from './short-cut.js';
+import { blockedAcrossCut, shortCut } from './short-cut.js';
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'side-restarted-in-cut': sideRestartedInCut,
@@ -24,6 +24,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'restarts-on-both-sides': restartsOnBothSides,
   'three-sides': threeSides,
   'short-cut': shortCut,
+  'blocked-across-cut': blockedAcrossCut,
   'renamed-restarts': renamedRestarts,
   'clock-behind': clockBehind,
   'cut-during-copy': cutDuringCopy,

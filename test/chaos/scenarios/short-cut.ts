@@ -1,4 +1,5 @@
-/** Manual recovery after a cut that only one node noticed (P4). */
+/** Manual recovery after a cut that some nodes did not notice in time (P4). */
+import { block } from '../clients/block.js';
 import { call } from '../clients/http.js';
 import { snapshotOf } from '../clients/snapshots.js';
 import { until, within } from '../until.js';
@@ -6,6 +7,10 @@ import type { Scenario } from './scenario.js';
 
 const TIMEOUT_MS = 30_000;
 const MERGED_WITHIN_MS = 10_000;
+/** Long enough for the next retransmission of TCP after the cut, in milliseconds. */
+const BLOCK_MS = 20_000;
+/** Time for a socket to close, or for a leaked write to spread, in milliseconds. */
+const GRACE_MS = 2_000;
 
 export const shortCut: Scenario = {
   title: 'P4: the sides merge without a choice if a node replicates with both',
@@ -32,5 +37,25 @@ export const shortCut: Scenario = {
         rule: 'P4',
         what: 'a partition waits although host 2 replicates with both sides',
       });
+  },
+};
+
+export const blockedAcrossCut: Scenario = {
+  title: 'P4: a node that is blocked during the whole cut receives no write of the other side',
+  profile: { hosts: 3, recovery: 'manual' },
+  isSettled: true,
+  async run(cluster) {
+    const mend = cluster.cut([1], [2, 3]);
+    await cluster.write(2, 'majority');
+    await cluster.write(1, 'minority', 'local');
+    const unblocked = await block(cluster.node(3), BLOCK_MS, cluster.recorder);
+    await cluster.apart([1]);
+    await until('host 2 declares host 1 down', TIMEOUT_MS, async () => (await cluster.upSeenBy(2)) === 2);
+    await cluster.hold(GRACE_MS);
+    mend();
+    await unblocked();
+    await cluster.waiting(3);
+    await cluster.hold(GRACE_MS);
+    for (const host of [2, 3]) await cluster.expectAbsent('P4', host, 'minority');
   },
 };

@@ -30,8 +30,8 @@ export interface Transport {
    * link.
    */
   send(to: Incarnation, frame: Uint8Array): void;
-  /** Flushes the queue, then closes the link. */
-  closeLink(incarnation: Incarnation): void;
+  /** Closes the link. The default mode is `flush`. */
+  closeLink(incarnation: Incarnation, mode?: CloseMode): void;
   /**
    * Marks a link as suspect. It stays until it is replaced by the next successful dial. Without the mark, a
    * dial never replaces a link.
@@ -109,3 +109,6 @@ export interface TransportCounters {
     readonly bytesOut: number;
   }[];
 }
+
+/** `flush` sends all queued frames first. `abort` discards them, including those that the kernel would retransmit. */
+export type CloseMode = 'flush' | 'abort';

@@ -2,6 +2,7 @@
  * Links between processes, with the behaviour of a kernel and TCP. A crash closes links if the kernel still
  * runs; otherwise nothing answers. Frames are bytes.
  */
+import type { CloseMode } from '@nest-cluster/core/internal';
 import type { Address, Incarnation } from '@nest-cluster/protocol';
 import type { Scheduler } from './scheduler.js';
 import type { Conditions } from './conditions.js';
@@ -12,6 +13,8 @@ import type { Endpoint } from './endpoint.js';
 interface Side {
   readonly peer: Endpoint;
   open: boolean;
+  /** The link was closed, and the kernel still retransmits its frames. */
+  isFlushing?: boolean;
   /** Arrival of the last frame. Later ones cannot overtake it, unless the network reorders them. */
   lastArrival: number;
   /** Latest arrival of all frames. The end of the link arrives after it. */
@@ -74,10 +77,12 @@ export class Network {
     if (this.conditions.duplicates()) this.carry(from, side, bytes);
   }
 
-  closeLink(from: Endpoint, to: Incarnation): void {
+  closeLink(from: Endpoint, to: Incarnation, mode: CloseMode): void {
     const side = this.sides.get(from.info.incarnation)?.get(to);
     if (!side?.open) return;
     side.open = false;
+    side.isFlushing = mode === 'flush';
+    if (mode === 'abort') side.held.length = 0;
     this.notifyClosed(from, side);
     this.scheduler.in(0, () => from.closed(to));
   }
@@ -93,8 +98,8 @@ export class Network {
 
   /** Breaks the link between two running processes, like a middlebox that drops its state. */
   reset(one: Endpoint, other: Endpoint): void {
-    this.closeLink(one, other.info.incarnation);
-    this.closeLink(other, one.info.incarnation);
+    this.closeLink(one, other.info.incarnation, 'abort');
+    this.closeLink(other, one.info.incarnation, 'abort');
   }
 
   /** Whether an open link still carries frames that a fault delays. They may arrive long after its end. */
@@ -128,7 +133,8 @@ export class Network {
   private retransmit(from: Endpoint, side: Side, retries: number): void {
     this.scheduler.in(Math.min(RETRY_FIRST_MS * 2 ** retries, RETRY_MAX_MS), () => {
       const passes = this.conditions.passes(from.host, side.peer.host);
-      if (!passes && side.open && retries + 1 < RETRIES_MAX) return this.retransmit(from, side, retries + 1);
+      const isSending = side.open || side.isFlushing === true;
+      if (!passes && isSending && retries + 1 < RETRIES_MAX) return this.retransmit(from, side, retries + 1);
       const held = side.held.splice(0);
       // Frames of a closed link do not arrive on the one that replaced it.
       const current = this.sides.get(from.info.incarnation)?.get(side.peer.info.incarnation) ?? side;

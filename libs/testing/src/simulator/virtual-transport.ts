@@ -3,7 +3,7 @@
  * handles when it is not paused.
  */
 import type { DialFailure, TransportCounters } from '@nest-cluster/core';
-import type { Transport, TransportListener } from '@nest-cluster/core/internal';
+import type { CloseMode, Transport, TransportListener } from '@nest-cluster/core/internal';
 import type { Address, Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Host } from './host.js';
 import type { Endpoint } from './endpoint.js';
@@ -47,8 +47,8 @@ export class VirtualTransport implements Transport, Endpoint {
     this.network.send(this, to, frame);
   }
 
-  closeLink(incarnation: Incarnation): void {
-    this.network.closeLink(this, incarnation);
+  closeLink(incarnation: Incarnation, mode: CloseMode = 'flush'): void {
+    this.network.closeLink(this, incarnation, mode);
   }
 
   markSuspect(incarnation: Incarnation): void {

@@ -2,7 +2,7 @@
  * The links of the data plane, one with each live member. They carry several channels – the store, the bus,
  * ephemeral entries –, which share the link when a peer reads slowly.
  */
-import type { Address, Incarnation, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
+import type { Address, DownReason, Incarnation, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import {
   DRAINED_BYTES,
@@ -102,7 +102,7 @@ export class Links {
   /** Takes the events of the control plane, in order. Dials members that are up. */
   event(event: NodeEvent): void {
     if (event.type === 'nodeUp') this.dialer.want(event.node, this.linked.has(event.node.incarnation));
-    else if (event.type === 'nodeDown') this.disconnect(event.node.incarnation);
+    else if (event.type === 'nodeDown') this.disconnect(event.node.incarnation, event.reason);
     else if (event.type === 'nodeChanged') {
       const { node, status } = event.member;
       this.dialer.moved(node);
@@ -131,11 +131,11 @@ export class Links {
     return peers;
   }
 
-  /** Closes the link and stops dialling the peer. */
-  private disconnect(incarnation: Incarnation): void {
+  /** Closes the link and stops dialling the peer. Frames for a failed peer must not reach it after a partition (P4). */
+  private disconnect(incarnation: Incarnation, reason: DownReason): void {
     this.dialer.forget(incarnation);
     this.watch.setBlocked(incarnation, false);
-    this.transport.closeLink(incarnation);
+    this.transport.closeLink(incarnation, reason === 'failed' ? 'abort' : 'flush');
   }
 
   private send(channel: ChannelName, to: Incarnation, frame: Uint8Array): void {
@@ -146,7 +146,7 @@ export class Links {
     if (waiting.isEmpty && this.transport.backlog(to) < WINDOW_BYTES) return this.transport.send(to, frame);
     if (waiting.bytes(channel) <= WAITING_BYTES_MAX) return waiting.add(channel, frame);
     this.owner.rejected('backlogFull', `${node.name} reads too slowly: the queue of the ${channel} is full`);
-    this.transport.closeLink(to);
+    this.transport.closeLink(to, 'abort');
   }
 
   private transportListener(): TransportListener {

@@ -94,7 +94,7 @@ export class Dial {
     clearTimeout(this.timer);
     const { handshakeContext, makeLink } = this.context.linkContext;
     const timeoutMs = Math.min(handshakeContext.timeoutMs, this.context.timeoutMs);
-    new Handshake(makeLink(socket), 'dialler', { ...handshakeContext, timeoutMs }, (outcome) =>
+    new Handshake(makeLink(socket, this.socket), 'dialler', { ...handshakeContext, timeoutMs }, (outcome) =>
       this.greeted(outcome),
     );
   }

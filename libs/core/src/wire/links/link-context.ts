@@ -6,7 +6,8 @@ import type { Link } from './link.js';
 
 export interface LinkContext {
   readonly handshakeContext: HandshakeContext;
-  readonly makeLink: (socket: Socket) => Link;
+  /** `tcp` is the connection that carries `socket`. They differ with TLS. */
+  readonly makeLink: (socket: Socket, tcp: Socket | undefined) => Link;
   /** Takes ownership of a socket, so it is closed with the transport. */
   readonly own: (socket: Socket) => void;
   readonly rejected: (reason: RejectReason, detail: string) => void;

@@ -133,8 +133,8 @@ export class LinkServer {
   }
 
   private handshake(socket: Socket, { handshakeContext, makeLink }: LinkContext): void {
-    const link = makeLink(socket);
     const connection = this.pending.get(pathOf(socket));
+    const link = makeLink(socket, connection?.socket);
     if (connection) connection.inHandshake = true;
     new Handshake(link, 'listener', handshakeContext, (outcome) => {
       // An evicted or timed-out connection was counted already.

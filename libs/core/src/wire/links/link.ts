@@ -47,10 +47,12 @@ export class Link {
   private isOpen = false;
   private ended = false;
 
+  /** @param tcp the connection that carries `socket`; TLS sockets cannot be reset */
   constructor(
     private readonly socket: Socket,
     private readonly options: LinkOptions,
     private readonly totals: ByteTotals,
+    private readonly tcp?: Socket,
   ) {
     this.remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     socket.on('data', (chunk: Buffer) => this.receive(chunk));
@@ -109,6 +111,14 @@ export class Link {
   /** Closes at once, because the peer violated the protocol or a limit. */
   fail(reason: RejectReason, detail: string): void {
     this.fault ??= { reason, detail };
+    if (this.isOpen) this.abort();
+    else this.destroy();
+  }
+
+  /** Closes with a TCP reset. After a normal close, the kernel retransmits unacknowledged frames for minutes. */
+  abort(): void {
+    // A socket that is shutting down cannot be reset.
+    if (!this.ended && this.socket.writable) this.tcp?.resetAndDestroy();
     this.destroy();
   }
 

@@ -56,6 +56,27 @@ describe.each(SECURITIES)('links ($kind)', (security) => {
     expect(b.transport.counters()).toMatchObject({ bytesIn: counters.bytesIn, links: [] });
   });
 
+  it.each(['dialler', 'listener'])('discard unsent frames when the %s aborts', async (role) => {
+    const a = await peers.start({ security, name: 'a' });
+    const b = await peers.start({ security, name: 'b' });
+    await (role === 'dialler' ? link(a, b) : link(b, a));
+    a.say(b, 'unsent');
+    a.transport.closeLink(b.self.incarnation, 'abort');
+    await until(() => a.linked.size === 0 && b.linked.size === 0, 'both have closed');
+    expect([...b.frames, ...a.rejections, ...b.rejections]).toEqual([]);
+    await link(a, b);
+  });
+
+  it('close once if they are aborted during a flush', async () => {
+    const a = await peers.start({ security, name: 'a' });
+    const b = await peers.start({ security, name: 'b' });
+    await link(a, b);
+    a.transport.closeLink(b.self.incarnation);
+    a.transport.closeLink(b.self.incarnation, 'abort');
+    await until(() => a.linked.size === 0 && b.linked.size === 0, 'both have closed');
+    expect(a.log).toEqual(['up b', 'down b']);
+  });
+
   it('flush sent frames before they close', async () => {
     const a = await peers.start({ security, name: 'a' });
     const b = await peers.start({ security, name: 'b' });

@@ -6,7 +6,13 @@ import type { Socket } from 'node:net';
 import type { Address, Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import { ClusterError } from '@nest-cluster/protocol';
 import { parseContactPoint } from '../../ports/contact-point.js';
-import type { DialFailure, Transport, TransportCounters, TransportListener } from '../../ports/transport.js';
+import type {
+  CloseMode,
+  DialFailure,
+  Transport,
+  TransportCounters,
+  TransportListener,
+} from '../../ports/transport.js';
 import { Aliases } from '../codecs/aliases.js';
 import { Dial } from './dial.js';
 import { LinkServer } from './link-server.js';
@@ -110,7 +116,7 @@ class TcpTransport implements Transport {
         table: this.table,
         timeoutMs: this.timeoutMs,
       },
-      makeLink: (socket) => new Link(socket, this.linkOptions, this.totals),
+      makeLink: (socket, tcp) => new Link(socket, this.linkOptions, this.totals, tcp),
       own: (socket) => this.own(socket),
       rejected: (reason, detail) => this.listener?.rejected(reason, detail),
     };
@@ -158,8 +164,10 @@ class TcpTransport implements Transport {
     this.table.get(to)?.send(frame);
   }
 
-  closeLink(incarnation: Incarnation): void {
-    this.table.get(incarnation)?.end();
+  closeLink(incarnation: Incarnation, mode: CloseMode = 'flush'): void {
+    const link = this.table.get(incarnation);
+    if (mode === 'abort') link?.abort();
+    else link?.end();
   }
 
   markSuspect(incarnation: Incarnation): void {
