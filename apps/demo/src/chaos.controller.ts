@@ -20,8 +20,9 @@ export class ChaosController {
       throw new BadRequestException(`ms must be a number from 1 to ${BLOCK_MS_MAX}`);
     }
     setTimeout(() => {
-      const end = Date.now() + blocksMs;
-      while (Date.now() < end);
+      // A step of the wall clock must not change the duration.
+      const end = performance.now() + blocksMs;
+      while (performance.now() < end);
     }, 50);
     return { blocksMs };
   }
