@@ -45,16 +45,20 @@ export class MembershipLinks {
     const record = this.context.table.get(incarnation);
     if (!record?.linked) return;
     record.linked = false;
+    record.wasTried = true;
     this.probes.unlinked(record);
     this.indirectProbes.unlinked(record);
     if (isUp(record) || record.claim.kind === 'down') this.dialer.keepDialling(record);
   }
 
   dialFailed(address: Address, refused: boolean): void {
-    this.indirectProbes.dialFailed(address, refused);
     const record = this.context.table.at(address);
+    // The kernel may have refused this dial before the member started. Only the next refusal counts (M4).
+    const isEvidence = refused && (record?.wasTried ?? true);
+    this.indirectProbes.dialFailed(address, isEvidence);
     if (!record) return;
-    if (refused) this.probes.refused(record);
+    record.wasTried = true;
+    if (isEvidence) this.probes.refused(record);
     else this.probes.unreached(record);
   }
 

@@ -14,6 +14,8 @@ export interface MemberRecord {
   degraded: boolean;
   /** There is an open link to it. */
   linked: boolean;
+  /** A link to it has closed, or a dial to it has failed. Until then, a pending dial may be older than its process. */
+  wasTried: boolean;
   /** This node receives messages from it directly. */
   seen: boolean;
   /** Wall clock time at which it last came up, in milliseconds. */

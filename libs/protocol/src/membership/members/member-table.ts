@@ -82,6 +82,7 @@ export class MemberTable {
       status: 'down',
       degraded: false,
       linked: false,
+      wasTried: false,
       seen: false,
       upSince: 0,
       failedHere: false,
