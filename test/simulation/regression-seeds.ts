@@ -136,6 +136,13 @@ export const STORE_REGRESSION_SEEDS: readonly RegressionSeed[] = [
     isStrict: true,
     was: 'P4: a partition ended although it listed a node whose link had opened before it was up',
   },
+  {
+    seed: 9_590_744,
+    minutes: 3,
+    nodes: 9,
+    isStrict: true,
+    was: 'M4: a connection that was refused before a restart marked the new process down',
+  },
 ];
 
 export const REGRESSION_SEEDS: readonly RegressionSeed[] = [

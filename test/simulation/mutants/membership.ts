@@ -61,6 +61,17 @@ export const MEMBERSHIP_MUTANTS = [
     scenarios: ['brokenLinks'],
   },
   {
+    fault: 'a refusal from before a restart counts against the new process',
+    breaks: ['M4'],
+    file: 'membership/links/links.js',
+    find: 'refused && (record?.wasTried ?? true)',
+    replace: 'refused',
+    scenarios: [],
+    options: ['--store', '--strict', '--nodes', '9', '--minutes', '3'],
+    from: 9_590_744,
+    seedsMax: 1,
+  },
+  {
     fault: 'the probe state survives a suspend',
     breaks: ['T3'],
     file: 'membership/failure-detection/pause-detector.js',
