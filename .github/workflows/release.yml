@@ -50,5 +50,7 @@ jobs:
       - run: npm run check
       - run: npm test -- --selectProjects package
       - run: npm run build:packages
+      # npm accepts the provenance only if each manifest names the repository of this run.
+      - run: npm pkg set --workspaces repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       # A version that is published already is skipped, so that a run that failed halfway can be repeated.
       - run: npx changeset publish --no-git-tag

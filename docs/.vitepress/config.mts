@@ -1,11 +1,13 @@
 // The site: `npm run site` builds it into docs/.vitepress/dist.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { defineConfig, type DefaultTheme, type MarkdownOptions } from 'vitepress';
 
 const DOCS = dirname(dirname(fileURLToPath(import.meta.url)));
-const REPOSITORY = 'https://github.com/nest-cluster/nest-cluster';
+const { GITHUB_SERVER_URL, GITHUB_REPOSITORY } = process.env;
+/** The repository whose workflow builds the site. A local build has none. */
+const REPOSITORY = GITHUB_REPOSITORY && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}`;
 
 type Page = readonly [text: string, page: string];
 
@@ -47,13 +49,14 @@ const packages = readdirSync(join(DOCS, 'reference'))
   .map((file) => file.replace('.md', ''))
   .sort((one, other) => Number(other === 'core') - Number(one === 'core') || one.localeCompare(other));
 
-/** Files outside the site, and folders, are on GitHub. */
+/** Files outside the site, and folders, are in the repository or the checkout. */
 function targetOf(page: string, href: string): string {
   if (/^(?:[a-z]+:|#|\/)/.test(href)) return href;
   const [path = ''] = href.split('#');
   const target = posix.join('docs', dirname(page), path);
   const isFolder = statSync(join(DOCS, '..', target), { throwIfNoEntry: false })?.isDirectory() ?? false;
   if (target.startsWith('docs/') && !isFolder) return href;
+  if (!REPOSITORY) return pathToFileURL(join(DOCS, '..', target)).href;
   return `${REPOSITORY}/${isFolder ? 'tree' : 'blob'}/main/${posix.join(target, href.slice(path.length))}`;
 }
 
@@ -96,8 +99,10 @@ export default defineConfig({
   themeConfig: {
     search: { provider: 'local', options: { miniSearch: { searchOptions: { boostDocument } } } },
     outline: [2, 3],
-    socialLinks: [{ icon: 'github', link: REPOSITORY }],
-    editLink: { pattern: `${REPOSITORY}/edit/main/docs/:path` },
+    ...(REPOSITORY && {
+      socialLinks: [{ icon: 'github', link: REPOSITORY }],
+      editLink: { pattern: `${REPOSITORY}/edit/main/docs/:path` },
+    }),
     nav: [
       { text: 'First steps', link: '/getting-started' },
       { text: 'Guides', items: itemsOf(GUIDES) },

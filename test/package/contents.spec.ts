@@ -18,7 +18,6 @@ import { packInto, run } from '../support/packing.js';
 
 const ROOT = join(__dirname, '../..');
 const PACKAGES = readdirSync(join(ROOT, 'libs'));
-const REPOSITORY = 'https://github.com/nest-cluster/nest-cluster';
 
 const versionOf = (name: string) =>
   (JSON.parse(readFileSync(join(ROOT, 'libs', name, 'package.json'), 'utf8')) as { version: string }).version;
@@ -58,7 +57,6 @@ describe.each(PACKAGES)('@nest-cluster/%s as it is packed', (name) => {
       license: 'MIT',
       description: expect.stringMatching(/./) as string,
       keywords: expect.arrayContaining(['nestjs', 'cluster']) as string[],
-      repository: { url: `git+${REPOSITORY}.git`, directory: `libs/${name}` },
       engines: { node: '>=20.19.0' },
       sideEffects: false,
       publishConfig: { access: 'public', provenance: true },
@@ -80,11 +78,9 @@ describe.each(PACKAGES)('@nest-cluster/%s as it is packed', (name) => {
 
   it('links to existing pages', () => {
     const readme = readFileSync(join(folderOf(name), 'README.md'), 'utf8');
-    const pages = [...readme.matchAll(/\]\((https:[^)#]+)/g)].map(([, url = '']) => url);
+    const pages = [...readme.matchAll(/\]\(([^)#]+)/g)].map(([, url = '']) => url);
     expect(pages).not.toEqual([]);
-    const missing = pages.filter(
-      (url) => !existsSync(join(ROOT, url.replace(REPOSITORY, '').replace('/blob/main/', ''))),
-    );
+    const missing = pages.filter((url) => !existsSync(join(ROOT, 'libs', name, url)));
     expect(missing).toEqual([]);
   });
 

@@ -115,7 +115,7 @@ function enableShutdownHooks(tree: Tree, context: Context, path: string): void {
 function addDeployment(tree: Tree, { logger }: Context, { strategy, size }: NestAddOptions): void {
   if (strategy === 'kubernetes')
     return logger.info(
-      'The manifests for Kubernetes: https://github.com/nest-cluster/nest-cluster/tree/main/deploy',
+      'The manifests for Kubernetes are in the folder deploy of the nest-cluster repository',
     );
   const path = 'compose.cluster.yaml';
   if (!tree.exists(path)) tree.create(path, composeFile(strategy, size));
