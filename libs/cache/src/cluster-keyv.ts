@@ -4,7 +4,7 @@
  */
 import { Logger } from '@nestjs/common';
 import { ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
-import { messageOf } from '@nest-cluster/core/internal';
+import { messageOf, runtimeOf } from '@nest-cluster/core/internal';
 
 /** Options of a `ClusterKeyv`. */
 export interface ClusterKeyvOptions {
@@ -124,7 +124,7 @@ export class ClusterKeyv {
 
   private warn(failure: string, error: unknown): void {
     const code = error instanceof ClusterError ? error.code : '';
-    const now = Date.now();
+    const now = runtimeOf(this.store).wall();
     if (now - (this.warnedAt.get(code) ?? -Infinity) < WARNING_INTERVAL_MS) return;
     this.warnedAt.set(code, now);
     this.logger.warn(`${failure}: ${messageOf(error)}`);

@@ -21,8 +21,10 @@ export { SettingReader, type Setting } from './ports/setting-reader.js';
 export type { ApplicationChange, ApplicationValue, StoreProvider } from './ports/store-provider.js';
 export {
   BACKGROUND_RUNTIME,
+  inBackground,
   NODE_RUNTIME,
   pause,
+  runtimeOf,
   TIMER_MAX_MS,
   type BackgroundRuntime,
   type Cancel,
@@ -73,5 +75,11 @@ export { plainBody } from './planes/bus/plain-body.js';
 export { ChangeFollower, type ChangePage } from './nest/store/engine/change-follower.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { DiscoveryWait } from './nest/store/discovery-wait.js';
-export { CREATE_CONTROL_PLANE, CREATE_DATA_PLANE, OWN_EVENTS, RESOLVED_OPTIONS } from './nest/tokens.js';
+export {
+  CREATE_CONTROL_PLANE,
+  CREATE_DATA_PLANE,
+  OWN_EVENTS,
+  RESOLVED_OPTIONS,
+  RUNTIME,
+} from './nest/tokens.js';
 export { Fifo } from '@nest-cluster/protocol';

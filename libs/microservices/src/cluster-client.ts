@@ -2,7 +2,7 @@
 import { Inject, Injectable, Logger, Optional } from '@nestjs/common';
 import { ClientProxy, RpcException, type ReadPacket, type WritePacket } from '@nestjs/microservices';
 import { ClusterBus, ClusterError, type RequestOptions, type RequestTarget } from '@nest-cluster/core';
-import { monotonicMs } from '@nest-cluster/core/internal';
+import { runtimeOf } from '@nest-cluster/core/internal';
 import { topicOf, type Packet, type PatternTopics } from './packet.js';
 
 /** Target and timeout of requests. */
@@ -98,13 +98,14 @@ export class ClusterClient extends ClientProxy {
     body: string,
     { timeoutMs = TIMEOUT_MS, signal }: RequestOptions,
   ): Promise<string> {
-    const deadline = monotonicMs() + timeoutMs;
+    const runtime = runtimeOf(this.bus);
+    const deadline = runtime.mono() + timeoutMs;
     let left = timeoutMs;
     const refused = new Set<string>();
     let refusal = new ClusterError('CLUSTER_NO_HANDLER', `no live node handles ${topic}`);
     for (;;) {
       const nodes = this.bus.handlersOf(topic).filter((name) => !refused.has(name));
-      const node = nodes[Math.floor(Math.random() * nodes.length)];
+      const node = nodes[Math.floor(runtime.random() * nodes.length)];
       if (node === undefined) throw refusal;
       try {
         return await this.bus.request(node, topic, body, { timeoutMs: left, signal });
@@ -112,7 +113,7 @@ export class ClusterClient extends ClientProxy {
         if (!(error instanceof ClusterError) || !REFUSALS.includes(error.code)) throw error;
         refusal = error;
         refused.add(node);
-        left = deadline - monotonicMs();
+        left = deadline - runtime.mono();
         if (left <= 0) throw error;
       }
     }

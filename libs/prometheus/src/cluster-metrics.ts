@@ -4,7 +4,8 @@
  */
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { Cluster, ClusterDiscovery, ClusterError, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
-import type { Registry } from 'prom-client';
+import { Registry } from 'prom-client';
+import { RESOLVED_OPTIONS, type ResolvedOptions } from '@nest-cluster/core/internal';
 import { busMetrics } from './bus-metrics.js';
 import { cronMetrics } from './cron-metrics.js';
 import { linkMetrics } from './link-metrics.js';
@@ -28,15 +29,18 @@ export class ClusterMetrics implements OnApplicationShutdown {
     @Inject(ClusterStore) store: ClusterStore,
     @Inject(EventTally) tally: EventTally,
     @Inject(Readings) readings: Readings,
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
   ) {
-    if (registry.getSingleMetric('cluster_size') !== undefined) {
+    const isTaken = registry.getSingleMetric('cluster_size') !== undefined;
+    // The nodes of a test share their modules, and so the registry. It shows the first of them.
+    if (isTaken && options.transport === undefined) {
       throw new ClusterError(
         'CLUSTER_ALREADY_REGISTERED',
         'this registry holds the metrics of another node already. Give each application a Registry of its own: ' +
           'ClusterMetricsModule.forRoot({ registry }), served by metricsController(registry).',
       );
     }
-    this.meters = new Meters(registry);
+    this.meters = new Meters(isTaken ? new Registry() : registry);
     const { meters } = this;
     nodeMetrics(meters, { cluster, leadership, tally, readings });
     storeMetrics(meters, { store, tally, readings });

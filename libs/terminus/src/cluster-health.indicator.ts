@@ -10,6 +10,7 @@ import {
   type HealthIndicatorStatus,
 } from '@nestjs/terminus';
 import { Cluster, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
+import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
 import {
   assessHealth,
   assessLiveness,
@@ -90,13 +91,15 @@ export class ClusterHealthIndicator {
   /** Before the start there is no control plane, and no lag. */
   private async lag(): Promise<number | null> {
     if (!this.cluster.isStarted) return 0;
-    let timer: NodeJS.Timeout | undefined;
-    const silence = new Promise<null>((resolve) => (timer = setTimeout(() => resolve(null), ANSWER_MS)));
+    let timer: Cancel | undefined;
+    const silence = new Promise<null>(
+      (resolve) => (timer = runtimeOf(this.cluster).after(ANSWER_MS, () => resolve(null))),
+    );
     const counters = this.cluster.counters().then(
       ({ mainThreadLagSeconds }) => Math.round(mainThreadLagSeconds * 1_000),
       () => null,
     );
-    return Promise.race([counters, silence]).finally(() => clearTimeout(timer));
+    return Promise.race([counters, silence]).finally(() => timer?.());
   }
 
   private answer<const Key extends string>(

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
-import { messageOf } from '@nest-cluster/core/internal';
+import { messageOf, runtimeOf } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
 import { ExactCounts } from './exact-counts.js';
@@ -74,7 +74,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
       .map(({ name }) => countIn(this.store.peek(keyOf(name))))
       .filter((count) => count !== undefined);
     const own = this.unwritten.get(key) ?? countIn(this.store.peek(key));
-    const now = Date.now();
+    const now = runtimeOf(this.store).wall();
     const { answer, next } = decide(own, others, limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
@@ -90,11 +90,11 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private failed(error: unknown): void {
     if (this.failedAt === undefined)
       this.logger.warn(`All requests are allowed, because they cannot be counted: ${messageOf(error)}`);
-    this.failedAt = Date.now();
+    this.failedAt = runtimeOf(this.store).wall();
   }
 
   private succeeded(): void {
-    if (this.failedAt === undefined || Date.now() - this.failedAt < CALM_MS) return;
+    if (this.failedAt === undefined || runtimeOf(this.store).wall() - this.failedAt < CALM_MS) return;
     this.failedAt = undefined;
     this.logger.log('Requests are counted again');
   }

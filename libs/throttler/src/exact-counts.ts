@@ -1,5 +1,6 @@
 /** Counts that the leader decides, with conditional writes. */
 import { ClusterError, type ClusterStore } from '@nest-cluster/core';
+import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
 import { countIn, decide, type Answer, type Limits } from './count.js';
 
 /** Maximum time that a request waits for the leader, in milliseconds. */
@@ -15,30 +16,30 @@ export class ExactCounts {
 
   async count(key: string, limits: Limits): Promise<Answer> {
     // The copy of this node may be outdated, but a block that it shows is real. So floods cost no messages.
-    const known = decide(countIn(this.store.peek(key)), [], limits, Date.now());
+    const known = decide(countIn(this.store.peek(key)), [], limits, runtimeOf(this.store).wall());
     // No count lasts longer.
     const ttl = Math.max(limits.ttl, limits.blockDuration);
     if (known.next === undefined || ttl <= 0) return known.answer;
     if (this.isSilent && this.waiting > 0) throw silent();
-    let timer: NodeJS.Timeout | undefined;
+    let timer: Cancel | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => {
+      timer = runtimeOf(this.store).after(WAIT_MS, () => {
         this.isSilent = true;
         reject(silent());
-      }, WAIT_MS);
+      });
     });
     try {
       return await Promise.race([late, this.write(key, limits, ttl)]);
     } finally {
-      clearTimeout(timer);
+      timer?.();
     }
   }
 
   private async write(key: string, limits: Limits, ttl: number): Promise<Answer> {
-    let { answer } = decide(undefined, [], limits, Date.now());
+    let { answer } = decide(undefined, [], limits, runtimeOf(this.store).wall());
     const change = (text: string | undefined): string => {
       const count = countIn(text);
-      const decision = decide(count, [], limits, Date.now());
+      const decision = decide(count, [], limits, runtimeOf(this.store).wall());
       answer = decision.answer;
       return JSON.stringify(decision.next ?? count);
     };

@@ -9,6 +9,7 @@ import {
 import { DiscoveryModule, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import { createDataPlane, EphemeralEntries, Registers } from '../planes/index.js';
+import { runtimeOf } from '../ports/runtime.js';
 import { Cluster } from './cluster.js';
 import { ClusterDiscovery } from './discovery/cluster-discovery.js';
 import { ClusterEvents } from './events/cluster-events.js';
@@ -54,6 +55,7 @@ import {
   OWN_LOCKS,
   OWN_STORE,
   RESOLVED_OPTIONS,
+  RUNTIME,
 } from './tokens.js';
 
 type Given = ClusterOptions | StrategySource;
@@ -148,6 +150,7 @@ function clusterModule(
         inject: [CLUSTER_OPTIONS, CREATE_CONTROL_PLANE],
         useFactory: (given: Given) => resolveOptions(optionsOf(given), process.env),
       },
+      { provide: RUNTIME, inject: [RESOLVED_OPTIONS], useFactory: runtimeOf },
       ...CONTROL_PLANE_PROVIDERS,
       { provide: CREATE_DATA_PLANE, useValue: createDataPlane },
       EphemeralEntries,
@@ -176,6 +179,6 @@ function clusterModule(
         { provide: part, useExisting: own },
       ]),
     ],
-    exports: [RESOLVED_OPTIONS, HANDLER_INSTANCES, OWN_EVENTS, ...PARTS.map(([, part]) => part)],
+    exports: [RESOLVED_OPTIONS, RUNTIME, HANDLER_INSTANCES, OWN_EVENTS, ...PARTS.map(([, part]) => part)],
   };
 }

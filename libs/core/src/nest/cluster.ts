@@ -16,11 +16,12 @@ import type { Observable } from 'rxjs';
 import { contactPoint, parseContactPoint } from '../ports/contact-point.js';
 import type { LeaderView } from '../ports/leadership-provider.js';
 import type { ClusterView, ControlPlane, ControlPlaneCounters } from '../ports/control-plane.js';
+import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
 import type { ClusterEvent } from './events/cluster-event.js';
 import type { ClusterEvents } from './events/cluster-events.js';
 import type { ClusterLeadership } from './leadership/cluster-leadership.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
-import { OWN_EVENTS, OWN_LEADERSHIP } from './tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from './tokens.js';
 import { ClusterWarnings, type ClusterWarning } from './warnings/warnings.js';
 
 /** A node as this one sees it. Times are wall clock in milliseconds. */
@@ -86,6 +87,8 @@ export class Cluster {
     @Inject(OWN_EVENTS) private readonly clusterEvents: ClusterEvents,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(ClusterWarnings) private readonly known: ClusterWarnings,
+    /** @internal */
+    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /** False before the start and after the shutdown. */

@@ -4,6 +4,8 @@
 export const CLUSTER_OPTIONS = Symbol('CLUSTER_OPTIONS');
 /** `ResolvedOptions`: all settings with their defaults. */
 export const RESOLVED_OPTIONS = Symbol('RESOLVED_OPTIONS');
+/** `Runtime`: the clocks, timers and random numbers of this node. */
+export const RUNTIME = Symbol('RUNTIME');
 /** Receives each instance with cluster event handlers that Nest creates. */
 export const HANDLER_INSTANCES = Symbol('HANDLER_INSTANCES');
 /** Creates the data plane. Tests replace it. */

@@ -5,6 +5,7 @@
 import { ClusterError, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { contactPoint } from '../ports/contact-point.js';
 import type { Transport, TransportCounters, TransportListener } from '../ports/transport.js';
+import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
 import type { TransportFactory } from './control-plane/config.js';
 
 /** An in-process network for tests. */
@@ -12,6 +13,11 @@ export class MemoryNetwork {
   private readonly listening = new Map<string, MemoryTransport>();
   private readonly apart = new Set<string>();
   private lastPort = 10_000;
+
+  constructor(
+    /** Delivers the frames. */
+    readonly runtime: Runtime = NODE_RUNTIME,
+  ) {}
 
   /** Pass this as `transport` to every control plane of the network. */
   readonly transport: TransportFactory = ({ host, port }) => new MemoryTransport(this, host, port);
@@ -79,7 +85,7 @@ class MemoryTransport implements Transport {
   dial(address: Address): void {
     if (this.dialling.has(address)) return;
     this.dialling.add(address);
-    setImmediate(() => {
+    this.network.runtime.soon(() => {
       this.dialling.delete(address);
       this.connect(address);
     });
@@ -89,13 +95,13 @@ class MemoryTransport implements Transport {
     const link = this.links.get(to);
     if (!link || this.network.isCut(this.host, link.far.host)) return;
     link.bytesOut += frame.byteLength;
-    setImmediate(() => link.far.receive(this, frame));
+    this.network.runtime.soon(() => link.far.receive(this, frame));
   }
 
   closeLink(incarnation: Incarnation): void {
     const link = this.links.get(incarnation);
     // Frames that were sent earlier must arrive first.
-    if (link) setImmediate(() => this.unlink(link.far));
+    if (link) this.network.runtime.soon(() => this.unlink(link.far));
   }
 
   backlog(): number {

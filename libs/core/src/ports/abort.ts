@@ -1,5 +1,5 @@
 /** Work that ends with an abort signal. */
-import { BACKGROUND_RUNTIME } from './runtime.js';
+import { NODE_RUNTIME, type Runtime } from './runtime.js';
 
 /**
  * Runs the work with a signal that aborts as soon as one of the given signals does. Removes its listeners at
@@ -78,10 +78,11 @@ export async function answerWithin<Answer>(
   who: string,
   request: (signal: AbortSignal) => Promise<Answer>,
   signals: readonly AbortSignal[] = [],
+  runtime: Runtime = NODE_RUNTIME,
 ): Promise<Answer> {
   const timeout = new AbortController();
   const expire = (): void => timeout.abort(new Error(`${who} did not answer within ${ms} ms`));
-  const callOff = BACKGROUND_RUNTIME.after(ms, expire);
+  const callOff = runtime.background(ms, expire);
   try {
     return await withAnySignal([timeout.signal, ...signals], (signal) => orAborted(request(signal), signal));
   } finally {
@@ -100,4 +101,11 @@ export async function untilAborted<Result>(
     if (!signal.aborted) throw error;
     return undefined;
   }
+}
+
+/** Like `AbortSignal.timeout`, by the timers of this runtime. */
+export function timeoutSignal(ms: number, runtime: Runtime): AbortSignal {
+  const controller = new AbortController();
+  runtime.background(ms, () => controller.abort(new Error(`no answer within ${ms} ms`)));
+  return controller.signal;
 }

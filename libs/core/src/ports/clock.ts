@@ -1,4 +1,4 @@
-/** The only place where the product reads its clocks (T2). */
+/** The clocks of the machine (T2). A node reads them through its `Runtime`. */
 import type { Instant } from '@nest-cluster/protocol';
 
 const NANOS_PER_MS = 1e6;

@@ -2,6 +2,7 @@
  * Discovery strategies. A strategy only returns contact points (D1): stale or partial lists are fine, because
  * membership decides which nodes are up. A strategy that throws or returns garbage never stops the node (D3).
  */
+import type { Runtime } from './runtime.js';
 
 /** `host:port` of a control plane. IPv6 hosts in brackets. */
 export type ContactPoint = string;
@@ -64,6 +65,8 @@ export interface StrategyContext {
   readonly loopbackOnly: boolean;
   /** Time limit for one call of `discover`, in milliseconds. */
   readonly timeoutMs?: number;
+  /** Clocks and timers of this node, which are virtual in some tests. Default: those of Node. */
+  readonly runtime?: Runtime;
   /** Reports contact points that arrive between two calls of `discover`. */
   found(contacts: readonly ContactPoint[]): void;
   /** Requests a run of `discover` now. */

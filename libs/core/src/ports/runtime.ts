@@ -1,9 +1,10 @@
 /**
- * Clocks, timers and randomness for drivers. The default is Node's; the simulator passes virtual ones, so the
- * shipped code runs unchanged in virtual time.
+ * Clocks, timers and randomness of a node. The default is Node's; the simulator and `ClusterTestingModule` pass
+ * virtual ones, so the shipped code runs unchanged in virtual time.
  */
+import { randomUUID } from 'node:crypto';
 import type { Instant } from '@nest-cluster/protocol';
-import { monotonicMs, readClocks } from './clock.js';
+import { monotonicMs, readClocks, wallMs } from './clock.js';
 
 /** Longest delay of a Node timer, in milliseconds. A longer one fires at once. */
 export const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -15,12 +16,18 @@ export type Cancel = () => void;
 export interface Runtime {
   /** As `monotonicMs()`. */
   readonly mono: () => number;
+  /** Milliseconds since 1970. May jump. */
+  readonly wall: () => number;
   /** Reads both clocks. */
   readonly clocks: () => Instant;
   /** At least 0, less than 1. */
   readonly random: () => number;
+  /** A text that no other call on any node returns. */
+  readonly id: () => string;
   /** Calls `act` once after `ms`, never synchronously, and after `TIMER_MAX_MS` at the latest. */
   readonly after: (ms: number, act: () => void) => Cancel;
+  /** Like `after`, but does not keep the process running. */
+  readonly background: (ms: number, act: () => void) => Cancel;
   /** Calls `act` every `ms` until cancelled. */
   readonly every: (ms: number, act: () => void) => Cancel;
   /** Calls `act` once, after the event loop has read the sockets. */
@@ -33,7 +40,13 @@ export interface Runtime {
 export const NODE_RUNTIME: Runtime = {
   mono: monotonicMs,
   clocks: readClocks,
-  random: Math.random,
+  wall: wallMs,
+  random: () => Math.random(),
+  id: () => randomUUID(),
+  background: (ms, act) => {
+    const timer = setTimeout(act, Math.min(Math.max(Math.ceil(ms), 0), TIMER_MAX_MS)).unref();
+    return () => clearTimeout(timer);
+  },
   after: (ms, act) => {
     const timer = setTimeout(act, Math.min(ms, TIMER_MAX_MS));
     return () => clearTimeout(timer);
@@ -72,13 +85,22 @@ export function onGrid(ms: number, act: () => void, runtime: Pick<Runtime, 'mono
 export type BackgroundRuntime = Pick<Runtime, 'clocks' | 'random' | 'after'>;
 
 /** Node's clocks, and timers that do not keep the process running. */
-export const BACKGROUND_RUNTIME: BackgroundRuntime & Pick<Runtime, 'mono'> = {
-  ...NODE_RUNTIME,
-  after: (ms, act) => {
-    const timer = setTimeout(act, Math.min(Math.max(Math.ceil(ms), 0), TIMER_MAX_MS)).unref();
-    return () => clearTimeout(timer);
-  },
-};
+export const BACKGROUND_RUNTIME = inBackground(NODE_RUNTIME);
+
+/** The same clocks, with an `after` that does not keep the process running. */
+export function inBackground({
+  mono,
+  clocks,
+  random,
+  background,
+}: Runtime): BackgroundRuntime & Pick<Runtime, 'mono'> {
+  return { mono, clocks, random, after: background };
+}
+
+/** The runtime of a provider, a configuration or a context. Node's if it has none, like a mock. */
+export function runtimeOf(owner: { readonly runtime?: Runtime | undefined }): Runtime {
+  return owner.runtime ?? NODE_RUNTIME;
+}
 
 /** Resolves after `ms` milliseconds, or as soon as the signal aborts. Removes its timer and listener. */
 export function pause(ms: number, signal: AbortSignal, { after }: Pick<Runtime, 'after'>): Promise<void> {

@@ -2,7 +2,8 @@
  * Counts calls without the correct token, and logs them: the first one at once, later ones once a minute in
  * one line.
  */
-import { Injectable, Logger, type OnModuleDestroy } from '@nestjs/common';
+import { Inject, Injectable, Logger, type OnModuleDestroy } from '@nestjs/common';
+import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
 
 /** Minimum time between two lines, in milliseconds. */
 const QUIET_MS = 60_000;
@@ -16,7 +17,9 @@ export class FailedLogins implements OnModuleDestroy {
   private counts: Record<FailedLogin, number> = { wrong: 0, missing: 0 };
   private total = 0;
   private latest = 'nowhere';
-  private quiet: NodeJS.Timeout | undefined;
+  private quiet: Cancel | undefined;
+
+  constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
   /** @param from address of the other end of the connection */
   note(login: FailedLogin, from: string | undefined): void {
@@ -27,7 +30,7 @@ export class FailedLogins implements OnModuleDestroy {
   }
 
   onModuleDestroy(): void {
-    clearTimeout(this.quiet);
+    this.quiet?.();
   }
 
   private log(): void {
@@ -39,6 +42,6 @@ export class FailedLogins implements OnModuleDestroy {
       `refused calls: ${wrong} with a wrong token, ${missing} without a token, the latest from ${this.latest}; ` +
         `${this.total} since the start`,
     );
-    this.quiet = setTimeout(() => this.log(), QUIET_MS).unref();
+    this.quiet = this.runtime.background(QUIET_MS, () => this.log());
   }
 }

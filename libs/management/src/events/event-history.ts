@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { Cluster, ClusterEvents, type ClusterEvent, type ClusterEventType } from '@nest-cluster/core';
-import { OWN_EVENTS } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { eventData, type EventData } from './event-record.js';
 
 /** Maximum number of events. They take less than 1 MB. */
@@ -30,12 +30,15 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
   private readonly kept: EventData[] = [];
   private readonly subscriptions: (() => void)[] = [];
   /** Wall clock from which the history is complete. */
-  private since = Date.now();
+  private since: number;
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
-  ) {}
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+  ) {
+    this.since = runtime.wall();
+  }
 
   onModuleInit(): void {
     const keep = (event: ClusterEvent): void => this.keep(event);

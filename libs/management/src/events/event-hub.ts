@@ -5,7 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import { Inject, Injectable, type BeforeApplicationShutdown } from '@nestjs/common';
 import { Cluster, ClusterEvents, type ClusterEvent } from '@nest-cluster/core';
-import { OWN_EVENTS } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
 import { unavailable } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { EventClient } from './event-client.js';
@@ -20,13 +20,14 @@ export class EventHub implements BeforeApplicationShutdown {
   private readonly clients = new Set<EventClient>();
   private ring: EventRing | undefined;
   private unsubscribe: (() => void) | undefined;
-  private lingering: NodeJS.Timeout | undefined;
+  private lingering: Cancel | undefined;
   private isClosing = false;
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /**
@@ -66,7 +67,7 @@ export class EventHub implements BeforeApplicationShutdown {
   }
 
   private listen(): EventRing {
-    clearTimeout(this.lingering);
+    this.lingering?.();
     this.lingering = undefined;
     const ring = (this.ring ??= new EventRing());
     this.unsubscribe ??= this.events.subscribe(
@@ -84,11 +85,11 @@ export class EventHub implements BeforeApplicationShutdown {
 
   private forget(client: EventClient): void {
     if (!this.clients.delete(client) || this.clients.size > 0 || this.ring === undefined) return;
-    this.lingering = setTimeout(() => this.stop(), LINGER_MS).unref();
+    this.lingering = this.runtime.background(LINGER_MS, () => this.stop());
   }
 
   private stop(): void {
-    clearTimeout(this.lingering);
+    this.lingering?.();
     this.unsubscribe?.();
     this.unsubscribe = undefined;
     this.ring = undefined;

@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterStore, type Durations } from '@nest-cluster/core';
-import { monotonicMs } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { MainThreadDelay } from './main-thread-delay.js';
 
 /** Response to `GET /cluster/load`. Rates are differences between two responses. */
@@ -49,6 +49,7 @@ export class LoadReadings implements OnApplicationShutdown {
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(ClusterBus) private readonly bus: ClusterBus,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /** @param after the previous reading of this reader */
@@ -63,7 +64,7 @@ export class LoadReadings implements OnApplicationShutdown {
     return {
       incarnation: this.cluster.self.incarnation,
       reading: reading.id,
-      at: Math.round(monotonicMs()),
+      at: Math.round(this.runtime.mono()),
       writes,
       messages: this.messages(),
       writeMs: previous === undefined ? null : latencyOf(replicationSeconds, previous.acknowledged),

@@ -9,7 +9,14 @@ import {
   type ClusterStoreStatus,
   type ClusterWarning,
 } from '@nest-cluster/core';
-import { OWN_EVENTS, RESOLVED_OPTIONS, wallMs, type ResolvedOptions } from '@nest-cluster/core/internal';
+import {
+  NODE_RUNTIME,
+  OWN_EVENTS,
+  RESOLVED_OPTIONS,
+  RUNTIME,
+  type ResolvedOptions,
+  type Runtime,
+} from '@nest-cluster/core/internal';
 import { PartitionReports, type PartitionResponse } from '../store/partition-reports.js';
 import type { NodeReport } from './node-report.js';
 import { OwnView } from './own-view.js';
@@ -70,7 +77,7 @@ export interface ClusterResponse {
 
 @Injectable()
 export class ClusterReport {
-  private readonly since = { state: wallMs(), leader: wallMs() };
+  private readonly since: { state: number; leader: number };
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
@@ -80,7 +87,9 @@ export class ClusterReport {
     @Inject(PartitionReports) private readonly partitions: PartitionReports,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.since = { state: runtime.wall(), leader: runtime.wall() };
     events.subscribe('stateChanged', ({ at }) => void (this.since.state = at), 'the management report');
     events.subscribe('leaderChanged', ({ at }) => void (this.since.leader = at), 'the management report');
   }

@@ -4,7 +4,15 @@
  */
 import { Inject, Injectable, Logger } from '@nestjs/common';
 import { Cluster, ClusterDiscovery, ClusterLeadership } from '@nest-cluster/core';
-import { asError, isRecord, messageOf, parseContactPoint } from '@nest-cluster/core/internal';
+import {
+  asError,
+  isRecord,
+  messageOf,
+  NODE_RUNTIME,
+  parseContactPoint,
+  RUNTIME,
+  type Runtime,
+} from '@nest-cluster/core/internal';
 import { ADDRESS_CHARS_MAX } from '../limits.js';
 import { Problem, conflict, problemOf, unavailable, type ProblemBody } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
@@ -30,6 +38,7 @@ export class NodeCommands {
     @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     rpc.on('command', (detail) => this.answer(detail));
   }
@@ -96,7 +105,7 @@ export class NodeCommands {
         this.logger.error(`this node could not ${what}: ${message}`, stack);
       }
     };
-    setTimeout(() => void run(), RESPONSE_MS);
+    this.runtime.after(RESPONSE_MS, () => void run());
   }
 
   /** A rejection is returned as a result, to distinguish it from a failed call. */

@@ -1,7 +1,7 @@
 /** The view of this node, for its own responses and for other nodes. */
 import { Inject, Injectable } from '@nestjs/common';
 import { Cluster, ClusterLeadership, ClusterStore, type ControlPlaneCounters } from '@nest-cluster/core';
-import { monotonicMs } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { NodeRpc } from './node-rpc.js';
 import type { LinkTraffic, NodeReport } from './node-report.js';
 
@@ -18,6 +18,7 @@ export class OwnView {
     @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(NodeRpc) line: NodeRpc,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     line.on('view', () => this.view());
     line.on('traffic', () => this.traffic());
@@ -54,7 +55,7 @@ export class OwnView {
   }
 
   private counters(): Promise<ControlPlaneCounters | undefined> {
-    const now = monotonicMs();
+    const now = this.runtime.mono();
     if (this.counted === undefined || now - this.countedAt >= COUNTED_MS) {
       this.countedAt = now;
       this.counted = this.cluster.counters().catch(() => undefined);

@@ -5,7 +5,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
-import { monotonicMs, wallMs } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
 import { NodeRpc } from './node-rpc.js';
 import { readReport, type NodeReport } from './node-report.js';
 import { OwnView } from './own-view.js';
@@ -35,26 +35,27 @@ export class ViewCache {
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(OwnView) private readonly own: OwnView,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /** Views by incarnation, without nodes that never answered. */
   async latest(): Promise<ReadonlyMap<string, CachedView>> {
     if (!this.cluster.isStarted) return this.views;
     const freshMs = Math.max(FRESH_MS, FRESH_MS_PER_NODE * this.cluster.size.current);
-    if (this.round === undefined && monotonicMs() - this.askedAt >= freshMs) this.begin();
+    if (this.round === undefined && this.runtime.mono() - this.askedAt >= freshMs) this.begin();
     const { self } = this.cluster;
     const [own] = await Promise.all([this.own.view(), this.waitForRound()]);
-    this.views.set(self.incarnation, { ...own, at: wallMs() });
+    this.views.set(self.incarnation, { ...own, at: this.runtime.wall() });
     return this.views;
   }
 
   private begin(): void {
-    this.askedAt = monotonicMs();
+    this.askedAt = this.runtime.mono();
     this.forget();
     const others = this.cluster.nodes.filter((node) => !node.self && node.up);
     const answers = others.map(async ({ name, incarnation }) => {
       const view = readReport(await this.rpc.ask(name, 'view'));
-      if (view !== undefined) this.views.set(incarnation, { ...view, at: wallMs() });
+      if (view !== undefined) this.views.set(incarnation, { ...view, at: this.runtime.wall() });
     });
     // A node that does not answer keeps its last view, with its age.
     this.round = Promise.allSettled(answers).then(() => (this.round = undefined));
@@ -62,12 +63,12 @@ export class ViewCache {
 
   private async waitForRound(): Promise<void> {
     if (this.round === undefined) return;
-    const left = this.askedAt + WAIT_MS - monotonicMs();
+    const left = this.askedAt + WAIT_MS - this.runtime.mono();
     if (left <= 0) return;
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<void>((resolve) => (timer = setTimeout(resolve, left)));
+    let timer: Cancel | undefined;
+    const timeout = new Promise<void>((resolve) => (timer = this.runtime.after(left, resolve)));
     await Promise.race([this.round, timeout]);
-    clearTimeout(timer);
+    timer?.();
   }
 
   private forget(): void {

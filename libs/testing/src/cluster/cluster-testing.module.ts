@@ -1,43 +1,53 @@
 /**
  * Several nodes of an application in one process, for the application's tests. Modules, handlers and
  * leadership are real. The network is in memory, and tests can partition it. There are no sockets or worker
- * threads, and leases and probes have short intervals.
+ * threads. Time is real, with short leases and probes, or virtual.
  */
 import type { ClusterOptions } from '@nest-cluster/core';
-import { MemoryNetwork } from '@nest-cluster/core/internal';
+import { leadershipSettings, MemoryNetwork, RegisterLease } from '@nest-cluster/core/internal';
 import { eventually } from './eventually.js';
 import { forTests } from './isolated-cluster.js';
 import { openNode, type Logging, type OfApplication, type OfModules } from './open-node.js';
 import { TestNode } from './test-node.js';
+import { startOf, VirtualTime, type VirtualTimeOptions } from './virtual-time.js';
 
 /** The application and the nodes. */
 export type ClusterTestingOptions = (OfModules | OfApplication) & NodesOptions;
 
 /** Number and options of the nodes. */
-export interface NodesOptions {
+export interface NodesOptions extends VirtualTimeOptions {
+  /** `virtual`: the clocks of the nodes stand still until the test moves them. Default `real`; `virtual` with `seed` or `now`. */
+  readonly time?: 'real' | 'virtual';
   /** Names of the nodes, or their number: `node-1`, `node-2`, … Default 3. */
   readonly nodes?: number | readonly string[];
-  /** Options of every node. Default `size`: the number of nodes. Leases last 500 ms. */
+  /** Options of every node. Default `size`: the number of nodes. In real time, leases last 500 ms. */
   readonly options?: ClusterOptions;
   /** Nest's logger for all nodes; default: none. */
   readonly logger?: Logging;
 }
 
 const PORT = 20_001;
+/** The nodes start so many virtual milliseconds before `now`. By then, they have the store and their jobs are scheduled. */
+const STARTUP_MS = 10_000;
 
 /**
  * Several nodes of an application in one process, with an in-memory network that the test can partition. Call
  * `close()` at the end of the test.
  */
 export class ClusterTestingModule {
-  private readonly network = new MemoryNetwork();
+  private readonly time: VirtualTime | undefined;
+  private readonly network: MemoryNetwork;
   private readonly byName = new Map<string, TestNode>();
 
-  private constructor(private readonly options: ClusterTestingOptions) {}
+  private constructor(private readonly options: ClusterTestingOptions) {
+    this.time = timeOf(options);
+    this.network = new MemoryNetwork(this.time?.runtime);
+  }
 
-  /** Starts all nodes. Resolves when they see each other and have a leader. */
+  /** Starts all nodes. Resolves when they see each other and have a leader; in virtual time, at the date `now`. */
   static async start(options: ClusterTestingOptions): Promise<ClusterTestingModule> {
     const cluster = new ClusterTestingModule(options);
+    const startedAt = cluster.now;
     const { nodes = 3 } = options;
     const names =
       typeof nodes === 'number' ? Array.from({ length: nodes }, (_, index) => `node-${index + 1}`) : nodes;
@@ -45,6 +55,7 @@ export class ClusterTestingModule {
     try {
       await Promise.all(cluster.nodes.map((node) => node.start()));
       await cluster.settled();
+      await cluster.time?.advance(Math.max(0, startedAt + STARTUP_MS - cluster.now));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -71,7 +82,38 @@ export class ClusterTestingModule {
 
   /** Resolves when all running nodes see each other and agree on a running leader. */
   settled(timeoutMs?: number): Promise<void> {
-    return eventually('the cluster has settled', () => this.isSettled(), timeoutMs);
+    return this.eventually('the cluster has settled', () => this.isSettled(), timeoutMs);
+  }
+
+  /** The date on the nodes, in milliseconds since 1970. */
+  get now(): number {
+    return this.time?.now ?? Date.now();
+  }
+
+  /** Lets `ms` milliseconds of virtual time pass, with every timer of the nodes at its time. */
+  async advance(ms: number): Promise<void> {
+    await this.virtualTime('advance').advance(ms);
+  }
+
+  /**
+   * Moves virtual time by `ms` milliseconds at once, as if all nodes had been paused: leases and locks expire, and jobs miss their
+   * ticks. For hours and days, in which `advance` would renew each lease.
+   */
+  async skip(ms: number): Promise<void> {
+    await this.virtualTime('skip').skip(ms);
+  }
+
+  /**
+   * Lets time pass until `holds` returns true. Rejects with the description after `timeoutMs` milliseconds: by default 60,000 of
+   * virtual time, or 10,000 of real time.
+   */
+  eventually(what: string, holds: () => unknown, timeoutMs?: number): Promise<void> {
+    return this.time?.eventually(what, holds, timeoutMs) ?? eventually(what, holds, timeoutMs);
+  }
+
+  /** Lets time pass until the work has settled, and settles like it. For a call that waits for a timeout or an election. */
+  finish<Result>(work: PromiseLike<Result>): Promise<Result> {
+    return this.time?.finish(work) ?? Promise.resolve(work);
   }
 
   /**
@@ -96,6 +138,11 @@ export class ClusterTestingModule {
     await Promise.all(this.nodes.map((node) => node.stop()));
   }
 
+  private virtualTime(method: string): VirtualTime {
+    if (this.time !== undefined) return this.time;
+    throw new Error(`${method}() needs virtual time: pass time: 'virtual' to ClusterTestingModule.start()`);
+  }
+
   private create(name: string, host: string): TestNode {
     const { options = {}, logger = false } = this.options;
     const hosts = () => [...this.byName.values()].map((node) => `${node.host}:${PORT}`);
@@ -103,14 +150,19 @@ export class ClusterTestingModule {
       typeof this.options.nodes === 'number' ? this.options.nodes : (this.options.nodes?.length ?? 3);
     const decided: ClusterOptions = {
       size,
-      ...forTests(options),
+      ...forTests({ ...options, ...(this.time && { runtime: this.time.runtime }) }),
       strategy: options.strategy ?? { name: 'test', discover: () => Promise.resolve(hosts()) },
       name,
       port: PORT,
       bind: host,
       transport: this.network.transport,
     };
-    return new TestNode(name, host, () => openNode(this.options, name, decided, logger));
+    return new TestNode(
+      name,
+      host,
+      () => openNode(this.options, name, decided, logger),
+      (work) => this.finish(work),
+    );
   }
 
   private isSettled(): boolean {
@@ -121,4 +173,17 @@ export class ClusterTestingModule {
     const seesAll = (node: TestNode) => node.seenUp.join() === names.join();
     return leaders.size === 1 && leader !== undefined && names.includes(leader) && running.every(seesAll);
   }
+}
+
+/** Undefined for real time. */
+function timeOf(given: NodesOptions): VirtualTime | undefined {
+  const isImplied = (given.seed ?? given.now) !== undefined;
+  const { time = isImplied ? 'virtual' : 'real', options = {} } = given;
+  if (time === 'real' && !isImplied) return undefined;
+  if (time !== 'virtual')
+    throw new Error(`time is ${time}; it must be 'virtual', or 'real' without seed and now`);
+  const provider = leadershipSettings(options)?.provider;
+  if (typeof provider === 'object' && !(provider instanceof RegisterLease))
+    throw new Error(`the leadership provider ${provider.name} reads the real clock; test it in real time`);
+  return new VirtualTime({ ...given, now: Math.max(0, startOf(given) - STARTUP_MS) });
 }

@@ -9,7 +9,7 @@ const MEMBERSHIP = { probeIntervalMs: 100, probeTimeoutMs: 60, suspicionMs: 400,
 
 /**
  * Options for an application without other nodes, independent of other processes on the machine. It leads and
- * has the store soon after its start. If a module under test imports `ClusterModule` itself, override its
+ * has the store when `init()` resolves. If a module under test imports `ClusterModule` itself, override its
  * provider `CLUSTER_OPTIONS` with these options. They replace all options of the module, so pass those that
  * the test needs.
  */
@@ -18,14 +18,27 @@ export function isolatedCluster(options: ClusterOptions = {}): ClusterOptions {
     size: 1,
     cluster: `test-${randomUUID()}`,
     name: 'test',
+    ...(leadsByItself(options) && { waitForQuorum: 'leader' }),
     ...forTests(options),
     strategy: options.strategy ?? { name: 'nobody', discover: () => Promise.resolve([]) },
-    transport: options.transport ?? new MemoryNetwork().transport,
+    transport: options.transport ?? new MemoryNetwork(options.runtime).transport,
   };
 }
 
-/** The options with intervals for tests. */
+/** False if a start that waits for a leader might never end. */
+function leadsByItself(options: ClusterOptions): boolean {
+  const { size = 1, role, strategy, store, runtime } = options;
+  const { provider, candidate } = leadershipSettings(options) ?? {};
+  const hasEngine = store !== undefined && ('connectStore' in store || store.engine !== undefined);
+  const needsOthers = size > 1 || role === 'observer' || candidate === false || hasEngine;
+  // Jest, Vitest and Sinon mark their fake timers.
+  const isFrozen = runtime === undefined && ('clock' in setTimeout || 'mock' in setTimeout);
+  return !needsOthers && !isFrozen && strategy === undefined && provider === undefined;
+}
+
+/** The options with intervals for tests. Virtual time keeps those of production, because waiting costs nothing. */
 export function forTests(options: ClusterOptions): ClusterOptions {
+  if (options.runtime !== undefined) return { ...options, thread: 'main' };
   const leadership = leadershipSettings(options);
   return {
     discoveryIntervalMs: 200,

@@ -12,6 +12,8 @@ export class TestNode {
     /** Its host in the in-memory network. */
     readonly host: string,
     private readonly open: () => Promise<INestApplicationContext>,
+    /** Lets virtual time pass until a start or a shutdown is over. */
+    private readonly finish: <Result>(work: Promise<Result>) => Promise<Result> = (work) => work,
   ) {}
 
   /** False after `stop()`. */
@@ -63,13 +65,13 @@ export class TestNode {
 
   /** Starts the application again. The other nodes see a new process with the same name. */
   async start(): Promise<void> {
-    this.context ??= await this.open();
+    this.context ??= await this.finish(this.open());
   }
 
   /** Shuts the application down. The other nodes see it leave. */
   async stop(): Promise<void> {
     const { context } = this;
     this.context = undefined;
-    await context?.close();
+    if (context !== undefined) await this.finish(context.close());
   }
 }

@@ -63,6 +63,12 @@ export class Thread implements Runtime {
     return () => cancel();
   };
 
+  readonly background = this.after;
+
+  readonly wall = (): number => this.clocks().wall;
+
+  readonly id = (): string => `${this.random()}-${this.random()}`;
+
   readonly soon = (act: () => void): Cancel => {
     let isOff = false;
     this.scheduler.at(this.scheduler.now, () => {

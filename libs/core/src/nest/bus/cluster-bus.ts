@@ -11,11 +11,12 @@ import {
   type DataPlane,
   type MessageBus,
 } from '../../planes/index.js';
-import { wallMs } from '../../ports/clock.js';
 import { asError } from '../../ports/unknown-value.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { OWN_EVENTS, OWN_LEADERSHIP } from '../tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TurnBudget } from '../turn-budget.js';
 import {
   checkHandler,
   checkNodeName,
@@ -56,26 +57,31 @@ export interface AskResult<Answer> {
  */
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
+  private readonly turn: TurnBudget;
   private readonly logger = new Logger('ClusterBus');
   private plane: DataPlane | undefined;
   /** @internal */
   readonly handlers: TopicHandlers;
 
   private readonly inGroups: Groups;
-  private readonly leaderWait = new LeaderWait(() => this.mayFindLeader());
+  private readonly leaderWait: LeaderWait;
 
   constructor(
     @Inject(OWN_EVENTS) events: ClusterEvents,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
+    /** @internal */
+    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.turn = new TurnBudget(runtime);
     this.handlers = new TopicHandlers(entries, {
       missed: (topic, from, missed) =>
-        events.emit(new MessagesMissedEvent(topic, from.name, missed, wallMs())),
+        events.emit(new MessagesMissedEvent(topic, from.name, missed, this.runtime.wall())),
       stalled: (node) => this.logger.warn(`${node.name} does not read: messages to it are dropped`),
       resumed: (node, dropped) => this.logger.log(`${node.name} reads again; it missed ${dropped} messages`),
     });
-    this.inGroups = new Groups(entries, events);
+    this.inGroups = new Groups(entries, events, runtime);
+    this.leaderWait = new LeaderWait(() => this.mayFindLeader(), runtime);
   }
 
   /**
@@ -132,17 +138,23 @@ export class ClusterBus<Topics extends object = object> {
             { leadership: this.leadership, wait: this.leaderWait },
             { topic, ...limits },
             body,
+            this.runtime,
           );
         if (target instanceof KeyTarget)
-          return requestByKey(() => this.busAgain(), { key: target.key, topic, ...limits }, body);
+          return requestByKey(
+            () => this.busAgain(),
+            { key: target.key, topic, ...limits },
+            body,
+            this.runtime,
+          );
         checkNodeName(target);
         const { timeoutMs, signal } = limits;
         return bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal }, body, BY_NAME);
       });
       // The caller knows the type of the answer.
-      return answer as Promise<AnswerOf<Topics, Topic>>;
+      return this.turn.spend(answer as Promise<AnswerOf<Topics, Topic>>);
     } catch (error) {
-      return Promise.reject(asError(error));
+      return this.turn.spend(Promise.reject(asError(error)));
     }
   }
 
@@ -152,26 +164,28 @@ export class ClusterBus<Topics extends object = object> {
    * because of another node. Rejects with `CLUSTER_VALUE_INVALID` or `CLUSTER_VALUE_TOO_LARGE` for a body that
    * cannot be sent.
    */
-  async ask<Topic extends TopicOf<Topics>>(
+  ask<Topic extends TopicOf<Topics>>(
     topic: Topic,
     ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, RequestOptions>
   ): Promise<AskResult<AnswerOf<Topics, Topic>>> {
-    checkTopic(topic);
-    const { timeoutMs, signal } = requestLimits(options);
-    const bus = this.bus();
-    const answers: { node: string; answer: AnswerOf<Topics, Topic> }[] = [];
-    const missing: { node: string; error: unknown }[] = [];
-    const askOne = async (to: NodeInfo): Promise<void> => {
-      try {
-        const answer = await bus.request({ to, topic, timeoutMs, signal }, body, BY_NAME);
-        answers.push({ node: to.name, answer: answer as AnswerOf<Topics, Topic> });
-      } catch (error) {
-        if (isBodyError(error)) throw error;
-        missing.push({ node: to.name, error });
-      }
-    };
-    await tracedCall('ask', topic, () => Promise.all(bus.nodes().map(askOne)));
-    return { answers, missing };
+    return this.turn.run(async () => {
+      checkTopic(topic);
+      const { timeoutMs, signal } = requestLimits(options);
+      const bus = this.bus();
+      const answers: { node: string; answer: AnswerOf<Topics, Topic> }[] = [];
+      const missing: { node: string; error: unknown }[] = [];
+      const askOne = async (to: NodeInfo): Promise<void> => {
+        try {
+          const answer = await bus.request({ to, topic, timeoutMs, signal }, body, BY_NAME);
+          answers.push({ node: to.name, answer: answer as AnswerOf<Topics, Topic> });
+        } catch (error) {
+          if (isBodyError(error)) throw error;
+          missing.push({ node: to.name, error });
+        }
+      };
+      await tracedCall('ask', topic, () => Promise.all(bus.nodes().map(askOne)));
+      return { answers, missing };
+    });
   }
 
   /**

@@ -3,8 +3,8 @@
  * the node.
  */
 import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../planes/index.js';
-import { wallMs } from '../../ports/clock.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { checkGroup } from './arguments.js';
 import { GroupJoinedEvent, GroupLeftEvent } from './group-event.js';
 
@@ -26,6 +26,7 @@ export class Groups {
   constructor(
     entries: EphemeralEntries,
     private readonly events: ClusterEvents,
+    private readonly runtime: Runtime,
   ) {
     this.space = entries.space('group', {
       written: (entry) => this.written(entry),
@@ -61,7 +62,7 @@ export class Groups {
     const isNew = !members.has(id);
     members.set(id, entry);
     if (isNew && this.events.hasListener('groupJoined'))
-      this.events.emit(new GroupJoinedEvent(group, id, entry.node.name, entry.value, wallMs()));
+      this.events.emit(new GroupJoinedEvent(group, id, entry.node.name, entry.value, this.runtime.wall()));
   }
 
   private deleted(entry: SeenEntry): void {
@@ -70,7 +71,7 @@ export class Groups {
     if (members?.delete(id) !== true) return;
     if (members.size === 0) this.members.delete(group);
     if (this.events.hasListener('groupLeft'))
-      this.events.emit(new GroupLeftEvent(group, id, entry.node.name, entry.value, wallMs()));
+      this.events.emit(new GroupLeftEvent(group, id, entry.node.name, entry.value, this.runtime.wall()));
   }
 }
 

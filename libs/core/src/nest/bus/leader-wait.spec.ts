@@ -1,4 +1,5 @@
 import { monotonicMs } from '../../ports/clock.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { LeaderWait, SENT_AT_ONCE_MAX, WAITING_MAX } from './leader-wait.js';
 
 describe('requests that wait for a leader', () => {
@@ -14,7 +15,7 @@ describe('requests that wait for a leader', () => {
   beforeEach(() => {
     jest.useFakeTimers();
     mayFindLeader = false;
-    wait = new LeaderWait(() => mayFindLeader);
+    wait = new LeaderWait(() => mayFindLeader, NODE_RUNTIME);
     woken = [];
   });
 

@@ -1,6 +1,6 @@
 /** Requests that wait for a leader. One timer serves all of them, because thousands may wait during an election. */
 import { ClusterError } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../ports/clock.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 /** Interval at which the leader is looked up again, in milliseconds. */
 const CHECK_MS = 20;
@@ -18,7 +18,10 @@ export class LeaderWait {
   private waiting: Waiting[] = [];
 
   /** `isOver` returns false while there is certainly no leader to ask. */
-  constructor(private readonly isOver: () => boolean) {}
+  constructor(
+    private readonly isOver: () => boolean,
+    private readonly runtime: Runtime,
+  ) {}
 
   /**
    * Resolves at the next check at which the wait is over, the signal has aborted, or `until` has passed, a time of the
@@ -36,11 +39,11 @@ export class LeaderWait {
   }
 
   private checkLater(ms: number): void {
-    setTimeout(() => this.check(), ms);
+    this.runtime.after(ms, () => this.check());
   }
 
   private check(): void {
-    const now = monotonicMs();
+    const now = this.runtime.mono();
     const isOver = this.isOver();
     let toSend = isOver ? SENT_AT_ONCE_MAX : 0;
     this.waiting = this.waiting.filter(({ until, signal, wake }) => {

@@ -4,7 +4,7 @@
  */
 import { ClusterError, ownerOf, type Incarnation } from '@nest-cluster/protocol';
 import type { MessageBus } from '../../planes/index.js';
-import { monotonicMs } from '../../ports/clock.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 export interface KeyAsk {
   readonly key: string;
@@ -21,8 +21,9 @@ export async function requestByKey(
   bus: () => MessageBus,
   { key, topic, timeoutMs, signal }: KeyAsk,
   body: unknown,
+  runtime: Runtime,
 ): Promise<unknown> {
-  const deadline = monotonicMs() + timeoutMs;
+  const deadline = runtime.mono() + timeoutMs;
   const refused = new Set<Incarnation>();
   let refusal = new ClusterError('CLUSTER_NO_HANDLER', `no live node has @OnClusterMessage('${topic}')`);
   for (;;) {
@@ -34,7 +35,7 @@ export async function requestByKey(
       nodes.map(({ name }) => name),
     );
     const to = nodes.find(({ name }) => name === owner);
-    const left = deadline - monotonicMs();
+    const left = deadline - runtime.mono();
     if (to === undefined || left <= 0) throw refusal;
     try {
       return await bus().request({ to, topic, timeoutMs: left, signal }, body, { by: 'key', key });

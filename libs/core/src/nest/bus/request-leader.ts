@@ -1,9 +1,9 @@
 /** Sends a request to the leader (B3). Repeats it only after a refusal, because then it has not run. */
 import { ClusterError, type Incarnation } from '@nest-cluster/protocol';
 import type { MessageBus } from '../../planes/index.js';
-import { monotonicMs } from '../../ports/clock.js';
 import { isObject } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';
 
 export interface LeaderAsk {
@@ -22,8 +22,9 @@ export async function requestLeader(
   { leadership, wait }: { readonly leadership: ClusterLeadership; readonly wait: LeaderWait },
   { topic, timeoutMs, signal }: LeaderAsk,
   body: unknown,
+  runtime: Runtime,
 ): Promise<unknown> {
-  const deadline = monotonicMs() + timeoutMs;
+  const deadline = runtime.mono() + timeoutMs;
   /** The leader that was named in the last refusal. */
   let named: string | undefined;
   /** Nodes without a handler, and the last error of one. */
@@ -36,7 +37,7 @@ export async function requestLeader(
         'CLUSTER_STOPPED',
         `${topic} did not run: this node leaves, and there is no leader`,
       );
-    const left = deadline - monotonicMs();
+    const left = deadline - runtime.mono();
     if (left <= 0)
       throw (
         noHandler ??

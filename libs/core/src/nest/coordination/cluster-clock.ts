@@ -2,9 +2,10 @@
  * The wall clock that most nodes agree on. Scheduled jobs use it, so the clock of one leader that is wrong neither runs them too early
  * nor makes the next leader wait until that time has come.
  */
-import { Injectable } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import type { Instant } from '@nest-cluster/protocol';
-import { monotonicMs, readClocks } from '../../ports/clock.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
 
 /** Number of other clocks that outvote a wrong one. */
 const ENOUGH = 2;
@@ -25,6 +26,8 @@ export class ClusterClock {
   /** Monotonic time from which jobs follow this clock, whatever it knows. */
   private surelyFrom: number | undefined;
 
+  constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
+
   knows(incarnation: string): boolean {
     return this.others.has(incarnation);
   }
@@ -34,7 +37,7 @@ export class ClusterClock {
     incarnation: string,
     wall: number,
     present: ReadonlySet<string>,
-    clocks: Instant = readClocks(),
+    clocks: Instant = this.runtime.clocks(),
   ): void {
     this.before = this.now(clocks) - clocks.mono;
     const known = [...this.others].filter(([other]) => present.has(other));
@@ -47,7 +50,7 @@ export class ClusterClock {
    *
    * @param countOthers returns the number of other nodes that are up
    */
-  isSure(countOthers: () => number, mono = monotonicMs()): boolean {
+  isSure(countOthers: () => number, mono = this.runtime.mono()): boolean {
     if (this.surelyFrom === -Infinity || this.others.size >= countOthers()) return true;
     this.surelyFrom ??= mono + WAIT_MS;
     return mono >= this.surelyFrom;
@@ -57,7 +60,7 @@ export class ClusterClock {
    * The median of all known clocks, in milliseconds since 1970. If their number is even, any time between the middle two is right. It
    * then continues as before: when one of three nodes leaves, the wrong clock of another one has no effect.
    */
-  now({ mono, wall: own }: Instant = readClocks()): number {
+  now({ mono, wall: own }: Instant = this.runtime.clocks()): number {
     const all = [own, ...Array.from(this.others.values(), (offset) => offset + mono)].sort((a, b) => a - b);
     const [earliest = own, latest = own] = [all[(all.length - 1) >> 1], all[all.length >> 1]];
     const agreed = Math.min(Math.max(this.before + mono, earliest), latest);

@@ -6,20 +6,26 @@ import { ClusterError, type RegisterOperation, type RegisterOutcome } from '@nes
 import { Registers } from '../../planes/index.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
+import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TurnBudget } from '../turn-budget.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
 
 @Injectable()
 export class Decisions {
+  private readonly turn: TurnBudget;
+
   constructor(
     @Inject(Registers) readonly registers: Registers,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
+    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.turn = new TurnBudget(runtime);
     registers.blocked = (isBlocked) => {
       if (isBlocked)
         warnings.raise(
@@ -45,39 +51,41 @@ export class Decisions {
    * Rejects with `CLUSTER_NO_GUARANTEE`, `CLUSTER_NO_LEADER` and `CLUSTER_BUSY`, and nothing was written. Rejects with
    * `CLUSTER_QUORUM_UNAVAILABLE` if it may have been written.
    */
-  async execute(
+  execute(
     operation: RegisterOperation,
     signal?: AbortSignal,
     { allowsBestEffort = false } = {},
   ): Promise<Decided> {
-    const { registers, options, leadership } = this;
-    if (options.role === 'observer' && operation.type !== 'read')
+    return this.turn.run(async () => {
+      const { registers, options, leadership } = this;
+      if (options.role === 'observer' && operation.type !== 'read')
+        throw new ClusterError(
+          'CLUSTER_OBSERVER',
+          'an observer cannot write or take locks; use a member, or start this node as a member (CLUSTER_ROLE)',
+        );
+      if (leadership.isStarted && leadership.guarantee === 'best-effort' && !allowsBestEffort)
+        throw new ClusterError(
+          'CLUSTER_NO_GUARANTEE',
+          `conditional writes and locks are refused, because the guarantee of leadership is best-effort. ${leadership.limits.join(' ')}`.trim(),
+        );
+      const waitMs = operation.type === 'write' ? operation.waitMs : 0;
+      const timeoutMs = options.store.writeTimeoutMs + waitMs;
+      const outcome = await registers.call(operation, timeoutMs, signal);
+      if (outcome.type === 'done' || outcome.type === 'conflict') return outcome;
+      if (outcome.type === 'unknown')
+        throw new ClusterError(
+          'CLUSTER_QUORUM_UNAVAILABLE',
+          'the leader did not acknowledge the operation in time; it may have been executed: read the key to find out',
+        );
+      if (outcome.reason === 'noLeader')
+        throw new ClusterError(
+          'CLUSTER_NO_LEADER',
+          `no leader was reachable for ${Math.round(timeoutMs)} ms; nothing was written`,
+        );
       throw new ClusterError(
-        'CLUSTER_OBSERVER',
-        'an observer cannot write or take locks; use a member, or start this node as a member (CLUSTER_ROLE)',
+        'CLUSTER_BUSY',
+        'the leader has too many conditional keys and locks, or too many calls wait; nothing was written',
       );
-    if (leadership.isStarted && leadership.guarantee === 'best-effort' && !allowsBestEffort)
-      throw new ClusterError(
-        'CLUSTER_NO_GUARANTEE',
-        `conditional writes and locks are refused, because the guarantee of leadership is best-effort. ${leadership.limits.join(' ')}`.trim(),
-      );
-    const waitMs = operation.type === 'write' ? operation.waitMs : 0;
-    const timeoutMs = options.store.writeTimeoutMs + waitMs;
-    const outcome = await registers.call(operation, timeoutMs, signal);
-    if (outcome.type === 'done' || outcome.type === 'conflict') return outcome;
-    if (outcome.type === 'unknown')
-      throw new ClusterError(
-        'CLUSTER_QUORUM_UNAVAILABLE',
-        'the leader did not acknowledge the operation in time; it may have been executed: read the key to find out',
-      );
-    if (outcome.reason === 'noLeader')
-      throw new ClusterError(
-        'CLUSTER_NO_LEADER',
-        `no leader was reachable for ${Math.round(timeoutMs)} ms; nothing was written`,
-      );
-    throw new ClusterError(
-      'CLUSTER_BUSY',
-      'the leader has too many conditional keys and locks, or too many calls wait; nothing was written',
-    );
+    });
   }
 }

@@ -3,7 +3,6 @@
  * to find an instant, and runs some daily jobs twice when clocks are set back.
  */
 import { ClusterError, Schedule } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { exportOf } from '../options/optional-package.js';
 import { MatchingTimes, type CronFields } from './matching-times.js';
@@ -22,7 +21,8 @@ export function scheduleOf(expression: string, timeZone: string): Schedule {
   try {
     const times = new MatchingTimes(fieldsOf(Reflect.construct(found, [expression, 'UTC'])));
     const schedule = new Schedule(times, offsetsOf(timeZone));
-    schedule.next(wallMs());
+    // Throws if no day matches. Expressions have no year, so any start will do.
+    schedule.next(Date.UTC(2000, 0));
     return schedule;
   } catch (error) {
     const [reason] = messageOf(error).split('\n');

@@ -16,13 +16,13 @@ import {
   type RunResult,
 } from '@nest-cluster/protocol';
 import { Samples } from '../../planes/index.js';
-import { monotonicMs } from '../../ports/clock.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import type { Decisions } from '../coordination/decisions.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { traced } from '../tracing/traced.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { ClusterTick } from './cron-event.js';
 import { decoded, knownRecord, writeOf } from './records.js';
 
@@ -31,6 +31,7 @@ export interface JobParts {
   readonly leadership: ClusterLeadership;
   readonly cluster: Cluster;
   readonly clock: ClusterClock;
+  readonly runtime: Runtime;
 }
 
 export interface JobListener {
@@ -54,7 +55,7 @@ const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED'];
 
 export class CronJob {
   private readonly machine: JobMachine;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
   private isOpen = false;
   /** This node since its last start. */
   private self: Claimant = { node: '', owner: '' };
@@ -115,7 +116,7 @@ export class CronJob {
   }
 
   private feed(input: JobInput): void {
-    const now = { mono: monotonicMs(), wall: this.parts.clock.now() };
+    const now = { mono: this.parts.runtime.mono(), wall: this.parts.clock.now() };
     this.attempt(() => {
       for (const effect of this.machine.step(input, now)) this.attempt(() => this.carryOut(effect));
     });
@@ -136,13 +137,13 @@ export class CronJob {
   }
 
   private schedule(): void {
-    clearTimeout(this.timer);
+    this.timer?.();
     const { machine, isOpen } = this;
     if (machine.isIdle) this.becameIdle();
     const deadline = machine.nextDeadline();
     if (deadline === Infinity || (machine.isIdle && !isOpen)) return;
-    const waitMs = Math.max(0, Math.ceil(deadline - monotonicMs()));
-    this.timer = setTimeout(() => this.feed({ type: 'tick' }), waitMs).unref();
+    const waitMs = Math.max(0, Math.ceil(deadline - this.parts.runtime.mono()));
+    this.timer = this.parts.runtime.background(waitMs, () => this.feed({ type: 'tick' }));
   }
 
   private carryOut(effect: JobEffect): void {

@@ -1,15 +1,15 @@
 /** The jobs of this application. Starts and stops them with the node, and reports what happens to them. */
 import { Inject, Injectable, Logger } from '@nestjs/common';
 import { ClusterError, type JobPlan } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { Decisions } from '../coordination/decisions.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP } from '../tokens.js';
+import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { settlesWithin } from '../with-timeout.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { CronInterruptedEvent, CronMissedEvent, type ClusterTick } from './cron-event.js';
 import { CronJob, type JobListener } from './cron-job.js';
 import { CRON_SPACE } from './records.js';
@@ -29,6 +29,7 @@ export class CronJobs {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterClock) readonly clock: ClusterClock,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     decisions.registers.listeners.set(CRON_SPACE, ({ change: { key } }) =>
       this.jobs.get(key.slice(CRON_SPACE.length + 1))?.review(),
@@ -50,8 +51,8 @@ export class CronJobs {
         'CLUSTER_HANDLER_INVALID',
         `${label} and ${other.label} are both the job ${name}; each needs a name of its own, and its class one instance`,
       );
-    const { decisions, leadership, cluster, clock } = this;
-    const parts = { decisions, leadership, cluster, clock };
+    const { decisions, leadership, cluster, clock, runtime } = this;
+    const parts = { decisions, leadership, cluster, clock, runtime };
     const job = new CronJob(name, plan, label, handle, parts, this.listenerOf(name));
     this.jobs.set(name, job);
     if (this.isStarted) job.start();
@@ -69,8 +70,12 @@ export class CronJobs {
   async finish(timeoutMs: number): Promise<void> {
     this.stop();
     const jobs = [...this.jobs.values()];
-    await settlesWithin(timeoutMs, Promise.allSettled(jobs.flatMap(({ working = [] }) => working)));
-    await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.idle())));
+    await settlesWithin(
+      timeoutMs,
+      Promise.allSettled(jobs.flatMap(({ working = [] }) => working)),
+      this.runtime,
+    );
+    await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.idle())), this.runtime);
   }
 
   stop(): void {
@@ -94,12 +99,12 @@ export class CronJobs {
           logger.warn(
             `the job ${job} missed ${count} runs since ${first}${isReplaced ? '; it runs now' : ''}`,
           );
-          events.emit(new CronMissedEvent(job, count, since, isReplaced, wallMs()));
+          events.emit(new CronMissedEvent(job, count, since, isReplaced, this.runtime.wall()));
         }
         if (interrupted !== undefined) {
           const { scheduledAt, node } = interrupted;
           logger.warn(`the job ${job} was interrupted on ${node}${runs ? '; it runs again' : ''}`);
-          events.emit(new CronInterruptedEvent(job, scheduledAt, node, runs, wallMs()));
+          events.emit(new CronInterruptedEvent(job, scheduledAt, node, runs, this.runtime.wall()));
         }
       },
       ended: (result, error) => {

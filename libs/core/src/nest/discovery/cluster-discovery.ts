@@ -8,12 +8,13 @@
 import { Inject, Injectable, Logger } from '@nestjs/common';
 import { ClusterError, type Address } from '@nest-cluster/protocol';
 import type { ClusterStrategy, StrategyContext, StrategyRejection } from '../../ports/cluster-strategy.js';
-import { monotonicMs, wallMs } from '../../ports/clock.js';
-import { TIMER_MAX_MS } from '../../ports/runtime.js';
+import { NODE_RUNTIME, TIMER_MAX_MS, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { CONTACTS_MAX, readContacts } from './found-contacts.js';
 import { StrategyRunner } from './strategy-runner.js';
 import { ClusterWarnings, REJECTED_MS } from '../warnings/warnings.js';
 import { messageOf } from '../../ports/unknown-value.js';
+import { RUNTIME } from '../tokens.js';
+import { TurnBudget } from '../turn-budget.js';
 
 /** First and longest delay after errors, in milliseconds (D2). */
 const RETRY_MIN_MS = 1_000;
@@ -62,11 +63,12 @@ export interface DiscoveryTask {
  */
 @Injectable()
 export class ClusterDiscovery {
+  private readonly turn: TurnBudget;
   private readonly logger = new Logger('ClusterDiscovery');
   private readonly rejected: Partial<Record<StrategyRejection, number>> = {};
   private task: DiscoveryTask | undefined;
   private runner: StrategyRunner | undefined;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
   private due = Infinity;
   private round: Promise<readonly string[]> | undefined;
   private known: readonly Address[] = [];
@@ -77,7 +79,12 @@ export class ClusterDiscovery {
   private failuresInARow = 0;
   private reported: string | undefined;
 
-  constructor(@Inject(ClusterWarnings) private readonly warnings: ClusterWarnings) {}
+  constructor(
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+  ) {
+    this.turn = new TurnBudget(runtime);
+  }
 
   /** One entry per strategy; none before the start. */
   get strategies(): readonly StrategyStatus[] {
@@ -96,25 +103,27 @@ export class ClusterDiscovery {
    * Runs discovery now and resolves with the contact points. Rejects with the error of the strategy, or when
    * this node is not running.
    */
-  async discoverNow(): Promise<readonly string[]> {
-    const { task, runner } = this;
-    if (task === undefined || runner === undefined) {
-      throw new ClusterError(
-        'CLUSTER_NOT_STARTED',
-        'discovery is not running, because this node is not in the cluster',
-      );
-    }
-    this.round ??= this.ask(task, runner).finally(() => {
-      this.round = undefined;
-      if (this.task === task) this.next(task);
+  discoverNow(): Promise<readonly string[]> {
+    return this.turn.run(async () => {
+      const { task, runner } = this;
+      if (task === undefined || runner === undefined) {
+        throw new ClusterError(
+          'CLUSTER_NOT_STARTED',
+          'discovery is not running, because this node is not in the cluster',
+        );
+      }
+      this.round ??= this.ask(task, runner).finally(() => {
+        this.round = undefined;
+        if (this.task === task) this.next(task);
+      });
+      return this.round;
     });
-    return this.round;
   }
 
   /** @internal */
   start(task: DiscoveryTask): void {
     this.task = task;
-    this.runner = new StrategyRunner(task.strategy, this.contextFor(task), task.timeoutMs);
+    this.runner = new StrategyRunner(task.strategy, this.contextFor(task), task.timeoutMs, this.runtime);
     this.answersSinceStart = 0;
     this.failuresInARow = 0;
     this.schedule(0);
@@ -125,7 +134,7 @@ export class ClusterDiscovery {
     const { task, runner } = this;
     this.task = undefined;
     this.runner = undefined;
-    clearTimeout(this.timer);
+    this.timer?.();
     this.reported = undefined;
     this.warnings.clearAll('CLUSTER_DISCOVERY_FAILED');
     this.warnings.clearAll('CLUSTER_DISCOVERY_LIMITED');
@@ -138,13 +147,13 @@ export class ClusterDiscovery {
   }
 
   private async ask(task: DiscoveryTask, runner: StrategyRunner): Promise<readonly string[]> {
-    clearTimeout(this.timer);
+    this.timer?.();
     this.due = Infinity;
     try {
       const { contacts, problem } = readContacts(await runner.ask());
       if (this.task !== task) return [];
       this.known = contacts;
-      this.answeredAt = wallMs();
+      this.answeredAt = this.runtime.wall();
       this.answersSinceStart++;
       this.failuresInARow = 0;
       this.report(task, problem);
@@ -170,6 +179,7 @@ export class ClusterDiscovery {
     return {
       ...task.context,
       timeoutMs: task.timeoutMs,
+      runtime: this.runtime,
       found: whileRunning((answer: unknown) => {
         const { contacts, problem } = readContacts(answer);
         if (problem !== undefined) note(problem);
@@ -177,7 +187,7 @@ export class ClusterDiscovery {
         task.found(contacts);
       }),
       wake: whileRunning(() => {
-        if (this.round === undefined && this.due > monotonicMs() + WAKE_MS) this.schedule(WAKE_MS);
+        if (this.round === undefined && this.due > this.runtime.mono() + WAKE_MS) this.schedule(WAKE_MS);
       }),
       rejected: whileRunning((reason: StrategyRejection, detail: string) => {
         this.rejected[reason] = (this.rejected[reason] ?? 0) + 1;
@@ -192,7 +202,7 @@ export class ClusterDiscovery {
   private report({ strategy }: DiscoveryTask, problem: string | undefined): void {
     if (problem !== undefined) {
       this.errors++;
-      this.lastError = { message: problem, at: wallMs() };
+      this.lastError = { message: problem, at: this.runtime.wall() };
     }
     if (problem === this.reported) return;
     this.reported = problem;
@@ -210,17 +220,17 @@ export class ClusterDiscovery {
     const warmUp = WARM_UP_MS * 2 ** Math.min(this.answersSinceStart - 1, 16);
     const regular = isComplete() ? intervalMs * CALM : Math.min(intervalMs, warmUp);
     const pause = this.failuresInARow > 0 ? Math.min(retry, RETRY_MAX_MS) : regular;
-    this.schedule(pause * (1 - JITTER + 2 * JITTER * Math.random()));
+    this.schedule(pause * (1 - JITTER + 2 * JITTER * this.runtime.random()));
   }
 
   private schedule(ms: number): void {
-    clearTimeout(this.timer);
+    this.timer?.();
     // Node fires timers with a longer delay at once.
     const wait = Math.min(ms, TIMER_MAX_MS);
-    this.due = monotonicMs() + wait;
-    this.timer = setTimeout(() => {
+    this.due = this.runtime.mono() + wait;
+    this.timer = this.runtime.background(wait, () => {
       // The error was reported already.
       this.discoverNow().catch(() => undefined);
-    }, wait).unref();
+    });
   }
 }

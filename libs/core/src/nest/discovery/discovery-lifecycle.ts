@@ -14,8 +14,9 @@ import { ClockWatch } from '../warnings/clock-watch.js';
 import { isAddressGuessed, isNameChosen } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
-import { OWN_DISCOVERY, RESOLVED_OPTIONS } from '../tokens.js';
+import { OWN_DISCOVERY, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ClusterDiscovery } from './cluster-discovery.js';
 import { NoPeersWarning } from './no-peers-warning.js';
 import { OtherApplications } from './other-applications.js';
@@ -42,8 +43,9 @@ export class DiscoveryLifecycle {
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(ClockWatch) private readonly clocks: ClockWatch,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.noPeersWarning = new NoPeersWarning(warnings);
+    this.noPeersWarning = new NoPeersWarning(warnings, runtime);
   }
 
   /** Called when the control plane listens. */
@@ -61,6 +63,7 @@ export class DiscoveryLifecycle {
             plane,
             () => discovery.contactPoints,
             (address) => this.moved(address),
+            this.runtime,
           )
         : undefined,
     };

@@ -7,6 +7,7 @@ import { ClusterModule } from '../cluster.module.js';
 import { turn } from '../fakes.fixture.js';
 import { ALONE_MS, NoPeersWarning, type NodeFacts } from './no-peers-warning.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 
 type Dials = NonNullable<ControlPlaneCounters['failedDials']>;
 const dial = (address: string, failure: Dials[number]['failure']) => ({
@@ -29,7 +30,7 @@ describe('the warning about missing peers', () => {
     dials: Dials = [],
     warnings = ClusterWarnings.to({ warn, log: warn }),
   ): Promise<string[]> {
-    const warning = new NoPeersWarning(warnings);
+    const warning = new NoPeersWarning(warnings, NODE_RUNTIME);
     warning.watch({
       address: '10.0.0.1:45893',
       strategy: 'static',

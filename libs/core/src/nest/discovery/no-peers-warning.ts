@@ -6,6 +6,7 @@
 import type { ControlPlaneCounters } from '../../ports/control-plane.js';
 import type { DialFailure } from '../../ports/transport.js';
 import type { ClusterWarnings } from '../warnings/warnings.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 /** Time without peers before the warning, in milliseconds. */
 export const ALONE_MS = 20_000;
@@ -32,24 +33,27 @@ export interface NodeFacts {
 }
 
 export class NoPeersWarning {
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
   private isOver = false;
 
-  constructor(private readonly warnings: ClusterWarnings) {}
+  constructor(
+    private readonly warnings: ClusterWarnings,
+    private readonly runtime: Runtime,
+  ) {}
 
   /** Checks once, after `ALONE_MS`. */
   watch(situation: NodeFacts): void {
     if (this.isOver) return;
-    clearTimeout(this.timer);
-    this.timer = setTimeout(() => {
+    this.timer?.();
+    this.timer = this.runtime.background(ALONE_MS, () => {
       // Other checks report a control plane that does not answer.
       this.check(situation).catch(() => undefined);
-    }, ALONE_MS).unref();
+    });
   }
 
   stop(): void {
     this.isOver = true;
-    clearTimeout(this.timer);
+    this.timer?.();
   }
 
   private async check(situation: NodeFacts): Promise<void> {

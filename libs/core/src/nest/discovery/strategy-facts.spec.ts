@@ -1,11 +1,12 @@
 import type { ClusterStrategy } from '../../ports/cluster-strategy.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { readFacts, type StrategyFacts } from './strategy-facts.js';
 
 /** Values as untyped code may return them. */
 const returning = (voters: unknown): (() => readonly string[]) => (() => voters) as () => readonly string[];
 const named = (identity: unknown): (() => object) => (() => identity) as () => object;
 const facts = (more: Partial<ClusterStrategy>): Promise<StrategyFacts> =>
-  readFacts({ name: 'mine', discover: () => Promise.resolve([]), ...more }, 50);
+  readFacts({ name: 'mine', discover: () => Promise.resolve([]), ...more }, 50, NODE_RUNTIME);
 const fail = (): never => {
   throw new Error('the inventory is unavailable');
 };

@@ -9,6 +9,7 @@ import { isHost, isLoopback } from '../../ports/contact-point.js';
 import { isName } from '../options/node-address.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { within } from '../with-timeout.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 /** A strategy, and what it knows about this node. */
 export interface LoadedStrategy {
@@ -33,7 +34,11 @@ const VOTER_LENGTH_MAX = 300;
 /** No node has an empty name, so this list never reaches a quorum. */
 const NO_VOTERS: readonly string[] = [''];
 
-export async function readFacts(strategy: ClusterStrategy, timeoutMs: number): Promise<StrategyFacts> {
+export async function readFacts(
+  strategy: ClusterStrategy,
+  timeoutMs: number,
+  runtime: Runtime,
+): Promise<StrategyFacts> {
   const problems: string[] = [];
   const orElse = async <Value>(
     read: () => Value | Promise<Value>,
@@ -50,7 +55,7 @@ export async function readFacts(strategy: ClusterStrategy, timeoutMs: number): P
   const voters = await orElse(() => votersOf(strategy), NO_VOTERS, 'this node does not vote and never leads');
   return {
     ...(await orElse(
-      () => identityOf(strategy, timeoutMs),
+      () => identityOf(strategy, timeoutMs, runtime),
       {},
       'the name and host from the strategy are ignored',
     )),
@@ -64,17 +69,21 @@ export async function readFacts(strategy: ClusterStrategy, timeoutMs: number): P
  * The loopback address that a name has on this machine; undefined if it has none. On Debian, the name of the
  * machine is 127.0.1.1.
  */
-export async function loopbackOf(host: string, timeoutMs: number): Promise<string | undefined> {
+export async function loopbackOf(
+  host: string,
+  timeoutMs: number,
+  runtime: Runtime,
+): Promise<string | undefined> {
   const late = (): Error => new Error(`${host} was not resolved within ${timeoutMs} ms`);
-  const found = await within(timeoutMs, lookup(host, { family: 4 }), late).catch(() => undefined);
+  const found = await within(timeoutMs, lookup(host, { family: 4 }), late, runtime).catch(() => undefined);
   return found !== undefined && isLoopback(found.address) ? found.address : undefined;
 }
 
-async function identityOf(strategy: ClusterStrategy, timeoutMs: number): Promise<Identity> {
+async function identityOf(strategy: ClusterStrategy, timeoutMs: number, runtime: Runtime): Promise<Identity> {
   const identity = Promise.resolve(strategy.identity?.());
   const late = (): Error => new Error(`identity() did not resolve within ${timeoutMs} ms`);
   const { name, host }: { readonly name?: unknown; readonly host?: unknown } =
-    (await within(timeoutMs, identity, late)) ?? {};
+    (await within(timeoutMs, identity, late, runtime)) ?? {};
   if (name !== undefined && !isName(name)) throw new Error('identity() returned an invalid name');
   if (host !== undefined && !isHost(host)) throw new Error('identity() returned an invalid host');
   return { ...(name === undefined ? {} : { name }), ...(host === undefined ? {} : { host }) };

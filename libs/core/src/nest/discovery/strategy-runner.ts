@@ -4,6 +4,7 @@
  */
 import type { ClusterStrategy, StrategyContext } from '../../ports/cluster-strategy.js';
 import { within } from '../with-timeout.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 export class StrategyRunner {
   private starting: Promise<void> | undefined;
@@ -14,6 +15,7 @@ export class StrategyRunner {
     private readonly strategy: ClusterStrategy,
     private readonly context: StrategyContext,
     private readonly timeoutMs: number,
+    private readonly runtime: Runtime,
   ) {}
 
   /** The answer of the strategy, not validated. */
@@ -25,7 +27,7 @@ export class StrategyRunner {
     });
     const answer = Promise.race([this.startAndDiscover(question.signal), stopped]);
     try {
-      return await within(this.timeoutMs, answer, () => this.silent());
+      return await within(this.timeoutMs, answer, () => this.silent(), this.runtime);
     } finally {
       question.abort();
     }
@@ -36,7 +38,7 @@ export class StrategyRunner {
     this.question?.abort();
     if (this.starting === undefined) return;
     const stopped = this.starting.then(async () => this.strategy.stop?.());
-    await within(this.timeoutMs, stopped, () => this.silent());
+    await within(this.timeoutMs, stopped, () => this.silent(), this.runtime);
   }
 
   private async startAndDiscover(signal: AbortSignal): Promise<unknown> {

@@ -2,6 +2,7 @@
 import { Delivery } from './delivery.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { within } from '../with-timeout.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
@@ -71,5 +72,5 @@ describe('Delivery', () => {
 
 it('has no timeout if the limit exceeds the maximum of a timer', async () => {
   const late = () => new Error('late');
-  for (const ms of [Infinity, 2 ** 31]) expect(await within(ms, turn(), late)).toBeUndefined();
+  for (const ms of [Infinity, 2 ** 31]) expect(await within(ms, turn(), late, NODE_RUNTIME)).toBeUndefined();
 });

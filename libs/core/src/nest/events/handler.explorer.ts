@@ -23,8 +23,9 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { CronJobs } from '../crons/cron-jobs.js';
 import { methodsOf, prototypeOf } from './methods.js';
 import { topicHandler } from '../bus/topic-handler.js';
-import { OWN_BUS, OWN_EVENTS } from '../tokens.js';
+import { OWN_BUS, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 
@@ -63,6 +64,7 @@ export class HandlerExplorer implements HandlerInstances {
     @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(CronJobs) private readonly jobs: CronJobs,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /**
@@ -104,7 +106,7 @@ export class HandlerExplorer implements HandlerInstances {
   built(instance: object): void {
     if (!this.isExplored || this.useless.has(prototypeOf(instance))) return;
     // The injector has not finished the instance yet.
-    if (this.late.size === 0) setImmediate(() => this.exploreLate());
+    if (this.late.size === 0) this.runtime.soon(() => this.exploreLate());
     this.late.add(instance);
   }
 

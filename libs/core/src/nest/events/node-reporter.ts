@@ -7,7 +7,6 @@ import {
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
 import type { RejectReason } from '../../ports/transport.js';
 import {
@@ -23,8 +22,9 @@ import {
 import type { ClusterEvents } from './cluster-events.js';
 import { isCounted, incarnationsOf } from '../past-incarnations.js';
 import type { Cluster } from '../cluster.js';
-import { OWN_CLUSTER, OWN_EVENTS } from '../tokens.js';
+import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings, REJECTED_MS } from '../warnings/warnings.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 /** Maximum number of listed nodes. */
 const NAMED_MAX = 8;
@@ -67,6 +67,7 @@ export class NodeReporter {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /** Without a configured name, a conflict is not reported, because this node joins under another name. */
@@ -91,7 +92,7 @@ export class NodeReporter {
     const { self } = this.view();
     if (event.type === 'stateChanged') return this.reviewState();
     if ('node' in event && event.node.incarnation === self.incarnation) return;
-    const reported = this.translate(event, wallMs());
+    const reported = this.translate(event, this.runtime.wall());
     if (reported !== undefined) this.events.emit(reported);
     if (event.type === 'nodeChanged') this.reviewState();
   }
@@ -107,7 +108,7 @@ export class NodeReporter {
     if (state === previous) return;
     this.reportedState = state;
     this.stateChanged(state);
-    this.events.emit(new ClusterStateChangedEvent(state, previous, wallMs()));
+    this.events.emit(new ClusterStateChangedEvent(state, previous, this.runtime.wall()));
   }
 
   /** Logs the first rejection of each kind. `cluster_frames_rejected_total` counts all of them. */

@@ -4,11 +4,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type LossReason } from '@nest-cluster/protocol';
 import { checkKey } from '../../planes/index.js';
-import { wallMs } from '../../ports/clock.js';
 import type { LeaderView, LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
 import { LeaderChangedEvent, LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import { OWN_EVENTS } from '../tokens.js';
+import { OWN_EVENTS, RUNTIME } from '../tokens.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { NamedLeadership } from './elections/named-leadership.js';
 import { leaderAnnounced } from './handover.js';
 import { Leadership } from './leadership.js';
@@ -49,8 +49,11 @@ export class ClusterLeadership extends Leadership {
   /** @internal The shutdown of this node began without a known leader, so nothing waits for one (N6). */
   isLeavingWithoutLeader = false;
 
-  constructor(@Inject(OWN_EVENTS) private readonly events: ClusterEvents) {
-    super();
+  constructor(
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(RUNTIME) runtime: Runtime = NODE_RUNTIME,
+  ) {
+    super(runtime);
   }
 
   /**
@@ -68,7 +71,7 @@ export class ClusterLeadership extends Leadership {
         'CLUSTER_BUSY',
         `this node is a candidate in ${ELECTIONS_MAX} elections already`,
       );
-    const election = new NamedLeadership(name, this.events);
+    const election = new NamedLeadership(name, this.events, this.runtime);
     this.entered.set(name, election);
     this.electionAdded(election);
     return election;
@@ -104,17 +107,17 @@ export class ClusterLeadership extends Leadership {
   /** @internal Resolves when another node is known to lead, or after a short timeout (L6). */
   async successorKnown(): Promise<void> {
     if (!this.handsOver || this.leader !== null) return;
-    await leaderAnnounced(this.events);
+    await leaderAnnounced(this.events, this.runtime);
   }
 
   protected override reportAcquired(token: number, signal: AbortSignal): void {
     this.logger.log(`this node leads (token ${token})`);
-    this.events.emit(new LeadershipAcquiredEvent(token, signal, wallMs()));
+    this.events.emit(new LeadershipAcquiredEvent(token, signal, this.runtime.wall()));
   }
 
   protected override reportLost(token: number, reason: LossReason): void {
     this.logger.log(`this node no longer leads (token ${token}): ${reason}`);
-    this.events.emit(new LeadershipLostEvent(token, reason, wallMs()));
+    this.events.emit(new LeadershipLostEvent(token, reason, this.runtime.wall()));
   }
 
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {
@@ -125,6 +128,6 @@ export class ClusterLeadership extends Leadership {
         leader === null ? 'there is no leader' : `${leader.name} leads (token ${leader.token})`,
       );
     }
-    this.events.emit(new LeaderChangedEvent(leader, previous, wallMs()));
+    this.events.emit(new LeaderChangedEvent(leader, previous, this.runtime.wall()));
   }
 }

@@ -2,6 +2,7 @@
 import type { Logger } from '@nestjs/common';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { settlesWithin } from '../with-timeout.js';
+import type { Runtime } from '../../ports/runtime.js';
 import type { UnsettledTerms } from './leader-term.js';
 
 /** Limit of the wait for the provider to step down, in milliseconds. */
@@ -13,10 +14,15 @@ const SUCCESSOR_MS = 200;
  * Resolves when no leader work runs and the provider has stepped down, or after `timeoutMs` milliseconds at
  * most.
  */
-export async function workEnded(terms: UnsettledTerms, timeoutMs: number, logger: Logger): Promise<void> {
+export async function workEnded(
+  terms: UnsettledTerms,
+  timeoutMs: number,
+  logger: Logger,
+  runtime: Runtime,
+): Promise<void> {
   // Without running work, only the provider needs time.
   const limitMs = terms.isWorking ? timeoutMs : Math.min(timeoutMs, STEP_DOWN_MS);
-  if ((await settlesWithin(limitMs, terms.settled())) || !terms.isWorking) return;
+  if ((await settlesWithin(limitMs, terms.settled(), runtime)) || !terms.isWorking) return;
   logger.warn(
     `leader work still runs ${timeoutMs} ms after its signal aborted; the next leader waits for the lease to expire. ` +
       'Make the work stop on its AbortSignal.',
@@ -24,7 +30,7 @@ export async function workEnded(terms: UnsettledTerms, timeoutMs: number, logger
 }
 
 /** Resolves at the next event that names a leader, or after a short timeout. */
-export async function leaderAnnounced(events: ClusterEvents): Promise<void> {
+export async function leaderAnnounced(events: ClusterEvents, runtime: Runtime): Promise<void> {
   const led = new Promise<void>((resolve) => {
     const stop = events.subscribe(
       'leaderChanged',
@@ -36,5 +42,5 @@ export async function leaderAnnounced(events: ClusterEvents): Promise<void> {
       'a shutdown',
     );
   });
-  await settlesWithin(SUCCESSOR_MS, led);
+  await settlesWithin(SUCCESSOR_MS, led, runtime);
 }

@@ -98,8 +98,9 @@ function guard(method: Method, isAsync: boolean): Method {
     const refusal = notLeader(origin, leadership, `${what}()`);
     if (otherwiseOf(guarded) === 'throw' || refusesAnyway(origin)) {
       // Callers of an asynchronous method expect its errors in the promise.
-      if (isAsync) return Promise.reject(refusal);
-      throw refusal;
+      if (!isAsync) throw refusal;
+      const refused = Promise.reject(refusal);
+      return leadership instanceof Leadership ? leadership.turn.spend(refused) : refused;
     }
     if (leadership === undefined && !hasWarned) {
       hasWarned = true;

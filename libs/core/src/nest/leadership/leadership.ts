@@ -10,9 +10,10 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { Logger } from '@nestjs/common';
 import { ClusterError, type Guarantee, type LossReason } from '@nest-cluster/protocol';
 import { isPromiseLike } from '../../ports/unknown-value.js';
-import { monotonicMs } from '../../ports/clock.js';
 import type { LeaderView, LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
 import { traced } from '../tracing/traced.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TurnBudget } from '../turn-budget.js';
 import { workEnded } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type LeaderWork } from './leader-term.js';
@@ -26,8 +27,10 @@ const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'th
  * `guarantee` says how that is enforced. `isLeader()` compares the lease with the clock and sends nothing.
  */
 export abstract class Leadership {
+  /** @internal */
+  readonly turn: TurnBudget;
   protected readonly logger = new Logger('ClusterLeadership');
-  private readonly renewals = new RenewalWatch();
+  private readonly renewals: RenewalWatch;
   private readonly unsettled = new UnsettledTerms();
   private provider: LeadershipProvider | undefined;
   private term: LeaderTerm | undefined;
@@ -36,6 +39,11 @@ export abstract class Leadership {
   private starting: Promise<void> | undefined;
   /** False if this node is not a candidate. Overrides the provider. */
   private mayLead = true;
+
+  constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
+    this.turn = new TurnBudget(runtime);
+    this.renewals = new RenewalWatch(runtime);
+  }
 
   /** Reports a new term of this node. */
   protected abstract reportAcquired(token: number, signal: AbortSignal): void;
@@ -52,13 +60,13 @@ export abstract class Leadership {
     const until = provider.leadsUntil(term.token);
     // The clock is read last. Otherwise a lease that expires in a pause between the two reads would look
     // valid (L1).
-    return monotonicMs() < until;
+    return this.runtime.mono() < until;
   }
 
   /** @internal True while this node holds the lease with this token. Also while it steps down and its work ends. */
   holds(token: number): boolean {
     const until = this.provider?.leadsUntil(token) ?? 0;
-    return monotonicMs() < until;
+    return this.runtime.mono() < until;
   }
 
   /** @internal This node still leads, but a renewal is overdue, so no work may begin. */
@@ -116,12 +124,14 @@ export abstract class Leadership {
    * Runs the function if this node leads; otherwise rejects with `CLUSTER_NOT_LEADER`. The lease is not
    * released before the function's promise settles, so it should stop soon after the signal aborts.
    */
-  async runAsLeader<Result>(
+  runAsLeader<Result>(
     work: (signal: AbortSignal, token: number) => Promise<Result> | Result,
   ): Promise<Awaited<Result>> {
-    const attempt = this.attempt((signal, token) => traced('leader work', {}, () => work(signal, token)));
-    if (!attempt.isDone) throw this.refusal();
-    return await attempt.result;
+    return this.turn.run(async (): Promise<Awaited<Result>> => {
+      const attempt = this.attempt((signal, token) => traced('leader work', {}, () => work(signal, token)));
+      if (!attempt.isDone) throw this.refusal();
+      return await attempt.result;
+    });
   }
 
   /** Stops leading. Another node may take over as soon as running work has ended. */
@@ -188,7 +198,7 @@ export abstract class Leadership {
   async endLeaderWork(timeoutMs: number): Promise<void> {
     this.isEndingWork = true;
     this.stepDown();
-    await workEnded(this.unsettled, timeoutMs, this.logger);
+    await workEnded(this.unsettled, timeoutMs, this.logger, this.runtime);
   }
 
   /** @internal Ends the term, because the provider has failed. */
@@ -213,7 +223,7 @@ export abstract class Leadership {
     if (this.term !== undefined) this.lost(this.term.token, 'expired');
     const term = new LeaderTerm(
       token,
-      () => monotonicMs() < provider.leadsUntil(token),
+      () => this.runtime.mono() < provider.leadsUntil(token),
       () => {
         this.unsettled.delete(term);
         provider.workEnded(token);
@@ -224,7 +234,7 @@ export abstract class Leadership {
     if (this.isEndingWork) return this.giveUp(provider, term, 'this node is shutting down');
     if (!this.mayLead) return this.giveUp(provider, term, 'this node is not a candidate');
     this.renewals.watch(
-      () => (provider.token() === token ? provider.leadsUntil() - monotonicMs() : 0),
+      () => (provider.token() === token ? provider.leadsUntil() - this.runtime.mono() : 0),
       (isOverdue) => (isOverdue ? term.suspend() : term.resume()),
     );
     term.isReported = true;

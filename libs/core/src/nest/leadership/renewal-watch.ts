@@ -2,6 +2,7 @@
  * Watches the lease between renewals. Reports when a renewal is overdue, a quarter of the lease before the
  * end, so work can stop in time (L9). Reports at each check, also that the renewal has succeeded after all.
  */
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 /** Fraction of the lease that is left when work is aborted. */
 const MARGIN = 1 / 4;
@@ -10,7 +11,9 @@ const CHECK_MIN_MS = 10;
 const CHECK_MAX_MS = 60_000;
 
 export class RenewalWatch {
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
+
+  constructor(private readonly runtime: Runtime) {}
 
   /** `leftMs` returns the rest of the lease; `seen` receives whether a renewal is overdue. */
   watch(leftMs: () => number, seen: (isOverdue: boolean) => void): void {
@@ -23,12 +26,12 @@ export class RenewalWatch {
       const isOverdue = left <= margin;
       seen(isOverdue);
       const wait = isOverdue ? margin / 2 : left - margin;
-      this.timer = setTimeout(check, Math.min(Math.max(wait, CHECK_MIN_MS), CHECK_MAX_MS)).unref();
+      this.timer = this.runtime.background(Math.min(Math.max(wait, CHECK_MIN_MS), CHECK_MAX_MS), check);
     };
     check();
   }
 
   stop(): void {
-    clearTimeout(this.timer);
+    this.timer?.();
   }
 }

@@ -13,8 +13,9 @@ import { unusedOptions } from '../options/read-leadership-provider.js';
 import { isDefinition } from '../options/read-strategy.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
-import { RESOLVED_OPTIONS } from '../tokens.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 @Injectable()
 export class ApplicationParts {
@@ -25,8 +26,9 @@ export class ApplicationParts {
     @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
     @Inject(HandlerExplorer) private readonly explorer: HandlerExplorer,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.hooks = new HooksReminder(warnings, options.leadership.leaseMs);
+    this.hooks = new HooksReminder(warnings, options.leadership.leaseMs, runtime);
   }
 
   /** Connects the handlers. Throws `CLUSTER_HANDLER_INVALID` for a handler that could never be called. */
@@ -48,13 +50,13 @@ export class ApplicationParts {
           ? given.create(env)
           : given;
     this.explorer.include(strategy);
-    const facts = await readFacts(strategy, discoveryTimeoutMs);
+    const facts = await readFacts(strategy, discoveryTimeoutMs, this.runtime);
     for (const problem of facts.problems)
       this.warnings.raise('CLUSTER_DISCOVERY_LIMITED', `strategy ${strategy.name}: ${problem}`, {
         about: problem,
       });
     if (facts.host === undefined || bind !== LOCALHOST) return { strategy, facts };
-    const loopback = await loopbackOf(facts.host, discoveryTimeoutMs);
+    const loopback = await loopbackOf(facts.host, discoveryTimeoutMs, this.runtime);
     return { strategy, facts: loopback === undefined ? facts : { ...facts, loopback } };
   }
 

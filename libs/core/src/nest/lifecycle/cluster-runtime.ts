@@ -27,6 +27,7 @@ import { quorumReached } from './quorum-wait.js';
 import { Shutdown } from './shutdown.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { CREATE_CONTROL_PLANE, OWN_CLUSTER, RESOLVED_OPTIONS } from '../tokens.js';
+import { runtimeOf } from '../../ports/runtime.js';
 
 @Injectable()
 export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
@@ -104,7 +105,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     plane.start(store, node, reporter, quorum);
     reporter.reviewState();
     await shutdown.orStop(entered);
-    await quorumReached(cluster, options.waitForQuorum, shutdown);
+    await quorumReached(cluster, options.waitForQuorum, () => store.isReady, shutdown, runtimeOf(options));
     shutdown.check();
   }
 

@@ -13,6 +13,8 @@ import { LeadershipLifecycle } from '../leadership/leadership-lifecycle.js';
 import { otherName } from '../options/node-address.js';
 import type { Shutdown } from './shutdown.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
 
 export interface NodeParts {
   readonly plane: ControlPlane;
@@ -31,6 +33,7 @@ export class NodeLifecycle {
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(DiscoveryLifecycle) private readonly discovery: DiscoveryLifecycle,
     @Inject(LeadershipLifecycle) private readonly leadership: LeadershipLifecycle,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   get isMember(): boolean {
@@ -96,7 +99,7 @@ export class NodeLifecycle {
   private async rename(taken: string): Promise<void> {
     const { parts } = this;
     if (parts === undefined || !this.hasEntered) return;
-    const name = otherName(taken);
+    const name = otherName(taken, this.runtime.random);
     this.logger.log(`another process is called ${taken}; this node joins as ${name}`);
     await this.stopServices();
     await attempt('join under another name', async () => {

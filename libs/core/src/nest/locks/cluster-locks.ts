@@ -1,19 +1,18 @@
 /**
  * Locks of the cluster (X1 to X5). The leader grants them, and a quorum stores them.
  */
-import { randomUUID } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, Samples, StoreValue } from '../../planes/index.js';
-import { readClocks } from '../../ports/clock.js';
 import type { Durations } from '../../ports/durations.js';
-import { TIMER_MAX_MS } from '../../ports/runtime.js';
+import { NODE_RUNTIME, TIMER_MAX_MS, type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
-import { OWN_CLUSTER } from '../tokens.js';
+import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
 import { traced } from '../tracing/traced.js';
 import { settlesWithin } from '../with-timeout.js';
+import { TurnBudget } from '../turn-budget.js';
 import { leaving, Lock, nameOf, persist } from './lock.js';
 
 /** Options for locks. */
@@ -66,6 +65,7 @@ const RELEASE_MS = 1_000;
  */
 @Injectable()
 export class ClusterLocks {
+  private readonly turn: TurnBudget;
   private readonly held = new Set<Lock>();
   /** Work that is under way, by its lock. */
   private readonly running = new Map<Lock, Promise<unknown>>();
@@ -77,7 +77,9 @@ export class ClusterLocks {
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.turn = new TurnBudget(runtime);
     decisions.registers.leaving = (timeoutMs) => this.releaseAll(timeoutMs);
   }
 
@@ -126,18 +128,21 @@ export class ClusterLocks {
     ttlMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Lock | null> {
-    const since = readClocks().mono;
+    const since = this.runtime.mono();
     try {
       for (;;) {
         const { registers } = this.decisions;
-        const leftMs = since + (registers.takesOnlyFreeLocks ? 0 : waitMs) - readClocks().mono;
+        const leftMs = since + (registers.takesOnlyFreeLocks ? 0 : waitMs) - this.runtime.mono();
         const lock = await this.request(key, Math.max(0, leftMs), ttlMs, signal);
         if (lock === null && waitMs > 0 && registers.takesOnlyFreeLocks) throw leaving();
         if (lock !== 'expired') return lock;
         if (leftMs <= 0) return null;
       }
+    } catch (error) {
+      // A lock itself is never held back: the node could begin to leave before its work is known.
+      return await this.turn.spend(Promise.reject(error));
     } finally {
-      this.waits.add(readClocks().mono - since);
+      this.waits.add(this.runtime.mono() - since);
     }
   }
 
@@ -150,7 +155,7 @@ export class ClusterLocks {
   ): Promise<Lock | null | 'expired'> {
     if (this.decisions.registers.isLeaving) throw leaving();
     const { text: value } = StoreValue.of(
-      { holder: this.cluster.self.name, id: randomUUID() },
+      { holder: this.cluster.self.name, id: this.runtime.id() },
       STORE_DEFAULTS.valueBytesMax,
     );
     try {
@@ -172,7 +177,7 @@ export class ClusterLocks {
   ): Promise<Lock | null | 'expired'> {
     const name = nameOf(key);
     const condition = { type: 'absent' } as const;
-    let since = readClocks();
+    let since = this.runtime.clocks();
     const { type, register } = await this.decisions.execute(
       { type: 'write', key: name, value, ttlMs, condition, waitMs, isUnique: true },
       signal,
@@ -180,8 +185,8 @@ export class ClusterLocks {
     if (type === 'conflict' || register === undefined) return null;
     const { revision } = register;
     // The time to live began after the wait. A renewal provides an earlier time.
-    if (readClocks().mono - since.mono > ttlMs / 3) {
-      since = readClocks();
+    if (this.runtime.mono() - since.mono > ttlMs / 3) {
+      since = this.runtime.clocks();
       const renewed = await this.decisions.execute({ type: 'renew', key: name, revision });
       if (renewed.type === 'conflict') return 'expired';
     }
@@ -198,7 +203,7 @@ export class ClusterLocks {
 
   /** Releases a lock that was given to a call that had ended. Otherwise no node could take it until its time to live ends. */
   private withdraw(name: string, value: string, ttlMs: number): Promise<void> {
-    return persist(ttlMs, async () => {
+    return persist(ttlMs, this.runtime, async () => {
       const { register } = await this.decisions.execute({ type: 'read', key: name });
       if (register?.value !== value) return;
       const condition = { type: 'revision', revision: register.revision } as const;
@@ -242,10 +247,10 @@ export class ClusterLocks {
    */
   private async releaseAll(timeoutMs: number): Promise<void> {
     for (const lock of this.held) lock.abort('this node leaves the cluster');
-    await settlesWithin(timeoutMs, Promise.allSettled(this.running.values()));
+    await settlesWithin(timeoutMs, Promise.allSettled(this.running.values()), this.runtime);
     const free = [...this.held].filter((lock) => !this.running.has(lock));
     const releases = [...free.map((lock) => lock.release()), ...this.withdrawn];
-    await settlesWithin(RELEASE_MS, Promise.all(releases));
+    await settlesWithin(RELEASE_MS, Promise.all(releases), this.runtime);
   }
 }
 

@@ -3,12 +3,11 @@
  * the lock (X1).
  */
 import { ClusterError, type Instant } from '@nest-cluster/protocol';
-import { readClocks } from '../../ports/clock.js';
-import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Decisions } from '../coordination/decisions.js';
 import { leaseSignal } from '../coordination/lease-signal.js';
 import { settlesWithin } from '../with-timeout.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 /** Part of the time to live after which the lock is renewed. */
 const RENEW_AT = 1 / 3;
@@ -32,7 +31,7 @@ export class Lock {
   private reason:
     { readonly code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED'; readonly why: string } | undefined;
   private since: Instant;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
   private isOver = false;
 
   /** @internal */
@@ -68,7 +67,7 @@ export class Lock {
 
   /** True while no other node can have the lock. Compares the time to live with the clocks. */
   get isHeld(): boolean {
-    const { mono, wall } = readClocks();
+    const { mono, wall } = this.decisions.runtime.clocks();
     return !this.isOver && mono < this.since.mono + this.ttlMs && wall < this.since.wall + this.ttlMs;
   }
 
@@ -82,7 +81,7 @@ export class Lock {
     try {
       await remove();
     } catch {
-      await settlesWithin(RELEASE_MS, persist(ttlMs, remove));
+      await settlesWithin(RELEASE_MS, persist(ttlMs, decisions.runtime, remove), this.decisions.runtime);
     }
   }
 
@@ -93,20 +92,15 @@ export class Lock {
   }
 
   private schedule(): void {
-    const waitMs = this.since.mono + this.ttlMs * RENEW_AT - readClocks().mono;
-    this.timer = setTimeout(() => void this.renew(), Math.min(Math.max(0, waitMs), TIMER_MAX_MS));
-    this.timer.unref();
+    const waitMs = this.since.mono + this.ttlMs * RENEW_AT - this.decisions.runtime.mono();
+    this.timer = this.decisions.runtime.background(waitMs, () => void this.renew());
   }
 
   private async renew(): Promise<void> {
-    const before = readClocks();
+    const before = this.decisions.runtime.clocks();
     const leftMs = this.since.mono + this.ttlMs * (1 - MARGIN) - before.mono;
     if (leftMs <= 0 || !this.isHeld) return this.lose('it was not renewed in time');
-    const deadline = setTimeout(
-      () => this.lose('it was not renewed in time'),
-      Math.min(leftMs, TIMER_MAX_MS),
-    );
-    deadline.unref();
+    const deadline = this.decisions.runtime.background(leftMs, () => this.lose('it was not renewed in time'));
     try {
       const operation = { type: 'renew', key: nameOf(this.key), revision: this.token } as const;
       const { type } = await this.decisions.execute(operation);
@@ -117,7 +111,7 @@ export class Lock {
       if (error instanceof ClusterError && error.code === 'CLUSTER_STOPPED')
         return this.lose(messageOf(error));
     } finally {
-      clearTimeout(deadline);
+      deadline();
     }
     if (!this.isOver) this.schedule();
   }
@@ -129,7 +123,7 @@ export class Lock {
   private end(why: string, isLost: boolean): void {
     if (this.isOver) return;
     this.isOver = true;
-    clearTimeout(this.timer);
+    this.timer?.();
     this.ended(this, isLost);
     this.reason ??= { code: 'CLUSTER_LOCK_LOST', why };
     this.abortSignal();
@@ -145,13 +139,13 @@ export class Lock {
  * Repeats the call while there is no quorum, for the time to live of a lock. Otherwise a lock that no node holds would block its key for
  * that time. Never rejects.
  */
-export async function persist(ttlMs: number, call: () => Promise<unknown>): Promise<void> {
-  for (const end = readClocks().mono + ttlMs; readClocks().mono < end;) {
+export async function persist(ttlMs: number, runtime: Runtime, call: () => Promise<unknown>): Promise<void> {
+  for (const end = runtime.mono() + ttlMs; runtime.mono() < end;) {
     try {
       return void (await call());
     } catch (error) {
       if (!(error instanceof ClusterError) || !TEMPORARY.has(error.code)) return;
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS).unref());
+      await new Promise<void>((resolve) => runtime.background(RETRY_MS, resolve));
     }
   }
 }

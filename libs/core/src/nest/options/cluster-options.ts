@@ -10,6 +10,7 @@ import type { LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StoreEngineSource } from '../../ports/store-engine.js';
 import type { Transport } from '../../ports/transport.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 export const STRATEGY_NAMES = [
   'gossip',
@@ -117,8 +118,9 @@ export interface ClusterOptions {
   /**
    * Delays the start of the application until there is a quorum. A number is the limit in milliseconds, after
    * which the start fails; `true` means no limit. `CLUSTER_WAIT_FOR_QUORUM`, default false.
+   * `leader` also waits until a leader is known and this node has the store.
    */
-  readonly waitForQuorum?: number | boolean;
+  readonly waitForQuorum?: number | boolean | 'leader';
   /**
    * Interval of discovery while members are missing, in milliseconds; three times as long otherwise. A
    * shorter interval finds nodes sooner and causes more requests. `CLUSTER_DISCOVERY_INTERVAL_MS`, default
@@ -146,6 +148,8 @@ export interface ClusterOptions {
   readonly thread?: 'worker' | 'main';
   /** Replaces TCP. Only with `thread: 'main'`; for tests. */
   readonly transport?: Transport | TransportFactory;
+  /** Replaces the clocks, timers and random numbers of Node. Only with `thread: 'main'`; for tests. */
+  readonly runtime?: Runtime;
   /** A provider that elects the leader instead of the nodes, or settings: `CLUSTER_LEASE_MS`, `CLUSTER_RENEW_MS`, `CLUSTER_STALL_MS`, `CLUSTER_CANDIDATE`, `CLUSTER_STABLE_VIEW_MS`. */
   readonly leadership?: LeadershipProvider | LeadershipSettings;
   /** See `MembershipOptions`; `CLUSTER_MEMBERSHIP_PROBE_INTERVAL_MS` and so on. */

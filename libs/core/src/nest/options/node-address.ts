@@ -1,5 +1,4 @@
 /** Default bind address, advertised address and name of a node. */
-import { randomInt } from 'node:crypto';
 import { hostname, networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import type { Environment } from '../../ports/cluster-strategy.js';
 import { isWildcard } from '../../ports/contact-point.js';
@@ -61,8 +60,9 @@ export function baseOf(name: string): string | undefined {
 }
 
 /** A replacement for a generated name that another process has. */
-export function otherName(taken: string): string {
-  return `${baseOf(taken) ?? taken}-${randomInt(OTHER_MIN, OTHER_MAX)}${taken.slice(taken.indexOf('@'))}`;
+export function otherName(taken: string, random: () => number): string {
+  const suffix = OTHER_MIN + Math.floor(random() * (OTHER_MAX - OTHER_MIN));
+  return `${baseOf(taken) ?? taken}-${suffix}${taken.slice(taken.indexOf('@'))}`;
 }
 
 /**

@@ -17,6 +17,7 @@ import type { ResolvedOptions } from './resolve-options.js';
 import type { StrategyFacts } from '../discovery/strategy-facts.js';
 import { traceparent } from '../tracing/traced.js';
 import { isLoopback, PORT_MAX } from '../../ports/contact-point.js';
+import { runtimeOf } from '../../ports/runtime.js';
 
 export function planeConfig(
   options: ResolvedOptions,
@@ -45,6 +46,7 @@ export function planeConfig(
     leadership: options.leadershipProvider === undefined ? leadership : { ...leadership, candidate: false },
     votes: options.leadershipProvider === undefined,
     thread,
+    ...(options.runtime && { runtime: options.runtime }),
     ...(transport === undefined ? {} : { transport }),
   };
 }
@@ -95,6 +97,7 @@ export function dataPlaneConfig(
     bus: { ...bus, handlers, traceparent },
     entries,
     registers,
+    runtime: runtimeOf(options),
     ...(typeof transport === 'function' && { transport }),
   };
 }

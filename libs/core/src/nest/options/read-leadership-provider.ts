@@ -7,6 +7,7 @@ import { RegisterLease } from '../leadership/lease-register/register-lease.js';
 import type { OptionReader } from './option-reader.js';
 import { hasMethod, installationOf, madeFor, SYSTEMS, type SystemName } from './optional-package.js';
 import { isObject } from '../../ports/unknown-value.js';
+import { inBackground, type Runtime } from '../../ports/runtime.js';
 
 const VARIABLES: Readonly<Record<LeadershipOption, string>> = {
   priority: 'CLUSTER_PRIORITY',
@@ -43,12 +44,15 @@ export function unusedOptions(
 }
 
 /** Undefined for the election by quorum. */
-export function readLeadershipProvider(reader: OptionReader): LeadershipProvider | undefined {
+export function readLeadershipProvider(
+  reader: OptionReader,
+  runtime?: Runtime,
+): LeadershipProvider | undefined {
   const setting = reader.at('leadership.provider', 'CLUSTER_LEADERSHIP');
   // The compiler checks providers in code.
   if (isObject(setting.given))
     return setting.given instanceof RegisterLease
-      ? setting.given.copy()
+      ? setting.given.copy(runtime && inBackground(runtime))
       : (setting.given as LeadershipProvider);
   const name = reader.choice<'quorum' | SystemName, 'quorum'>(setting, PROVIDERS, 'quorum');
   if (name === 'quorum') return undefined;

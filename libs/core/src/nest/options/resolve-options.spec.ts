@@ -12,6 +12,7 @@ import { stretch } from '../../ports/secret.js';
 import { planeConfig } from './plane-config.js';
 import { unusedOptions } from './read-leadership-provider.js';
 import { readFacts } from '../discovery/strategy-facts.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { resolveOptions } from './resolve-options.js';
 
 const secret = 'a secret that is long enough';
@@ -292,7 +293,7 @@ describe('planeConfig', () => {
     ...more,
   });
   const config = async (options: ClusterOptions, more?: Partial<ClusterStrategy>, env: Environment = {}) =>
-    planeConfig(resolveOptions(options, env), await readFacts(strategy(more), 1_000), 0);
+    planeConfig(resolveOptions(options, env), await readFacts(strategy(more), 1_000, NODE_RUNTIME), 0);
 
   it('uses any free port if discovery announces it, else the default port', async () => {
     expect((await config({})).port).toBe(45_893);

@@ -46,7 +46,7 @@ type Decided =
   | 'thread';
 
 /** May stay undefined here, because the strategy may provide them at start. */
-type Open = 'name' | 'size' | 'port' | 'dataPort' | 'advertise' | 'advertiseData' | 'transport';
+type Open = 'name' | 'size' | 'port' | 'dataPort' | 'advertise' | 'advertiseData' | 'transport' | 'runtime';
 
 /** All options with variables and defaults applied. Inject it by `RESOLVED_OPTIONS`. */
 export interface ResolvedOptions extends Required<Pick<ClusterOptions, Decided>>, Pick<ClusterOptions, Open> {
@@ -101,6 +101,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
       TIMER_MAX_MS,
       DEFAULTS[option],
     );
+  const runtime = reader.at('runtime').given as ClusterOptions['runtime'];
   const settings: Omit<ResolvedOptions, 'admission'> = {
     strategy,
     security,
@@ -138,10 +139,11 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
     shutdownTimeoutMs: ms('shutdownTimeoutMs', 'CLUSTER_SHUTDOWN_TIMEOUT_MS'),
     rebalanceAfterMs: ms('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),
     thread: readThread(reader),
+    runtime,
     transport: reader.at('transport').given as ClusterOptions['transport'],
     leadership:
       role === 'observer' ? { ...readLeadership(reader), candidate: false } : readLeadership(reader),
-    leadershipProvider: readLeadershipProvider(reader),
+    leadershipProvider: readLeadershipProvider(reader, runtime),
     leadershipGiven: givenOfLeadership(reader),
     membership: readMembership(reader),
     store: readStore(reader),
@@ -181,6 +183,8 @@ function checkRelations(reader: OptionReader, settings: Omit<ResolvedOptions, 'a
       rule,
     );
   }
+  if (settings.runtime !== undefined && thread !== 'main')
+    reader.problem(reader.at('thread', 'CLUSTER_THREAD'), "'main' if a runtime is given");
   if (transport !== undefined && thread !== 'main') {
     reader.problem(reader.at('thread', 'CLUSTER_THREAD'), "'main' if a transport is given");
   }
@@ -208,13 +212,18 @@ function readAdvertise(reader: OptionReader): string | undefined {
   return reader.text(reader.at('advertise', 'CLUSTER_ADVERTISE'), rule, holds, undefined);
 }
 
-function readWaitForQuorum(reader: OptionReader): number | boolean {
-  const accept = (value: unknown): number | boolean | undefined => {
-    if (typeof value === 'boolean') return value;
+function readWaitForQuorum(reader: OptionReader): number | boolean | 'leader' {
+  const accept = (value: unknown): number | boolean | 'leader' | undefined => {
+    if (typeof value === 'boolean' || value === 'leader') return value;
     if (value === 'true' || value === 'false') return value === 'true';
     const ms = typeof value === 'string' || typeof value === 'number' ? Number(value) : NaN;
     return Number.isInteger(ms) && ms >= 0 && ms <= TIMER_MAX_MS ? ms : undefined;
   };
   const setting = reader.at('waitForQuorum', 'CLUSTER_WAIT_FOR_QUORUM');
-  return reader.read(setting, 'true, false, or a number of milliseconds', accept, DEFAULTS.waitForQuorum);
+  return reader.read(
+    setting,
+    'true, false, leader, or a number of milliseconds',
+    accept,
+    DEFAULTS.waitForQuorum,
+  );
 }

@@ -58,6 +58,14 @@ export class ClusterStore extends ReadableStore {
     value: unknown,
     options?: StoreSetOptions | StoreConditionalOptions,
   ): Promise<number | void> {
+    return this.turn.spend(this.write(key, value, options));
+  }
+
+  private write(
+    key: string,
+    value: unknown,
+    options?: StoreSetOptions | StoreConditionalOptions,
+  ): Promise<number | void> {
     // Not `async`, because that has a measurable cost for frequent writes.
     try {
       const { ttl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
@@ -84,24 +92,28 @@ export class ClusterStore extends ReadableStore {
    * acknowledged it in time; the delete may still spread. With `if`, it deletes only an entry with this revision, and rejects like
    * a conditional `set`.
    */
-  async delete(key: string, options: StoreDeleteOptions = {}): Promise<boolean> {
-    const { ack = 'quorum' } = options;
-    const provider = this.access.running();
-    if (hasCondition(options)) {
-      const expected = checkedRevision(options.if);
-      return traced('store delete', {}, () => this.conditions.delete(key, expected));
-    }
-    if (this.ephemeralEntries.read(key) !== undefined) return this.ephemeralEntries.delete(key);
-    return provider.delete(key, checked(ack));
+  delete(key: string, options: StoreDeleteOptions = {}): Promise<boolean> {
+    return this.turn.run(async () => {
+      const { ack = 'quorum' } = options;
+      const provider = this.access.running();
+      if (hasCondition(options)) {
+        const expected = checkedRevision(options.if);
+        return traced('store delete', {}, () => this.conditions.delete(key, expected));
+      }
+      if (this.ephemeralEntries.read(key) !== undefined) return this.ephemeralEntries.delete(key);
+      return provider.delete(key, checked(ack));
+    });
   }
 
   /**
    * The current value and its revision, from the leader (K1). Slower than `get`, and never outdated. For entries that were written
    * with a condition.
    */
-  async read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
-    this.checkOrdinary(key);
-    return this.conditions.current<Value>(key);
+  read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
+    return this.turn.run(async () => {
+      this.checkOrdinary(key);
+      return this.conditions.current<Value>(key);
+    });
   }
 
   /**
@@ -109,14 +121,16 @@ export class ClusterStore extends ReadableStore {
    * another node was faster, up to 100 times. Resolves with the new value. Rejects like a conditional `set`. Simultaneous updates of
    * this node to one key share one write. `ttl` is in milliseconds; without it, the entry does not expire.
    */
-  async update<Value>(
+  update<Value>(
     key: string,
     change: (value: Value | undefined) => Value,
     { ttl }: Pick<StoreSetOptions, 'ttl'> = {},
   ): Promise<Value> {
-    this.checkOrdinary(key);
-    const ttlMs = checkedTtl(ttl);
-    return traced('store update', {}, () => this.updates.execute(key, change, ttlMs));
+    return this.turn.run(async () => {
+      this.checkOrdinary(key);
+      const ttlMs = checkedTtl(ttl);
+      return traced('store update', {}, () => this.updates.execute(key, change, ttlMs));
+    });
   }
 
   /** @internal True if this entry has a revision. */
@@ -125,8 +139,10 @@ export class ClusterStore extends ReadableStore {
   }
 
   /** Deletes all current keys, except entries with `lifetime: 'node'`. Rejects like `delete`. */
-  async clear({ ack = 'quorum' }: StoreWriteOptions = {}): Promise<void> {
-    return this.access.running().clear(checked(ack));
+  clear({ ack = 'quorum' }: StoreWriteOptions = {}): Promise<void> {
+    return this.turn.run(async () => {
+      return this.access.running().clear(checked(ack));
+    });
   }
 
   /** Reads the counters, for metrics. */
@@ -153,8 +169,10 @@ export class ClusterStore extends ReadableStore {
    * Dry run: the effect of a merge on this node (P4). Rejects with `CLUSTER_PARTITION_UNKNOWN` if the partition
    * is not waiting or no node of the other side answers.
    */
-  async diff(partition: string): Promise<PartitionDiff> {
-    return this.access.running().diff(partition);
+  diff(partition: string): Promise<PartitionDiff> {
+    return this.turn.run(async () => {
+      return this.access.running().diff(partition);
+    });
   }
 
   /**
@@ -163,10 +181,12 @@ export class ClusterStore extends ReadableStore {
    * `CLUSTER_PARTITION_DECIDED` after another choice, and with `CLUSTER_QUORUM_UNAVAILABLE` without a leader or
    * a quorum.
    */
-  async resolve(partition: string, choice: PartitionChoice): Promise<void> {
-    const provider = this.access.running();
-    const known = provider.status().partitions.find(({ id }) => id === partition);
-    return provider.resolve(partition, choiceOf(choice, known));
+  resolve(partition: string, choice: PartitionChoice): Promise<void> {
+    return this.turn.run(async () => {
+      const provider = this.access.running();
+      const known = provider.status().partitions.find(({ id }) => id === partition);
+      return provider.resolve(partition, choiceOf(choice, known));
+    });
   }
 
   private get conditions(): ConditionalStore {

@@ -2,7 +2,6 @@
  * Entries that were written with a condition. The leader decides every write to them, also those without one (K1 to K3). A key has
  * either such an entry or an ordinary one. Reads without `read()` show this node's copy.
  */
-import { randomUUID } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { STORE_DEFAULTS, type Condition, type Register } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
@@ -16,7 +15,8 @@ import type {
 import { Decisions } from '../coordination/decisions.js';
 import { conditionFailed } from './conditional-store.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { RESOLVED_OPTIONS } from '../tokens.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 const SPACE = 'store';
 /** Time after which another node gets its turn if a node does not end its own, in milliseconds. */
@@ -31,6 +31,7 @@ export class ConditionalEntries implements ConditionalStore {
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     decisions.registers.listeners.set(SPACE, ({ change: { key, register } }) =>
       this.follow(key.slice(SPACE.length + 1), register),
@@ -105,7 +106,7 @@ export class ConditionalEntries implements ConditionalStore {
     const { type, register } = await decisions.execute({
       type: 'write',
       key: name,
-      value: StoreValue.of(randomUUID(), STORE_DEFAULTS.valueBytesMax).text,
+      value: StoreValue.of(this.runtime.id(), STORE_DEFAULTS.valueBytesMax).text,
       ttlMs: TURN_MS,
       condition: { type: 'absent' },
       waitMs: this.options.store.writeTimeoutMs,

@@ -4,6 +4,9 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
 import { EphemeralEntries } from '../../planes/index.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
+import { TurnBudget } from '../turn-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher } from './key-pattern.js';
 import { EphemeralStoreEntries } from './ephemeral-store-entries.js';
@@ -17,7 +20,8 @@ import { notReady } from './store-wait.js';
 /** The methods of `ClusterStore` that read. */
 @Injectable()
 export abstract class ReadableStore {
-  protected readonly access = new StoreAccess();
+  protected readonly turn: TurnBudget;
+  protected readonly access: StoreAccess;
 
   /** @internal */
   readonly ephemeralEntries: EphemeralStoreEntries;
@@ -27,7 +31,11 @@ export abstract class ReadableStore {
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     /** @internal */
     @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
+    /** @internal */
+    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.turn = new TurnBudget(runtime);
+    this.access = new StoreAccess(runtime);
     this.ephemeralEntries = new EphemeralStoreEntries(entries);
   }
 
@@ -41,7 +49,7 @@ export abstract class ReadableStore {
    * milliseconds, and with `CLUSTER_STOPPED` when the application closes first. Default: no limit.
    */
   whenReady(timeoutMs?: number): Promise<void> {
-    return this.access.whenReady(timeoutMs);
+    return this.turn.spend(this.access.whenReady(timeoutMs));
   }
 
   /**
@@ -50,9 +58,10 @@ export abstract class ReadableStore {
    */
   get<Value = unknown>(key: string, options?: StoreReadOptions): Promise<Value | undefined> {
     const { provider } = this.access;
-    if (provider === undefined || !provider.isReady) return this.getLater(key, options?.wait ?? false);
+    if (provider === undefined || !provider.isReady)
+      return this.turn.spend(this.getLater(key, options?.wait ?? false));
     // The caller knows the type of the value.
-    return Promise.resolve(this.lookup(provider, key)?.copy() as Value | undefined);
+    return this.turn.spend(Promise.resolve(this.lookup(provider, key)?.copy() as Value | undefined));
   }
 
   /**

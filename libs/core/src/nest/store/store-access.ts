@@ -1,12 +1,17 @@
 /** The store of this node between start and end of the application, and the calls that wait until it is ready. */
 import { ClusterError } from '@nest-cluster/protocol';
 import type { StoreProvider } from '../../ports/store-provider.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { notReady, StoreWait } from './store-wait.js';
 
 export class StoreAccess {
   /** Undefined before the start and after the end. */
   provider: StoreProvider | undefined;
-  private readonly wait = new StoreWait();
+  private readonly wait: StoreWait;
+
+  constructor(runtime: Runtime) {
+    this.wait = new StoreWait(runtime);
+  }
 
   /** True once this node has the store (S7). */
   get isReady(): boolean {

@@ -11,7 +11,8 @@ import type { StrategyFacts } from '../discovery/strategy-facts.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { dataPlaneConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { CREATE_DATA_PLANE, OWN_BUS, OWN_STORE, RESOLVED_OPTIONS } from '../tokens.js';
+import { CREATE_DATA_PLANE, OWN_BUS, OWN_STORE, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ClusterStore } from './cluster-store.js';
 import type { ConflictResolver } from './conflict-resolver.js';
 import { MirrorStore } from './engine/mirror-store.js';
@@ -42,6 +43,7 @@ export class StoreLifecycle {
     @Inject(EphemeralEntries) private readonly entries: EphemeralEntries,
     @Inject(Registers) private readonly registers: Registers,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /**
@@ -58,7 +60,13 @@ export class StoreLifecycle {
     const { storeEngine } = options;
     if (storeEngine !== undefined) {
       const engine = await storeEngine.connectStore(options.cluster);
-      this.mirror = new MirrorStore(storeEngine.name, engine, options.store, () => data.store.counters());
+      this.mirror = new MirrorStore(
+        storeEngine.name,
+        engine,
+        options.store,
+        () => data.store.counters(),
+        this.runtime,
+      );
     }
     return data.listen();
   }
@@ -67,7 +75,7 @@ export class StoreLifecycle {
   attach(plane: Pick<ControlPlane, 'view'>): void {
     const { data } = this;
     if (data === undefined) return;
-    this.attached = { plane, data, discoveryWait: new DiscoveryWait(() => plane.view(), data) };
+    this.attached = { plane, data, discoveryWait: new DiscoveryWait(() => plane.view(), data, this.runtime) };
     this.store.ephemeralEntries.changed = (change) => this.reporter.changed(change);
     this.store.conditional.changed = (change) => this.reporter.changed(change);
     this.store.attach(this.mirror ?? data.store);
@@ -110,6 +118,10 @@ export class StoreLifecycle {
 
   discoveryAnswered(): void {
     this.attached?.discoveryWait.answered();
+  }
+
+  get isReady(): boolean {
+    return this.store.ready;
   }
 
   /** The data planes of other nodes refuse this one. */

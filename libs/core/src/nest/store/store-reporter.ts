@@ -4,14 +4,13 @@
  */
 import { Inject, Injectable, Logger } from '@nestjs/common';
 import type { Address, MergeReport, NodeInfo, Partition, RecoveryMode } from '@nest-cluster/protocol';
-import { monotonicMs, wallMs } from '../../ports/clock.js';
 import type { ApplicationChange, StoreProviderListener, StoreReadiness } from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
 import { HOW_IT_FAILED } from '../discovery/no-peers-warning.js';
 import { PartitionDetectedEvent, PartitionHealedEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { NodeReporter } from '../events/node-reporter.js';
-import { OWN_EVENTS, OWN_STORE } from '../tokens.js';
+import { OWN_EVENTS, OWN_STORE, RUNTIME } from '../tokens.js';
 import type { ClusterStore } from './cluster-store.js';
 import {
   StoreConnectedEvent,
@@ -23,6 +22,7 @@ import {
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { messageOf } from '../../ports/unknown-value.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 /** Duration of the warning after the last error of the resolver, in milliseconds. */
 const THREW_MS = 60_000;
@@ -42,6 +42,7 @@ export class StoreReporter implements StoreProviderListener {
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(NodeReporter) private readonly nodes: NodeReporter,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   /** Ends every subscription. */
@@ -68,8 +69,8 @@ export class StoreReporter implements StoreProviderListener {
     const make = () => {
       event ??=
         change.type === 'written'
-          ? new StoreWrittenEvent(key, change.value, node, wallMs())
-          : new StoreDeletedEvent(key, change.expired ? 'expired' : 'deleted', node, wallMs());
+          ? new StoreWrittenEvent(key, change.value, node, this.runtime.wall())
+          : new StoreDeletedEvent(key, change.expired ? 'expired' : 'deleted', node, this.runtime.wall());
       return event;
     };
     subscriptions.emit(key, make);
@@ -79,8 +80,8 @@ export class StoreReporter implements StoreProviderListener {
   /** Decorated handlers get no event for this, so it is also logged. */
   missed(count: number): void {
     this.subscriptions.missed(count);
-    if (!this.isObserved || monotonicMs() < this.missedLoggedAt + MISSED_LOG_MS) return;
-    this.missedLoggedAt = monotonicMs();
+    if (!this.isObserved || this.runtime.mono() < this.missedLoggedAt + MISSED_LOG_MS) return;
+    this.missedLoggedAt = this.runtime.mono();
     this.logger.warn(
       `listeners of the store missed intermediate values (about ${count}), because this node was new, disconnected or too slow; they got the latest ones`,
     );
@@ -98,7 +99,7 @@ export class StoreReporter implements StoreProviderListener {
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
         );
       store.noticeReady();
-      events.emit(new StoreReadyEvent(store.size, wallMs(), isComplete));
+      events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
     }
     this.nodes.reviewState();
   }
@@ -121,13 +122,13 @@ export class StoreReporter implements StoreProviderListener {
   connected(node: NodeInfo): void {
     this.connectedTo.add(node.incarnation);
     this.warnings.clear('CLUSTER_DATA_PORT_UNREACHABLE', node.name);
-    this.events.emit(new StoreConnectedEvent(node, wallMs()));
+    this.events.emit(new StoreConnectedEvent(node, this.runtime.wall()));
     this.nodes.reviewState();
   }
 
   disconnected(node: NodeInfo): void {
     if (!this.connectedTo.delete(node.incarnation)) return;
-    this.events.emit(new StoreDisconnectedEvent(node, wallMs()));
+    this.events.emit(new StoreDisconnectedEvent(node, this.runtime.wall()));
     this.nodes.reviewState();
   }
 
@@ -153,7 +154,7 @@ export class StoreReporter implements StoreProviderListener {
         { about: id },
       );
     else this.logger.warn(`${apart}; the stores are merged`);
-    this.events.emit(new PartitionDetectedEvent(id, names, isWaiting, wallMs()));
+    this.events.emit(new PartitionDetectedEvent(id, names, isWaiting, this.runtime.wall()));
     this.nodes.reviewState();
   }
 
@@ -165,7 +166,7 @@ export class StoreReporter implements StoreProviderListener {
       `partition ${id} is resolved: ${shown(names)}; ${count(merged, 'key')} taken, ${count(conflicts, 'conflict')} ` +
         `resolved, ${count(deletes, 'delete')}${dropped > 0 ? `, ${count(dropped, 'change')} dropped` : ''}`,
     );
-    this.events.emit(new PartitionHealedEvent(id, names, report, wallMs()));
+    this.events.emit(new PartitionHealedEvent(id, names, report, this.runtime.wall()));
     this.nodes.reviewState();
   }
 

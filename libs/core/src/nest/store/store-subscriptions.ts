@@ -5,13 +5,14 @@
  * Changes for a slow listener are queued up to a limit. Beyond it they are dropped and logged. Once the queue
  * is empty, the listener receives one `StoreMissedEvent` with their number.
  */
-import { Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable, Logger } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import { Delivery } from '../events/delivery.js';
 import { keyMatcher } from './key-pattern.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
 
 /** Events for listeners of `ClusterStore.subscribe`. */
 export type StoreEvent = StoreWrittenEvent | StoreDeletedEvent | StoreMissedEvent;
@@ -30,8 +31,9 @@ export class StoreSubscriptions {
   /** Subscriptions to a single key, by key. */
   private readonly exact = new Map<string, Group>();
   private readonly patterns = new Map<string, Group>();
-
   private count = 0;
+
+  constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
   get size(): number {
     return this.count;
@@ -74,7 +76,7 @@ export class StoreSubscriptions {
 
   /** The keys of the missed writes are unknown, so all listeners get the event. */
   missed(count: number): void {
-    const event = Object.freeze(new StoreMissedEvent(count, wallMs()));
+    const event = Object.freeze(new StoreMissedEvent(count, this.runtime.wall()));
     for (const delivery of this.all()) delivery.deliver(event);
   }
 
@@ -103,7 +105,7 @@ export class StoreSubscriptions {
         this.logger.error(
           `${label} is too slow: ${waiting} changes wait, newer ones are dropped until it catches up`,
         ),
-      caughtUp: (missed) => delivery.deliver(new StoreMissedEvent(missed, wallMs())),
+      caughtUp: (missed) => delivery.deliver(new StoreMissedEvent(missed, this.runtime.wall())),
     });
     return delivery;
   }

@@ -4,6 +4,7 @@
 import { Logger } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { within } from '../with-timeout.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 /** Delay of the warning about a wait that blocks the start and so can never end, in milliseconds. */
 const SUSPICIOUS_MS = 5_000;
@@ -19,7 +20,9 @@ export class StoreWait {
   private waiting: Waiting | undefined;
   private hasStarted = false;
   private isOver = false;
-  private alarm: NodeJS.Timeout | undefined;
+  private alarm: Cancel | undefined;
+
+  constructor(private readonly runtime: Runtime) {}
 
   /**
    * Rejects with `late()` after `timeoutMs` milliseconds, and with `CLUSTER_STOPPED` when the application
@@ -27,16 +30,16 @@ export class StoreWait {
    */
   async wait(timeoutMs: number | undefined, late: () => Error): Promise<void> {
     if (this.isOver) throw stopped();
-    if (!this.hasStarted) this.alarm ??= setTimeout(warn, SUSPICIOUS_MS).unref();
+    if (!this.hasStarted) this.alarm ??= this.runtime.background(SUSPICIOUS_MS, warn);
     this.waiting ??= waiting();
     const { promise } = this.waiting;
-    await (timeoutMs === undefined ? promise : within(timeoutMs, promise, late));
+    await (timeoutMs === undefined ? promise : within(timeoutMs, promise, late, this.runtime));
   }
 
   /** The node starts, so earlier waits can end. */
   started(): void {
     this.hasStarted = true;
-    clearTimeout(this.alarm);
+    this.alarm?.();
   }
 
   ready(): void {
@@ -46,7 +49,7 @@ export class StoreWait {
 
   end(): void {
     this.isOver = true;
-    clearTimeout(this.alarm);
+    this.alarm?.();
     this.waiting?.reject(stopped());
     this.waiting = undefined;
   }

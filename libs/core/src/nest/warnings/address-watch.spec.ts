@@ -1,6 +1,7 @@
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import { AddressWatch } from './address-watch.js';
 import { FakePlane } from '../fakes.fixture.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 
 jest.mock('node:os', () => ({ ...jest.requireActual<object>('node:os'), networkInterfaces: jest.fn() }));
 
@@ -35,6 +36,7 @@ describe('AddressWatch', () => {
       plane,
       () => found,
       () => undefined,
+      NODE_RUNTIME,
     );
     watch.start();
   });

@@ -5,7 +5,7 @@
 import type { Address } from '@nest-cluster/protocol';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { parseContactPoint } from '../../ports/contact-point.js';
-import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
+import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { addressNow } from '../options/node-address.js';
 
 /** Interval of the checks, in milliseconds. */
@@ -19,12 +19,13 @@ export class AddressWatch {
     /** Contact points of the last discovery, as `host:port`. */
     private readonly found: () => readonly string[],
     private readonly moved: (address: Address) => void,
+    private readonly runtime: Runtime,
     private readonly now: typeof addressNow = addressNow,
   ) {}
 
   start(): void {
     this.stop();
-    this.cancel = onGrid(CHECK_MS, () => this.check(), BACKGROUND_RUNTIME);
+    this.cancel = onGrid(CHECK_MS, () => this.check(), inBackground(this.runtime));
   }
 
   stop(): void {

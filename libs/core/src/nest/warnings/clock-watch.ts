@@ -6,19 +6,17 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { isUp, type NodeInfo } from '@nest-cluster/protocol';
 import type { TopicHandler } from '../../planes/index.js';
-import { monotonicMs, wallMs } from '../../ports/clock.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
-import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
+import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
-import { OWN_BUS } from '../tokens.js';
+import { OWN_BUS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from './warnings.js';
 
 /** Answers the clock queries of other nodes. */
-const CLOCK_QUERY: TopicHandler = {
+const CLOCK_QUERY: Omit<TopicHandler, 'handle'> = {
   topic: 'nest-cluster:clock',
   concurrency: 1,
-  handle: () => wallMs(),
   failed: () => undefined,
   overflowed: () => undefined,
 };
@@ -47,13 +45,14 @@ export class ClockWatch {
     @Inject(OWN_BUS) private readonly bus: AskingBus,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    bus.handlers.add(CLOCK_QUERY);
+    bus.handlers.add({ ...CLOCK_QUERY, handle: () => runtime.wall() });
   }
 
   start(plane: Pick<ControlPlane, 'view'>): void {
     this.stop();
-    this.cancel = onGrid(FIRST_ASK_MS, () => this.askDue(plane), BACKGROUND_RUNTIME);
+    this.cancel = onGrid(FIRST_ASK_MS, () => this.askDue(plane), inBackground(this.runtime));
   }
 
   stop(): void {
@@ -70,7 +69,7 @@ export class ClockWatch {
   private due(plane: Pick<ControlPlane, 'view'>): readonly NodeInfo[] {
     const others = othersOf(plane);
     const unknown = others.filter(({ incarnation }) => !this.clock.knows(incarnation));
-    const now = monotonicMs();
+    const now = this.runtime.mono();
     if (unknown.length === 0 && now < this.nextAt) return [];
     this.nextAt = now + ASK_MS;
     const candidates = unknown.length === 0 ? others : unknown;
@@ -80,15 +79,15 @@ export class ClockWatch {
   }
 
   private async ask({ name, incarnation }: NodeInfo, plane: Pick<ControlPlane, 'view'>): Promise<void> {
-    const sentAt = monotonicMs();
+    const sentAt = this.runtime.mono();
     const theirs = await this.bus.request(name, CLOCK_QUERY.topic);
-    const wayMs = (monotonicMs() - sentAt) / 2;
+    const wayMs = (this.runtime.mono() - sentAt) / 2;
     if (typeof theirs !== 'number') return;
     const present = new Set(othersOf(plane).map((other): string => other.incarnation));
     this.clock.learn(incarnation, theirs + wayMs, present);
     const isThere = (): boolean =>
       plane.view().members.some((member) => member.node.incarnation === incarnation && isUp(member));
-    this.compare(name, theirs + wayMs - wallMs(), wayMs, isThere);
+    this.compare(name, theirs + wayMs - this.runtime.wall(), wayMs, isThere);
   }
 
   private compare(name: string, aheadMs: number, uncertaintyMs: number, isThere: () => boolean): void {

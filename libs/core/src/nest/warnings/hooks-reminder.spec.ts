@@ -9,6 +9,7 @@ import { OnNodeUp } from '../events/handler.decorators.js';
 import { HooksReminder } from './hooks-reminder.js';
 import { LeaderOnly } from '../leadership/leader-only.decorator.js';
 import { CREATE_CONTROL_PLANE } from '../tokens.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { ClusterWarnings } from './warnings.js';
 
 @Injectable()
@@ -42,7 +43,9 @@ describe('HooksReminder', () => {
   });
 
   it('warns once, with a remedy', () => {
-    new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, { listenerCount: () => 0 }).start();
+    new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, NODE_RUNTIME, {
+      listenerCount: () => 0,
+    }).start();
     jest.advanceTimersByTime(60_000);
     expect(warn.mock.calls).toEqual([
       [expect.stringMatching(/shutdown hooks are off.* 2000 ms.*app\.enableShutdownHooks\(\)/)],
@@ -51,14 +54,16 @@ describe('HooksReminder', () => {
 
   it('does not warn if SIGTERM has a listener, even one added after the start', () => {
     let hooks = 0;
-    new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, { listenerCount: () => hooks }).start();
+    new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, NODE_RUNTIME, {
+      listenerCount: () => hooks,
+    }).start();
     hooks = 1;
     jest.advanceTimersByTime(60_000);
     expect(warn).not.toHaveBeenCalled();
   });
 
   it('does not warn after the application was closed', () => {
-    const reminder = new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, {
+    const reminder = new HooksReminder(ClusterWarnings.to({ warn, log: warn }), 2_000, NODE_RUNTIME, {
       listenerCount: () => 0,
     });
     reminder.start();

@@ -2,6 +2,7 @@
  * Warns once if shutdown hooks are disabled. Nest closes an application on SIGTERM only when they are
  * enabled. Otherwise the other nodes see every restart as a crash, and wait for the lease to expire (N2).
  */
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterWarnings } from './warnings.js';
 
 /**
@@ -10,20 +11,21 @@ import type { ClusterWarnings } from './warnings.js';
 const CHECK_AFTER_MS = 1_000;
 
 export class HooksReminder {
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
 
   constructor(
     private readonly warnings: ClusterWarnings,
     private readonly leaseMs: number,
+    private readonly runtime: Runtime,
     private readonly listeners: Pick<NodeJS.Process, 'listenerCount'> = process,
   ) {}
 
   start(): void {
-    this.timer = setTimeout(() => this.check(), CHECK_AFTER_MS).unref();
+    this.timer = this.runtime.background(CHECK_AFTER_MS, () => this.check());
   }
 
   stop(): void {
-    clearTimeout(this.timer);
+    this.timer?.();
   }
 
   private check(): void {

@@ -2,9 +2,10 @@
  * Current problems of this node (N7). Each is logged once when it begins. `Cluster.warnings`, `GET /cluster`
  * and the management page list it while it lasts.
  */
-import { Injectable, Logger } from '@nestjs/common';
-import { monotonicMs, wallMs } from '../../ports/clock.js';
+import { Inject, Injectable, Logger } from '@nestjs/common';
 import { printable } from '../../ports/printable.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
 
 /** Codes of all warnings. */
 export type WarningCode =
@@ -67,6 +68,8 @@ export class ClusterWarnings {
   private logger: Pick<Logger, 'log' | 'warn'> = new Logger('Cluster');
   private readonly standing = new Map<string, Standing>();
 
+  constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
+
   /** For tests: writes to another logger. */
   static to(logger: Pick<Logger, 'log' | 'warn'>): ClusterWarnings {
     const warnings = new ClusterWarnings();
@@ -101,13 +104,13 @@ export class ClusterWarnings {
     this.review();
     const { about, holds = () => true, lastsMs = Infinity } = scope;
     const key = keyOf(code, about);
-    const until = monotonicMs() + lastsMs;
+    const until = this.runtime.mono() + lastsMs;
     const known = this.standing.get(key);
     this.standing.set(key, {
       code,
       message,
-      since: known?.since ?? wallMs(),
-      holds: () => monotonicMs() < until && holds(),
+      since: known?.since ?? this.runtime.wall(),
+      holds: () => this.runtime.mono() < until && holds(),
     });
     const [oldest] = this.standing.keys();
     if (oldest !== undefined && this.standing.size > STANDING_MAX) this.standing.delete(oldest);

@@ -1,6 +1,6 @@
 /** Several nodes with a message bus each, connected in memory and in virtual time. */
 import type { Incarnation, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
+import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { Transport, TransportListener } from '../../ports/transport.js';
 import { Links } from '../data-plane/links.js';
 import { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
@@ -14,6 +14,9 @@ interface Task {
 }
 
 export class VirtualTime implements Runtime {
+  readonly id = NODE_RUNTIME.id;
+  readonly wall = (): number => this.clocks().wall;
+  readonly background = (ms: number, act: () => void): Cancel => this.after(ms, act);
   private now = 1_000;
   private tasks: Task[] = [];
 

@@ -5,6 +5,7 @@
 import type { LeadershipOptions, MembershipOptions, NodeRole } from '@nest-cluster/protocol';
 import type { Transport } from '../../ports/transport.js';
 import type { LinkSecurity } from '../../wire/index.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 /** Configuration of a control plane. */
 export interface ControlPlaneConfig {
@@ -50,6 +51,8 @@ export interface ControlPlaneConfig {
    * instance is reused.
    */
   readonly transport?: Transport | TransportFactory;
+  /** Replaces the clocks and timers of Node; only with `thread: 'main'`. */
+  readonly runtime?: Runtime;
 }
 
 /** Creates the transport of a node from its name and listening address. */

@@ -11,11 +11,11 @@ import {
   type Instant,
   type NodeMachineConfig,
 } from '@nest-cluster/protocol';
-import { monotonicMs, readClocks } from '../../ports/clock.js';
 import type { ClusterView, ControlPlaneCounters } from '../../ports/control-plane.js';
 import type { RejectReason, Transport, TransportListener } from '../../ports/transport.js';
 import { decodeMessage } from '../../wire/index.js';
 import { DeadlineTimer } from '../deadline-timer.js';
+import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
 import type { ReportPort } from './loop-messages.js';
 import { FailedDials } from './failed-dials.js';
@@ -30,7 +30,8 @@ const LEAVE_MS = 1_000;
 const ROUND_TRIPS_MAX = 1_024;
 
 export class ControlLoop {
-  private readonly timer = new DeadlineTimer(() => this.onTimer());
+  private readonly runtime: Runtime;
+  private readonly timer: DeadlineTimer;
   private readonly updates: UpdateSender;
   private readonly failedDials = new FailedDials();
   private readonly roundTrips: number[] = [];
@@ -53,9 +54,11 @@ export class ControlLoop {
       now,
     ) => new NodeMachine(machineConfig, now),
   ) {
+    this.runtime = runtimeOf(config);
+    this.timer = new DeadlineTimer(() => this.onTimer(), this.runtime);
     const self = drawIdentity(config);
     const machine = this.machineOf(self);
-    this.updates = new UpdateSender({ self, ...machine.view() }, port);
+    this.updates = new UpdateSender({ self, ...machine.view() }, port, this.runtime);
     this.driver = this.drive(self, machine);
   }
 
@@ -66,7 +69,7 @@ export class ControlLoop {
 
   start(): ClusterView {
     this.phase = 'joined';
-    this.lag.begin(monotonicMs());
+    this.lag.begin(this.runtime.mono());
     this.transport.start(this.driver.self, this.transportListener());
     this.input({ type: 'start' });
     return this.updates.view;
@@ -111,7 +114,7 @@ export class ControlLoop {
     this.updates.leave(this.driver.view());
     if (this.driver.links.size === 0) return;
     await new Promise<void>((end) => {
-      this.leaving = { deadline: monotonicMs() + LEAVE_MS, end };
+      this.leaving = { deadline: this.runtime.mono() + LEAVE_MS, end };
       this.afterChange();
     });
     this.leaving = undefined;
@@ -141,23 +144,31 @@ export class ControlLoop {
         self,
         membership,
         leadership,
-        random: drawRandom(),
+        random: drawRandom(this.runtime),
         ...(size && { size }),
         ...(voters && { voters }),
         ...(votes !== undefined && { votes }),
       },
-      readClocks(),
+      this.runtime.clocks(),
     );
   }
 
   private drive(self: NodeInfo, machine: DrivenMachine): NodeDriver {
-    return new NodeDriver(self, machine, this.transport, this.cell, this.updates, {
-      probed: (roundTripMs) => this.probed(roundTripMs),
-      failed: (error) => {
-        this.stop();
-        this.failed(error);
+    return new NodeDriver(
+      self,
+      machine,
+      this.transport,
+      this.cell,
+      this.updates,
+      {
+        probed: (roundTripMs) => this.probed(roundTripMs),
+        failed: (error) => {
+          this.stop();
+          this.failed(error);
+        },
       },
-    });
+      this.runtime,
+    );
   }
 
   private stop(): void {
@@ -170,7 +181,7 @@ export class ControlLoop {
 
   private onTimer(): void {
     this.checkLag();
-    const now = monotonicMs();
+    const now = this.runtime.mono();
     if (this.driver.nextDeadline() <= now) this.driver.feed({ type: 'tick' });
     if (this.leaving && this.leaving.deadline <= now) this.leaving.end();
     this.afterChange();
@@ -178,7 +189,7 @@ export class ControlLoop {
 
   /** Runs whenever this thread is awake, so it rarely needs a timer of its own. */
   private checkLag(): void {
-    const lagMs = this.lag.check(monotonicMs());
+    const lagMs = this.lag.check(this.runtime.mono());
     if (lagMs !== undefined) this.driver.feed({ type: 'mainThread', lagMs });
   }
 

@@ -1,4 +1,4 @@
-import type { MessagePort } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import {
   type Address,
   type Incarnation,
@@ -60,7 +60,8 @@ class Hosts {
   /** Number of control loops that die instead of listening. */
   failuresLeft = 0;
 
-  readonly open: OpenLoopHost = ({ config, cell, port }, died) => {
+  readonly open: OpenLoopHost = ({ config, cell }, died) => {
+    const { port1, port2: port } = new MessageChannel();
     const host: FakeHost = { cell, listenPort: config.port, port, died, commands: [], hasEnded: false };
     const life = this.opened.push(host);
     port.on('message', (command: Command) => {
@@ -72,6 +73,7 @@ class Hosts {
       if (kind !== 'counters') port.postMessage({ type: 'reply', id, result });
     });
     return {
+      port: port1,
       end: async () => {
         host.hasEnded = true;
       },

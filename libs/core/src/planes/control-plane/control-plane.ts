@@ -2,15 +2,14 @@
  * The control plane on the main thread: the latest view, the listener, and a control loop that is replaced when it
  * fails. Without a control loop this node does not lead (L1) and sees no other members.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type Address, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../ports/clock.js';
 import type {
   ClusterView,
   ControlPlane,
   ControlPlaneCounters,
   ControlPlaneListener,
 } from '../../ports/control-plane.js';
+import { pause, runtimeOf, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
 import { openInlineHost, type OpenLoopHost } from './loop-host.js';
 import { LoopClient } from './loop-client.js';
@@ -39,6 +38,7 @@ export function createControlPlane(config: ControlPlaneConfig, spare?: SpareThre
 }
 
 export class SupervisedPlane implements ControlPlane {
+  private readonly runtime: Runtime;
   private loop: LoopClient | undefined;
   private isOpen = false;
   private openedAt = 0;
@@ -49,7 +49,7 @@ export class SupervisedPlane implements ControlPlane {
   /** The term that was last reported to the application; 0 for none. */
   private term = 0;
   private lastContacts: readonly Address[] = [];
-  private replacement: NodeJS.Timeout | undefined;
+  private replacement: Cancel | undefined;
   private replaceMs = REPLACE_MIN_MS;
   private closing: Promise<void> | undefined;
 
@@ -58,6 +58,7 @@ export class SupervisedPlane implements ControlPlane {
     private readonly openHost: OpenLoopHost,
   ) {
     this.port = config.port;
+    this.runtime = runtimeOf(config);
   }
 
   async listen(): Promise<NodeInfo> {
@@ -133,12 +134,12 @@ export class SupervisedPlane implements ControlPlane {
   private async closeLoop(): Promise<void> {
     this.phase = 'closed';
     this.isOpen = false;
-    clearTimeout(this.replacement);
+    this.replacement?.();
     const { loop } = this;
     if (!loop) return;
     this.loop = undefined;
     const timeout = new AbortController();
-    const tooLong = delay(CLOSE_MS, undefined, { signal: timeout.signal });
+    const tooLong = pause(CLOSE_MS, timeout.signal, this.runtime);
     await Promise.race([loop.request('close', undefined), tooLong]).catch(() => undefined);
     timeout.abort();
     await loop.end(stopped());
@@ -155,7 +156,7 @@ export class SupervisedPlane implements ControlPlane {
       this.port = port;
       this.latest = view;
       this.isOpen = true;
-      this.openedAt = monotonicMs();
+      this.openedAt = this.runtime.mono();
       return view;
     } catch (cause) {
       if (this.loop === loop) this.loop = undefined;
@@ -174,13 +175,13 @@ export class SupervisedPlane implements ControlPlane {
     if (this.term !== 0)
       this.emit({ type: 'leadershipLost', token: this.term, reason: 'controlPlaneFailed' });
     for (const event of eventsBetween(before, this.latest, 'failed')) this.emit(event);
-    if (monotonicMs() - this.openedAt > HEALTHY_MS) this.replaceMs = REPLACE_MIN_MS;
+    if (this.runtime.mono() - this.openedAt > HEALTHY_MS) this.replaceMs = REPLACE_MIN_MS;
     this.replaceLater(cause, known(before));
   }
 
   private replaceLater(cause: Error, addresses: readonly Address[]): void {
     if (this.phase === 'closed') return;
-    this.replacement = setTimeout(() => void this.replace(cause, addresses), this.replaceMs);
+    this.replacement = this.runtime.after(this.replaceMs, () => void this.replace(cause, addresses));
     this.replaceMs = Math.min(this.replaceMs * 2, REPLACE_MAX_MS);
   }
 

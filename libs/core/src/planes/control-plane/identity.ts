@@ -1,5 +1,5 @@
 /** This node's identity (T1): its configured name, and a new random incarnation for every start. */
-import { randomBytes, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import {
   seededRandom,
   type Address,
@@ -8,10 +8,10 @@ import {
   type NodeName,
   type Random,
 } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { ControlPlaneConfig } from './config.js';
 import { INCARNATION_BYTES } from '../../wire/index.js';
+import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 
 /**
  * Candidates run in order of priority. A node that never leads must not delay the others (L6).
@@ -20,19 +20,25 @@ const BEHIND_ALL = Number.MIN_SAFE_INTEGER;
 
 /** Creates a new incarnation of a node that listens at `config.port`. */
 export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
+  const runtime = runtimeOf(config);
   return {
     name: config.name as NodeName,
-    incarnation: randomBytes(INCARNATION_BYTES).toString('hex') as Incarnation,
+    incarnation: drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation,
     address: addressOf(config),
     dataPort: config.dataPort,
-    startedAt: wallMs(),
+    startedAt: runtime.wall(),
     priority: config.leadership.candidate ? config.priority : BEHIND_ALL,
     ...(config.role === 'observer' && { role: config.role }),
   };
 }
 
-export function drawRandom(): Random {
-  return seededRandom(randomInt(2 ** 32));
+export function drawRandom(runtime: Runtime): Random {
+  return seededRandom(drawBytes(runtime).readUInt32BE());
+}
+
+/** Not from `random`: applications may seed or mock `Math.random`, and two nodes must never draw the same. */
+function drawBytes(runtime: Runtime): Buffer {
+  return createHash('sha256').update(runtime.id()).digest();
 }
 
 /** The advertised address. It has the port of the node, unless `advertise` contains another. */

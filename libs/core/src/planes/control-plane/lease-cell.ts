@@ -6,7 +6,7 @@
  * rounding never makes a lease longer (L1).
  */
 import type { Lease } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 const UNTIL = 0;
 const WALL_UNTIL = 1;
@@ -22,7 +22,10 @@ export class LeaseCell {
   private readonly lease: BigInt64Array;
   private readonly beats: Int32Array;
 
-  constructor(readonly memory: SharedArrayBuffer = new SharedArrayBuffer(BYTES)) {
+  constructor(
+    readonly memory: SharedArrayBuffer = new SharedArrayBuffer(BYTES),
+    private readonly runtime: Runtime = NODE_RUNTIME,
+  ) {
     this.lease = new BigInt64Array(memory, 0, 3);
     this.beats = new Int32Array(memory, BEATS_OFFSET, 2);
   }
@@ -56,7 +59,7 @@ export class LeaseCell {
     if (until === 0) return 0;
     if (token !== undefined && Atomics.load(this.beats, TAG) !== (token | 0)) return 0;
     const wallUntil = Number(Atomics.load(this.lease, WALL_UNTIL));
-    return wallMs() * MICROS_PER_MS < wallUntil ? until / MICROS_PER_MS : 0;
+    return this.runtime.wall() * MICROS_PER_MS < wallUntil ? until / MICROS_PER_MS : 0;
   }
 
   /** Token of the current term; 0 when there is none. */

@@ -3,9 +3,7 @@
  * heartbeat that shows the control loop that the main thread makes progress (L8, M4). When the control loop fails, this
  * node stops leading at once.
  */
-import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { monotonicMs } from '../../ports/clock.js';
-import { BACKGROUND_RUNTIME, onGrid, type Cancel } from '../../ports/runtime.js';
+import { inBackground, onGrid, runtimeOf, type Cancel } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
 import type { LoopHost, OpenLoopHost } from './loop-host.js';
 import type { Command, LoopReport, LoopRequests, Update } from './loop-messages.js';
@@ -20,9 +18,9 @@ export interface LoopClientListener {
 }
 
 export class LoopClient {
-  readonly cell = new LeaseCell();
+  readonly cell: LeaseCell;
   private readonly pending = new LoopCalls();
-  private readonly port: MessagePort;
+  private readonly port: LoopHost['port'];
   private readonly host: LoopHost;
   private readonly stopHeartbeat: Cancel | undefined;
   private hasEnded = false;
@@ -32,14 +30,14 @@ export class LoopClient {
     openHost: OpenLoopHost,
     private readonly listener: LoopClientListener,
   ) {
-    const { port1, port2 } = new MessageChannel();
-    this.port = port1;
-    this.host = openHost({ config, cell: this.cell, port: port2 }, (cause) => this.die(cause));
-    port1.on('message', (report: LoopReport) => this.receive(report));
-    port1.on('messageerror', (cause) => this.die(cause));
-    const beat = (): void => this.cell.heartbeat(monotonicMs());
+    const runtime = runtimeOf(config);
+    this.cell = new LeaseCell(undefined, runtime);
+    this.host = openHost({ config, cell: this.cell }, (cause) => this.die(cause));
+    this.port = this.host.port;
+    this.port.on('message', (report) => this.receive(report));
+    const beat = (): void => this.cell.heartbeat(runtime.mono());
     beat();
-    if (config.thread === 'worker') this.stopHeartbeat = onGrid(BEAT_MS, beat, BACKGROUND_RUNTIME);
+    if (config.thread === 'worker') this.stopHeartbeat = onGrid(BEAT_MS, beat, inBackground(runtime));
   }
 
   request<Kind extends keyof LoopRequests>(

@@ -1,9 +1,9 @@
 /** Serves a control loop at a message port: commands in, reports out. Runs on the main thread or in a worker thread. */
-import type { MessagePort } from 'node:worker_threads';
 import { ClusterError } from '@nest-cluster/protocol';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Transport } from '../../ports/transport.js';
 import { createTcpTransport } from '../../wire/index.js';
+import type { LoopPort } from './loop-port.js';
 import type { ControlPlaneConfig } from './config.js';
 import { ControlLoop } from './control-loop.js';
 import type { Command, ListenResult, LoopReport, LoopRequest } from './loop-messages.js';
@@ -17,7 +17,7 @@ export class LoopServer {
   constructor(
     private readonly config: ControlPlaneConfig,
     private readonly cell: LeaseCell,
-    private readonly port: MessagePort,
+    private readonly port: LoopPort<LoopReport, Command>,
     /** The control loop has failed and stopped. */
     private readonly failed: (error: Error) => void,
   ) {

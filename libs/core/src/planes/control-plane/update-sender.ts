@@ -4,10 +4,10 @@
  * the last, so no queue grows while the main thread is blocked.
  */
 import type { NodeEvent } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../ports/clock.js';
 import type { ClusterView } from '../../ports/control-plane.js';
 import type { RejectReason } from '../../ports/transport.js';
 import { Rejections } from '../rejections.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ReportPort } from './loop-messages.js';
 import type { NodeEvents } from './node-driver.js';
 import { isolated, eventsBetween, isSameView } from './view-difference.js';
@@ -19,11 +19,12 @@ export class UpdateSender implements NodeEvents {
   private readonly rejections = new Rejections();
   private hasChanges = false;
   private isAcknowledged = true;
-  private scheduled: NodeJS.Immediate | undefined;
+  private scheduled: Cancel | undefined;
 
   constructor(
     private latest: ClusterView,
     private readonly port: ReportPort,
+    private readonly runtime: Runtime,
   ) {
     this.events = new EventBuffer(latest);
   }
@@ -60,9 +61,9 @@ export class UpdateSender implements NodeEvents {
 
   /** Sends pending changes at the end of this turn. Returns the monotonic time of the next call. */
   flush(): number {
-    if (this.rejections.nextDeadline() <= monotonicMs()) this.hasChanges = true;
+    if (this.rejections.nextDeadline() <= this.runtime.mono()) this.hasChanges = true;
     if (!this.hasChanges) return this.rejections.nextDeadline();
-    this.scheduled ??= setImmediate(() => {
+    this.scheduled ??= this.runtime.soon(() => {
       this.scheduled = undefined;
       this.send();
     });
@@ -77,7 +78,7 @@ export class UpdateSender implements NodeEvents {
   }
 
   stop(): void {
-    clearImmediate(this.scheduled);
+    this.scheduled?.();
   }
 
   private send(): void {
@@ -86,7 +87,7 @@ export class UpdateSender implements NodeEvents {
     this.isAcknowledged = false;
     const { latest: view } = this;
     const events = this.events.take(view);
-    const rejections = this.rejections.take(monotonicMs());
+    const rejections = this.rejections.take(this.runtime.mono());
     this.port.postMessage({ type: 'update', update: { view, events, rejections } });
   }
 }

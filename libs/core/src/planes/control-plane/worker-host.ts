@@ -7,9 +7,10 @@
  *   running               gone                   gone
  *   gone
  */
+import { MessageChannel } from 'node:worker_threads';
 import { ClusterError } from '@nest-cluster/protocol';
 import { ControlThread, threadFile } from './control-thread.js';
-import type { LoopHost, OpenLoopHost } from './loop-host.js';
+import type { OpenLoopHost } from './loop-host.js';
 import type { SpareThread } from './spare-thread.js';
 import type { WorkerLaunch } from './worker-messages.js';
 
@@ -23,15 +24,15 @@ type State =
 
 /** The first host takes the spare thread. */
 export function workerHosts(spare?: SpareThread): OpenLoopHost {
-  return ({ config, cell, port }, died) =>
-    new WorkerHost(
-      spare?.take() ?? new ControlThread(threadFile()),
-      { config, memory: cell.memory, port },
-      died,
-    );
+  return ({ config, cell }, died) => {
+    const thread = spare?.take() ?? new ControlThread(threadFile());
+    const { port1, port2 } = new MessageChannel();
+    const host = new WorkerHost(thread, { config, memory: cell.memory, port: port2 }, died);
+    return { port: port1.once('messageerror', died), end: () => host.end() };
+  };
 }
 
-export class WorkerHost implements LoopHost {
+export class WorkerHost {
   private state: State;
 
   constructor(

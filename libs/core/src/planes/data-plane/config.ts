@@ -6,6 +6,7 @@ import type { LinkSecurity } from '../../wire/index.js';
 import type { TransportFactory } from '../control-plane/config.js';
 import type { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
 import type { Registers } from '../registers/registers.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 export interface DataPlaneConfig {
   readonly name: string;
@@ -38,4 +39,6 @@ export interface DataPlaneConfig {
   readonly registers: Registers;
   /** Replaces TCP. */
   readonly transport?: TransportFactory;
+  /** Default: the clocks and timers of Node. */
+  readonly runtime?: Runtime;
 }

@@ -12,11 +12,11 @@ import {
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../ports/clock.js';
 import type { StoreProviderListener } from '../../ports/store-provider.js';
 import type { RejectReason, Transport } from '../../ports/transport.js';
 import type { MessageBus } from '../bus/message-bus.js';
 import { Rejections } from '../rejections.js';
+import { runtimeOf } from '../../ports/runtime.js';
 import { bindTransport } from './bind-transport.js';
 import type { DataPlaneConfig } from './config.js';
 import { flushed } from './flush.js';
@@ -34,7 +34,7 @@ export class DataPlane {
   private current: DataPlaneIncarnation | undefined;
 
   constructor(private readonly config: DataPlaneConfig) {
-    this.store = new ReplicatedStore(config.options, () => ({
+    this.store = new ReplicatedStore(config.options, runtimeOf(config), () => ({
       transport: this.transport?.counters() ?? { bytesIn: 0, bytesOut: 0, links: [] },
       rejected: this.rejections.totals(),
     }));
@@ -118,7 +118,7 @@ export class DataPlane {
    * they then close their links.
    */
   async prepareToLeave(timeoutMs: number): Promise<void> {
-    await flushed(() => this.current?.backlog ?? 0, timeoutMs);
+    await flushed(() => this.current?.backlog ?? 0, timeoutMs, runtimeOf(this.config));
     this.current?.messages.leaving();
   }
 
@@ -140,7 +140,7 @@ export class DataPlane {
 
   private reject(reason: RejectReason, detail: string): void {
     this.rejections.add(reason, detail);
-    for (const rejection of this.rejections.take(monotonicMs()))
+    for (const rejection of this.rejections.take(runtimeOf(this.config).mono()))
       this.store.listener?.rejected(rejection.reason, rejection.detail, rejection.count);
   }
 

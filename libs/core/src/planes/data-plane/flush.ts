@@ -1,5 +1,5 @@
 /** Waits until everything that this node has queued for its peers is sent. */
-import { monotonicMs } from '../../ports/clock.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 /** Maximum time that peers that do not read can delay a shutdown, in milliseconds. */
 const STALL_MS = 1_000;
@@ -10,17 +10,17 @@ const CHECK_MS = 5;
  *
  * @param backlog returns the number of bytes that are still queued
  */
-export async function flushed(backlog: () => number, timeoutMs: number): Promise<void> {
-  const deadline = monotonicMs() + timeoutMs;
+export async function flushed(backlog: () => number, timeoutMs: number, runtime: Runtime): Promise<void> {
+  const deadline = runtime.mono() + timeoutMs;
   let least = Infinity;
   let giveUpAt = deadline;
   // Messages of this turn of the event loop are queued at its end.
-  await new Promise((resolve) => setImmediate(resolve));
+  await new Promise<void>((resolve) => runtime.soon(resolve));
   for (;;) {
     const left = backlog();
-    if (left < least) giveUpAt = Math.min(deadline, monotonicMs() + STALL_MS);
+    if (left < least) giveUpAt = Math.min(deadline, runtime.mono() + STALL_MS);
     least = Math.min(least, left);
-    if (left === 0 || monotonicMs() >= giveUpAt) return;
-    await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
+    if (left === 0 || runtime.mono() >= giveUpAt) return;
+    await new Promise<void>((resolve) => runtime.after(CHECK_MS, resolve));
   }
 }

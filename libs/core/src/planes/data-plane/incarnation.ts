@@ -6,10 +6,10 @@ import {
   type RecoveryMode,
   type StoreMachine,
 } from '@nest-cluster/protocol';
-import { NODE_RUNTIME } from '../../ports/runtime.js';
 import type { Transport } from '../../ports/transport.js';
 import { MessageBus } from '../bus/message-bus.js';
 import { drawRandom } from '../control-plane/identity.js';
+import { runtimeOf } from '../../ports/runtime.js';
 import type { DataPlaneConfig } from './config.js';
 import { Links, type LinksOwner } from './links.js';
 import type { MachineDriverOwner } from './machine-driver.js';
@@ -38,13 +38,13 @@ export class DataPlaneIncarnation {
   ) {
     const { self, transport, recovery, isObserved } = context;
     const { options, resolve, voters, isCounted } = config;
-    const runtime = NODE_RUNTIME;
+    const runtime = runtimeOf(config);
     this.machine = createReplica({
       self,
       ...(voters && { voters }),
       isCounted,
       options: { ...options, recovery },
-      random: drawRandom(),
+      random: drawRandom(runtime),
       isObserved,
       ...(resolve && { resolver: machineResolver(resolve, options.valueBytesMax) }),
     });
@@ -60,8 +60,9 @@ export class DataPlaneIncarnation {
     const { self } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
     const { entries, registers, voters } = this.config;
-    entries.start(self, this.links, NODE_RUNTIME, failed);
-    registers.start({ self, links: this.links, voters, runtime: NODE_RUNTIME, failed });
+    const runtime = runtimeOf(this.config);
+    entries.start(self, this.links, runtime, failed);
+    registers.start({ self, links: this.links, voters, runtime, failed });
     this.links.start(self);
     this.replica.start();
   }

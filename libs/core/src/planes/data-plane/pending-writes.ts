@@ -1,8 +1,8 @@
 /** Operations that wait for the replica, by id: writes, choices, dry runs. */
 import { TransientMap, type ClusterError } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../ports/clock.js';
 import type { Durations } from '../../ports/durations.js';
 import { Samples } from '../samples.js';
+import type { Runtime } from '../../ports/runtime.js';
 
 interface Pending {
   readonly resolve: () => void;
@@ -15,6 +15,8 @@ export class PendingWrites {
   private id = 0;
   private readonly samples = new Samples();
 
+  constructor(private readonly runtime: Runtime) {}
+
   /** The id that `begin` assigned last. */
   get lastId(): number {
     return this.id;
@@ -24,14 +26,14 @@ export class PendingWrites {
   begin(): Promise<void> {
     const id = ++this.id;
     return new Promise((resolve, reject) => {
-      this.pending.set(id, { resolve, reject, since: monotonicMs() });
+      this.pending.set(id, { resolve, reject, since: this.runtime.mono() });
     });
   }
 
   done(id: number): void {
     const waiting = this.take(id);
     if (waiting === undefined) return;
-    this.samples.add(monotonicMs() - waiting.since);
+    this.samples.add(this.runtime.mono() - waiting.since);
     waiting.resolve();
   }
 

@@ -12,17 +12,23 @@ import {
 } from '@nest-cluster/protocol';
 import type { Durations } from '../../ports/durations.js';
 import { checkKey, encodeValue } from '../../wire/index.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { PendingWrites } from './pending-writes.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
 
 export class ReplicaRequests {
-  private readonly pending = new PendingWrites();
+  private readonly pending: PendingWrites;
   /** Results of dry runs, until their callers take them. */
   private readonly diffs = new Map<number, PartitionDiff>();
   /** Writes, deletes and purges since the application started. */
   writes = 0;
 
-  constructor(private readonly options: StoreOptions) {}
+  constructor(
+    private readonly options: StoreOptions,
+    runtime: Runtime,
+  ) {
+    this.pending = new PendingWrites(runtime);
+  }
 
   write(replica: ReplicaDriver, key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     checkKey(key, this.options.keyBytesMax);

@@ -13,13 +13,13 @@ import {
   type StoreOptions,
   type StoreStatus,
 } from '@nest-cluster/protocol';
-import { wallMs } from '../../ports/clock.js';
 import type {
   ApplicationValue,
   StoreCounters,
   StoreProvider,
   StoreProviderListener,
 } from '../../ports/store-provider.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { forward } from './forward.js';
 import { applicationValue } from './application-values.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
@@ -47,10 +47,11 @@ export class ReplicatedStore implements StoreProvider {
 
   constructor(
     options: StoreOptions,
+    private readonly runtime: Runtime,
     private readonly linkCounters: () => Pick<StoreCounters, 'transport' | 'rejected'>,
   ) {
     this.recovery = options.recovery;
-    this.requests = new ReplicaRequests(options);
+    this.requests = new ReplicaRequests(options, runtime);
   }
 
   /** A node whose name is taken receives no updates, so its store is not ready (S7). */
@@ -107,7 +108,7 @@ export class ReplicatedStore implements StoreProvider {
 
   read(key: string): ApplicationValue | undefined {
     const machine = this.current?.machine;
-    const stored = machine?.value(key, wallMs);
+    const stored = machine?.value(key, this.runtime.wall);
     if (stored === undefined) return undefined;
     const value = applicationValue(stored);
     if (value !== stored) machine?.cache(key, value);
@@ -116,7 +117,7 @@ export class ReplicatedStore implements StoreProvider {
 
   *entries(): IterableIterator<readonly [string, ApplicationValue]> {
     for (const [key, { value, expiresAt }] of this.current?.machine.entries() ?? []) {
-      if (expiresAt !== 0 && expiresAt <= wallMs()) continue;
+      if (expiresAt !== 0 && expiresAt <= this.runtime.wall()) continue;
       yield [key, applicationValue(value)];
     }
   }

@@ -4,7 +4,7 @@
  * Failures: if some strategies fail or do not answer, `discover` rejects with the reason of each, after the others'
  * contact points were reported. So the error is counted, and earlier contact points stay in use (D3).
  */
-import { orAborted, withAnySignal } from '../../ports/abort.js';
+import { orAborted, timeoutSignal, withAnySignal } from '../../ports/abort.js';
 import type {
   ClusterStrategy,
   ContactPoint,
@@ -14,6 +14,7 @@ import type {
   StrategyDefinition,
 } from '../../ports/cluster-strategy.js';
 import { messageOf } from '../../ports/unknown-value.js';
+import { runtimeOf } from '../../ports/runtime.js';
 
 /** Part of the time limit that each strategy has. The rest is for the report of those that did not answer. */
 const SHARE = 0.9;
@@ -92,7 +93,7 @@ class Part {
 
   async discover(context: StrategyContext, signal: AbortSignal): Promise<readonly ContactPoint[]> {
     const limitMs = Math.ceil((context.timeoutMs ?? TIMEOUT_MS) * SHARE);
-    const limit = AbortSignal.timeout(limitMs);
+    const limit = timeoutSignal(limitMs, runtimeOf(context));
     try {
       return await withAnySignal([signal, limit], (either) =>
         orAborted(this.startAndDiscover(context, either), either),

@@ -21,6 +21,7 @@ import { CONTROL_PORT, contactPoint, isHost, isPort, parseContactPoint } from '.
 import { defineStrategy } from '../../ports/define-strategy.js';
 import type { SettingReader } from '../../ports/setting-reader.js';
 import { codeOf } from '../../ports/unknown-value.js';
+import { runtimeOf, type Cancel } from '../../ports/runtime.js';
 
 /** Options of `dns()`. An option overrides its variable, and a variable overrides the default. */
 export interface DnsOptions {
@@ -80,7 +81,7 @@ export function dns(options: DnsOptions = {}): StrategyDefinition {
 class DnsStrategy implements ClusterStrategy {
   readonly name = 'dns';
   private context: StrategyContext | undefined;
-  private refresh: NodeJS.Timeout | undefined;
+  private refresh: Cancel | undefined;
 
   constructor(private readonly settings: Settings) {}
 
@@ -108,7 +109,7 @@ class DnsStrategy implements ClusterStrategy {
   }
 
   stop(): void {
-    clearTimeout(this.refresh);
+    this.refresh?.();
     this.context = undefined;
   }
 
@@ -153,11 +154,13 @@ class DnsStrategy implements ClusterStrategy {
   }
 
   private refreshAfter(ttlMs: number): void {
-    clearTimeout(this.refresh);
+    this.refresh?.();
     const { context } = this;
     if (!context) return;
     const afterMs = Math.min(Math.max(ttlMs, REFRESH_MS.min), REFRESH_MS.max);
-    this.refresh = setTimeout(() => context.wake(), afterMs * (1 + JITTER * Math.random()));
+    this.refresh = runtimeOf(context).after(afterMs * (1 + JITTER * runtimeOf(context).random()), () =>
+      context.wake(),
+    );
   }
 }
 

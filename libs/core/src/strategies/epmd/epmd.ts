@@ -20,6 +20,7 @@ import { contactPoint, isHost } from '../../ports/contact-point.js';
 import { defineStrategy } from '../../ports/define-strategy.js';
 import type { SettingReader } from '../../ports/setting-reader.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
+import { runtimeOf } from '../../ports/runtime.js';
 import { lookUp, names } from './epmd-client.js';
 import { EPMD_PORT } from './epmd-protocol.js';
 import { readEntry, writeEntry } from './entry.js';
@@ -78,7 +79,13 @@ class EpmdStrategy implements ClusterStrategy {
     // Without configured hosts or a secret, no other host queries this one (W2).
     const mapperHost = context.loopbackOnly || hosts.length === 0 ? HERE : undefined;
     const note = (text: string): void => context.note?.(text);
-    this.registrar = new Registrar({ host: HERE, port }, mapperHost, writeEntry(context), note);
+    this.registrar = new Registrar(
+      { host: HERE, port },
+      mapperHost,
+      writeEntry(context),
+      note,
+      runtimeOf(context),
+    );
     try {
       await this.registrar.register();
     } catch (error) {

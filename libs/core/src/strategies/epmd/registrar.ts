@@ -8,6 +8,7 @@ import { register } from './epmd-client.js';
 import { PortMapper } from './port-mapper.js';
 import { codeOf } from '../../ports/unknown-value.js';
 import type { HostPort } from '../../ports/contact-point.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 export interface Registration {
   /** Candidate names. The first free one is used. */
@@ -27,7 +28,7 @@ const LASTING_MS = 5_000;
 export class Registrar {
   private mapper: PortMapper | undefined;
   private socket: Socket | undefined;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Cancel | undefined;
   private againMs = AGAIN_MS.min;
   private stopped = false;
 
@@ -37,6 +38,7 @@ export class Registrar {
     private readonly mapperHost: string | undefined,
     private readonly registration: Registration,
     private readonly note: (text: string) => void,
+    private readonly runtime: Runtime,
   ) {}
 
   /** Resolves once registered. Rejects if that is not possible now, and may be called again. */
@@ -50,10 +52,10 @@ export class Registrar {
       socket.destroy();
       return;
     }
-    const since = Date.now();
+    const since = this.runtime.wall();
     this.socket = socket;
     socket.once('close', () => {
-      if (Date.now() - since > LASTING_MS) this.againMs = AGAIN_MS.min;
+      if (this.runtime.wall() - since > LASTING_MS) this.againMs = AGAIN_MS.min;
       this.registerSoon();
     });
     if (socket.destroyed) this.registerSoon();
@@ -61,7 +63,7 @@ export class Registrar {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    clearTimeout(this.timer);
+    this.timer?.();
     this.socket?.destroy();
     await this.mapper?.close();
     this.mapper = undefined;
@@ -92,16 +94,16 @@ export class Registrar {
 
   private registerSoon(): void {
     if (this.stopped) return;
-    clearTimeout(this.timer);
-    const afterMs = this.againMs * (0.5 + Math.random());
+    this.timer?.();
+    const afterMs = this.againMs * (0.5 + this.runtime.random());
     this.againMs = Math.min(this.againMs * 2, AGAIN_MS.max);
-    this.timer = setTimeout(() => {
+    this.timer = this.runtime.after(afterMs, () => {
       this.register().catch((error: unknown) => {
         if (!this.stopped)
           this.note(`not registered at the port mapper of this host, retrying: ${String(error)}`);
         this.registerSoon();
       });
-    }, afterMs);
+    });
   }
 }
 

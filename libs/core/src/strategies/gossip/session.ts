@@ -8,6 +8,7 @@
  */
 import type { ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
 import { contactPoint, isLoopback, isWildcard } from '../../ports/contact-point.js';
+import { runtimeOf, type Cancel } from '../../ports/runtime.js';
 import { GossipSockets } from './sockets.js';
 import type { GossipMessage } from './datagram.js';
 import { DatagramSeal } from './datagram.js';
@@ -40,7 +41,7 @@ export class GossipSession {
   private readonly contacts = new Map<string, Contact>();
   /** Addresses of this machine in the networks of the other nodes. */
   private readonly ownHosts = new Set<string>();
-  private readonly timers = new Set<NodeJS.Timeout>();
+  private readonly timers = new Set<Cancel>();
   private counter = 0;
   /** Number of answers from others while this node's answer is pending; undefined if none is pending. */
   private answersReceived: number | undefined;
@@ -57,7 +58,8 @@ export class GossipSession {
 
   async open(): Promise<void> {
     await this.ask();
-    for (const afterMs of FIRST_ASKS_MS) this.later(afterMs * (0.5 + Math.random()), () => this.send('ask'));
+    for (const afterMs of FIRST_ASKS_MS)
+      this.later(afterMs * (0.5 + runtimeOf(this.context).random()), () => this.send('ask'));
   }
 
   /**
@@ -67,7 +69,7 @@ export class GossipSession {
    */
   async discover(): Promise<readonly ContactPoint[]> {
     await this.ask();
-    const oldest = Date.now() - CONTACT_MS;
+    const oldest = runtimeOf(this.context).wall() - CONTACT_MS;
     for (const [incarnation, { receivedAt }] of this.contacts)
       if (receivedAt < oldest) this.contacts.delete(incarnation);
     const { host, port } = this.context.self;
@@ -77,7 +79,7 @@ export class GossipSession {
 
   /** Stops sending and answering (D4). */
   close(): void {
-    for (const timer of this.timers) clearTimeout(timer);
+    for (const timer of this.timers) timer();
     this.timers.clear();
     this.sockets.close();
   }
@@ -89,10 +91,10 @@ export class GossipSession {
   }
 
   private later(afterMs: number, act: () => void): void {
-    const timer = setTimeout(() => {
+    const timer = runtimeOf(this.context).after(afterMs, () => {
       this.timers.delete(timer);
       act();
-    }, afterMs);
+    });
     this.timers.add(timer);
   }
 
@@ -101,7 +103,16 @@ export class GossipSession {
     const { incarnation, name, host, port } = self;
     this.sockets.send(() => {
       const counter = ++this.counter;
-      return this.seal.seal({ kind, cluster, incarnation, name, host, port, sent: Date.now(), counter });
+      return this.seal.seal({
+        kind,
+        cluster,
+        incarnation,
+        name,
+        host,
+        port,
+        sent: runtimeOf(this.context).wall(),
+        counter,
+      });
     });
   }
 
@@ -116,7 +127,7 @@ export class GossipSession {
         'gossipForged',
         `${name} claims to be on another machine (from ${source})`,
       );
-    const replay = this.replays.check(incarnation, counter, sent, Date.now());
+    const replay = this.replays.check(incarnation, counter, sent, runtimeOf(this.context).wall());
     if (replay) return this.context.rejected('gossipReplayed', `${replay} (${name}, from ${source})`);
     const ownHost = addressTowards(source);
     if (ownHost !== undefined) this.ownHosts.add(ownHost);
@@ -135,7 +146,7 @@ export class GossipSession {
     const received = {
       at: contactPoint(from, port),
       loopback: from.startsWith('127.'),
-      receivedAt: Date.now(),
+      receivedAt: runtimeOf(this.context).wall(),
     };
     const known = this.contacts.get(incarnation);
     const contact =
@@ -155,7 +166,7 @@ export class GossipSession {
     if (this.answersReceived !== undefined) return;
     this.answersReceived = 0;
     const { min, max } = ANSWER_AFTER_MS;
-    this.later(min + Math.random() * (max - min), () => {
+    this.later(min + runtimeOf(this.context).random() * (max - min), () => {
       if ((this.answersReceived ?? 0) < ANSWERS_ENOUGH) this.send('here');
       this.answersReceived = undefined;
     });

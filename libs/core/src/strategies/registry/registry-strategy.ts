@@ -8,11 +8,11 @@
  * Failures: while the registry does not respond, `discover` rejects, and earlier contact points stay in use (D3).
  * Nodes that know each other do not need it.
  */
-import { answerWithin, orAborted } from '../../ports/abort.js';
+import { answerWithin, orAborted, timeoutSignal } from '../../ports/abort.js';
 import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
 import { contactPoint, isHost, isPort } from '../../ports/contact-point.js';
 import type { ContactRegistry } from '../../ports/contact-registry.js';
-import { BACKGROUND_RUNTIME, pause } from '../../ports/runtime.js';
+import { inBackground, pause, runtimeOf } from '../../ports/runtime.js';
 import { TextSeal } from '../../ports/text-seal.js';
 import { isRecord, messageOf } from '../../ports/unknown-value.js';
 
@@ -98,8 +98,10 @@ class RegistrySession {
     this.closing.abort();
     await Promise.all(this.tasks);
     // It would publish the entry again after the delete.
-    await orAborted(this.renewal, AbortSignal.timeout(LAST_RENEWAL_MS)).catch(() => undefined);
-    const signal = AbortSignal.timeout(DELETE_MS);
+    await orAborted(this.renewal, timeoutSignal(LAST_RENEWAL_MS, runtimeOf(this.context))).catch(
+      () => undefined,
+    );
+    const signal = timeoutSignal(DELETE_MS, runtimeOf(this.context));
     // Without a response, the entry expires.
     await orAborted(this.registry.delete(this.context.self.incarnation, signal), signal).catch(
       () => undefined,
@@ -114,7 +116,7 @@ class RegistrySession {
       try {
         const put = (signal: AbortSignal): Promise<void> =>
           (this.renewal = this.registry.put(incarnation, entry, TTL_MS, signal));
-        await answerWithin(REQUEST_TIMEOUT_MS, this.name, put, [closing]);
+        await answerWithin(REQUEST_TIMEOUT_MS, this.name, put, [closing], runtimeOf(this.context));
         this.problem = undefined;
       } catch (error) {
         this.problem = messageOf(error);
@@ -140,7 +142,7 @@ class RegistrySession {
         () => false,
         () => true,
       );
-      await pause(hasFailed ? RETRY_MS : pauseMs, signal, BACKGROUND_RUNTIME);
+      await pause(hasFailed ? RETRY_MS : pauseMs, signal, inBackground(runtimeOf(this.context)));
     }
   }
 

@@ -53,7 +53,7 @@ export class JobNode {
       isUp: (incarnation) => this.isUp(incarnation),
       register: () => this.known,
     });
-    const { mono, random, after, every, soon, turnEnd } = process.main.thread;
+    const { mono, random, id, after, background, every, soon, turnEnd } = process.main.thread;
     const clocks = (): Instant => ({ mono: mono(), wall: this.now });
     this.driver = new MachineDriver(
       this.machine,
@@ -61,7 +61,7 @@ export class JobNode {
         carryOut: (effect) => this.carryOut(effect),
         failed: (error) => around.violation('throws', error.stack ?? error.message),
       },
-      { mono, clocks, random, after, every, soon, turnEnd },
+      { mono, wall: () => this.now, clocks, random, id, after, background, every, soon, turnEnd },
     );
     node.listeners.push((key) => {
       if (key === jobRecords.keyOf(JOB)) this.changed();

@@ -9,8 +9,8 @@ import {
 } from '@nest-cluster/protocol';
 import { MachineDriver } from '../../../planes/index.js';
 import type { LeadershipListener } from '../../../ports/leadership-provider.js';
-import { NODE_RUNTIME } from '../../../ports/runtime.js';
 import type { Decisions } from '../../coordination/decisions.js';
+import { timeoutSignal } from '../../../ports/abort.js';
 import { operationOf, outcomeOf } from './election-registers.js';
 
 export interface ElectionDriverOwner {
@@ -35,7 +35,7 @@ export class ElectionDriver {
     this.machine = createElections(config);
     const failed = (error: Error): void => owner.failed(error);
     const carryOut = (effect: ElectionEffect): void => this.carryOut(effect);
-    this.driver = new MachineDriver(this.machine, { carryOut, failed }, NODE_RUNTIME);
+    this.driver = new MachineDriver(this.machine, { carryOut, failed }, decisions.runtime);
   }
 
   get isWorking(): boolean {
@@ -91,7 +91,9 @@ export class ElectionDriver {
     const { request, timeoutMs } = effect;
     let outcome: ElectionOutcome = { type: 'failed' };
     try {
-      outcome = outcomeOf(await this.decisions.execute(operationOf(effect), AbortSignal.timeout(timeoutMs)));
+      outcome = outcomeOf(
+        await this.decisions.execute(operationOf(effect), timeoutSignal(timeoutMs, this.decisions.runtime)),
+      );
     } catch {
       // The machine tries again.
     }

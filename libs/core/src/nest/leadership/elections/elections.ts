@@ -8,9 +8,10 @@ import { messageOf } from '../../../ports/unknown-value.js';
 import type { Cluster } from '../../cluster.js';
 import { Decisions } from '../../coordination/decisions.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
-import { OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../../tokens.js';
+import { OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
 import type { ClusterLeadership } from '../cluster-leadership.js';
+import { NODE_RUNTIME, type Runtime } from '../../../ports/runtime.js';
 import { ElectionDriver } from './election-driver.js';
 import { inputOf } from './election-registers.js';
 import type { NamedLeadership } from './named-leadership.js';
@@ -32,6 +33,7 @@ export class Elections {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     for (const space of [SESSIONS, ELECTIONS])
       decisions.registers.listeners.set(space, ({ change: { key, register } }) =>
@@ -72,7 +74,7 @@ export class Elections {
     );
     if (current === undefined || current.driver.isWorking) return;
     // Without an answer, the session ends with its time to live.
-    await settlesWithin(CLOSE_MS, current.driver.close());
+    await settlesWithin(CLOSE_MS, current.driver.close(), this.runtime);
   }
 
   async stop(): Promise<void> {
@@ -92,7 +94,12 @@ export class Elections {
     const { driver, self } = this.current;
     const engine = this.options.leadershipProvider?.forElection?.(leadership.election);
     if (engine !== undefined) return void this.standAt(engine, leadership, self);
-    const provider = new RegisterElection(leadership.election, driver, () => this.leadership.guarantee);
+    const provider = new RegisterElection(
+      leadership.election,
+      driver,
+      () => this.leadership.guarantee,
+      this.runtime,
+    );
     void leadership.start(provider, self);
     if (this.leadership.guarantee !== 'best-effort' || this.hasWarned) return;
     this.hasWarned = true;

@@ -2,19 +2,20 @@
  * Leadership of this node in one election by name.
  */
 import { ClusterError, type LossReason } from '@nest-cluster/protocol';
-import { wallMs } from '../../../ports/clock.js';
 import type { LeaderView } from '../../../ports/leadership-provider.js';
 import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from '../leadership-event.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { Leadership } from '../leadership.js';
+import type { Runtime } from '../../../ports/runtime.js';
 import { REGISTERS } from './register-election.js';
 
 export class NamedLeadership extends Leadership {
   constructor(
     readonly election: string,
     private readonly events: ClusterEvents,
+    runtime: Runtime,
   ) {
-    super();
+    super(runtime);
   }
 
   override refusal(): ClusterError {
@@ -30,15 +31,15 @@ export class NamedLeadership extends Leadership {
 
   protected override reportAcquired(token: number, signal: AbortSignal): void {
     this.logger.log(`this node leads ${this.election} (token ${token})`);
-    this.events.emit(new ElectionAcquiredEvent(this.election, token, signal, wallMs()));
+    this.events.emit(new ElectionAcquiredEvent(this.election, token, signal, this.runtime.wall()));
   }
 
   protected override reportLost(token: number, reason: LossReason): void {
     this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${reason}`);
-    this.events.emit(new ElectionLostEvent(this.election, token, reason, wallMs()));
+    this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()));
   }
 
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {
-    this.events.emit(new ElectionChangedEvent(this.election, leader, previous, wallMs()));
+    this.events.emit(new ElectionChangedEvent(this.election, leader, previous, this.runtime.wall()));
   }
 }

@@ -1,12 +1,12 @@
 /** One election by name for its `Leadership`. The state machine of all elections decides. */
 import type { Guarantee } from '@nest-cluster/protocol';
-import { wallMs } from '../../../ports/clock.js';
 import type {
   LeadershipListener,
   LeadershipProvider,
   LeadershipSelf,
   LeaderView,
 } from '../../../ports/leadership-provider.js';
+import type { Runtime } from '../../../ports/runtime.js';
 import type { ElectionDriver } from './election-driver.js';
 
 /** Name of this provider. */
@@ -19,6 +19,7 @@ export class RegisterElection implements LeadershipProvider {
     private readonly election: string,
     private readonly driver: ElectionDriver,
     private readonly guaranteeNow: () => Guarantee,
+    private readonly runtime: Runtime,
   ) {}
 
   get guarantee(): Guarantee {
@@ -32,7 +33,7 @@ export class RegisterElection implements LeadershipProvider {
   leadsUntil(token?: number): number {
     const lease = this.driver.machine.lease(this.election);
     const isOther = token !== undefined && token !== lease.token;
-    return isOther || wallMs() >= lease.wallUntil ? 0 : lease.until;
+    return isOther || this.runtime.wall() >= lease.wallUntil ? 0 : lease.until;
   }
 
   token(): number {

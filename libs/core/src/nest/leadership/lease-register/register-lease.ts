@@ -53,8 +53,8 @@ export class RegisterLease implements LeadershipProvider {
   }
 
   /** For another node. Several nodes of one process may have the same options (N3). */
-  copy(): RegisterLease {
-    return new RegisterLease(this.name, this.shared.copy(), this.runtime, this.ofElection);
+  copy(runtime: BackgroundRuntime = this.runtime): RegisterLease {
+    return new RegisterLease(this.name, this.shared.copy(), runtime, this.ofElection);
   }
 
   forElection(name: string): RegisterLease {

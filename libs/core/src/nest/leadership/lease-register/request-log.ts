@@ -5,8 +5,8 @@
  * broken server among several, ends after a minute without errors.
  */
 import type { Logger } from '@nestjs/common';
-import { monotonicMs } from '../../../ports/clock.js';
 import { codeOf, isObject, messageOf } from '../../../ports/unknown-value.js';
+import { NODE_RUNTIME, type Runtime } from '../../../ports/runtime.js';
 
 /** Consequence of a failed watch: the object is only polled. */
 export const POLLED_ONLY = 'so changes are noticed late';
@@ -32,6 +32,7 @@ export class RequestLog<Kind extends string> {
     private readonly subject: string,
     /** Text for each kind of request, such as `be read`. */
     private readonly actions: Readonly<Record<Kind, string>>,
+    private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
   failed(kind: Kind, error: unknown, so = 'which is retried'): void {
@@ -45,14 +46,14 @@ export class RequestLog<Kind extends string> {
   succeeded(kind: Kind): void {
     const failure = this.failures.get(kind);
     if (failure === undefined || failure.hasEnded) return;
-    if (failure.comesAndGoes && monotonicMs() - failure.lastAt < STEADY_MS) return;
+    if (failure.comesAndGoes && this.runtime.mono() - failure.lastAt < STEADY_MS) return;
     failure.hasEnded = true;
     this.logger.log(`${this.subject} can ${this.actions[kind]} again`);
   }
 
   /** The current failure, or a new one. */
   private failureOf(kind: Kind): Failure {
-    const lastAt = monotonicMs();
+    const lastAt = this.runtime.mono();
     const last = this.failures.get(kind);
     if (last !== undefined && !last.hasEnded) {
       last.lastAt = lastAt;

@@ -1,13 +1,12 @@
 /** Requests of this node to the system that keeps the entries: limits, timeouts, errors, and counters. */
 import { ClusterError, TransientMap } from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
-import { monotonicMs } from '../../../ports/clock.js';
-import { BACKGROUND_RUNTIME } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineResult, StoreEngineWrite } from '../../../ports/store-engine.js';
 import type { StoreCounters, StoreRevision } from '../../../ports/store-provider.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import type { StoreLimits } from '../../options/cluster-options.js';
 import { conditionFailed } from '../conditional-store.js';
+import { inBackground, type Runtime } from '../../../ports/runtime.js';
 import type { MirrorFeed } from './mirror-feed.js';
 import type { Mirror } from './mirror.js';
 import { RequestTimeouts } from './request-timeouts.js';
@@ -38,8 +37,9 @@ export class StoreEngineRequests {
   constructor(
     private readonly system: string,
     private readonly settings: StoreLimits,
+    private readonly runtime: Runtime,
   ) {
-    this.timeouts = new RequestTimeouts(settings.writeTimeoutMs, system, BACKGROUND_RUNTIME);
+    this.timeouts = new RequestTimeouts(settings.writeTimeoutMs, system, inBackground(this.runtime));
   }
 
   /** Resolves with the revision of the change, when the copy of this node has it (S1). */
@@ -48,7 +48,7 @@ export class StoreEngineRequests {
       throw new ClusterError('CLUSTER_STORE_BUSY', 'too many writes wait for the store; nothing was written');
     this.pending++;
     this.writes++;
-    const since = monotonicMs();
+    const since = this.runtime.mono();
     const { key, expected } = write;
     // The writes of this node to a key keep their order.
     const previous = expected === undefined ? this.replacing.get(key) : undefined;
@@ -68,7 +68,7 @@ export class StoreEngineRequests {
       if (this.replacing.get(key) === answer) this.replacing.delete(key);
     }
     if (result.type === 'conflict') throw conditionFailed(key, result.revision);
-    this.samples.add(monotonicMs() - since);
+    this.samples.add(this.runtime.mono() - since);
     return result.revision;
   }
 

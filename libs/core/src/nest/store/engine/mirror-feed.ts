@@ -4,8 +4,7 @@
  */
 import { Logger } from '@nestjs/common';
 import { answerWithin, untilAborted } from '../../../ports/abort.js';
-import { wallMs } from '../../../ports/clock.js';
-import { BACKGROUND_RUNTIME, pause } from '../../../ports/runtime.js';
+import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
 import { LimitLog } from '../../leadership/lease-register/limit-log.js';
 import { RequestLog } from '../../leadership/lease-register/request-log.js';
@@ -47,12 +46,18 @@ export class MirrorFeed {
     private readonly system: string,
     private readonly mirror: Mirror,
     private readonly listener: FeedListener,
+    private readonly runtime: Runtime,
   ) {
-    this.log = new RequestLog(new Logger('ClusterStore'), `the store in ${system}`, {
-      read: 'be read',
-      followed: 'be followed',
-      probed: 'be reached',
-    });
+    this.log = new RequestLog(
+      new Logger('ClusterStore'),
+      `the store in ${system}`,
+      {
+        read: 'be read',
+        followed: 'be followed',
+        probed: 'be reached',
+      },
+      runtime,
+    );
     this.limitLog = new LimitLog('ClusterStore', `the store in ${system}`);
     this.tasks = [this.follow(), this.probe(), this.expire()];
   }
@@ -88,7 +93,7 @@ export class MirrorFeed {
       } catch (error) {
         if (signal.aborted) return;
         this.log.failed(kind, error);
-        await pause(this.waitMs, signal, BACKGROUND_RUNTIME);
+        await pause(this.waitMs, signal, inBackground(this.runtime));
         this.waitMs = Math.min(2 * this.waitMs, RETRY_MS.max);
       }
     }
@@ -102,7 +107,7 @@ export class MirrorFeed {
     };
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
-    this.mirror.replace(listed, revision, wallMs());
+    this.mirror.replace(listed, revision, this.runtime.wall());
     this.isListed = true;
     this.log.succeeded('read');
     this.limitLog.note(this.engine);
@@ -112,14 +117,14 @@ export class MirrorFeed {
 
   private async followFrom(after: number, signal: AbortSignal): Promise<'incomplete' | void> {
     let isStable = false;
-    const callOff = BACKGROUND_RUNTIME.after(STABLE_MS, () => {
+    const callOff = this.runtime.background(STABLE_MS, () => {
       isStable = true;
       this.waitMs = RETRY_MS.min;
       this.works('followed');
     });
     const changed = (change: StoreEngineChange): void => {
       if (signal.aborted) return;
-      this.mirror.change(change, wallMs());
+      this.mirror.change(change, this.runtime.wall());
       this.advanced();
     };
     try {
@@ -160,7 +165,7 @@ export class MirrorFeed {
         this.log.failed('probed', error, 'so reads may be outdated');
         this.fails('probed');
       }
-      await pause(PROBE_MS, signal, BACKGROUND_RUNTIME);
+      await pause(PROBE_MS, signal, inBackground(this.runtime));
     }
   }
 
@@ -168,11 +173,12 @@ export class MirrorFeed {
   private async expire(): Promise<void> {
     const { signal } = this.closing;
     while (!signal.aborted) {
-      const due = this.mirror.expire(wallMs()).slice(0, DELETED_AT_ONCE);
+      const due = this.mirror.expire(this.runtime.wall()).slice(0, DELETED_AT_ONCE);
       const results = await Promise.allSettled(due.map(([key, revision]) => this.delete(key, revision)));
       // Repeated later. `probe` logs that the system does not respond.
       const hasFailed = results.some(({ status }) => status === 'rejected');
-      if (hasFailed || due.length < DELETED_AT_ONCE) await pause(EXPIRY_MS, signal, BACKGROUND_RUNTIME);
+      if (hasFailed || due.length < DELETED_AT_ONCE)
+        await pause(EXPIRY_MS, signal, inBackground(this.runtime));
     }
   }
 
@@ -182,6 +188,6 @@ export class MirrorFeed {
   }
 
   private timed<Result>(request: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    return answerWithin(PROBE_MS, this.system, request, [this.closing.signal]);
+    return answerWithin(PROBE_MS, this.system, request, [this.closing.signal], this.runtime);
   }
 }

@@ -12,7 +12,6 @@ import {
   type StoreStatus,
 } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../../planes/index.js';
-import { wallMs } from '../../../ports/clock.js';
 import type { StoreEngine } from '../../../ports/store-engine.js';
 import type {
   ApplicationValue,
@@ -25,6 +24,7 @@ import type {
 import type { StoreLimits } from '../../options/cluster-options.js';
 import { encodeRecord, decodeRecord } from './entry-record.js';
 import { isConditionFailure } from '../conditional-store.js';
+import type { Runtime } from '../../../ports/runtime.js';
 import { StoreEngineRequests, type RequestedWrite } from './engine-requests.js';
 import { MirrorFeed } from './mirror-feed.js';
 import { Mirror } from './mirror.js';
@@ -50,8 +50,9 @@ export class MirrorStore implements StoreProvider {
     private readonly engine: StoreEngine,
     private readonly settings: StoreLimits,
     private readonly links: () => Pick<StoreCounters, 'transport' | 'rejected'>,
+    private readonly runtime: Runtime,
   ) {
-    this.requests = new StoreEngineRequests(name, settings);
+    this.requests = new StoreEngineRequests(name, settings, runtime);
   }
 
   get guarantee(): 'engine' | 'best-effort' {
@@ -66,21 +67,27 @@ export class MirrorStore implements StoreProvider {
   start(self: NodeInfo, listener: StoreProviderListener): void {
     void this.stop();
     const mirror = new Mirror(self.name, this.name, (change) => listener.changed(change));
-    const feed = new MirrorFeed(this.engine, this.name, mirror, {
-      ready: () => {
-        if (this.isReady) return;
-        this.isReady = true;
-        listener.ready('complete');
+    const feed = new MirrorFeed(
+      this.engine,
+      this.name,
+      mirror,
+      {
+        ready: () => {
+          if (this.isReady) return;
+          this.isReady = true;
+          listener.ready('complete');
+        },
+        outdated: (isOutdated) => {
+          this.isLagging = isOutdated;
+          const problem = this.isReady ? 'its reads may be outdated' : 'it has no entries yet';
+          listener.lagging(
+            isOutdated,
+            `this node gets no changes from the store in ${this.name}, so ${problem}`,
+          );
+        },
       },
-      outdated: (isOutdated) => {
-        this.isLagging = isOutdated;
-        const problem = this.isReady ? 'its reads may be outdated' : 'it has no entries yet';
-        listener.lagging(
-          isOutdated,
-          `this node gets no changes from the store in ${this.name}, so ${problem}`,
-        );
-      },
-    });
+      this.runtime,
+    );
     this.running = { self, listener, mirror, feed };
   }
 
@@ -107,12 +114,12 @@ export class MirrorStore implements StoreProvider {
 
   read(key: string): ApplicationValue | undefined {
     const entry = this.running?.mirror.get(key);
-    const isGone = entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= wallMs());
+    const isGone = entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= this.runtime.wall());
     return isGone ? undefined : entry.value;
   }
 
   *entries(): IterableIterator<readonly [string, ApplicationValue]> {
-    const now = wallMs();
+    const now = this.runtime.wall();
     for (const [key, { value, expiresAt }] of this.running?.mirror.all() ?? [])
       if (expiresAt === 0 || expiresAt > now) yield [key, value];
   }
@@ -141,7 +148,8 @@ export class MirrorStore implements StoreProvider {
       const entry = await this.requests.read((signal) => this.engine.read(key, signal));
       const record = entry && decodeRecord(entry.bytes, entry.revision);
       if (entry === undefined || record === undefined) return { value: undefined, revision: 'absent' };
-      if (!isOver(record.expiresAt)) return { value: record.value.copy() as Value, revision: entry.revision };
+      if (!isOver(record.expiresAt, this.runtime.wall()))
+        return { value: record.value.copy() as Value, revision: entry.revision };
       // Otherwise no write with the condition `absent` would succeed until its writer has deleted it.
       await this.requests.read((signal) =>
         this.engine.write({ key, bytes: null, expected: entry.revision }, signal),
@@ -203,7 +211,7 @@ export class MirrorStore implements StoreProvider {
     const { maxValueBytes } = this.settings;
     const encoded = StoreValue.of(value, maxValueBytes);
     const { self } = this.started();
-    const expiresAt = ttlMs === 0 ? 0 : wallMs() + ttlMs;
+    const expiresAt = ttlMs === 0 ? 0 : this.runtime.wall() + ttlMs;
     const bytes = encodeRecord({ value: encoded, node: self.name, expiresAt });
     const { entryBytesMax = Infinity } = this.engine;
     if (bytes.length > entryBytesMax)
@@ -250,6 +258,6 @@ export class MirrorStore implements StoreProvider {
   }
 }
 
-function isOver(expiresAt: number): boolean {
-  return expiresAt !== 0 && expiresAt <= wallMs();
+function isOver(expiresAt: number, now: number): boolean {
+  return expiresAt !== 0 && expiresAt <= now;
 }
