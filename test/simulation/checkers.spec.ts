@@ -6,21 +6,31 @@ import { ToyMachine } from './toy-machine.js';
 
 const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
 
-function broken(
+function* broken(
   defect?: Defect,
   scenarios: readonly string[] = ['crashLeader'],
-): ReadonlySet<string | undefined> {
+): Generator<string | undefined> {
   const implementation: Implementation = {
     ...PRODUCT,
     createMachine: (config, now) => new ToyMachine(config, now, defect),
   };
   const options = { minutes: 2, nodes: 5, size: 5, scenarios };
-  return new Set(SEEDS.map((seed) => runSeed(seed, implementation, options).violation?.rule));
+  for (const seed of SEEDS) yield runSeed(seed, implementation, options).violation?.rule;
+}
+
+/** Runs no further seed once `wanted` is broken. */
+function upTo(wanted: string, rules: Iterable<string | undefined>): (string | undefined)[] {
+  const seen: (string | undefined)[] = [];
+  for (const rule of rules) {
+    seen.push(rule);
+    if (rule === wanted) break;
+  }
+  return seen;
 }
 
 describe('the checkers', () => {
   it('accept a correct machine while main threads are blocked', () => {
-    expect([...broken(undefined, ['blockedThreads'])]).toEqual([undefined]);
+    expect([...new Set(broken(undefined, ['blockedThreads']))]).toEqual([undefined]);
   });
 
   it.each<[string, string, Defect]>([
@@ -34,11 +44,11 @@ describe('the checkers', () => {
     ['convergence', 'a leader that it does not announce', 'keepsLeaderSecret'],
     ['throws', 'a broken invariant', 'throws'],
   ])('%s: see %s', (rule, _what, defect) => {
-    expect(broken(defect)).toContain(rule);
+    expect(upTo(rule, broken(defect))).toContain(rule);
   });
 
   it('M3: report silent nodes that are not detected', () => {
-    expect(broken(undefined, ['lostHost'])).toContain('M3');
+    expect(upTo('M3', broken(undefined, ['lostHost']))).toContain('M3');
   });
 
   it('report a store that violates its own invariants', () => {

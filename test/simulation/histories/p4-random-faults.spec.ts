@@ -1,11 +1,9 @@
-// Manual recovery with random choices, cuts, pauses and restarts. `CHOICE_RUNS` sets the number of seeds.
+// Manual recovery with random choices, cuts, pauses and restarts.
 import { seededRandom } from '@nest-cluster/protocol';
 import type { History } from '@nest-cluster/testing';
-import { expectOver, history, meet, parted } from './steps.js';
+import { expectOver, firstSeeds, history, meet, parted } from './steps.js';
 
 const NODES = 'abcde';
-const FROM = Number(process.env['CHOICE_FROM'] ?? 1);
-const SEEDS = Array.from({ length: Number(process.env['CHOICE_RUNS'] ?? 50) }, (_, index) => FROM + index);
 /** Longer than a decision and a short cut together. */
 const EXPIRED_MS = 20_000;
 const PAUSE_MS_MAX = 30_000;
@@ -100,5 +98,5 @@ history(
     expect({ seed, steps, lost, waiting }).toEqual({ seed, steps, lost: [], waiting: [] });
     expectOver(h);
   },
-  SEEDS,
+  firstSeeds(2),
 );

@@ -1,7 +1,7 @@
 // Manual recovery: nodes restart on both sides. The new processes have never met, and must not connect the sides.
 import { seededRandom } from '@nest-cluster/protocol';
 import type { History } from '@nest-cluster/testing';
-import { cluster, expectOver, history, meet, parted } from './steps.js';
+import { cluster, expectOver, firstSeeds, history, meet, parted } from './steps.js';
 
 /** Nothing merges before a choice, and one choice ends the partition. */
 function expectApart(h: History, one: string, other: string): void {
@@ -132,5 +132,5 @@ history(
     }
     expectApart(h, 'abc', 'de');
   },
-  Array.from({ length: Number(process.env['CHOICE_RUNS'] ?? 30) }, (_, index) => index + 1),
+  firstSeeds(2),
 );

@@ -5,9 +5,20 @@
 import { History, PRODUCT } from '@nest-cluster/testing';
 import type { HistoryOptions } from '@nest-cluster/testing';
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
+/** The long tests set this variable. */
+const SEEDS = Number(process.env['HISTORY_SEEDS'] ?? 2);
+if (!Number.isSafeInteger(SEEDS) || SEEDS < 1) throw new Error('HISTORY_SEEDS must be a positive integer');
 
-export function history(title: string, play: (seed: number) => void, seeds: readonly number[] = SEEDS): void {
+/** The seeds from 1 on. A history that draws its steps from the seed asks for several `times` as many. */
+export function firstSeeds(times = 1): number[] {
+  return Array.from({ length: times * SEEDS }, (_, index) => index + 1);
+}
+
+export function history(
+  title: string,
+  play: (seed: number) => void,
+  seeds: readonly number[] = firstSeeds(),
+): void {
   it(title, () => {
     for (const seed of seeds) play(seed);
   });

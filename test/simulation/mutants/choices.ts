@@ -11,7 +11,6 @@ export const CHOICE_MUTANTS = [
         this.pulled(source);`,
     scenarios: ['keepSteps'],
     options: ['--strict', '--nodes', '3'],
-    from: 33,
   },
   {
     fault: 'a node keeps its replica id after it has replaced its store',
@@ -21,7 +20,6 @@ export const CHOICE_MUTANTS = [
     replace: 'core.self.generation',
     scenarios: ['manualRecovery', 'keepSteps'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'a node merges with one that has not executed the choice',
@@ -31,7 +29,6 @@ export const CHOICE_MUTANTS = [
     replace: 'return true;',
     scenarios: ['manualRecovery', 'keepSteps'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'a disagreement about an earlier choice separates the sides during the next one',
@@ -41,7 +38,6 @@ export const CHOICE_MUTANTS = [
     replace: '',
     scenarios: ['secondChoice'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'a node of the kept side replaces its store if it has void dots',
@@ -51,7 +47,6 @@ export const CHOICE_MUTANTS = [
     replace: 'isOnListedSide || core.phase',
     scenarios: ['keepAfterShortCut'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'a node replaces its store with a copy that lacks writes of the kept side',
@@ -61,7 +56,6 @@ export const CHOICE_MUTANTS = [
     replace: 'false',
     scenarios: ['keepAfterShortCut'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'a partition waits although other nodes replicate with both sides',
@@ -89,7 +83,6 @@ export const CHOICE_MUTANTS = [
     replace: '.map(({ replica }) => ({ replica, counter: 0 }))',
     scenarios: ['manualRecovery', 'keepSteps'],
     options: ['--strict'],
-    from: 3,
   },
   {
     fault: 'the leader decides a second choice for the same sides',
@@ -99,7 +92,6 @@ export const CHOICE_MUTANTS = [
     replace: 'return undefined;',
     scenarios: ['contradiction'],
     options: ['--strict', '--nodes', '3'],
-    from: 6,
   },
   {
     fault: 'a choice counts as decided before a quorum has accepted it',
@@ -109,7 +101,6 @@ export const CHOICE_MUTANTS = [
     replace: 'if (false)',
     scenarios: ['successor'],
     options: ['--strict', '--lease', '800'],
-    from: 3,
   },
   {
     fault: 'a leader decides its proposal after the reservations have expired',
@@ -120,7 +111,6 @@ export const CHOICE_MUTANTS = [
     also: { file: 'store/partitions/recovery.js', find: 'ageMs < STANDS_MS', replace: 'true' },
     scenarios: ['lateLeader'],
     options: ['--strict'],
-    from: 13,
   },
   {
     fault: 'a voter accepts a second choice for reserved sides',
@@ -166,7 +156,6 @@ export const CHOICE_MUTANTS = [
     replace: 'false',
     scenarios: ['rollingRestart'],
     options: ['--strict'],
-    from: 14,
   },
   {
     fault: 'a node that is separated from a waiting side stays listed on it',

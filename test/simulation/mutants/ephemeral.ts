@@ -17,7 +17,6 @@ export const EPHEMERAL_MUTANTS: readonly Mutant[] = [
     find: 'this.askNext();',
     replace: '',
     scenarios: ['ring'],
-    from: 3,
   },
   {
     fault: 'changes are applied although earlier ones are missing',

@@ -47,7 +47,6 @@ export const LEADERSHIP_MUTANTS = [
     find: 'granted: new Set(),',
     replace: 'granted: { size: 0, add() { this.size += 1; } },',
     scenarios: ['split'],
-    from: 3,
   },
   {
     fault: 'a release ends any lease of its sender',
@@ -56,8 +55,6 @@ export const LEADERSHIP_MUTANTS = [
     find: '!isSame(this.grant.ballot, ballot)',
     replace: 'this.grant.ballot.proposer !== ballot.proposer',
     scenarios: ['lateRelease'],
-    seedsMax: 400,
-    from: 9,
   },
   {
     fault: 'the lease is released while leader work is still running',
@@ -76,7 +73,6 @@ export const LEADERSHIP_MUTANTS = [
     replace: 'if (leader)',
     scenarios: ['lateRelease'],
     options: ['--lease', '800'],
-    from: 21,
   },
   {
     fault: 'a restarted acceptor votes at once',
@@ -159,7 +155,6 @@ export const LEADERSHIP_MUTANTS = [
     replace: '',
     scenarios: ['rollingLeaders'],
     options: ['--size', '3', '--nodes', '3'],
-    from: 3,
   },
   {
     fault: 'dead nodes are never removed from the quorum',
@@ -192,7 +187,6 @@ export const LEADERSHIP_MUTANTS = [
     },
     scenarios: ['changingSides'],
     options: ADDITIONAL,
-    from: 43,
   },
   {
     fault: 'a graceful shutdown lowers the raised quorum immediately',
@@ -211,7 +205,6 @@ export const LEADERSHIP_MUTANTS = [
     replace: 'const isAllowed = true;',
     scenarios: ['changingSides'],
     options: ADDITIONAL,
-    from: 4,
   },
   {
     fault: 'a removed node counts again immediately after its return',
@@ -221,7 +214,6 @@ export const LEADERSHIP_MUTANTS = [
     replace: 'this.removals.delete(incarnation)',
     scenarios: ['changingSides'],
     options: ADDITIONAL,
-    seedsMax: 400,
   },
   {
     fault: 'a leader adds back a removed node that only others report as up',
@@ -230,8 +222,8 @@ export const LEADERSHIP_MUTANTS = [
     find: 'this.up.has(incarnation) && !this.reported.has(incarnation)',
     replace: 'this.up.has(incarnation)',
     scenarios: ['changingSides', 'additionalNodesCrash', 'additionalNodesLeave'],
+    seedsMax: 5_000,
     options: ADDITIONAL,
-    from: 1114,
   },
   {
     fault: 'a unanimous vote ignores removed nodes that may run behind a partition',
@@ -240,7 +232,7 @@ export const LEADERSHIP_MUTANTS = [
     find: '[...this.missing.keys(), ...this.absent.all]',
     replace: '[...this.absent.all]',
     scenarios: ['changingSides', 'additionalNodesCrash', 'additionalNodesLeave'],
+    seedsMax: 5_000,
     options: ADDITIONAL,
-    from: 197,
   },
 ] as const satisfies readonly Mutant[];

@@ -68,7 +68,6 @@ export const MEMBERSHIP_MUTANTS = [
     replace: 'refused',
     scenarios: [],
     options: ['--store', '--strict', '--nodes', '9', '--minutes', '3'],
-    from: 9_590_744,
     seedsMax: 1,
   },
   {

@@ -12,7 +12,7 @@ export interface Edit {
 export interface Mutant extends Edit {
   /** The promises that the simulator may report as broken. */
   readonly breaks: readonly string[];
-  /** The broken rule. */
+  /** The broken rule. It is also the key of the mutant's seed in `seeds.json`. */
   readonly fault: string;
   /** A second edit, if one is not enough. */
   readonly also?: Edit;
@@ -20,8 +20,6 @@ export interface Mutant extends Edit {
   readonly scenarios: readonly string[];
   /** Further command-line options. */
   readonly options?: readonly string[];
-  /** The first seed. A seed that reveals a rare fault saves time. Default: 1. */
-  readonly from?: number;
-  /** Maximum number of seeds until the detection. Default: 100. */
+  /** The number of seeds that a search tries. Default: 400. */
   readonly seedsMax?: number;
 }

@@ -12,7 +12,6 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     find: 'if (this.context.config.leads(this.token))\n            operations.release',
     replace: 'if (true) operations.release',
     scenarios: ['pauses', 'suspends', 'oneWay'],
-    from: 10,
   },
   {
     fault: 'a leader decides before it knows the last state',
@@ -21,7 +20,6 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     find: 'if (withState >= needed)',
     replace: 'if (true)',
     scenarios: ['badNetwork', 'randomFaults'],
-    from: 25,
   },
   {
     fault: 'after two seconds, a leader decides without the node that may have the last state',
@@ -63,7 +61,6 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     find: 'const isMissing = needsCopy',
     replace: 'const isMissing = false && needsCopy',
     scenarios: ['lateAnswers'],
-    seedsMax: 300,
   },
   {
     fault: 'a new leader measures a time to live from the first write',

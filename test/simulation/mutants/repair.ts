@@ -40,9 +40,6 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     find: 'entry.siblings.map(',
     replace: 'entry.siblings.slice(0, 1).map(',
     scenarios: ['split'],
-    // The last writer wins with this seed, so clients see no difference.
-    from: 2,
-    seedsMax: 1,
   },
   {
     fault: 'a part of a bucket is merged like a complete one',
@@ -51,7 +48,6 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     find: 'if (!part.isLast)',
     replace: 'if (false)',
     scenarios: ['oneByOne', 'split', 'congestion'],
-    from: 3,
   },
   {
     fault: 'a node is ready after its first copy, without the writes of other peers',
@@ -61,7 +57,6 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     replace: 'const open = [];',
     scenarios: ['sides', 'rollingCut', 'lateStarters'],
     options: ['--strict'],
-    from: 62,
   },
   {
     fault: 'a delete of a missing key is acknowledged without a quorum',
@@ -80,6 +75,5 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     replace: '',
     scenarios: ['manualRecovery', 'keepSteps'],
     options: ['--strict'],
-    from: 18,
   },
 ];

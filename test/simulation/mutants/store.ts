@@ -17,7 +17,6 @@ export const STORE_MUTANTS = [
     find: 'acked.push(peer.ackedCounter);',
     replace: 'acked.push(peer.ackedCounter, peer.ackedCounter);',
     scenarios: ['badNetwork', 'congestion', 'oneByOne'],
-    from: 3,
   },
   {
     fault: 'a node without a vote acknowledges writes',
@@ -27,7 +26,6 @@ export const STORE_MUTANTS = [
     replace: 'isPresent(peer)',
     scenarios: ['sides', 'rollingCut', 'lateStarters'],
     options: ['--strict'],
-    seedsMax: 300,
   },
   {
     fault: 'a node acknowledges writes that still wait in its inbox',
@@ -62,7 +60,6 @@ export const STORE_MUTANTS = [
     replace: `raiseBucket(bucket, vector) {
         return;`,
     scenarios: ['oneByOne', 'split'],
-    from: 3,
   },
   {
     fault: 'a transfer does not remove entries that the sender has deleted',
@@ -71,7 +68,6 @@ export const STORE_MUTANTS = [
     find: 'if (theirs !== undefined && sender.replica !== undefined)',
     replace: 'if (false)',
     scenarios: ['split', 'congestion'],
-    seedsMax: 300,
   },
   {
     fault: 'all buckets count as equal',
@@ -88,7 +84,6 @@ export const STORE_MUTANTS = [
     find: 'if (!context.every(({ origin, counter }) => isKnown(numbers[origin] ?? 0, counter)))',
     replace: 'if (false)',
     scenarios: ['badNetwork', 'congestion', 'split', 'concurrentWrites'],
-    seedsMax: 300,
   },
   {
     fault: 'a replaced write returns through a third node',
@@ -97,7 +92,6 @@ export const STORE_MUTANTS = [
     find: '!isIn(mine, one) && !myContext.has(one.origin, one.counter)',
     replace: '!isIn(mine, one)',
     scenarios: ['concurrentWrites', 'split', 'congestion'],
-    seedsMax: 300,
   },
   {
     fault: 'writes that others have replaced or deleted stay',
@@ -147,7 +141,6 @@ export const STORE_MUTANTS = [
     replace:
       "if (previous === undefined || value.byteLength % 7 !== 0) this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });",
     scenarios: ['concurrentWrites'],
-    from: 3,
   },
   {
     fault: 'the dots that a transfer skips are not counted',
@@ -175,8 +168,6 @@ export const STORE_MUTANTS = [
     replace: 'true',
     scenarios: ['lateStarters', 'rollingCut', 'oneByOne'],
     options: ['--strict'],
-    seedsMax: 300,
-    from: 8,
   },
   {
     fault: 'a node starts a store without a quorum after a timeout',
@@ -186,8 +177,6 @@ export const STORE_MUTANTS = [
     replace: 'core.config.isCounted && mono < since + joinTimeoutMs ? this.hasQuorum()',
     scenarios: ['lateStarters', 'rollingCut', 'sides'],
     options: ['--strict'],
-    seedsMax: 300,
-    from: 3,
   },
   {
     fault: 'a node is ready with a partial store',
@@ -198,8 +187,6 @@ export const STORE_MUTANTS = [
         if (isCopied)`,
     scenarios: ['interruptedCopy', 'lateStarters'],
     options: ['--strict'],
-    seedsMax: 300,
-    from: 3,
   },
   {
     fault: 'a node is ready as soon as it has met a ready peer',
@@ -209,7 +196,6 @@ export const STORE_MUTANTS = [
     replace: `if (true) return { type: 'ready' };
         if (isCopied)`,
     scenarios: ['oneByOne'],
-    from: 2,
   },
   {
     fault: 'a joining node accepts writes',
@@ -228,7 +214,6 @@ export const STORE_MUTANTS = [
     replace: `        if (record?.partition.sides[1]?.nodes.some(({ incarnation }) => incarnation === replica.incarnation))
             return record;`,
     scenarios: ['automaticMerge'],
-    from: 3,
   },
   {
     fault: 'a report does not count conflicts',
@@ -237,7 +222,6 @@ export const STORE_MUTANTS = [
     find: 'this.tally?.conflict(key);',
     replace: '',
     scenarios: ['automaticMerge'],
-    from: 3,
   },
   {
     fault: 'new writes reach the other side before a choice',
@@ -246,7 +230,6 @@ export const STORE_MUTANTS = [
     find: "peer.relation === 'together' && isLinked(peer)",
     replace: "(peer.relation === 'together' || peer.relation === 'apart') && isLinked(peer)",
     scenarios: ['manualRecovery'],
-    from: 3,
   },
   {
     fault: 'a dry run counts only written keys',
@@ -255,7 +238,6 @@ export const STORE_MUTANTS = [
     find: 'total: message.total }],',
     replace: 'total: written.length - 1 }],',
     scenarios: ['manualRecovery'],
-    from: 3,
   },
   {
     fault: 'a side that was not kept keeps its entries',
@@ -264,6 +246,5 @@ export const STORE_MUTANTS = [
     find: "!this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled'",
     replace: "'applied'",
     scenarios: ['manualRecovery'],
-    from: 3,
   },
 ] as const satisfies readonly Mutant[];

@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { CHOICE_MUTANTS } from './choices.js';
 import { ELECTION_MUTANTS } from './elections.js';
 import { EPHEMERAL_MUTANTS } from './ephemeral.js';
@@ -11,8 +9,7 @@ import { REGISTER_MUTANTS } from './registers.js';
 import { REPAIR_MUTANTS } from './repair.js';
 import { STORE_MUTANTS } from './store.js';
 
-const dist = resolve(__dirname, '../../../libs/protocol/dist');
-const MUTANTS: readonly Mutant[] = [
+export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...LEADERSHIP_MUTANTS,
   ...STORE_MUTANTS,
@@ -23,12 +20,3 @@ const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
   ...JOB_MUTANTS,
 ];
-
-describe('every mutant', () => {
-  it('edits code that exists exactly once in the protocol', () => {
-    const stale = MUTANTS.flatMap((mutant) => (mutant.also ? [mutant, mutant.also] : [mutant])).filter(
-      ({ file, find }) => readFileSync(resolve(dist, file), 'utf8').split(find).length !== 2,
-    );
-    expect(stale).toEqual([]);
-  });
-});

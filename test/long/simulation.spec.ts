@@ -1,0 +1,29 @@
+/** The campaigns and the written histories of `test/simulation`, with many seeds. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { CAMPAIGNS } from '../simulation/campaigns.js';
+import { firstViolation } from '../simulation/first-violation.js';
+import { MUTANTS } from '../simulation/mutants/index.js';
+import { argumentsFor, storedSeeds } from '../simulation/mutation.js';
+
+jest.setTimeout(30 * 60_000);
+
+describe('campaigns', () => {
+  it.each(CAMPAIGNS)('$title, for $seeds seeds', async ({ options, seeds }) => {
+    expect(await firstViolation(...options.split(' '), '--seeds', `${seeds}`)).toBeNull();
+  });
+});
+
+describe('the protocol passes the seed that kills the mutant in which', () => {
+  it.each(MUTANTS.map((mutant) => [mutant.fault, mutant] as const))('%s', async (fault, mutant) => {
+    const seed = ['--from', `${storedSeeds()[fault]}`, '--seeds', '1'];
+    expect(await firstViolation(...argumentsFor(mutant), ...seed)).toBeNull();
+  });
+});
+
+describe('histories', () => {
+  process.env['HISTORY_SEEDS'] ??= '25';
+  const folder = join(__dirname, '../simulation/histories');
+  for (const file of readdirSync(folder))
+    if (file.endsWith('.spec.ts')) jest.requireActual(join(folder, file));
+});

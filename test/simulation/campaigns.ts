@@ -1,0 +1,58 @@
+/** Runs under random faults that must keep every promise. `npm test` runs the first seed of each, and the long tests run all. */
+export interface Campaign {
+  readonly title: string;
+  /** Those of `npm run sim`. */
+  readonly options: string;
+  readonly seeds: number;
+}
+
+export const CAMPAIGNS: readonly Campaign[] = [
+  { title: 'membership and leadership under all faults', options: '--minutes 3', seeds: 200 },
+  { title: 'processes swap addresses', options: '--minutes 3 --scenarios changedAddresses', seeds: 30 },
+  { title: 'all nodes start at once', options: '--minutes 3 --scenarios simultaneousStart', seeds: 15 },
+  {
+    title:
+      'L1, L5: a raised quorum falls after the loss of additional nodes, and a partition never has two quorums',
+    options:
+      '--size 3 --nodes 5 --minutes 4 --scenarios changingSides,additionalNodesCrash,additionalNodesLeave',
+    seeds: 40,
+  },
+  {
+    title: 'L1, L5: an additional node crashes, and nodes return under new names',
+    options: '--minutes 4 --scenarios additionalNodeCrashes,renamed',
+    seeds: 30,
+  },
+  {
+    title: 'L1, L5: quick restarts with one node more than the size',
+    options: '--size 3 --nodes 4 --minutes 3 --scenarios quickRestarts',
+    seeds: 20,
+  },
+  {
+    title:
+      'L6, L4, T3: successive shutdowns of leaders, leases of different length, and a refutation during a pause',
+    options: '--minutes 4 --scenarios rollingLeaders,longerLease,missedRefutation',
+    seeds: 60,
+  },
+  { title: 'the store under all faults', options: '--store --minutes 2', seeds: 60 },
+  { title: 'the store under combined faults', options: '--store --strict --minutes 3', seeds: 20 },
+  {
+    title: 'the store with restarts during a cut',
+    options: '--store --minutes 2 --scenarios restartDuringCut',
+    seeds: 40,
+  },
+  {
+    title: 'B6: ephemeral entries are visible exactly while their node is up',
+    options: '--ephemeral --minutes 2',
+    seeds: 8,
+  },
+  {
+    title: 'B6: ephemeral entries arrive within a second if each node is linked to only two others',
+    options: '--ephemeral --minutes 2 --scenarios ring',
+    seeds: 8,
+  },
+  {
+    title: 'K1, X1, X2: registers are linearizable, and locks have one holder',
+    options: '--registers --minutes 2',
+    seeds: 30,
+  },
+];
