@@ -16,6 +16,7 @@ const START: readonly Page[] = [
   ['Comparison', 'comparison'],
   ['Benchmarks', 'benchmarks'],
   ['Migration', 'migration'],
+  ['Upgrading', 'upgrading'],
 ];
 const GUIDES: readonly Page[] = [
   ['Discovery', 'discovery'],

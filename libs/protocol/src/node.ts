@@ -36,6 +36,8 @@ export interface NodeInfo {
   readonly priority: number;
   /** Undefined for a member. */
   readonly role?: 'observer';
+  /** Highest version of the wire protocol that it speaks. The handshake carries it, so it is undefined before the first link. */
+  readonly protocol?: number;
 }
 
 /** The leader, as membership reports it. */
@@ -89,4 +91,17 @@ export function voterIdAmong(voters: ReadonlySet<string>, node: NodeInfo): strin
 /** True unless the member failed or left. */
 export function isUp({ status }: { readonly status: NodeStatus }): boolean {
   return status !== 'down' && status !== 'left';
+}
+
+/** True if the node is known to speak this version of the wire protocol. */
+export function speaks({ protocol }: NodeInfo, version: number): boolean {
+  return protocol !== undefined && protocol >= version;
+}
+
+/** True if all live members are known to speak this version. An older node may still join, or return from a partition. */
+export function allSpeak(
+  members: readonly { readonly node: NodeInfo; readonly status: NodeStatus }[],
+  version: number,
+): boolean {
+  return members.every((member) => !isUp(member) || speaks(member.node, version));
 }

@@ -53,6 +53,8 @@ export interface ClusterNode {
    * prevent an election (L4).
    */
   readonly abstaining: boolean;
+  /** Highest version of the wire protocol that it speaks; undefined until this node has had a link with it. */
+  readonly protocol?: number;
 }
 
 /** Number of expected and of live nodes. */
@@ -150,6 +152,14 @@ export class Cluster {
     return this.running === undefined ? 0 : this.view().quorum;
   }
 
+  /** Highest version of the wire protocol that all live nodes speak; undefined while that of one is unknown. */
+  get protocol(): number | undefined {
+    const versions = this.nodes.filter(({ up }) => up).map(({ protocol }) => protocol);
+    return versions.length > 0 && versions.every((version) => version !== undefined)
+      ? Math.min(...versions)
+      : undefined;
+  }
+
   /** Current problems that this node knows, oldest first. Each was logged when it began (N7). */
   get warnings(): readonly ClusterWarning[] {
     return this.known.list();
@@ -219,7 +229,7 @@ export class Cluster {
   }
 
   private describe({ node, status, upSince, seen }: Member): ClusterNode {
-    const { name, incarnation, address, startedAt, role = 'member' } = node;
+    const { name, incarnation, address, startedAt, protocol, role = 'member' } = node;
     return {
       name,
       incarnation,
@@ -233,6 +243,7 @@ export class Cluster {
       upSince: upSince || startedAt,
       seen,
       abstaining: this.view().abstainingVoters.includes(incarnation),
+      ...(protocol !== undefined && { protocol }),
     };
   }
 

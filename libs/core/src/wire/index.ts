@@ -33,3 +33,4 @@ export {
 export { REGISTER_KEY_BYTES_MAX } from './codecs/register-format.js';
 export { decodeRegisters } from './codecs/register-reader.js';
 export { encodeRegisters } from './codecs/register-writer.js';
+export { linkVersion, VERSIONS } from './versions.js';

@@ -24,7 +24,9 @@ import { ViewCache, type CachedView } from './view-cache.js';
 import { compareTexts } from '../compare-texts.js';
 
 /** A node as the responding one sees it, with the node's own view. */
-export interface NodeResponse extends Omit<ClusterNode, 'seen'> {
+export interface NodeResponse extends Omit<ClusterNode, 'seen' | 'protocol'> {
+  /** Highest version of the wire protocol that it speaks; null if the responding node has had no link with it. */
+  readonly protocol?: number | null;
   /** Names of the nodes that it has links to, according to its own view. */
   readonly sees: readonly string[];
   /** The rest of its own view and its time; null if it has not answered yet. */
@@ -129,7 +131,7 @@ export class ClusterReport {
 }
 
 function describe(node: ClusterNode, noted: CachedView | undefined): NodeResponse {
-  const { seen: _, ...known } = node;
+  const { seen: _, ...known } = { ...node, protocol: node.protocol ?? null };
   if (noted === undefined || !node.up) return { ...known, sees: [], view: null };
   const { sees, ...view } = noted;
   return { ...known, sees, view };

@@ -73,6 +73,7 @@ const nodeProperties = {
   startedAt: milliseconds,
   upSince: milliseconds,
   abstaining: flag('it started less than a lease ago and does not vote yet'),
+  protocol: orNull(whole('highest version of the wire protocol that it speaks')),
   sees: list(text('name of a node that it has a direct link to, according to its own view')),
   view: orNull(view),
 };

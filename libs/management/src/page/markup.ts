@@ -75,6 +75,7 @@ export const MARKUP = `
             <tr>
               <th scope="col">Node</th><th scope="col">Status</th><th scope="col">Sees</th>
               <th scope="col">Its leader</th><th scope="col">Its state</th><th scope="col">Up for</th>
+              <th scope="col">Protocol</th>
             </tr>
           </thead>
           <tbody id="node-rows"></tbody>

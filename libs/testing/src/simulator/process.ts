@@ -188,7 +188,7 @@ export class Process {
   }
 
   private receive(from: Incarnation, bytes: Uint8Array): void {
-    const message = decodeMessage(bytes);
+    const message = decodeMessage(bytes, this.driver.protocolWith(from));
     if (message === undefined)
       return this.context.listener.violation('W5', `${this.info.name} cannot read what was sent to it`);
     this.take({ type: 'message', from, message });

@@ -5,7 +5,7 @@
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import { BusFrameWriter, type BusMessage, type BusMessageOf } from '../../wire/index.js';
+import { BusFrameWriter, VERSIONS, type BusMessage, type BusMessageOf } from '../../wire/index.js';
 import type { Channel } from '../data-plane/links.js';
 import type { TopicHandlers } from './topic-handlers.js';
 
@@ -40,7 +40,9 @@ export class Outbox {
   private readonly full = new Set<Recipient>();
   private readonly recipientsByTopic = new Map<string, readonly Incarnation[]>();
   private allPeers: readonly Incarnation[] = [];
-  private readonly frame = new BusFrameWriter();
+  private readonly frame = new BusFrameWriter(() =>
+    Math.min(VERSIONS.max, ...this.to.map((peer) => this.channel.protocol(peer))),
+  );
   /** Recipients of the current frame. */
   private to: readonly Incarnation[] = [];
   private isFlushing = false;

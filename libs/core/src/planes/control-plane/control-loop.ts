@@ -233,7 +233,7 @@ export class ControlLoop {
   private receive(from: Incarnation, bytes: Uint8Array): void {
     const peer = this.driver.links.get(from);
     if (!peer) return;
-    const message = decodeMessage(bytes);
+    const message = decodeMessage(bytes, this.driver.protocolWith(from));
     if (message !== undefined) this.input({ type: 'message', from, message });
     else this.reject('frameInvalid', `from ${peer.name} at ${peer.address}`);
   }

@@ -9,6 +9,7 @@ import {
   type Random,
 } from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
+import { VERSIONS } from '../../wire/index.js';
 import type { ControlPlaneConfig } from './config.js';
 import { INCARNATION_BYTES } from '../../wire/index.js';
 import { runtimeOf, type Runtime } from '../../ports/runtime.js';
@@ -28,6 +29,7 @@ export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
     dataPort: config.dataPort,
     startedAt: runtime.wall(),
     priority: config.leadership.candidate ? config.priority : BEHIND_ALL,
+    protocol: VERSIONS.max,
     ...(config.role === 'observer' && { role: config.role }),
   };
 }

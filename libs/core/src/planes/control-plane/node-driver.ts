@@ -14,7 +14,7 @@ import type { ClusterView } from '../../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { asError } from '../../ports/unknown-value.js';
 import type { Transport } from '../../ports/transport.js';
-import { encodeMessage } from '../../wire/index.js';
+import { encodeMessage, linkVersion } from '../../wire/index.js';
 import type { LeaseCell } from './lease-cell.js';
 
 /** The parts of a node's state machine that the control loop uses. */
@@ -63,6 +63,11 @@ export class NodeDriver {
       .map(({ node }) => node.address);
   }
 
+  /** Version of the wire protocol on the link with this peer. */
+  protocolWith(peer: Incarnation): number {
+    return linkVersion(this.self, this.links.get(peer));
+  }
+
   /** Changes the advertised address. */
   move(address: Address): void {
     this.self = { ...this.self, address };
@@ -103,7 +108,7 @@ export class NodeDriver {
     for (const effect of this.machine.step(input, this.runtime.clocks())) {
       switch (effect.type) {
         case 'send':
-          this.transport.send(effect.to, encodeMessage(effect.message));
+          this.transport.send(effect.to, encodeMessage(effect.message, this.protocolWith(effect.to)));
           break;
         case 'dial':
           this.transport.dial(effect.address);

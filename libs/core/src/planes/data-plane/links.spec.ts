@@ -3,6 +3,7 @@ import { NODE_RUNTIME } from '../../ports/runtime.js';
 import type { Transport, TransportListener } from '../../ports/transport.js';
 import { CHANNELS } from '../../wire/index.js';
 import { Links, type ChannelListener } from './links.js';
+import { MachineChannel } from './machine-channel.js';
 
 const peer = { name: 'b', incarnation: 'b'.repeat(32) } as unknown as NodeInfo;
 const { incarnation } = peer;
@@ -40,7 +41,7 @@ function setUp() {
   });
   const store = links.channel('store', listener('store'));
   const bus = links.channel('bus', listener('bus'));
-  links.start(peer);
+  links.start({ ...peer, protocol: 6 });
   const listening = (): TransportListener => {
     if (started === undefined) throw new Error('not started');
     return started;
@@ -94,4 +95,29 @@ describe('Links', () => {
     expect([sent, rejected]).toEqual([['closed'], ['backlogFull']]);
     links.end();
   });
+});
+
+it('gives a codec the highest version that both ends of each link speak', () => {
+  const { links, transportListener, sent } = setUp();
+  const read: number[] = [];
+  const codec = {
+    encode: (_: number, protocol: number) => new Uint8Array(protocol),
+    decode: (_: Uint8Array, protocol: number) => read.push(protocol),
+  };
+  const channel = new MachineChannel(links, 'store', codec, () => undefined);
+  const peers = [7, 5, 6].map((protocol) => ({
+    ...peer,
+    incarnation: `${protocol}` as Incarnation,
+    protocol,
+  }));
+  for (const node of peers) {
+    transportListener.opened(node);
+    transportListener.frame(node.incarnation, Uint8Array.of(CHANNELS.store));
+  }
+  channel.send(
+    peers.map((node) => node.incarnation),
+    1,
+  );
+  expect(read).toEqual([6, 5, 6]);
+  expect(sent).toEqual(['0:6', '0:5', '0:6']);
 });

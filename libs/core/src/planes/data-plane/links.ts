@@ -11,7 +11,7 @@ import {
   type Transport,
   type TransportListener,
 } from '../../ports/transport.js';
-import { channelOf, LINK_FRAMES, type ChannelName } from '../../wire/index.js';
+import { channelOf, LINK_FRAMES, linkVersion, VERSIONS, type ChannelName } from '../../wire/index.js';
 import { FairQueue } from './fair-queue.js';
 import { LinkWatch, type WatchedLink } from './link-watch.js';
 import { PeerDialer } from './peer-dialer.js';
@@ -27,6 +27,8 @@ export interface Channel {
   send(to: Incarnation, frame: Uint8Array): void;
   /** Unsent bytes for this peer: those of the channel, and those in the transport. */
   backlog(to: Incarnation): number;
+  /** Version of the wire protocol on the link with this peer; the lowest one without a link. */
+  protocol(peer: Incarnation): number;
 }
 
 /** Callbacks of a channel. `opened` and `closed` alternate for each peer. */
@@ -50,6 +52,7 @@ export interface LinksOwner {
 
 interface Linked {
   readonly node: NodeInfo;
+  readonly protocol: number;
   readonly waiting: FairQueue;
   readonly watched: WatchedLink;
 }
@@ -91,12 +94,13 @@ export class Links {
     return {
       send: (to, frame) => this.send(name, to, frame),
       backlog: (to) => (this.linked.get(to)?.waiting.bytes(name) ?? 0) + this.transport.backlog(to),
+      protocol: (peer) => this.linked.get(peer)?.protocol ?? VERSIONS.min,
     };
   }
 
   /** Accepts peers from now on, and introduces itself to them as `self`. */
   start(self: NodeInfo): void {
-    this.transport.start(self, this.transportListener());
+    this.transport.start(self, this.transportListener(self));
   }
 
   /** Takes the events of the control plane, in order. Dials members that are up. */
@@ -149,12 +153,17 @@ export class Links {
     this.transport.closeLink(to, 'abort');
   }
 
-  private transportListener(): TransportListener {
+  private transportListener(self: NodeInfo): TransportListener {
     return {
       opened: (node) => {
         const { incarnation } = node;
         const watched = this.watch.opened(incarnation);
-        this.linked.set(incarnation, { node, waiting: new FairQueue(), watched });
+        this.linked.set(incarnation, {
+          node,
+          protocol: linkVersion(self, node),
+          waiting: new FairQueue(),
+          watched,
+        });
         this.dialer.opened(incarnation);
         for (const listener of this.listeners.values()) listener.opened(node);
       },

@@ -11,9 +11,9 @@ import type { Backpressure } from './backpressure.js';
 export const CONGESTED_BYTES = 4 * 1024 * 1024;
 
 export interface MessageCodec<Message> {
-  encode(message: Message): Uint8Array;
+  encode(message: Message, protocol: number): Uint8Array;
   /** Undefined for invalid bytes. */
-  decode(bytes: Uint8Array): Message | undefined;
+  decode(bytes: Uint8Array, protocol: number): Message | undefined;
 }
 
 /** Inputs of a state machine that come from its links. */
@@ -46,7 +46,7 @@ export class MachineChannel<Message> {
         feed({ type: 'linkClosed', incarnation });
       },
       frame: (from, bytes) => {
-        const message = codec.decode(bytes);
+        const message = codec.decode(bytes, this.channel.protocol(from));
         if (message !== undefined) feed({ type: 'message', from, message });
         return message !== undefined;
       },
@@ -57,11 +57,12 @@ export class MachineChannel<Message> {
     });
   }
 
-  /** Encodes the message once for all receivers. */
+  /** Encodes the message once for each version among the receivers. */
   send(to: readonly Incarnation[], message: Message): void {
-    const frame = this.codec.encode(message);
+    const frames: Uint8Array[] = [];
     for (const incarnation of to) {
-      this.channel.send(incarnation, frame);
+      const protocol = this.channel.protocol(incarnation);
+      this.channel.send(incarnation, (frames[protocol] ??= this.codec.encode(message, protocol)));
       if (this.congested.has(incarnation)) continue;
       const backlog = this.channel.backlog(incarnation);
       this.backpressure?.sent(incarnation, backlog);

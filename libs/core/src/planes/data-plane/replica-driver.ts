@@ -52,7 +52,7 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
     const bounds: StoreBounds = { ...options, valueBytesMax: VALUE_BYTES_CAP };
     const codec = {
       encode: encodeStoreMessage,
-      decode: (bytes: Uint8Array) => decodeStoreMessage(bytes, bounds),
+      decode: (bytes: Uint8Array, protocol: number) => decodeStoreMessage(bytes, bounds, protocol),
     };
     const backpressure = new Backpressure(runtime);
     super(machine, { links, channel: 'store', codec, runtime, backpressure }, owner);

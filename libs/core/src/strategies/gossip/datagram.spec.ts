@@ -75,3 +75,14 @@ describe('broadcastOf', () => {
     expect(broadcastOf('10.0.0.1', '255.255.255.255')).toBe('255.255.255.255');
   });
 });
+
+it('opens a datagram that the release of protocol 5 sealed', () => {
+  const stored =
+    'TkNMRwIcForbANII5LwlD00wrhGNeaCBlVia4uWPb2QAm7s90W69PfAziKOrhb/RXGdZ50FPTbCX9ByYA9YCH1sLSwOfuCpj' +
+    'vF1sADMj6qLzQSspQoEAVLc6kBFC+22OH0fDa2XERKEBtPIe56wRyiFX4+X5LHV59pj/gNTFrjVtjIYOnu6Mfm46tps94nfz' +
+    'Nt6c5y8Xo7YHckxBENsGeceBT/yesKzKagH7ZxO97q+QnBtRy8AUdlFWDlC92A==';
+  const sender = { incarnation: 'a'.repeat(32), name: 'n', host: '10.0.0.1', port: 7 };
+  expect(
+    new DatagramSeal('orders', ['a passphrase of a release']).open(Buffer.from(stored, 'base64')),
+  ).toEqual({ message: { kind: 'ask', cluster: 'orders', ...sender, sent: 8, counter: 9 } });
+});

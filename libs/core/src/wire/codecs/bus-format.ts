@@ -1,5 +1,5 @@
 /**
- * Messages between applications over the bus (B1, B2). A bus frame is one byte that names the channel,
+ * Messages between applications over the bus (B1, B2). A bus frame is one byte that names the channel and the version,
  * followed by messages: a type byte, then the fields in a fixed order. Their order, and that of the types, is the
  * wire format.
  */
@@ -73,3 +73,9 @@ export const TOPIC_BYTES_MAX = 255;
 export const ROUTE_KEY_BYTES_MAX = 1_024;
 /** Length of a `traceparent` of version 00, in bytes. */
 export const TRACEPARENT_BYTES_MAX = 55;
+
+/**
+ * One frame goes to several peers, and may be written before there is a link. So it names its own version: the low bits of
+ * its first byte count from this one.
+ */
+export const BUS_BASE_PROTOCOL = 5;

@@ -1,5 +1,6 @@
 /** Decodes bus messages. Decoded messages always match their type, whatever bytes the peer sent (W5). */
 import {
+  BUS_BASE_PROTOCOL,
   FAILURES,
   ROUTE_KEY_BYTES_MAX,
   ROUTES,
@@ -10,6 +11,8 @@ import {
   type Failure,
   type RequestRoute,
 } from './bus-format.js';
+import { CHANNELS } from './channels.js';
+import { VERSIONS } from '../versions.js';
 import { ByteReader } from './byte-reader.js';
 import { REASON_BYTES_MAX } from '../limits.js';
 import { isValue } from './value-check.js';
@@ -20,7 +23,9 @@ import { VALUE_BYTES_CAP } from './value-format.js';
  * ones before it were already delivered.
  */
 export function readBusFrame(frame: Uint8Array, receive: (message: BusMessage) => void): boolean {
-  const reader = new BusReader(frame);
+  const protocol = BUS_BASE_PROTOCOL + (frame[0] ?? 0) - CHANNELS.bus;
+  if (protocol < VERSIONS.min || protocol > VERSIONS.max) return false;
+  const reader = new BusReader(frame, protocol);
   reader.byte();
   while (!reader.isComplete) {
     const message = reader.message();

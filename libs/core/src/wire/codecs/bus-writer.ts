@@ -1,6 +1,7 @@
 /** Encodes bus messages. A value that does not fit its field is a bug of this node, and throws. */
 import { ByteWriter } from './byte-writer.js';
 import {
+  BUS_BASE_PROTOCOL,
   FAILURES,
   ROUTE_KEY_BYTES_MAX,
   ROUTES,
@@ -21,6 +22,9 @@ export class BusFrameWriter {
   private readonly writer = new ByteWriter();
   private isStarted = false;
 
+  /** @param protocol the version that all receivers speak; asked once for each frame */
+  constructor(private readonly protocol: () => number = () => BUS_BASE_PROTOCOL) {}
+
   /** Bytes written so far; 0 when there is no message. */
   get bytes(): number {
     return this.isStarted ? this.writer.written : 0;
@@ -30,7 +34,10 @@ export class BusFrameWriter {
   add(message: BusMessage): void {
     const { writer } = this;
     const { bytes } = this;
-    if (!this.isStarted) writer.start().byte(CHANNELS.bus);
+    if (!this.isStarted) {
+      const protocol = this.protocol();
+      writer.start(protocol).byte(CHANNELS.bus + protocol - BUS_BASE_PROTOCOL);
+    }
     try {
       this.write(message);
     } catch (error) {

@@ -7,6 +7,7 @@
 
 import { isPrintable } from '../../ports/printable.js';
 import { readLatin1 } from './latin1.js';
+import { VERSIONS } from '../versions.js';
 
 /** Value of the eighth byte of a whole number, which is the last possible one. */
 const SCALE_MAX = 128 ** 7;
@@ -20,7 +21,11 @@ export class ByteReader {
   private position = 0;
   private failed = false;
 
-  constructor(bytes: Uint8Array) {
+  constructor(
+    bytes: Uint8Array,
+    /** Version of the wire protocol in which the bytes were written. */
+    readonly protocol: number = VERSIONS.max,
+  ) {
     this.bytes = Buffer.isBuffer(bytes)
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

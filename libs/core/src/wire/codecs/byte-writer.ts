@@ -5,6 +5,7 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import { isPrintable } from '../../ports/printable.js';
 import { writeLatin1 } from './latin1.js';
+import { VERSIONS } from '../versions.js';
 
 const START_BYTES = 4_096;
 /** A larger buffer is not reused, so one large message does not hold its memory forever. */
@@ -15,11 +16,14 @@ const SHORT = 64;
 const HEX = /^[0-9a-f]*$/;
 
 export class ByteWriter {
+  /** Version of the wire protocol in which the current message is written. */
+  protocol: number = VERSIONS.max;
   private buffer = Buffer.allocUnsafeSlow(START_BYTES);
   private length = 0;
 
   /** Discards an unfinished message. */
-  start(): this {
+  start(protocol: number = VERSIONS.max): this {
+    this.protocol = protocol;
     this.length = 0;
     return this;
   }

@@ -9,14 +9,14 @@ import { readMessage, writeMessage } from './message-codec.js';
 
 const writer = new ByteWriter();
 
-export function encodeMessage(message: Message): Uint8Array {
-  writeMessage(writer.start(), message);
+export function encodeMessage(message: Message, protocol?: number): Uint8Array {
+  writeMessage(writer.start(protocol), message);
   return writer.finish();
 }
 
 /** Undefined when the bytes are not a message. */
-export function decodeMessage(bytes: Uint8Array): Message | undefined {
-  const reader = new ByteReader(bytes);
+export function decodeMessage(bytes: Uint8Array, protocol?: number): Message | undefined {
+  const reader = new ByteReader(bytes, protocol);
   const message = readMessage(reader);
   return reader.isComplete ? message : undefined;
 }

@@ -23,21 +23,21 @@ import { INCARNATION_BYTES } from '../limits.js';
 export const EPHEMERAL_KEY_BYTES_MAX = 1_024;
 export const EPHEMERAL_VALUE_BYTES_MAX = 4 * 1024;
 
-const TYPES: readonly EphemeralMessage['type'][] = ['ask', 'changes', 'snapshot', 'ack', 'unreached'];
+export const TYPES: readonly EphemeralMessage['type'][] = ['ask', 'changes', 'snapshot', 'ack', 'unreached'];
 /** Far above any real version, and far below the largest safe integer. */
 const VERSION_MAX = 2 ** 52;
 const NODES_MAX = 4_096;
 const ITEMS_MAX = 65_536;
 const ITEM_BYTES_MIN = 3;
 
-export function encodeEphemeral(message: EphemeralMessage): Uint8Array {
-  writer.start().message(message);
+export function encodeEphemeral(message: EphemeralMessage, protocol?: number): Uint8Array {
+  writer.start(protocol).message(message);
   return writer.finish();
 }
 
 /** Undefined for anything but exactly one message within the bounds. */
-export function decodeEphemeral(bytes: Uint8Array): EphemeralMessage | undefined {
-  const reader = new ByteReader(bytes);
+export function decodeEphemeral(bytes: Uint8Array, protocol?: number): EphemeralMessage | undefined {
+  const reader = new ByteReader(bytes, protocol);
   const message = new Reader(reader).message();
   return reader.isComplete ? message : undefined;
 }

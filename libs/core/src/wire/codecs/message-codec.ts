@@ -19,7 +19,7 @@ import { INCARNATION_BYTES } from '../limits.js';
 
 type Type = Message['type'];
 
-const TYPES: readonly Type[] = [
+export const TYPES: readonly Type[] = [
   'probe',
   'ack',
   'indirectProbe',

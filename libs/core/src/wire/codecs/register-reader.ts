@@ -23,8 +23,8 @@ import { isValue } from './value-check.js';
 import { VALUE_BYTES_CAP } from './value-format.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
-export function decodeRegisters(bytes: Uint8Array): RegisterMessage | undefined {
-  const reader = new RegisterReader(bytes);
+export function decodeRegisters(bytes: Uint8Array, protocol?: number): RegisterMessage | undefined {
+  const reader = new RegisterReader(bytes, protocol);
   const message = reader.message();
   return reader.isComplete ? message : undefined;
 }

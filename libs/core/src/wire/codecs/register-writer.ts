@@ -12,8 +12,8 @@ import { ByteWriter } from './byte-writer.js';
 import { CHANNELS } from './channels.js';
 import { CONDITIONS, OPERATIONS, OUTCOMES, REGISTER_KEY_BYTES_MAX, TYPES } from './register-format.js';
 
-export function encodeRegisters(message: RegisterMessage): Uint8Array {
-  writer.start().message(message);
+export function encodeRegisters(message: RegisterMessage, protocol?: number): Uint8Array {
+  writer.start(protocol).message(message);
   return writer.finish();
 }
 

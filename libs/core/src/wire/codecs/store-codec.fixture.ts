@@ -17,7 +17,7 @@ import { encodeValue } from './value-encoder.js';
 import { encodeStoreMessage } from './store-writer.js';
 
 /** The default limits of a replica. */
-const STORE_DEFAULTS: StoreBounds = {
+export const STORE_DEFAULTS: StoreBounds = {
   keyBytesMax: 512,
   valueBytesMax: 1024 * 1024,
   batchEntriesMax: 1_024,

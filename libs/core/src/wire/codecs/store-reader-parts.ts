@@ -55,8 +55,9 @@ export class StorePartsReader extends ByteReader {
   constructor(
     bytes: Uint8Array,
     protected readonly bounds: StoreBounds,
+    protocol?: number,
   ) {
-    super(bytes);
+    super(bytes, protocol);
     this.keysLeft = bounds.batchEntriesMax;
   }
 

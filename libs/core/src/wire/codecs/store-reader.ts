@@ -22,8 +22,12 @@ import {
 import { StorePartsReader } from './store-reader-parts.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
-export function decodeStoreMessage(bytes: Uint8Array, bounds: StoreBounds): StoreMessage | undefined {
-  const reader = new StoreReader(bytes, bounds);
+export function decodeStoreMessage(
+  bytes: Uint8Array,
+  bounds: StoreBounds,
+  protocol?: number,
+): StoreMessage | undefined {
+  const reader = new StoreReader(bytes, bounds, protocol);
   const message = reader.message();
   return reader.isComplete ? message : undefined;
 }

@@ -9,8 +9,8 @@ import { printable } from '../../ports/printable.js';
 import { DIGESTS, MODES, PHASES, TEXT_BYTES_MAX, TYPES } from './store-format.js';
 import { StorePartsWriter } from './store-writer-parts.js';
 
-export function encodeStoreMessage(message: StoreMessage): Uint8Array {
-  writer.start().message(message);
+export function encodeStoreMessage(message: StoreMessage, protocol?: number): Uint8Array {
+  writer.start(protocol).message(message);
   return writer.finish();
 }
 

@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream';
 import type { Socket } from 'node:net';
 import type { NodeInfo } from '@nest-cluster/protocol';
 import { Handshake, type HandshakeOutcome } from './handshake.js';
-import { VERSIONS } from './hello.js';
+import { VERSIONS } from '../versions.js';
 import { Link } from './link.js';
 import { LinkTable } from './link-table.js';
 

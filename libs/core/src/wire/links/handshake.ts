@@ -5,13 +5,8 @@
  */
 import type { NodeInfo } from '@nest-cluster/protocol';
 import type { RejectReason } from '../../ports/transport.js';
-import {
-  decodeHandshake,
-  encodeHandshake,
-  type RejectionReason,
-  type Hello,
-  type Versions,
-} from './hello.js';
+import { decodeHandshake, encodeHandshake, type RejectionReason, type Hello } from './hello.js';
+import type { Versions } from '../versions.js';
 import type { Link, LinkFault } from './link.js';
 import { OFFER_TIMEOUT_MS } from '../limits.js';
 import type { LinkTable } from './link-table.js';
@@ -82,7 +77,7 @@ export class Handshake {
     this.link.send(encodeHandshake({ type: 'hello', versions, cluster, features, node }));
   }
 
-  private meet({ node, cluster, features }: Hello): void {
+  private meet({ node, cluster, features, versions }: Hello): void {
     const { context } = this;
     if (node.incarnation === context.self.incarnation) {
       this.link.send(encodeHandshake({ type: 'rejected', reason: 'self', detail: 'this is the same node' }));
@@ -95,7 +90,7 @@ export class Handshake {
     if (context.table.isFullFor(node.incarnation))
       return this.refuse('tooManyLinks', `too many links; rejected ${node.name}`);
 
-    this.peer = node;
+    this.peer = { ...node, protocol: versions.max };
     if (this.role === 'listener') this.greet();
     if (!this.isDecider) this.endOffer = context.table.offer(node.incarnation, () => this.offer(node));
     this.wait();

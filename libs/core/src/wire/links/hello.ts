@@ -10,11 +10,7 @@ import { ByteWriter } from '../codecs/byte-writer.js';
 import { CLUSTER_BYTES_MAX, FEATURE_BYTES_MAX, FEATURES_MAX, REASON_BYTES_MAX } from '../limits.js';
 import { readNode, writeNode } from '../codecs/node-codec.js';
 import { printable } from '../../ports/printable.js';
-
-export interface Versions {
-  readonly min: number;
-  readonly max: number;
-}
+import type { Versions } from '../versions.js';
 
 export interface Hello {
   readonly type: 'hello';
@@ -42,8 +38,6 @@ export type HandshakeFrame =
   | { readonly type: 'drop' }
   | { readonly type: 'rejected'; readonly reason: RejectionReason; readonly detail: string };
 
-export const VERSIONS: Versions = { min: 5, max: 5 };
-
 const REJECTIONS = [
   'handshakeInvalid',
   'otherCluster',
@@ -52,6 +46,8 @@ const REJECTIONS = [
   'self',
   'otherSettings',
 ] as const;
+/** No version is agreed yet, so a node in a hello always has the fields of this one. */
+const HANDSHAKE_PROTOCOL = 5;
 const MAGIC = '6e636c31';
 const MAGIC_BYTES = 4;
 const VERSION_MAX = 0xffff;
@@ -72,7 +68,7 @@ export function commonVersion(ours: Versions, theirs: Versions): number | undefi
 }
 
 export function encodeHandshake(frame: Exclude<HandshakeFrame, { type: 'foreignHello' }>): Uint8Array {
-  writer.start();
+  writer.start(HANDSHAKE_PROTOCOL);
   switch (frame.type) {
     case 'hello':
       writer.byte(HELLO);
@@ -97,7 +93,7 @@ export function encodeHandshake(frame: Exclude<HandshakeFrame, { type: 'foreignH
 
 /** Undefined for anything but one valid frame. Never throws. */
 export function decodeHandshake(bytes: Uint8Array, ours: Versions): HandshakeFrame | undefined {
-  const reader = new ByteReader(bytes);
+  const reader = new ByteReader(bytes, HANDSHAKE_PROTOCOL);
   switch (reader.byte()) {
     case HELLO:
       return readHello(reader, ours);

@@ -24,7 +24,7 @@ describe.each(SECURITIES)('links ($kind)', (security) => {
       a.onOpened = () => a.say(b, 'first');
       b.onOpened = () => b.say(a, 'first');
       await link(a, b);
-      expect(a.linked.get(b.self.incarnation)).toEqual(b.self);
+      expect(a.linked.get(b.self.incarnation)).toEqual({ ...b.self, protocol: 5 });
 
       const texts = Array.from({ length: 1_000 }, (__, index) => `${index} ${'x'.repeat(index * 7)}`);
       for (const text of texts) {

@@ -16,7 +16,7 @@ import type {
 import { Aliases } from '../codecs/aliases.js';
 import { Dial } from './dial.js';
 import { LinkServer } from './link-server.js';
-import { VERSIONS, type Versions } from './hello.js';
+import { VERSIONS, type Versions } from '../versions.js';
 import { BACKLOG_BYTES_MAX, DIALS_MAX, FRAME_BYTES_MAX, HANDSHAKE_TIMEOUT_MS } from '../limits.js';
 import { Link, type ByteTotals, type LinkOptions } from './link.js';
 import { LinkTable } from './link-table.js';
@@ -106,7 +106,8 @@ class TcpTransport implements Transport {
     if (this.closing) throw new ClusterError('CLUSTER_STOPPED', 'the transport is closed');
     this.dropAll();
     this.listener = listener;
-    const { cluster, features = [], versions = VERSIONS } = this.options;
+    const own = { min: VERSIONS.min, max: self.protocol ?? VERSIONS.min };
+    const { cluster, features = [], versions = own } = this.options;
     this.linkContext = {
       handshakeContext: {
         self,

@@ -100,7 +100,9 @@ export class NodeList {
 
   private row(name: string): HTMLTableRowElement {
     const choose = button(name, () => this.open(name), { class: 'plain' });
-    const cells = ['status', 'sees', 'leader', 'state', 'up'].map((kind) => element('td', { class: kind }));
+    const cells = ['status', 'sees', 'leader', 'state', 'up', 'protocol'].map((kind) =>
+      element('td', { class: kind }),
+    );
     return element('tr', {}, element('th', { scope: 'row' }, choose), ...cells);
   }
 
@@ -120,6 +122,7 @@ export class NodeList {
           ? view.state
           : `${view.state}, ${duration(now - view.at)} ago`,
       up: node.up ? duration(now - node.upSince) : '–',
+      protocol: String(node.protocol ?? '–'),
     };
     for (const [kind, text] of Object.entries(texts)) {
       const cell = row.querySelector(`.${kind}`);

@@ -1,6 +1,6 @@
 /** M2 and M4: a refused connection is evidence only against a process that ran when the dial began. */
 import type { NodeEffect } from '../../machine.js';
-import type { NodeInfo } from '../../node.js';
+import { allSpeak, type NodeInfo } from '../../node.js';
 import { SECOND_DIAL_MS } from '../limits.js';
 import { MachineHarness, nodeInfo } from '../machine-harness.fixture.js';
 import { alive } from '../members/member-record.js';
@@ -63,4 +63,18 @@ describe('a connection that is refused while a member restarts', () => {
     confirm(node, restarted, refuse(node));
     expect(node.statusOf(restarted)).toBe('down');
   });
+});
+
+it('learns the protocol version of a member from its link, and keeps it when claims arrive', () => {
+  const node = new MachineHarness();
+  const other = nodeInfo(4);
+  const haveAll = (version: number): boolean => allSpeak(node.machine.members().slice(1), version);
+  node.link({ ...peer, protocol: 7 });
+  node.gossip(peer, alive(other, 1, false));
+  expect(haveAll(6)).toBe(false);
+  node.link({ ...other, protocol: 6 });
+  node.gossip(other, alive(other, 2, false));
+  expect([haveAll(6), haveAll(7)]).toEqual([true, false]);
+  node.gossip(other, { kind: 'left', node: other, version: 2 });
+  expect(haveAll(7)).toBe(true);
 });

@@ -125,7 +125,9 @@ export class MemberTransitions {
   updateInfo(record: MemberRecord, node: NodeInfo): void {
     if (record.node.name !== node.name) return;
     const hasMoved = record.node.address !== node.address;
-    this.context.table.setInfo(record, node);
+    // Only the handshake has the version. A claim must not erase it.
+    const { protocol } = record.node;
+    this.context.table.setInfo(record, protocol === undefined ? node : { ...node, protocol });
     if (hasMoved && isUp(record)) this.changed(record);
   }
 

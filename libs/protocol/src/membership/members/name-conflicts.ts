@@ -70,6 +70,7 @@ export class NameConflicts {
   /** Other nodes may have declared it down meanwhile. It must then refute first. */
   private readmit(record: MemberRecord, claim: AliveClaim): void {
     record.linked = true;
+    if (claim.node.protocol !== undefined) this.transitions.updateInfo(record, claim.node);
     if (overrules(claim, record.claim)) this.transitions.revive(record, claim);
     else this.dialer.awaitRefutation(record);
     this.pushPull.linked(record, true);
