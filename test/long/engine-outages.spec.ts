@@ -7,7 +7,7 @@ import { ClusterModule } from '@nest-cluster/core';
 import { MemoryNetwork } from '@nest-cluster/core/internal';
 import { isolatedCluster, TestNode } from '@nest-cluster/testing';
 import { NestFactory } from '@nestjs/core';
-import { INSTALLED, type Engine } from '../integration/engines/engines.js';
+import { describeEngines, type Engine } from '../integration/engines/engines.js';
 import { until } from '../support/until.js';
 
 const AWAY_MS = 60_000;
@@ -83,53 +83,55 @@ async function startNodes(options: ReturnType<Engine['optionsAt']>): Promise<rea
 
 const all = <Each>(list: readonly Each[], act: (each: Each) => unknown) => Promise.all(list.map(act));
 
-it.concurrent.each(INSTALLED)(
-  '$name may be away, slow, or restart',
-  async ({ start, startCluster, optionsAt }) => {
-    const servers = (await startCluster?.()) ?? [await start()];
-    await all(servers, (server) => server.kill());
-    const nodes = await startNodes(optionsAt(servers.map(({ port }) => port)));
-    const cluster = new Observed(nodes);
-    const leads = () => until('a node leads', () => cluster.hasLeader);
-    try {
-      await pause(AWAY_MS);
-      expect([cluster.tokens, cluster.written]).toEqual([[], []]);
-      await all(servers, (server) => server.start());
-      await leads();
-      await until('they see each other', () => nodes.every((node) => node.seenUp.length === 2));
-      await until('entries are written', () => cluster.written.length > 10);
-
-      // One of them leads the others.
-      for (const server of servers) {
-        const before = cluster.written.length;
-        await server.kill();
-        await server.start();
-        await until('entries are written again', () => cluster.written.length > before + 10);
-      }
-      expect([cluster.hasLeader, cluster.tokens.length]).toEqual([true, 1]);
-
-      await all(servers, (server) => server.signal('SIGSTOP'));
-      await pause(SLOW_MS);
-      await all(servers, (server) => server.signal('SIGCONT'));
-      await leads();
-
+describeEngines(({ start, startCluster, optionsAt }) =>
+  it.concurrent(
+    'may be away, slow, or restart',
+    async () => {
+      const servers = (await startCluster?.()) ?? [await start()];
       await all(servers, (server) => server.kill());
-      await until('the lease has expired', () => !cluster.hasLeader);
-      await pause(AWAY_MS);
-      expect(cluster.hasLeader).toBe(false);
-      expect(nodes.map(({ store }) => store.has(cluster.written[0] ?? ''))).toEqual([true, true]);
-      await all(servers, (server) => server.start());
-      await leads();
-      const before = cluster.written.length;
-      await until('entries are written again', () => cluster.written.length > before + 10);
+      const nodes = await startNodes(optionsAt(servers.map(({ port }) => port)));
+      const cluster = new Observed(nodes);
+      const leads = () => until('a node leads', () => cluster.hasLeader);
+      try {
+        await pause(AWAY_MS);
+        expect([cluster.tokens, cluster.written]).toEqual([[], []]);
+        await all(servers, (server) => server.start());
+        await leads();
+        await until('they see each other', () => nodes.every((node) => node.seenUp.length === 2));
+        await until('entries are written', () => cluster.written.length > 10);
 
-      await cluster.end();
-      for (const { store } of nodes)
-        await until('it has all entries', () => cluster.written.every((key) => store.has(key)));
-    } finally {
-      await all(nodes, (node) => node.stop());
-      await all(servers, (server) => server.close());
-    }
-  },
-  TEST_MS,
+        // One of them leads the others.
+        for (const server of servers) {
+          const before = cluster.written.length;
+          await server.kill();
+          await server.start();
+          await until('entries are written again', () => cluster.written.length > before + 10);
+        }
+        expect([cluster.hasLeader, cluster.tokens.length]).toEqual([true, 1]);
+
+        await all(servers, (server) => server.signal('SIGSTOP'));
+        await pause(SLOW_MS);
+        await all(servers, (server) => server.signal('SIGCONT'));
+        await leads();
+
+        await all(servers, (server) => server.kill());
+        await until('the lease has expired', () => !cluster.hasLeader);
+        await pause(AWAY_MS);
+        expect(cluster.hasLeader).toBe(false);
+        expect(nodes.map(({ store }) => store.has(cluster.written[0] ?? ''))).toEqual([true, true]);
+        await all(servers, (server) => server.start());
+        await leads();
+        const before = cluster.written.length;
+        await until('entries are written again', () => cluster.written.length > before + 10);
+
+        await cluster.end();
+        for (const { store } of nodes)
+          await until('it has all entries', () => cluster.written.every((key) => store.has(key)));
+      } finally {
+        await all(nodes, (node) => node.stop());
+        await all(servers, (server) => server.close());
+      }
+    },
+    TEST_MS,
+  ),
 );

@@ -76,7 +76,8 @@ export class RedisRegister implements LeaseRegister {
    */
   watch(changed: () => void, signal: AbortSignal): Promise<void> {
     const heard = (): void => void this.reading.then(() => setImmediate(changed));
-    return this.connection.listen(this.key, heard, signal);
+    // The lease may have been released before the subscription began.
+    return this.connection.listen(this.key, heard, signal, heard);
   }
 }
 

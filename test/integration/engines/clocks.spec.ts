@@ -1,11 +1,11 @@
 /** Servers whose clocks differ from those of the nodes (L1, L3, S5). */
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
-import { INSTALLED } from './engines.js';
+import { describeEngines } from './engines.js';
 
 const HOUR_MS = 3_600_000;
 
-describe.each(INSTALLED)('$name', ({ start, optionsAt }) => {
+describeEngines(({ start, optionsAt }) => {
   afterEach(() => jest.restoreAllMocks());
 
   it('works although the clocks of the nodes are an hour ahead of its own, and then an hour behind', async () => {

@@ -4,11 +4,11 @@ import { etcd, etcdLease, etcdStore } from '@nest-cluster/etcd';
 import { nats, natsLease, natsStore } from '@nest-cluster/nats';
 import { postgres, postgresLease, postgresStore } from '@nest-cluster/postgres';
 import { redis, redisLease, redisStore } from '@nest-cluster/redis';
-import { ETCD, startEtcd, startEtcdCluster, urlOf as etcdUrl } from './etcd-server.js';
-import { NATS, startNats, startNatsCluster } from './nats-server.js';
-import { isInstalled, PostgresServer, urlOf as postgresUrl } from './postgres-server.js';
-import { REDIS_PROGRAM, startRedis } from './redis-server.js';
-import type { ServerProcess } from './server-process.js';
+import { describeEtcd, startEtcd, startEtcdCluster, urlOf as etcdUrl } from './etcd-server.js';
+import { describeNats, startNats, startNatsCluster } from './nats-server.js';
+import { describePostgres, PostgresServer, urlOf as postgresUrl } from './postgres-server.js';
+import { describeRedis, startRedis } from './redis-server.js';
+import type { Describe, ServerProcess } from './server-process.js';
 
 export type EngineServer = Pick<ServerProcess, 'port' | 'kill' | 'start' | 'close'> & {
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
@@ -16,7 +16,7 @@ export type EngineServer = Pick<ServerProcess, 'port' | 'kill' | 'start' | 'clos
 
 export interface Engine {
   readonly name: string;
-  readonly isInstalled: boolean;
+  readonly describe: Describe;
   start(): Promise<EngineServer>;
   /** Three servers that elect a leader among themselves. Undefined if the system has no such mode. */
   readonly startCluster?: () => Promise<readonly EngineServer[]>;
@@ -30,7 +30,7 @@ export interface Engine {
 const ENGINES: readonly Engine[] = [
   {
     name: 'Redis',
-    isInstalled: REDIS_PROGRAM !== undefined,
+    describe: describeRedis,
     start: () => startRedis('--appendonly', 'yes', '--appendfsync', 'always'),
     optionsAt: ([port], lease) => {
       const options = { url: `redis://127.0.0.1:${port}` };
@@ -43,7 +43,7 @@ const ENGINES: readonly Engine[] = [
   },
   {
     name: 'PostgreSQL',
-    isInstalled,
+    describe: describePostgres,
     start: () => PostgresServer.start(),
     optionsAt: ([port = 0], lease) => {
       const options = { url: postgresUrl(port) };
@@ -56,7 +56,7 @@ const ENGINES: readonly Engine[] = [
   },
   {
     name: 'etcd',
-    isInstalled: ETCD !== undefined,
+    describe: describeEtcd,
     start: startEtcd,
     startCluster: () => startEtcdCluster(3),
     optionsAt: (ports, lease) => {
@@ -70,7 +70,7 @@ const ENGINES: readonly Engine[] = [
   },
   {
     name: 'NATS',
-    isInstalled: NATS !== undefined,
+    describe: describeNats,
     start: startNats,
     startCluster: () => startNatsCluster(3),
     optionsAt: (ports, lease) => {
@@ -84,4 +84,6 @@ const ENGINES: readonly Engine[] = [
   },
 ];
 
-export const INSTALLED = ENGINES.filter((engine) => engine.isInstalled);
+export function describeEngines(define: (engine: Engine) => void): void {
+  for (const engine of ENGINES) engine.describe(engine.name, () => define(engine));
+}

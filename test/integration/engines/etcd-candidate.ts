@@ -4,12 +4,11 @@ import type { ClusterStrategy, StrategyContext } from '@nest-cluster/core';
 import { monotonicMs } from '@nest-cluster/core/internal';
 import { etcd, etcdLease, type EtcdLeaseOptions, type EtcdOptions } from '@nest-cluster/etcd';
 import { etcdLeaseServer } from '@nest-cluster/etcd/internal';
+import { releaseFirstLease } from './first-lease.js';
 
 /** Creates a lease that was released. If there is none, the first candidate waits for the duration of a lease. */
 export async function createLease(options: EtcdLeaseOptions, cluster = 'shop'): Promise<void> {
-  const register = etcdLeaseServer(options, {}, cluster).register();
-  const change = { base: null, holder: null, token: 1, durationMs: 1, era: undefined };
-  await register.write(change, AbortSignal.timeout(5_000));
+  await releaseFirstLease(etcdLeaseServer(options, {}, cluster));
 }
 
 export class Candidate {

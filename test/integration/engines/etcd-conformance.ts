@@ -12,8 +12,7 @@ import {
 import { createLease } from './etcd-candidate.js';
 import { urlOf } from './etcd-server.js';
 import { suspension, type ServerProcess } from './server-process.js';
-
-const LEASE_MS = 2_000;
+import { leaseMsFor } from './first-lease.js';
 
 type Servers = () => readonly ServerProcess[];
 
@@ -29,8 +28,9 @@ export function etcdConformance(servers: Servers): void {
     return { connect: () => etcdLeaseServer(options, {}, 'shop') };
   });
 
-  leadershipConformance('etcd', async () => {
-    const options = { ...optionsFor(servers), leaseMs: LEASE_MS };
+  leadershipConformance('etcd', async (test) => {
+    const leaseMs = leaseMsFor(test);
+    const options = { ...optionsFor(servers), leaseMs };
     await createLease(options, 'conformance');
     const cuts = new Map<LeadershipProvider, AbortController>();
     return {
@@ -42,7 +42,7 @@ export function etcdConformance(servers: Servers): void {
         cuts.set(provider, cut);
         return provider;
       },
-      leaseMs: LEASE_MS,
+      leaseMs,
       cut: (provider) => cuts.get(provider)?.abort(),
       outage,
     };

@@ -5,10 +5,10 @@ import { Logger } from '@nestjs/common';
 import type { EtcdFetch } from '@nest-cluster/etcd';
 import { until } from '../../support/until.js';
 import { Candidate, createLease, Found } from './etcd-candidate.js';
-import { ask, base64, ETCD, startEtcd, startEtcdCluster, urlOf } from './etcd-server.js';
+import { ask, base64, describeEtcd, startEtcd, startEtcdCluster, urlOf } from './etcd-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(ETCD === undefined ? describe.skip : describe)('etcd with faults', () => {
+describeEtcd('etcd with faults', () => {
   let server: ServerProcess;
   let url: string;
   let lines: string[];

@@ -1,9 +1,10 @@
 /** Real etcd servers: a single one, or a cluster. */
 import { freePorts } from '../../support/free-port.js';
-import { installedProgram, ServerProcess } from './server-process.js';
+import { describeWith, installedProgram, ServerProcess } from './server-process.js';
 
 /** Undefined if etcd is not installed. */
 export const ETCD = installedProgram('etcd', '/usr/local/kubebuilder/bin');
+export const describeEtcd = describeWith('etcd', ETCD !== undefined);
 
 export const urlOf = ({ port }: { readonly port: number }): string => `http://127.0.0.1:${port}`;
 

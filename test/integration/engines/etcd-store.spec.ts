@@ -5,10 +5,10 @@ import { etcdStore, type EtcdFetch } from '@nest-cluster/etcd';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { etcdStoreConformance } from './etcd-conformance.js';
-import { ask, base64, ETCD, startEtcd, startEtcdCluster, urlOf } from './etcd-server.js';
+import { ask, base64, describeEtcd, startEtcd, startEtcdCluster, urlOf } from './etcd-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(ETCD === undefined ? describe.skip : describe)('the store in etcd', () => {
+describeEtcd('the store in etcd', () => {
   let server: ServerProcess;
   let closing: (() => unknown)[];
 

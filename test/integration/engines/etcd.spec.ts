@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { EtcdRegistry, resolveStore } from '@nest-cluster/etcd/internal';
 import { etcdConformance } from './etcd-conformance.js';
-import { ask, base64, ETCD, startEtcd, urlOf } from './etcd-server.js';
+import { ask, base64, describeEtcd, startEtcd, urlOf } from './etcd-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(ETCD === undefined ? describe.skip : describe)('etcd', () => {
+describeEtcd('etcd', () => {
   let server: ServerProcess;
 
   beforeAll(async () => void (server = await startEtcd()));

@@ -3,13 +3,13 @@ import { randomUUID } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
-import { INSTALLED } from './engines.js';
+import { describeEngines } from './engines.js';
 import { HeldLink } from './held-link.js';
 
 /** Longer than all other requests of a node. */
 const OLD = 'old'.repeat(2_000);
 
-describe.each(INSTALLED)('$name', ({ start: startServer, optionsAt }) => {
+describeEngines(({ start: startServer, optionsAt }) => {
   let closing: (() => unknown)[] = [];
 
   beforeAll(() => Logger.overrideLogger(false));

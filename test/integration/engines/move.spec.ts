@@ -3,7 +3,7 @@ import { etcdLease, etcdStore } from '@nest-cluster/etcd';
 import type { ClusterOptions } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
-import { ETCD, startEtcd, urlOf } from './etcd-server.js';
+import { describeEtcd, startEtcd, urlOf } from './etcd-server.js';
 
 /** Starts the cluster, writes an entry, and stops it. Returns the fencing token of its leader. */
 async function life(options: ClusterOptions): Promise<number> {
@@ -18,7 +18,7 @@ async function life(options: ClusterOptions): Promise<number> {
   }
 }
 
-(ETCD === undefined ? describe.skip : describe)('a cluster that changes its system', () => {
+describeEtcd('a cluster that changes its system', () => {
   it('has growing fencing tokens throughout (L3)', async () => {
     const server = await startEtcd();
     const endpoints = [urlOf(server)];

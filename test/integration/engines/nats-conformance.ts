@@ -12,8 +12,7 @@ import {
 } from '@nest-cluster/testing';
 import { addressOf } from './nats-server.js';
 import { suspension, type ServerProcess } from './server-process.js';
-
-const LEASE_MS = 2_000;
+import { leaseMsFor, releaseFirstLease } from './first-lease.js';
 
 type Servers = () => readonly ServerProcess[];
 
@@ -29,18 +28,19 @@ export function natsConformance(servers: Servers): void {
     return { connect: () => natsLeaseServer(options, {}, cluster) };
   });
 
-  leadershipConformance('NATS', () => {
-    const cluster = randomUUID();
+  leadershipConformance('NATS', async (test) => {
+    const [cluster, leaseMs] = [randomUUID(), leaseMsFor(test)];
+    await releaseFirstLease(natsLeaseServer(addresses(servers), {}, cluster));
     const connections = new Map<LeadershipProvider, NatsConnection>();
     return {
       candidate: async () => {
         const connection = await connect(addresses(servers));
-        const options = { connection, leaseMs: LEASE_MS };
+        const options = { connection, leaseMs };
         const provider = registerLease('nats-lease', () => natsLeaseServer(options, {}, cluster));
         connections.set(provider, connection);
         return provider;
       },
-      leaseMs: LEASE_MS,
+      leaseMs,
       cut: async (provider) => await connections.get(provider)?.close(),
       outage,
       close: async () => {

@@ -2,20 +2,21 @@
 import { randomUUID } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { monotonicMs } from '@nest-cluster/core/internal';
 import type { NatsLeaseOptions } from '@nest-cluster/nats';
 import { until } from '../../support/until.js';
 import { Candidate, Found } from './nats-candidate.js';
 import {
   addressOf,
   ask,
-  NATS,
+  describeNats,
   startNats,
   startNatsCluster,
   startNatsWithoutJetStream,
 } from './nats-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(NATS === undefined ? describe.skip : describe)('NATS with faults', () => {
+describeNats('NATS with faults', () => {
   let server: ServerProcess;
   let operator: NatsConnection;
   let lines: string[];
@@ -86,7 +87,7 @@ import type { ServerProcess } from './server-process.js';
     ]);
   });
 
-  it('keeps the leader and all addresses when the server restarts, and notices a release at once', async () => {
+  it('keeps the leader and all addresses when the server restarts, and hands over before the lease expires', async () => {
     const cluster = randomUUID();
     const own = options(10_000);
     const leader = await leadsNext(cluster, own);
@@ -98,10 +99,10 @@ import type { ServerProcess } from './server-process.js';
     await renews(leader);
     expect(leader.terms).toHaveLength(1);
     expect(await nodes[0]?.all()).toBe('a b');
-    const released = performance.now();
+    const expiry = leader.leadsUntil;
     await leader.stop();
     await leads(other);
-    expect(performance.now() - released).toBeLessThan(own.leaseMs / 2);
+    expect(monotonicMs()).toBeLessThan(expiry);
   });
 
   it('keeps the leader when the server does not respond for less than a lease', async () => {

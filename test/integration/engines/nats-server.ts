@@ -3,10 +3,11 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { freePorts } from '../../support/free-port.js';
-import { installedProgram, ServerProcess } from './server-process.js';
+import { describeWith, installedProgram, ServerProcess } from './server-process.js';
 
 /** Undefined if NATS is not installed. */
 export const NATS = installedProgram('nats-server', '/usr/local/nats');
+export const describeNats = describeWith('nats-server', NATS !== undefined);
 
 export const addressOf = ({ port }: { readonly port: number }): string => `127.0.0.1:${port}`;
 
@@ -52,6 +53,7 @@ export async function ask(connection: NatsConnection, action: string, body: obje
 
 export interface NatsAnswer {
   readonly error?: { readonly description: string };
+  readonly message?: { readonly data: string };
   /** Of a stream. */
   readonly cluster?: { readonly leader?: string };
   readonly state?: {

@@ -11,10 +11,10 @@ import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { natsStoreConformance } from './nats-conformance.js';
 import { connectCuttable } from './nats-proxy.js';
-import { addressOf, ask, NATS, startNats } from './nats-server.js';
+import { addressOf, ask, describeNats, startNats } from './nats-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(NATS === undefined ? describe.skip : describe)('the store in NATS', () => {
+describeNats('the store in NATS', () => {
   let server: ServerProcess;
   let operator: NatsConnection;
   let closing: (() => unknown)[];

@@ -1,10 +1,10 @@
 /** Leadership and discovery with a real NATS server. */
 import { Logger } from '@nestjs/common';
 import { natsConformance } from './nats-conformance.js';
-import { NATS, startNats } from './nats-server.js';
+import { describeNats, startNats } from './nats-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(NATS === undefined ? describe.skip : describe)('NATS', () => {
+describeNats('NATS', () => {
   let server: ServerProcess;
 
   beforeAll(async () => {

@@ -9,12 +9,12 @@ import { postgres, postgresLease, type PostgresClient } from '@nest-cluster/post
 import { leaseServer } from '@nest-cluster/postgres/internal';
 import { until } from '../../support/until.js';
 import { Candidate } from './postgres-candidate.js';
-import { execute, isInstalled, PostgresServer, startPgBouncer, urlOf } from './postgres-server.js';
+import { execute, describePostgres, PostgresServer, startPgBouncer, urlOf } from './postgres-server.js';
 
 const LEASE_MS = 1_500;
 const signal = () => AbortSignal.timeout(10_000);
 
-(isInstalled ? describe : describe.skip)('PostgreSQL', () => {
+describePostgres('PostgreSQL', () => {
   let server: PostgresServer;
   /** Ends what a test has started. */
   let closing: (() => unknown)[] = [];

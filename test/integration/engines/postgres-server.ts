@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Client } from 'pg';
 import { until } from '../../support/until.js';
-import { installedProgram, ServerProcess } from './server-process.js';
+import { describeWith, installedProgram, ServerProcess } from './server-process.js';
 
 const DEBIAN = '/usr/lib/postgresql';
 const folders = existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, 'bin')) : [];
@@ -20,6 +20,7 @@ const PROGRAMS = { postgres: at('postgres'), initdb: at('initdb'), copy: at('pg_
 const PGBOUNCER = installedProgram('pgbouncer', '/usr/sbin') ?? '';
 
 export const isInstalled = [...Object.values(PROGRAMS), PGBOUNCER].every((program) => program !== '');
+export const describePostgres = describeWith('postgres and pgbouncer', isInstalled);
 
 /** The programs refuse root. This is `nobody`. */
 const user = process.getuid?.() === 0 ? { uid: 65_534 } : {};

@@ -7,12 +7,19 @@ import type { ClusterStore, StoreEngine, StoreEngineChange, StoreEngineSource } 
 import { entryStore, EntryTable } from '@nest-cluster/postgres/internal';
 import { ClusterTestingModule, storeConformance } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
-import { execute, isInstalled, PostgresServer, Proxy, startPgBouncer, urlOf } from './postgres-server.js';
+import {
+  execute,
+  describePostgres,
+  PostgresServer,
+  Proxy,
+  startPgBouncer,
+  urlOf,
+} from './postgres-server.js';
 import { replace } from './replace.js';
 
 const signal = () => AbortSignal.timeout(30_000);
 
-(isInstalled ? describe : describe.skip)('PostgreSQL', () => {
+describePostgres('PostgreSQL', () => {
   let server: PostgresServer;
   let proxy: Proxy;
   /** Ends what a test has started. */

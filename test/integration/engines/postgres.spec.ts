@@ -9,11 +9,10 @@ import {
   leaseServerConformance,
   type LeadershipRig,
 } from '@nest-cluster/testing';
-import { isInstalled, PostgresServer, Proxy } from './postgres-server.js';
+import { describePostgres, PostgresServer, Proxy } from './postgres-server.js';
+import { leaseMsFor, releaseFirstLease } from './first-lease.js';
 
-const LEASE_MS = 1_500;
-
-(isInstalled ? describe : describe.skip)('PostgreSQL', () => {
+describePostgres('PostgreSQL', () => {
   let server: PostgresServer;
   let proxy: Proxy;
 
@@ -28,8 +27,8 @@ const LEASE_MS = 1_500;
     await server.close();
   });
 
-  const leasesOf = async (cluster: string, address: Proxy) =>
-    leaseServer({ access: await address.url(), schema: 'public', leaseMs: LEASE_MS }, cluster);
+  const leasesOf = async (cluster: string, address: Proxy, leaseMs = 5_000) =>
+    leaseServer({ access: await address.url(), schema: 'public', leaseMs }, cluster);
   const outage = { begin: () => server.stop(), end: () => server.start() };
 
   /** The standby has all writes until now, and takes over without later ones. */
@@ -50,14 +49,15 @@ const LEASE_MS = 1_500;
     return { connect: () => leasesOf(cluster, proxy), cutReplica };
   });
 
-  leadershipConformance('PostgreSQL', (): LeadershipRig => {
-    const cluster = randomUUID();
+  leadershipConformance('PostgreSQL', async (test): Promise<LeadershipRig> => {
+    const [cluster, leaseMs] = [randomUUID(), leaseMsFor(test)];
+    await releaseFirstLease(await leasesOf(cluster, proxy));
     const proxies = new Map<unknown, Proxy>();
     return {
-      leaseMs: LEASE_MS,
+      leaseMs,
       candidate: () => {
         const own = new Proxy(server.port);
-        const provider = registerLease('postgres-lease', () => leasesOf(cluster, own));
+        const provider = registerLease('postgres-lease', () => leasesOf(cluster, own, leaseMs));
         proxies.set(provider, own);
         return provider;
       },

@@ -13,7 +13,7 @@ import {
   ask,
   laggingReplica,
   promote,
-  REDIS_PROGRAM,
+  describeRedis,
   ServiceAddress,
   startRedis,
   startSentinel,
@@ -24,7 +24,7 @@ const RIGHTS =
   'ACL SETUSER shop on >secret resetchannels ~nest-cluster:* &nest-cluster:* +eval +info +time +getrange +set ' +
   '+hset +hgetall +hdel +pttl +pexpire +publish +subscribe +unsubscribe';
 
-(REDIS_PROGRAM === undefined ? describe.skip : describe)('Redis with faults', () => {
+describeRedis('Redis with faults', () => {
   let lines: string[];
   let opened: { close?(): unknown; stop?(): unknown }[];
   const signal = () => AbortSignal.timeout(10_000);

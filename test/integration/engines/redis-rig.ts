@@ -17,7 +17,6 @@ export const CLIENTS: Readonly<Record<'ioredis' | 'redis', (port: number) => Red
 
 /** The records and entries of one test. */
 export class RedisRig {
-  readonly leaseMs = LEASE_MS;
   /** Separates the tests that use the same server. */
   readonly prefix = randomUUID();
   private readonly addresses = new Map<unknown, ServiceAddress>();
@@ -28,6 +27,7 @@ export class RedisRig {
   constructor(
     private readonly server: ServerProcess,
     private readonly library: keyof typeof CLIENTS,
+    readonly leaseMs = LEASE_MS,
   ) {
     this.port = server.port;
   }
@@ -46,7 +46,7 @@ export class RedisRig {
 
   async candidate(): Promise<LeadershipProvider> {
     const key = Symbol('candidate');
-    const provider = redisLease({ ...(await this.options(key)), leaseMs: LEASE_MS });
+    const provider = redisLease({ ...(await this.options(key)), leaseMs: this.leaseMs });
     const address = this.addresses.get(key);
     if (address) this.addresses.set(provider, address);
     return provider;

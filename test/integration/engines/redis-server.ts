@@ -4,10 +4,11 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { until } from '../../support/until.js';
-import { installedProgram, ServerProcess } from './server-process.js';
+import { describeWith, installedProgram, ServerProcess } from './server-process.js';
 
 /** Undefined if Redis is not installed. */
 export const REDIS_PROGRAM = installedProgram('redis-server');
+export const describeRedis = describeWith('redis-server', REDIS_PROGRAM !== undefined);
 
 const SETTINGS = '--bind 127.0.0.1 --repl-diskless-sync-delay 0';
 

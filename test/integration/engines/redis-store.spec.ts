@@ -6,7 +6,7 @@ import { redisStore } from '@nest-cluster/redis';
 import { ClusterTestingModule, storeConformance, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { CLIENTS } from './redis-rig.js';
-import { ask, laggingReplica, promote, REDIS_PROGRAM, ServiceAddress, startRedis } from './redis-server.js';
+import { ask, laggingReplica, promote, describeRedis, ServiceAddress, startRedis } from './redis-server.js';
 import { replace } from './replace.js';
 import type { ServerProcess } from './server-process.js';
 
@@ -16,7 +16,7 @@ const RIGHTS =
   'ACL SETUSER shop on >secret resetchannels ~nest-cluster:* &nest-cluster:* +eval +info +time +hget +hset +hdel ' +
   '+hscan +del +xadd +xrange +publish +subscribe +unsubscribe';
 
-(REDIS_PROGRAM === undefined ? describe.skip : describe)('the store in Redis', () => {
+describeRedis('the store in Redis', () => {
   let server: ServerProcess;
   let cluster: string;
   /** Ends what a test has started. */
@@ -172,6 +172,13 @@ const RIGHTS =
     await ask(server.port, 'DEL', `${entries()}:changes`);
     await nodes[1].set('b', 1);
     await until('both have all', () => nodes.every((store) => store.has('a') && store.has('b')));
+  });
+
+  it('does not replace a value without a revision, but deletes it', async () => {
+    await ask(server.port, 'HSET', entries(), 'a', 'by hand');
+    const store = await start();
+    await expect(store.set('a', 1)).rejects.toMatchObject({ code: 'CLUSTER_ENTRY_UNREADABLE' });
+    expect([await store.delete('a'), store.size]).toEqual([true, 0]);
   });
 
   it('keeps the entries when the server restarts', async () => {

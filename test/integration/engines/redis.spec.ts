@@ -6,11 +6,12 @@ import {
   leadershipConformance,
   leaseServerConformance,
 } from '@nest-cluster/testing';
+import { leaseMsFor, releaseFirstLease } from './first-lease.js';
 import { RedisRig } from './redis-rig.js';
-import { REDIS_PROGRAM, startRedis } from './redis-server.js';
+import { describeRedis, startRedis } from './redis-server.js';
 import type { ServerProcess } from './server-process.js';
 
-(REDIS_PROGRAM === undefined ? describe.skip : describe)('Redis', () => {
+describeRedis('Redis', () => {
   let server: ServerProcess;
 
   beforeAll(async () => {
@@ -41,5 +42,9 @@ import type { ServerProcess } from './server-process.js';
     };
   });
 
-  leadershipConformance('Redis', () => new RedisRig(server, 'ioredis'));
+  leadershipConformance('Redis', async (test) => {
+    const rig = new RedisRig(server, 'ioredis', leaseMsFor(test));
+    await releaseFirstLease(await leaseServer(await rig.options(), {}, 'conformance'));
+    return rig;
+  });
 });

@@ -104,3 +104,13 @@ export function suspension(servers: () => readonly ServerProcess[]) {
   const signalAll = (signal: NodeJS.Signals): void => servers().forEach((server) => server.signal(signal));
   return { begin: () => signalAll('SIGSTOP'), end: () => signalAll('SIGCONT') };
 }
+
+export type Describe = (title: string, define: () => void) => void;
+
+/** A `describe` whose tests are skipped, with the reason in its title, unless the program is installed. */
+export function describeWith(program: string, isInstalled: boolean): Describe {
+  return (title, define) => {
+    if (isInstalled) describe(`${title}`, define);
+    else describe.skip(`${title} (needs ${program})`, define);
+  };
+}

@@ -6,7 +6,7 @@ import { errorOf, isRefused, type KubernetesApiError } from '../api/api-error.js
 import type { KubernetesApi } from '../api/kubernetes-api.js';
 import { Reflector, type ApiObject } from '../api/reflector.js';
 import { patchLease, type PatchStep } from './lease-patch.js';
-import { readLease, TOKEN_ANNOTATION, writeLease } from './lease-record.js';
+import { hasKnownFormat, readLease, TOKEN_ANNOTATION, writeLease } from './lease-record.js';
 
 const NOT_FOUND = 404;
 const CONFLICT = 409;
@@ -75,13 +75,14 @@ export class KubernetesRegister implements LeaseRegister {
     }
   }
 
-  watch(changed: (lease: LeaseRecord | null) => void, signal: AbortSignal): Promise<void> {
+  watch(changed: (lease?: LeaseRecord | null) => void, signal: AbortSignal): Promise<void> {
     const { name } = this.address;
-    const reflector = new Reflector<LeaseRecord>(this.api, {
+    const reflector = new Reflector<LeaseRecord | undefined>(this.api, {
       path: this.collection,
       fieldSelector: `metadata.name=${name}`,
-      read: readLease,
-      changed: (kept) => changed(kept.get(name) ?? null),
+      // An event without a record causes a read, which reports the format.
+      read: (object) => (hasKnownFormat(object) ? readLease(object) : undefined),
+      changed: (kept) => changed(kept.has(name) ? kept.get(name) : null),
       watched: () => this.watchLog.succeeded('watch'),
       // Problems of the server are reported by the requests for the Lease.
       failed: (error) => {

@@ -35,6 +35,7 @@ describe('the patch of a Lease', () => {
       'test /spec/holderIdentity',
       'test /spec/renewTime 2026-01-01T00:00:00.000000Z',
       'add /metadata/annotations/nest-cluster~1fencing-token 6',
+      'add /metadata/annotations/nest-cluster~1format 1',
       'test /metadata/annotations/nest-cluster~1released-token 5',
       'remove /metadata/annotations/nest-cluster~1released-token',
       'add /spec/holderIdentity n1_i',

@@ -3,7 +3,7 @@
  * are as they were read, and repeats it if another program writes at the same time.
  */
 import { isRecord } from '@nest-cluster/core/internal';
-import { TOKEN_ANNOTATION } from './lease-record.js';
+import { FORMAT_ANNOTATION, TOKEN_ANNOTATION } from './lease-record.js';
 
 export interface PatchStep {
   readonly op: 'test' | 'add' | 'remove';
@@ -18,12 +18,16 @@ const TESTED = [
   ['spec', 'holderIdentity'],
   ['spec', 'renewTime'],
 ] as const;
+const FORMAT = ['metadata', 'annotations', FORMAT_ANNOTATION] as const;
 const CHANGED = [['metadata', 'annotations'], ['spec']] as const;
 
 /** Undefined if the object that was read lacks one of the fields. */
 export function patchLease(read: unknown, next: object): readonly PatchStep[] | undefined {
   const tests = TESTED.map((path) => ({ op: 'test', path: pointer(path), value: at(read, path) }) as const);
   if (tests.some(({ value }) => typeof value !== 'string')) return undefined;
+  // The first release wrote no format. A node that sets another one also changes `renewTime`.
+  const format = at(read, FORMAT);
+  if (format !== undefined) tests.push({ op: 'test', path: pointer(FORMAT), value: format });
   return [...tests, ...CHANGED.flatMap((path) => changes(path, at(read, path), at(next, path)))];
 }
 

@@ -59,3 +59,32 @@ describe('the Lease object', () => {
     },
   );
 });
+
+/** Clusters have stored these objects. A change needs a new format, and both must stay readable. */
+describe('format 1 of the Lease', () => {
+  const holder = { name: 'pod_0', incarnation: 'f0' };
+  const time = '2027-01-15T08:00:00.123000Z';
+  const stored = (annotations: object, spec: object): object => ({
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { name: 'x', annotations: { 'nest-cluster/fencing-token': '8', ...annotations } },
+    spec: { leaseDurationSeconds: 10, renewTime: time, ...spec },
+  });
+
+  it.each([
+    [holder, {}, { holderIdentity: 'pod_0_f0', acquireTime: time, leaseTransitions: 1 }],
+    [null, { 'nest-cluster/released-token': '8' }, { holderIdentity: '' }],
+  ])('is written, and read with and without its number: holder %j', (held, annotations, spec) => {
+    const record = { holder: held, token: 8, durationMs: 10_000 };
+    const numbered = stored({ ...annotations, 'nest-cluster/format': '1' }, spec);
+    expect(writeLease('x', { ...record, base: null, era: undefined }, Date.parse(time))).toEqual(numbered);
+    for (const object of [numbered, stored(annotations, spec)])
+      expect(readLease(object)).toMatchObject({ ...record, isGivenBack: held === null });
+  });
+
+  it('is the only one that is read', () => {
+    expect(() => readLease(stored({ 'nest-cluster/format': '2' }, {}))).toThrow(
+      /format 2.*update nest-cluster/,
+    );
+  });
+});

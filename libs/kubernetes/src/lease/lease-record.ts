@@ -16,6 +16,9 @@ export const TOKEN_ANNOTATION = 'nest-cluster/fencing-token';
  * annotations agree (L1).
  */
 const RELEASED_ANNOTATION = 'nest-cluster/released-token';
+/** A Lease without this annotation has format 1. */
+export const FORMAT_ANNOTATION = 'nest-cluster/format';
+const FORMAT = '1';
 
 /** The relevant fields, with the names of the API. */
 interface LeaseObject extends ApiObject {
@@ -27,9 +30,18 @@ interface LeaseObject extends ApiObject {
   >;
 }
 
+export function hasKnownFormat({ metadata }: LeaseObject): boolean {
+  return (metadata?.annotations?.[FORMAT_ANNOTATION] ?? FORMAT) === FORMAT;
+}
+
+/** Throws if the Lease has the format of a later version. */
 export function readLease(object: ApiObject): LeaseRecord {
   const { metadata, spec }: LeaseObject = object;
   const annotations = metadata?.annotations ?? {};
+  if (!hasKnownFormat(object))
+    throw new Error(
+      `this Lease has format ${annotations[FORMAT_ANNOTATION]?.slice(0, 20)}, and this node reads format ${FORMAT}: update nest-cluster on this node`,
+    );
   const text = annotations[TOKEN_ANNOTATION];
   const holder = readHolder(spec?.holderIdentity);
   const seconds = spec?.leaseDurationSeconds ?? 0;
@@ -67,6 +79,7 @@ export function writeLease(
       name,
       annotations: {
         ...annotations,
+        [FORMAT_ANNOTATION]: FORMAT,
         [TOKEN_ANNOTATION]: String(token),
         ...(holder === null && { [RELEASED_ANNOTATION]: String(token) }),
       },

@@ -88,6 +88,7 @@ const STATUS_OF: Readonly<Partial<Record<ClusterErrorCode, number>>> = {
   CLUSTER_STORE_NOT_READY: 503,
   CLUSTER_STORE_BUSY: 503,
   CLUSTER_STORE_UNAVAILABLE: 503,
+  CLUSTER_ENTRY_UNREADABLE: 503,
 };
 
 const CODE_OF: Readonly<Record<number, ProblemCode>> = {

@@ -33,7 +33,9 @@ export class LeaseChanges {
   private listen(): void {
     this.closing = new AbortController();
     const heard = (payload: string): void => {
-      for (const watcher of this.watchers) if (watcher.payload === payload) watcher.changed();
+      // Empty when it begins to listen: any lease may have been released before that.
+      for (const watcher of this.watchers)
+        if (payload === '' || watcher.payload === payload) watcher.changed();
     };
     this.listening = this.channel.listen(LEASE_CHANNEL, heard, this.closing.signal);
   }

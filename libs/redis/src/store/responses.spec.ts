@@ -14,8 +14,9 @@ describe('responses of Redis', () => {
   });
 
   it.each(['', '5', ' x', 'x y', '-5 x', `${'9'.repeat(16)} x`, `${'1'.repeat(17)} x`])(
-    'contain no entry if another program wrote the value: %j',
-    (value) => expect(entryFrom('a', Buffer.from(value))).toBeUndefined(),
+    'contain an entry without bytes if another program wrote the value: %j',
+    (value) =>
+      expect(entryFrom('a', Buffer.from(value))).toEqual({ key: 'a', bytes: Buffer.of(), revision: 1 }),
   );
 
   it('are refused if they are not valid', () => {

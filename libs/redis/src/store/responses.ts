@@ -1,5 +1,6 @@
 /** Values in Redis, and the responses of the scripts. All their parts are bytes. Throws if a response is not valid. */
 import type { StoreEngineChange, StoreEngineEntry, StoreEngineWrite } from '@nest-cluster/core';
+import { UNKNOWN_REVISION } from './scripts.js';
 
 const SPACE = 32;
 /** Maximum length of a revision, in digits. */
@@ -32,13 +33,14 @@ export function packed(writes: readonly StoreEngineWrite[]): Uint8Array {
   return Buffer.concat(parts);
 }
 
-/** Undefined if there is no entry, or if another program has written it. */
+/** Undefined if there is no entry. A value in an unknown format has no bytes, so the store reports it. */
 export function entryFrom(key: string, value: unknown): StoreEngineEntry | undefined {
-  if (!Buffer.isBuffer(value)) return undefined;
+  if (key === '' || !Buffer.isBuffer(value)) return undefined;
   const end = value.subarray(0, DIGITS_MAX + 1).indexOf(SPACE);
   const digits = value.toString('latin1', 0, Math.max(end, 0));
   const revision = Number(digits);
-  if (!/^\d+$/.test(digits) || !Number.isSafeInteger(revision)) return undefined;
+  if (!/^[1-9]\d*$/.test(digits) || !Number.isSafeInteger(revision))
+    return { key, bytes: Buffer.of(), revision: UNKNOWN_REVISION };
   return { key, bytes: value.subarray(end + 1), revision };
 }
 
@@ -58,7 +60,8 @@ export function changesIn(response: unknown, from: number): readonly StoreEngine
   for (let index = from; index + 2 < parts.length; index += 3) {
     const key = String(parts[index]);
     const revision = revisionFrom(String(parts[index + 1]));
-    changes.push({ key, revision, bytes: entryFrom(key, parts[index + 2])?.bytes ?? null });
+    const value = parts[index + 2];
+    changes.push({ key, revision, bytes: value?.length ? (entryFrom(key, value)?.bytes ?? null) : null });
   }
   return changes;
 }

@@ -12,6 +12,16 @@ const CHANGES_MAX = 10_000;
 /** Desired length of a response, in bytes. The server does nothing else while it creates one. */
 const PAGE_BYTES = 256 * 1_024;
 
+/** Stands for the revision of a value that does not begin with one. Such an entry exists, so no write may take it for absent. */
+export const UNKNOWN_REVISION = 1;
+
+const REVISION_OF = `
+local function revisionOf(value)
+  local digits = string.match(value, '^([1-9]%d*) ')
+  return digits and tonumber(digits) < 2 ^ 53 and digits
+end
+`;
+
 /**
  * `change` adds a change of one key. Revisions are the server's time in microseconds, so they grow although the entries
  * were deleted, or a fail-over has lost some. `write` stores the new revision, and is called first, because it may fail.
@@ -37,7 +47,7 @@ end
  * `wasDeleted`: the missing entry may have been deleted after the revision that the node knows. The delete of a missing entry is a
  * change as well, so it also stops a late write.
  */
-export const WRITE = `${CHANGE}
+export const WRITE = `${CHANGE}${REVISION_OF}
 local before, results = latest, {}
 local changed, isComplete
 local function wasDeleted(key)
@@ -50,7 +60,8 @@ local function wasDeleted(key)
   return changed[key] or not isComplete
 end
 local function execute(key, expected, value)
-  local current = string.match(redis.call('HGET', KEYS[1], key) or '', '^(%d+) ')
+  local stored = redis.call('HGET', KEYS[1], key)
+  local current = stored and (revisionOf(stored) or '${UNKNOWN_REVISION}')
   if expected ~= (current or 'absent') then return 'conflict', current or '' end
   if not current and value ~= '' and wasDeleted(key) then return 'conflict', '' end
   local previous = latest or '0'
@@ -116,7 +127,7 @@ return page`;
  * and then key, revision and value of each change. The value is `''` if the entry was deleted. The result is only the
  * era if changes are missing. Changes that a later one has replaced are left out.
  */
-export const CHANGES = `${PRIMARY}
+export const CHANGES = `${PRIMARY}${REVISION_OF}
 local latest = redis.call('HGET', KEYS[1], '')
 local changes = redis.call('XRANGE', KEYS[2], ARGV[1], '+', 'COUNT', 1000)
 if not latest or not changes[1] or changes[1][1] ~= ARGV[1] .. '-0' then return { era } end
@@ -128,9 +139,9 @@ for index = 2, #changes do
   page[3] = revision
   if last[key] == index then
     local value = key ~= '' and redis.call('HGET', KEYS[1], key) or ''
-    local written = string.match(value, '^(%d+) ')
+    local written = revisionOf(value)
     if not written or written == revision then
-      for _, text in ipairs({ key, revision, written and value or '' }) do page[#page + 1] = text end
+      for _, text in ipairs({ key, revision, value }) do page[#page + 1] = text end
     end
     size = size + #key + #value
     if size > ${PAGE_BYTES} then break end

@@ -56,8 +56,9 @@ leaseServerConformance('memory', () => {
   return { connect: () => server, cutReplica: () => server.cutReplica() };
 });
 
-leadershipConformance('registerLease', () => {
-  const server = new MemoryLeaseServer();
+leadershipConformance('registerLease', ({ waitsForExpiry }) => {
+  const server = new MemoryLeaseServer(waitsForExpiry ? 1_000 : 10_000);
+  server.register().replace({ base: null, era: server.era, holder: null, token: 1, durationMs: 1 });
   const cut = new Set<LeadershipProvider>();
   return {
     leaseMs: server.leaseMs,

@@ -6,6 +6,7 @@
 import { deepEqual, ok } from 'node:assert/strict';
 import { registryStrategy, type ContactRegistry } from '@nest-cluster/core';
 import { strategyConformance, type StrategyRig } from './strategy-conformance.js';
+import { optionalTests } from './optional-test.js';
 import { eventually, runner } from './suite.js';
 
 /** A system that stores the addresses of nodes. Created for each test, without any entry. */
@@ -25,7 +26,7 @@ export function contactRegistryConformance(
   name: string,
   make: () => Promise<ContactRegistryRig> | ContactRegistryRig,
 ): void {
-  const { describe, it, beforeEach, afterEach } = runner();
+  const { describe, beforeEach, afterEach } = runner();
 
   describe(`the registry ${name}`, () => {
     let rig: ContactRegistryRig;
@@ -49,7 +50,7 @@ export function contactRegistryConformance(
       await rig.close?.();
     }, TEST_MS);
 
-    const test = (what: string, body: () => Promise<void>): void => it(what, body, TEST_MS);
+    const test = optionalTests(TEST_MS);
 
     test('lists what all nodes of the cluster have published', async () => {
       const [one, other, stranger] = [await connect(), await connect(), await connect('other: ä*>.')];
@@ -81,7 +82,7 @@ export function contactRegistryConformance(
 
     test('reports new entries until the signal aborts', async () => {
       const [registry, other] = [await connect(), await connect()];
-      if (registry.watch === undefined) return;
+      if (registry.watch === undefined) return { doesNotApply: 'the registry has no watch' };
       let changes = 0;
       const closing = new AbortController();
       const watching = registry.watch(() => void changes++, closing.signal);

@@ -11,6 +11,7 @@ import { randomBytes } from 'node:crypto';
 import type { LeadershipProvider } from '@nest-cluster/core';
 import { monotonicMs } from '@nest-cluster/core/internal';
 import { RecordedCandidate, type Standing } from './recorded-candidate.js';
+import { optionalTests, type OptionalTest } from './optional-test.js';
 import { eventually, runner, turn } from './suite.js';
 
 /** An election with everything that it needs. Created for each test. */
@@ -32,29 +33,36 @@ export interface LeadershipRig {
   close?(): Promise<void> | void;
 }
 
+/** A candidate with a higher priority counts as this many, so its head start outlasts a slow request. */
+const RANKS_APART = 5;
+
 export interface LeadershipConformanceOptions {
   /** Maximum time until the first leader, in milliseconds. Default 10,000. */
   readonly patienceMs?: number;
-  /** Maximum time for a regular handover, in milliseconds. Default 1,000. */
+  /**
+   * After a regular handover, the successor must lead before the lease would have expired. If less than this time is left of
+   * the lease, it has this time, in milliseconds. Default 1,000.
+   */
   readonly handoverMs?: number;
 }
 
 /**
  * Defines tests that every leadership provider must pass. Call it in a spec. `make` is called before each
- * test.
+ * test. Unless the test `waitsForExpiry`, the rig should have a long lease, so that no pause of the machine ends it.
  */
 export function leadershipConformance(
   name: string,
-  make: () => Promise<LeadershipRig> | LeadershipRig,
+  make: (test: { readonly waitsForExpiry: boolean }) => Promise<LeadershipRig> | LeadershipRig,
   { patienceMs = 10_000, handoverMs = 1_000 }: LeadershipConformanceOptions = {},
 ): void {
-  const { describe, it, beforeEach, afterEach } = runner();
+  const { describe, beforeEach, afterEach } = runner();
 
   describe(`leadership by ${name}`, () => {
     let rig: LeadershipRig;
     let voters: RecordedCandidate[];
     let watch: NodeJS.Timeout;
     let doubles: string[];
+    let close: LeadershipRig['close'];
 
     const leaders = (): RecordedCandidate[] => voters.filter((voter) => voter.isLeader);
     const begin = async (
@@ -62,6 +70,7 @@ export function leadershipConformance(
       { candidate = true, priority = 0 }: Partial<Standing> = {},
     ): Promise<RecordedCandidate> => {
       const rank = (but?: string): number =>
+        RANKS_APART *
         voters.filter(
           ({ hasStarted, standing, incarnation }) =>
             hasStarted && standing.priority > priority && incarnation !== but,
@@ -83,10 +92,19 @@ export function leadershipConformance(
       return await oneLeads();
     };
 
+    /** Without a release, no other node could lead before `until`, the end of the lease. */
+    const succeeds = async (former: RecordedCandidate, until: number): Promise<void> => {
+      const end = Math.max(until, monotonicMs() + handoverMs);
+      const others = voters.filter((voter) => voter !== former);
+      const began = () => others.find(({ isLeader }) => isLeader)?.terms.at(-1);
+      const { at } = await eventually('another node leads', began, rig.leaseMs + patienceMs);
+      ok(at < end, 'the successor led only after the lease had expired');
+    };
+
     beforeEach(async () => {
       voters = [];
       doubles = [];
-      rig = await make();
+      close = undefined;
       watch = setInterval(() => {
         const now = leaders();
         if (now.length > 1) doubles.push(now.map(({ nodeName }) => nodeName).join(' and '));
@@ -96,29 +114,30 @@ export function leadershipConformance(
     afterEach(async () => {
       clearInterval(watch);
       for (const voter of voters) await voter.stop();
-      await rig.close?.();
+      await close?.();
     }, patienceMs + 10_000);
 
-    const test = (what: string, body: () => Promise<void>): void =>
-      it(
-        what,
-        async () => {
-          await body();
-          deepEqual(doubles, [], 'two led at once (L1)');
-          const tokens = voters.flatMap(({ terms }) => terms).sort((one, other) => one.at - other.at);
-          for (const [index, { token }] of tokens.entries()) {
-            ok(Number.isSafeInteger(token) && token > 0, `a token is a whole number above 0, not ${token}`);
-            ok(
-              token > (tokens[index - 1]?.token ?? 0),
-              `the token did not grow: ${tokens.map((term) => term.token).join(', ')} (L3)`,
-            );
-          }
-          for (const voter of voters) deepEqual(voter.mistakes, []);
-        },
-        4 * patienceMs + 3 * rigPatience(patienceMs),
-      );
+    const optional = optionalTests(4 * patienceMs + 3 * rigPatience(patienceMs));
+    const test = (what: string, body: OptionalTest, needs = { waitsForExpiry: false }): void =>
+      optional(what, async () => {
+        rig = await make(needs);
+        close = () => rig.close?.();
+        const result = await body();
+        deepEqual(doubles, [], 'two led at once (L1)');
+        const tokens = voters.flatMap(({ terms }) => terms).sort((one, other) => one.at - other.at);
+        for (const [index, { token }] of tokens.entries()) {
+          ok(Number.isSafeInteger(token) && token > 0, `a token is a whole number above 0, not ${token}`);
+          ok(
+            token > (tokens[index - 1]?.token ?? 0),
+            `the token did not grow: ${tokens.map((term) => term.token).join(', ')} (L3)`,
+          );
+        }
+        for (const voter of voters) deepEqual(voter.mistakes, []);
+        return result;
+      });
+    const testExpiry = (what: string, body: OptionalTest): void => test(what, body, { waitsForExpiry: true });
 
-    test('lets a single candidate lead and renew', async () => {
+    testExpiry('lets a single candidate lead and renew', async () => {
       const alone = await begin('a@conformance');
       await oneLeads();
       const left = alone.provider.leadsUntil() - monotonicMs();
@@ -145,35 +164,29 @@ export function leadershipConformance(
 
     test('hands over when the leader steps down (L6)', async () => {
       const first = await three();
+      const until = first.provider.leadsUntil();
       first.provider.stepDown();
       ok(!first.isLeader, 'it leads after stepDown');
-      await oneLeads(
-        voters.filter((voter) => voter !== first),
-        handoverMs,
-      );
+      await succeeds(first, until);
     });
 
     test('keeps the lease until the work of the term has ended (L4)', async () => {
       const first = await three();
+      const until = first.provider.leadsUntil();
       first.holdsWork = true;
       first.provider.stepDown();
       await turn(Math.min(rig.leaseMs / 3, 1_000));
       equal(leaders().length, 0, 'a node leads while work of the last term runs');
       first.endWork();
-      await oneLeads(
-        voters.filter((voter) => voter !== first),
-        handoverMs,
-      );
+      await succeeds(first, until);
     });
 
     test('hands over when the leader stops (L6)', async () => {
       const first = await three();
+      const until = first.provider.leadsUntil();
       await first.stop();
       equal(first.provider.leadsUntil(), 0);
-      await oneLeads(
-        voters.filter((voter) => voter !== first),
-        handoverMs,
-      );
+      await succeeds(first, until);
     });
 
     test('ignores stepDown on a node that does not lead', async () => {
@@ -206,21 +219,25 @@ export function leadershipConformance(
       await oneLeads([first], rig.leaseMs + patienceMs);
     });
 
-    test('replaces a leader without contact, but not before its lease has expired (L1, L6)', async () => {
-      if (rig.cut === undefined) return;
-      const first = await three();
-      await rig.cut(first.provider);
-      const cutAt = monotonicMs();
-      const others = voters.filter((voter) => voter !== first);
-      const next = await oneLeads(others, rig.leaseMs + patienceMs);
-      ok(!first.isLeader, 'the one that was cut off leads on');
-      ok(next.provider.token() > (first.terms.at(-1)?.token ?? 0));
-      ok(monotonicMs() - cutAt < rig.leaseMs * 2 + 1_000, 'it took longer than two leases');
-    });
+    testExpiry(
+      'replaces a leader without contact, but not before its lease has expired (L1, L6)',
+      async () => {
+        if (rig.cut === undefined) return { doesNotApply: 'the rig has no cut' };
+        const first = await three();
+        await rig.cut(first.provider);
+        const cutAt = monotonicMs();
+        const others = voters.filter((voter) => voter !== first);
+        const next = await oneLeads(others, rig.leaseMs + patienceMs);
+        ok(!first.isLeader, 'the one that was cut off leads on');
+        ok(next.provider.token() > (first.terms.at(-1)?.token ?? 0));
+        ok(monotonicMs() - cutAt < rig.leaseMs * 2 + 1_000, 'it took longer than two leases');
+      },
+    );
 
     test('lets only candidates lead, and the others know the leader', async () => {
       const observer = await begin('a@conformance', { candidate: false });
-      if (!observer.provider.honours?.includes('candidate')) return;
+      if (!observer.provider.honours?.includes('candidate'))
+        return { doesNotApply: 'the provider does not honour candidate' };
       const leader = await begin('b@conformance');
       await oneLeads([leader]);
       await eventually(
@@ -235,7 +252,8 @@ export function leadershipConformance(
 
     test('prefers the node with the highest priority (L7)', async () => {
       const first = await begin('a@conformance');
-      if (!first.provider.honours?.includes('priority')) return;
+      if (!first.provider.honours?.includes('priority'))
+        return { doesNotApply: 'the provider does not honour priority' };
       await oneLeads();
       for (const [name, priority] of Object.entries({ b: 1, c: 3, d: 2 }))
         await begin(`${name}@conformance`, { priority });
@@ -245,29 +263,25 @@ export function leadershipConformance(
         patienceMs,
       );
       await first.stop();
-      let next = await oneLeads();
-      if (next.nodeName !== 'c@conformance') {
-        // If the process stalls, the head start of the higher priority passes unused. The next term decides.
-        const late = next;
-        late.provider.stepDown();
-        next = await oneLeads(voters.filter((voter) => voter !== late));
-      }
-      equal(next.nodeName, 'c@conformance');
+      equal((await oneLeads()).nodeName, 'c@conformance');
     });
 
-    test('has no leader while the system that holds the lease is away, and one when it is back', async () => {
-      if (rig.outage === undefined) return;
-      await three();
-      await rig.outage.begin();
-      await eventually('no node leads', () => leaders().length === 0, rig.leaseMs + patienceMs);
-      await turn(Math.min(rig.leaseMs, 2_000));
-      deepEqual(leaders(), [], 'a node leads without the system');
-      await rig.outage.end();
-      await oneLeads(voters, rig.leaseMs + patienceMs);
-    });
+    testExpiry(
+      'has no leader while the system that holds the lease is away, and one when it is back',
+      async () => {
+        if (rig.outage === undefined) return { doesNotApply: 'the rig has no outage' };
+        await three();
+        await rig.outage.begin();
+        await eventually('no node leads', () => leaders().length === 0, rig.leaseMs + patienceMs);
+        await turn(Math.min(rig.leaseMs, 2_000));
+        deepEqual(leaders(), [], 'a node leads without the system');
+        await rig.outage.end();
+        await oneLeads(voters, rig.leaseMs + patienceMs);
+      },
+    );
 
-    test('has one leader after a fail-over that has lost the last writes (L1)', async () => {
-      if (rig.cutReplica === undefined) return;
+    testExpiry('has one leader after a fail-over that has lost the last writes (L1)', async () => {
+      if (rig.cutReplica === undefined) return { doesNotApply: 'the rig has no cutReplica' };
       const first = await begin('a@conformance');
       await oneLeads();
       await first.stop();

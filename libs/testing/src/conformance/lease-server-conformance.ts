@@ -6,6 +6,7 @@
  */
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
 import type { LeaseChange, LeaseRecord, LeaseRegister, LeaseServer } from '@nest-cluster/core';
+import { optionalTests } from './optional-test.js';
 import { eventually, runner } from './suite.js';
 
 /** A system that stores leases. Created for each test, without any record. */
@@ -28,7 +29,7 @@ export function leaseServerConformance(
   name: string,
   make: () => Promise<LeaseServerRig> | LeaseServerRig,
 ): void {
-  const { describe, it, beforeEach, afterEach } = runner();
+  const { describe, beforeEach, afterEach } = runner();
 
   describe(`leases in ${name}`, () => {
     let rig: LeaseServerRig;
@@ -68,102 +69,76 @@ export function leaseServerConformance(
       await rig.close?.();
     }, TEST_MS);
 
-    it(
-      'returns on all connections what was written',
-      async () => {
-        const [one, other] = [await connect(), await connect()];
-        equal((await read(one)).lease, null, 'there is a record at first');
-        const { version, holder, token: stored, isGivenBack } = await replace(one);
-        deepEqual([holder?.name, stored, isGivenBack], [`node-${token}@conformance`, token, false]);
-        const { lease, era } = await read(other);
-        deepEqual([lease?.version, lease?.holder, lease?.token, lease?.era], [version, holder, token, era]);
-        const released = await write(other, { ...changeOf(lease, era), holder: null });
-        deepEqual(released !== 'conflict' && [released.holder, released.isGivenBack], [null, true]);
-        equal((await read(one)).lease?.isGivenBack, true);
-      },
-      TEST_MS,
-    );
+    const test = optionalTests(TEST_MS);
 
-    it(
-      'accepts one of several simultaneous writes (L1)',
-      async () => {
-        const registers = await Promise.all(Array.from({ length: WRITERS }, connect));
-        for (let round = 0; round < 10; round++) {
-          const states = await Promise.all(registers.map(read));
-          const results = await Promise.all(
-            registers.map((register, index) =>
-              write(register, changeOf(states[index]?.lease ?? null, states[index]?.era)),
-            ),
-          );
-          equal(results.filter((result) => result !== 'conflict').length, 1, `accepted in round ${round}`);
-        }
-      },
-      TEST_MS,
-    );
+    test('returns on all connections what was written', async () => {
+      const [one, other] = [await connect(), await connect()];
+      equal((await read(one)).lease, null, 'there is a record at first');
+      const { version, holder, token: stored, isGivenBack } = await replace(one);
+      deepEqual([holder?.name, stored, isGivenBack], [`node-${token}@conformance`, token, false]);
+      const { lease, era } = await read(other);
+      deepEqual([lease?.version, lease?.holder, lease?.token, lease?.era], [version, holder, token, era]);
+      const released = await write(other, { ...changeOf(lease, era), holder: null });
+      deepEqual(released !== 'conflict' && [released.holder, released.isGivenBack], [null, true]);
+      equal((await read(one)).lease?.isGivenBack, true);
+    });
 
-    it(
-      'refuses a change of an earlier record, even if the new one looks the same (L1)',
-      async () => {
-        const register = await connect();
-        const first = await replace(register);
-        const { era } = await read(register);
-        const same = { ...changeOf(first, era), holder: first.holder, token: first.token };
-        const second = await write(register, same);
-        notEqual(second, 'conflict');
-        equal(await write(register, changeOf(first, era)), 'conflict');
-        equal(await write(register, changeOf(null, era)), 'conflict', 'a record was created twice');
-      },
-      TEST_MS,
-    );
-
-    it(
-      'has one record for each election',
-      async () => {
-        await replace(await connect());
-        const [server] = servers;
-        for (const election of ['billing', 'Billing', 'a:b', 'ä*>.'])
-          equal((await read(server?.register(election) as LeaseRegister)).lease, null, election);
-      },
-      TEST_MS,
-    );
-
-    it(
-      'reports changes until the signal aborts',
-      async () => {
-        const [register, other] = [await connect(), await connect()];
-        if (register.watch === undefined) return;
-        let changes = 0;
-        const closing = new AbortController();
-        const watching = register.watch(() => void changes++, closing.signal);
-        // The first changes may come before the watch has begun.
-        await eventually(
-          'a change is reported',
-          async () => (await replace(other), changes > 0),
-          PATIENCE_MS,
+    test('accepts one of several simultaneous writes (L1)', async () => {
+      const registers = await Promise.all(Array.from({ length: WRITERS }, connect));
+      for (let round = 0; round < 10; round++) {
+        const states = await Promise.all(registers.map(read));
+        const results = await Promise.all(
+          registers.map((register, index) =>
+            write(register, changeOf(states[index]?.lease ?? null, states[index]?.era)),
+          ),
         );
-        closing.abort();
-        await watching;
-      },
-      TEST_MS,
-    );
+        equal(results.filter((result) => result !== 'conflict').length, 1, `accepted in round ${round}`);
+      }
+    });
 
-    it(
-      'refuses a change from before a fail-over, although the record is the same (L1)',
-      async () => {
-        if (rig.cutReplica === undefined) return;
-        const register = await connect();
-        const known = await replace(register);
-        const before = await read(register);
-        const failOver = await rig.cutReplica();
-        await replace(register);
-        await failOver();
-        const after = await eventually('it answers', () => read(register).catch(() => null), PATIENCE_MS);
-        notEqual(after.era, before.era, 'the era is the same');
-        deepEqual([after.lease?.token, after.lease?.era], [known.token, before.era]);
-        equal(await write(register, changeOf(before.lease, before.era)), 'conflict');
-        await replace(register);
-      },
-      TEST_MS,
-    );
+    test('refuses a change of an earlier record, even if the new one looks the same (L1)', async () => {
+      const register = await connect();
+      const first = await replace(register);
+      const { era } = await read(register);
+      const same = { ...changeOf(first, era), holder: first.holder, token: first.token };
+      const second = await write(register, same);
+      notEqual(second, 'conflict');
+      equal(await write(register, changeOf(first, era)), 'conflict');
+      equal(await write(register, changeOf(null, era)), 'conflict', 'a record was created twice');
+    });
+
+    test('has one record for each election', async () => {
+      await replace(await connect());
+      const [server] = servers;
+      for (const election of ['billing', 'Billing', 'a:b', 'ä*>.'])
+        equal((await read(server?.register(election) as LeaseRegister)).lease, null, election);
+    });
+
+    test('reports changes until the signal aborts', async () => {
+      const [register, other] = [await connect(), await connect()];
+      if (register.watch === undefined) return { doesNotApply: 'the register has no watch' };
+      let changes = 0;
+      const closing = new AbortController();
+      const watching = register.watch(() => void changes++, closing.signal);
+      // The first changes may come before the watch has begun.
+      await eventually('a change is reported', async () => (await replace(other), changes > 0), PATIENCE_MS);
+      closing.abort();
+      await watching;
+    });
+
+    test('refuses a change from before a fail-over, although the record is the same (L1)', async () => {
+      if (rig.cutReplica === undefined) return { doesNotApply: 'the rig has no cutReplica' };
+      const register = await connect();
+      const known = await replace(register);
+      const before = await read(register);
+      const failOver = await rig.cutReplica();
+      await replace(register);
+      await failOver();
+      const after = await eventually('it answers', () => read(register).catch(() => null), PATIENCE_MS);
+      notEqual(after.era, before.era, 'the era is the same');
+      deepEqual([after.lease?.token, after.lease?.era], [known.token, before.era]);
+      equal(await write(register, changeOf(before.lease, before.era)), 'conflict');
+      await replace(register);
+    });
   });
 }

@@ -8,6 +8,7 @@ import {
   type QuorumLeadership,
 } from '@nest-cluster/core/internal';
 import { leadershipConformance } from './leadership-conformance.js';
+import { eventually } from './suite.js';
 
 const LEASE_MS = 800;
 
@@ -16,6 +17,7 @@ class OwnVotes implements LeadershipProvider {
   readonly name = 'quorum-lease';
   readonly honours = ['priority', 'candidate'] as const;
   plane: ControlPlane | undefined;
+  private hasTerm = false;
   private lease: QuorumLeadership | undefined;
 
   constructor(
@@ -53,7 +55,11 @@ class OwnVotes implements LeadershipProvider {
     const lease = createQuorumLeadership(plane);
     const { address } = await plane.listen();
     plane.start({
-      event: (event) => lease.event(event),
+      event: (event) => {
+        if (event.type === 'leadershipAcquired' || event.type === 'leadershipLost')
+          this.hasTerm = event.type === 'leadershipAcquired';
+        lease.event(event);
+      },
       rejected: () => undefined,
       restarted: () => undefined,
     });
@@ -87,6 +93,8 @@ class OwnVotes implements LeadershipProvider {
     const { plane, lease } = this;
     this.plane = undefined;
     await plane?.leave();
+    // Events of the control loop may follow its answer.
+    await eventually('the end of the term is reported', () => !this.hasTerm, 10_000);
     await lease?.stop();
     await plane?.close();
     this.lease = undefined;

@@ -8,6 +8,7 @@ import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import type { ClusterOptions } from '@nest-cluster/core';
 import { ClusterTestingModule } from '../cluster/cluster-testing.module.js';
 import type { TestNode } from '../cluster/test-node.js';
+import { optionalTests } from './optional-test.js';
 import { eventually, runner } from './suite.js';
 
 /** A store without entries. Created for each test. */
@@ -26,7 +27,7 @@ const TTL_MS = 2_000;
 
 /** Defines tests that every store must pass. Call it in a spec. `make` is called before each test. */
 export function storeConformance(name: string, make: () => Promise<StoreRig> | StoreRig): void {
-  const { describe, it, beforeEach, afterEach } = runner();
+  const { describe, beforeEach, afterEach } = runner();
 
   describe(`the store ${name}`, () => {
     let rig: StoreRig;
@@ -49,7 +50,7 @@ export function storeConformance(name: string, make: () => Promise<StoreRig> | S
       await rig.close?.();
     }, TEST_MS);
 
-    const test = (what: string, body: () => Promise<void>): void => it(what, body, TEST_MS);
+    const test = optionalTests(TEST_MS);
 
     test('shows a write to its writer at once, and to all others soon (S1)', async () => {
       const [one, other] = nodes;
@@ -174,7 +175,7 @@ export function storeConformance(name: string, make: () => Promise<StoreRig> | S
 
     test('keeps reads during an outage, rejects writes, and recovers', async () => {
       const { outage } = rig;
-      if (outage === undefined) return;
+      if (outage === undefined) return { doesNotApply: 'the rig has no outage' };
       const [one, other] = nodes;
       await one.store.set('before', 1);
       await all('all have it', ({ store }) => store.has('before'));

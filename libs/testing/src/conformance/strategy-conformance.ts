@@ -9,6 +9,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { ClusterStrategy, ContactPoint, StrategyContext } from '@nest-cluster/core';
 import { parseContactPoint } from '@nest-cluster/core/internal';
+import { optionalTests } from './optional-test.js';
 import { eventually, runner, settlesWithin, turn } from './suite.js';
 
 /** A strategy with its environment. Created for each test. */
@@ -37,7 +38,7 @@ export function strategyConformance(
   make: () => Promise<StrategyRig> | StrategyRig,
   { patienceMs = 10_000 }: StrategyConformanceOptions = {},
 ): void {
-  const { describe, it, beforeEach, afterEach } = runner();
+  const { describe, beforeEach, afterEach } = runner();
 
   describe(`strategy ${name}`, () => {
     let rig: StrategyRig;
@@ -90,7 +91,7 @@ export function strategyConformance(
       await rig.close?.();
     }, patienceMs + 10_000);
 
-    const test = (what: string, body: () => Promise<void>): void => it(what, body, 4 * patienceMs + 10_000);
+    const test = optionalTests(4 * patienceMs + 10_000);
 
     test('has a short name, for logs and metrics', async () => {
       ok(
@@ -171,7 +172,7 @@ export function strategyConformance(
 
     test('rejects or resolves during an outage, never hangs, and recovers afterwards (D2, D3)', async () => {
       const { outage } = rig;
-      if (outage === undefined) return;
+      if (outage === undefined) return { doesNotApply: 'the rig has no outage' };
       await start();
       await findsExpected();
       await outage.begin();

@@ -8,6 +8,7 @@ export interface Runner {
   readonly it: (name: string, test: () => Promise<void>, timeoutMs?: number) => void;
   readonly beforeEach: (hook: () => Promise<void>, timeoutMs?: number) => void;
   readonly afterEach: (hook: () => Promise<void>, timeoutMs?: number) => void;
+  readonly afterAll?: (hook: () => void) => void;
 }
 
 const NAMES = ['describe', 'it', 'beforeEach', 'afterEach'] as const;

@@ -60,8 +60,7 @@ export abstract class ReadableStore {
     const { provider } = this.access;
     if (provider === undefined || !provider.isReady)
       return this.turn.spend(this.getLater(key, options?.wait ?? false));
-    // The caller knows the type of the value.
-    return this.turn.spend(Promise.resolve(this.lookup(provider, key)?.copy() as Value | undefined));
+    return this.turn.spend(this.getNow<Value>(provider, key));
   }
 
   /**
@@ -150,6 +149,12 @@ export abstract class ReadableStore {
    */
   rejectWaiting(): void {
     this.access.rejectWaiting();
+  }
+
+  /** Rejects if the entry has an unknown format. */
+  private async getNow<Value>(provider: StoreProvider, key: string): Promise<Value | undefined> {
+    // The caller knows the type of the value.
+    return this.lookup(provider, key)?.copy() as Value | undefined;
   }
 
   private async getLater<Value>(key: string, wait: number | boolean): Promise<Value | undefined> {

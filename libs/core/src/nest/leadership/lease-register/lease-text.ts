@@ -3,20 +3,27 @@ import { randomUUID } from 'node:crypto';
 import type { LeaseChange, LeaseHolder, LeaseRecord } from '@nest-cluster/protocol';
 import { isRecord } from '../../../ports/unknown-value.js';
 
+/** A record without a format has this one. A further field that older nodes may ignore and drop needs no new format. */
+const FORMAT = 1;
+
 /**
  * The text to store for this change: JSON, usually shorter than 1 KiB. No two texts are the same, so a text can
  * be its own version.
  */
 export function leaseToText({ holder, token, durationMs, era }: LeaseChange): string {
-  return JSON.stringify({ id: randomUUID(), holder, token, durationMs, era });
+  return JSON.stringify({ format: FORMAT, id: randomUUID(), holder, token, durationMs, era });
 }
 
 /**
  * The record with this text. `version` is that of the system, if it has one. Throws if `leaseToText()` has not
- * written the text.
+ * written the text, or if it has the format of a later version.
  */
 export function leaseFromText(text: string, version: string = text): LeaseRecord {
-  const { holder, token, durationMs, era } = fieldsOf(text);
+  const { format = FORMAT, holder, token, durationMs, era } = fieldsOf(text);
+  if (format !== FORMAT)
+    throw new Error(
+      `this record has format ${JSON.stringify(format).slice(0, 20)}, and this node reads format ${FORMAT}: update nest-cluster on this node`,
+    );
   const isValid =
     (holder === null || isHolder(holder)) &&
     Number.isSafeInteger(token) &&

@@ -3,10 +3,11 @@ import { ClusterError, TransientMap } from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
 import type { StoreEngine, StoreEngineResult, StoreEngineWrite } from '../../../ports/store-engine.js';
 import type { StoreCounters, StoreRevision } from '../../../ports/store-provider.js';
-import { messageOf } from '../../../ports/unknown-value.js';
+import { codeOf, messageOf } from '../../../ports/unknown-value.js';
 import type { StoreLimits } from '../../options/cluster-options.js';
 import { conditionFailed } from '../conditional-store.js';
 import { inBackground, type Runtime } from '../../../ports/runtime.js';
+import { entryOf, UnreadableValue } from './entry-record.js';
 import type { MirrorFeed } from './mirror-feed.js';
 import type { Mirror } from './mirror.js';
 import { RequestTimeouts } from './request-timeouts.js';
@@ -61,6 +62,7 @@ export class StoreEngineRequests {
     try {
       result = await answer;
     } catch (error) {
+      if (codeOf(error) === 'CLUSTER_ENTRY_UNREADABLE') throw error;
       const isRefused = engine.isRefusal?.(error) === true;
       throw this.unavailable(`${key} ${isRefused ? 'was not written' : 'may have been written'}`, error);
     } finally {
@@ -104,6 +106,15 @@ export class StoreEngineRequests {
     let known = mirror.revision;
     for (;;) {
       signal.throwIfAborted();
+      if (bytes !== null && expected !== 'absent') {
+        // Only an entry that this node can read is replaced. The revision of a condition comes from a read or a write.
+        const copy = mirror.get(key);
+        if (copy?.revision === expected ? copy.value instanceof UnreadableValue : condition === undefined) {
+          const current = await readableRevision(engine, key, signal);
+          signal.throwIfAborted();
+          expected = condition ?? current;
+        }
+      }
       const result = await engine.write({ key, bytes, expected, known }, signal);
       if (result.type === 'written') {
         if (mirror.revision < result.revision) await feed.passed(result.revision, signal);
@@ -124,4 +135,17 @@ export class StoreEngineRequests {
       { cause },
     );
   }
+}
+
+/** The revision of the current entry. Rejects if its format is unknown. */
+async function readableRevision(
+  engine: StoreEngine,
+  key: string,
+  signal: AbortSignal,
+): Promise<StoreRevision> {
+  const stored = await engine.read(key, signal);
+  if (stored === undefined) return 'absent';
+  const { value } = entryOf(stored);
+  if (value instanceof UnreadableValue) throw value.error;
+  return stored.revision;
 }

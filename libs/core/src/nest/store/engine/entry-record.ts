@@ -1,5 +1,8 @@
-/** An entry with its writer and expiry, as bytes for a `StoreEngine`: a line of JSON, then the encoded value. */
+/** An entry with its writer and expiry, as bytes for a `StoreEngine`: the line `[node, expiresAt, format]`, then the encoded value. */
+import { ClusterError } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';
+import type { ApplicationValue } from '../../../ports/store-provider.js';
+import type { StoreEngineEntry } from '../../../ports/store-engine.js';
 
 export interface EntryRecord {
   readonly value: StoreValue;
@@ -10,10 +13,39 @@ export interface EntryRecord {
 }
 
 /** An entry with the revision that the other system has given it. */
-export interface MirroredEntry extends EntryRecord {
+export interface MirroredEntry extends Omit<EntryRecord, 'value'> {
+  readonly value: StoreValue | UnreadableValue;
   readonly revision: number;
 }
 
+/** Bytes of a later version, or of another program. The entry exists, and each use of its value throws. */
+export class UnreadableValue implements ApplicationValue {
+  constructor(
+    private readonly key: string,
+    readonly byteLength: number,
+  ) {}
+
+  get error(): ClusterError {
+    return new ClusterError(
+      'CLUSTER_ENTRY_UNREADABLE',
+      `the entry ${JSON.stringify(this.key)} is not in format ${FORMAT}, so this node neither reads nor replaces it: update nest-cluster on this node, or delete the entry if another program wrote it`,
+    );
+  }
+
+  copy(): never {
+    throw this.error;
+  }
+
+  peek(): never {
+    throw this.error;
+  }
+}
+
+/**
+ * A record without a format has this one. The first release ignores the number, so a later format must also change the first
+ * two fields.
+ */
+const FORMAT = 1;
 const LINE_END = 10;
 /** Limit for the first line, in bytes (W5). */
 const HEADER_BYTES_MAX = 1_024;
@@ -29,11 +61,26 @@ let decoded: Header | undefined;
 
 export function encodeRecord({ value, node, expiresAt }: EntryRecord): Uint8Array {
   if (encoded?.node !== node || encoded.expiresAt !== expiresAt)
-    encoded = { line: Buffer.from(JSON.stringify([node, expiresAt])).toString('latin1'), node, expiresAt };
+    encoded = {
+      line: Buffer.from(JSON.stringify([node, expiresAt, FORMAT])).toString('latin1'),
+      node,
+      expiresAt,
+    };
   return Buffer.from(`${encoded.line}\n${value.text}`, 'latin1');
 }
 
-/** Undefined if no node has written these bytes. */
+export function entryOf({ key, bytes, revision }: StoreEngineEntry): MirroredEntry {
+  return (
+    decodeRecord(bytes, revision) ?? {
+      value: new UnreadableValue(key, bytes.length),
+      node: '',
+      expiresAt: 0,
+      revision,
+    }
+  );
+}
+
+/** Undefined if the format is unknown. */
 export function decodeRecord(bytes: Uint8Array, revision: number): MirroredEntry | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const end = buffer.indexOf(LINE_END);
@@ -47,8 +94,10 @@ export function decodeRecord(bytes: Uint8Array, revision: number): MirroredEntry
 }
 
 function headerOf(line: string): Header | undefined {
-  const [node, expiresAt] = listOf(Buffer.from(line, 'latin1').toString());
-  return typeof node === 'string' && isTime(expiresAt) ? { line, node, expiresAt } : undefined;
+  const [node, expiresAt, format = FORMAT] = listOf(Buffer.from(line, 'latin1').toString());
+  return format === FORMAT && typeof node === 'string' && isTime(expiresAt)
+    ? { line, node, expiresAt }
+    : undefined;
 }
 
 function listOf(json: string): readonly unknown[] {

@@ -8,7 +8,7 @@ import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
 import { LimitLog } from '../../leadership/lease-register/limit-log.js';
 import { RequestLog } from '../../leadership/lease-register/request-log.js';
-import { decodeRecord, type MirroredEntry } from './entry-record.js';
+import { entryOf, type MirroredEntry } from './entry-record.js';
 import type { Mirror } from './mirror.js';
 
 /** Delay after a failure, in milliseconds. Doubles with each further one. */
@@ -101,10 +101,7 @@ export class MirrorFeed {
 
   private async list(signal: AbortSignal): Promise<void> {
     const listed = new Map<string, MirroredEntry>();
-    const take = ({ key, bytes, revision: written }: StoreEngineEntry): void => {
-      const entry = decodeRecord(bytes, written);
-      if (entry !== undefined) listed.set(key, entry);
-    };
+    const take = (entry: StoreEngineEntry): void => void listed.set(entry.key, entryOf(entry));
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
     this.mirror.replace(listed, revision, this.runtime.wall());

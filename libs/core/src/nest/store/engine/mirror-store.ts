@@ -2,6 +2,7 @@
  * The store of this node when another system keeps the entries. Reads use the copy of this node. The system decides
  * all writes, so there are no concurrent ones, and every write can have a condition.
  */
+import { Logger } from '@nestjs/common';
 import {
   ClusterError,
   STORE_DEFAULTS,
@@ -22,7 +23,7 @@ import type {
   StoreRevision,
 } from '../../../ports/store-provider.js';
 import type { StoreLimits } from '../../options/cluster-options.js';
-import { encodeRecord, decodeRecord } from './entry-record.js';
+import { encodeRecord, entryOf, type UnreadableValue } from './entry-record.js';
 import { isConditionFailure } from '../conditional-store.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { StoreEngineRequests, type RequestedWrite } from './engine-requests.js';
@@ -31,6 +32,8 @@ import { Mirror } from './mirror.js';
 
 /** Number of keys that `clear` deletes at the same time. */
 const CLEARED_AT_ONCE = 64;
+/** Minimum interval of log lines about unreadable entries, in milliseconds. All entries may be so. */
+const UNREADABLE_LOG_MS = 60_000;
 
 interface Running {
   readonly self: NodeInfo;
@@ -42,6 +45,7 @@ interface Running {
 export class MirrorStore implements StoreProvider {
   isReady = false;
   isLagging = false;
+  private unreadableAt = -Infinity;
   private running: Running | undefined;
   private readonly requests: StoreEngineRequests;
 
@@ -66,7 +70,12 @@ export class MirrorStore implements StoreProvider {
   /** Starts to copy the entries for this incarnation of the node. */
   start(self: NodeInfo, listener: StoreProviderListener): void {
     void this.stop();
-    const mirror = new Mirror(self.name, this.name, (change) => listener.changed(change));
+    const mirror = new Mirror(
+      self.name,
+      this.name,
+      (change) => listener.changed(change),
+      (value) => this.logUnreadable(value),
+    );
     const feed = new MirrorFeed(
       this.engine,
       this.name,
@@ -146,8 +155,8 @@ export class MirrorStore implements StoreProvider {
   readonly conditions: ConditionalStore = {
     current: async <Value>(key: string) => {
       const entry = await this.requests.read((signal) => this.engine.read(key, signal));
-      const record = entry && decodeRecord(entry.bytes, entry.revision);
-      if (entry === undefined || record === undefined) return { value: undefined, revision: 'absent' };
+      if (entry === undefined) return { value: undefined, revision: 'absent' };
+      const record = entryOf(entry);
       if (!isOver(record.expiresAt, this.runtime.wall()))
         return { value: record.value.copy() as Value, revision: entry.revision };
       // Otherwise no write with the condition `absent` would succeed until its writer has deleted it.
@@ -226,6 +235,15 @@ export class MirrorStore implements StoreProvider {
   private change(write: RequestedWrite): Promise<number> {
     checkKey(write.key, STORE_DEFAULTS.keyBytesMax);
     return this.requests.write(this.engine, write, this.started());
+  }
+
+  private logUnreadable(value: UnreadableValue): void {
+    const now = this.runtime.mono();
+    if (now - this.unreadableAt < UNREADABLE_LOG_MS) return;
+    this.unreadableAt = now;
+    new Logger('ClusterStore').error(
+      `the store in ${this.name} has entries in an unknown format; ${value.error.message}`,
+    );
   }
 
   private started(): Running {

@@ -14,7 +14,7 @@ function mirror() {
         ? `${change.key}=${String(change.value.copy())}`
         : `${change.key} ${change.expired ? 'expired' : 'deleted'}`,
     );
-  return { changes, mirror: new Mirror('self', 'redis', report) };
+  return { changes, mirror: new Mirror('self', 'redis', report, () => void changes.push('unreadable')) };
 }
 
 describe('the record of an entry', () => {
@@ -78,11 +78,11 @@ describe('the copy of the entries', () => {
     expect(changes).toEqual(['a=new', 'a=restored']);
   });
 
-  it('removes an entry whose new bytes no node wrote', () => {
+  it('keeps and reports an entry whose new bytes no node wrote', () => {
     const { changes, mirror: copy } = mirror();
     copy.change({ key: 'a', bytes: record(1), revision: 1 }, 0);
     copy.change({ key: 'a', bytes: Buffer.from('by hand'), revision: 2 }, 0);
-    expect([changes, copy.size]).toEqual([['a=1', 'a deleted'], 0]);
+    expect([changes, copy.size]).toEqual([['a=1', 'unreadable'], 1]);
   });
 
   it('lets the writer of an expired entry delete it first, and reports it once (S5)', () => {

@@ -4,7 +4,7 @@
  */
 import type { ApplicationChange } from '../../../ports/store-provider.js';
 import type { StoreEngineChange } from '../../../ports/store-engine.js';
-import { decodeRecord, type MirroredEntry } from './entry-record.js';
+import { entryOf, UnreadableValue, type MirroredEntry } from './entry-record.js';
 
 /**
  * A deletion this long before the expiry of an entry counts as its expiry, because the node that deleted it may have
@@ -31,6 +31,7 @@ export class Mirror {
     /** Name of the system. It does not report which node deleted an entry. */
     private readonly system: string,
     private readonly report: (change: ApplicationChange) => void,
+    private readonly unreadable: (value: UnreadableValue) => void,
   ) {}
 
   get size(): number {
@@ -45,15 +46,14 @@ export class Mirror {
     return this.entries.entries();
   }
 
-  /** Takes one change. Bytes that no node wrote count as no entry. */
+  /** Takes one change. */
   change({ key, bytes, revision }: StoreEngineChange, now: number): void {
     this.revision = Math.max(this.revision, revision);
     // The list of all entries may already have contained a later change.
     if ((this.entries.get(key)?.revision ?? 0) > revision) return;
     this.overdue.delete(key);
-    const entry = bytes === null ? undefined : decodeRecord(bytes, revision);
-    if (entry === undefined) this.remove(key, now);
-    else this.put(key, entry, now);
+    if (bytes === null) this.remove(key, now);
+    else this.put(key, entryOf({ key, bytes, revision }), now);
   }
 
   /** Takes a complete list of the entries. */
@@ -86,11 +86,12 @@ export class Mirror {
     }
     const known = this.entries.get(key);
     // A restored system may use a revision again.
-    if (known?.revision === revision && known.value.equals(value)) return;
+    if (known?.revision === revision && isSame(known.value, value)) return;
     this.entries.set(key, entry);
     if (expiresAt === 0) this.expiring.delete(key);
     else this.expiring.set(key, expiresAt);
-    this.report({ type: 'written', key, value, node, local: node === this.self });
+    if (value instanceof UnreadableValue) this.unreadable(value);
+    else this.report({ type: 'written', key, value, node, local: node === this.self });
   }
 
   private remove(key: string, now: number): void {
@@ -101,4 +102,8 @@ export class Mirror {
     const expired = entry.expiresAt !== 0 && entry.expiresAt <= now + AHEAD_MS;
     this.report({ type: 'deleted', key, node: this.system, local: false, expired });
   }
+}
+
+function isSame(one: MirroredEntry['value'], other: MirroredEntry['value']): boolean {
+  return !(one instanceof UnreadableValue) && !(other instanceof UnreadableValue) && one.equals(other);
 }

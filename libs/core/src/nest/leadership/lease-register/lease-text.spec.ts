@@ -1,0 +1,33 @@
+/** Clusters have stored these texts. A change needs a new format, and both must stay readable. */
+import { leaseFromText, leaseToText } from './lease-text.js';
+
+const ID = '"id":"5a0c7c1e-8f0b-4a55-9d53-0d5f6f1f3b77"';
+
+describe('format 1 of a lease', () => {
+  it.each([
+    [
+      '"holder":{"name":"ä@shop","incarnation":"f0"},"token":1800000000000,"durationMs":5000,"era":"e1"',
+      {
+        holder: { name: 'ä@shop', incarnation: 'f0' },
+        token: 1_800_000_000_000,
+        durationMs: 5_000,
+        era: 'e1',
+      },
+    ],
+    [
+      '"holder":null,"token":7,"durationMs":2000',
+      { holder: null, token: 7, durationMs: 2_000, era: undefined },
+    ],
+  ])('is written, and read with and without its number: %s', (fields, record) => {
+    const numbered = `{"format":1,${ID},${fields}}`;
+    expect(leaseToText({ ...record, base: null }).replace(/"id":"[\w-]{36}"/, ID)).toBe(numbered);
+    for (const text of [numbered, `{${ID},${fields}}`, `{"format":1,${ID},${fields},"later":[]}`])
+      expect(leaseFromText(text)).toEqual({ ...record, version: text, isGivenBack: record.holder === null });
+  });
+
+  it.each(['2', '0', '"1"', 'null'])('is the only one that is read, not %s', (format) => {
+    expect(() => leaseFromText(`{"format":${format},"holder":null,"token":7,"durationMs":2000}`)).toThrow(
+      `has format ${format}, and this node reads format 1: update nest-cluster`,
+    );
+  });
+});
