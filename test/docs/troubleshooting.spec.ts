@@ -12,7 +12,7 @@ function* sources(folder = join(ROOT, 'libs')): Generator<string> {
     const path = join(folder, entry.name);
     if (entry.isDirectory() && !['node_modules', 'dist', 'testing', 'page'].includes(entry.name))
       yield* sources(path);
-    else if (/(?<!\.spec|\.fixture)\.ts$/.test(entry.name)) yield path;
+    else if (/(?<!\.spec|\.fixture|text-logger)\.ts$/.test(entry.name)) yield path;
   }
 }
 

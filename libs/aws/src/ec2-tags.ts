@@ -53,6 +53,7 @@ export function ec2Tags(options: Ec2TagsOptions = {}): StrategyDefinition {
   return defineStrategy(
     'ec2',
     (reader) => {
+      reader.expect('ec2', options, 'client', 'region');
       const read = (name: 'tag' | 'value', variable: string, rule: string): string => {
         const setting = { option: `ec2.${name}`, variable, given: options[name] };
         reader.require(setting, rule);

@@ -80,6 +80,7 @@ export function ecsService(options: EcsServiceOptions = {}): StrategyDefinition 
 }
 
 function readSettings(reader: SettingReader, options: EcsServiceOptions, env: Environment): Settings {
+  reader.expect('ecs', options, 'client', 'region');
   const setting = (name: 'cluster' | 'service', variable: string) => ({
     option: `ecs.${name}`,
     variable,

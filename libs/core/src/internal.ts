@@ -30,7 +30,7 @@ export {
   type Cancel,
   type Runtime,
 } from './ports/runtime.js';
-export { asError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
+export { asError, codeOf, isRecord, messageOf, stackOf } from './ports/unknown-value.js';
 export type { CloseMode, Transport, TransportListener } from './ports/transport.js';
 // Drivers for the protocol's state machines.
 export {
@@ -65,6 +65,10 @@ export { RegisterLease } from './nest/leadership/lease-register/register-lease.j
 export { SharedServer } from './nest/leadership/lease-register/shared-server.js';
 export { POLLED_ONLY, RequestLog } from './nest/leadership/lease-register/request-log.js';
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
+export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
+export { savedText, unicodeText } from './ports/saved-text.js';
+export { flagOption, invalidOption, isUnset, noteUnknown } from './nest/options/call-options.js';
+export { TextLogger } from './nest/text-logger.js';
 export { DEFAULTS } from './nest/options/defaults.js';
 export { leadershipSettings } from './nest/options/option-group.js';
 export { readSettings } from './nest/options/option-reader.js';

@@ -65,6 +65,7 @@ export function resolveStore(options: EtcdOptions, env: Environment): EtcdSettin
 }
 
 export function readEtcdSettings(reader: SettingReader, factory: string, options: EtcdOptions): EtcdSettings {
+  reader.expect(factory, options, 'fetch');
   const at = (name: 'endpoints' | 'username' | 'password' | 'prefix'): Setting => ({
     option: `${factory}.${name}`,
     variable: `CLUSTER_ETCD_${name.toUpperCase()}`,

@@ -2,6 +2,14 @@
 import type { CanActivate, ModuleMetadata, Type } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/core';
 import { AccessToken, faultOf } from './access/token.js';
+import {
+  flagOption,
+  isUnset,
+  noteUnknown,
+  numberOf,
+  readSettings,
+  unquoted,
+} from '@nest-cluster/core/internal';
 
 /** Options that may come from a factory. */
 export interface ManagementOptions {
@@ -54,16 +62,23 @@ export function resolveManagement(
   routes: ManagementRoutes,
   env: NodeJS.ProcessEnv,
 ): ResolvedManagement {
-  const given = options.token ?? env['CLUSTER_MANAGEMENT_TOKEN'];
+  noteUnknown('ClusterManagementModule', options, ['token', 'allowHalt', 'eventClientsMax']);
+  const given = readSettings(env, (reader) => {
+    const variable = 'CLUSTER_MANAGEMENT_TOKEN';
+    reader.overrides({ option: 'token', variable, given: options.token }, (text) => text === options.token);
+    return options.token ?? (reader.raw(variable) || undefined);
+  });
   if (given === false && (routes.guards ?? []).length === 0)
     throw invalid('token is false and there are no guards, so everyone could control the cluster');
   if (given === undefined && env['NODE_ENV'] === 'production')
     throw invalid(
       'a token is required in production: set `token`, CLUSTER_MANAGEMENT_TOKEN, or `token: false` with guards',
     );
-  const eventClientsMax = options.eventClientsMax ?? EVENT_CLIENTS_MAX;
+  const eventClientsMax = isUnset(options.eventClientsMax)
+    ? EVENT_CLIENTS_MAX
+    : (numberOf(options.eventClientsMax) ?? NaN);
   if (!Number.isInteger(eventClientsMax) || eventClientsMax < 0)
-    throw invalid(`eventClientsMax is ${eventClientsMax}; it must be a whole number, at least 0`);
+    throw invalid(`eventClientsMax is ${options.eventClientsMax}; it must be a whole number, at least 0`);
   return {
     path: cleanPath(routes.path ?? DEFAULT_PATH),
     token: given === false ? undefined : tokenOf(given),
@@ -77,9 +92,9 @@ export function resolveManagement(
 function tokenOf(given: unknown): AccessToken {
   if (given === undefined) return AccessToken.draw();
   if (typeof given !== 'string') throw invalid('token must be a string');
-  const fault = faultOf(given);
+  const fault = faultOf(unquoted(given));
   if (fault !== undefined) throw invalid(`token (CLUSTER_MANAGEMENT_TOKEN) ${fault}`);
-  return new AccessToken(given);
+  return new AccessToken(unquoted(given));
 }
 
 /** Ignores slashes at both ends. */
@@ -94,7 +109,7 @@ export function cleanPath(path: string): string {
 
 function haltOf(allowed: boolean | (() => unknown)): (() => unknown) | undefined {
   if (typeof allowed === 'function') return allowed;
-  return allowed ? () => process.kill(process.pid, 'SIGTERM') : undefined;
+  return flagOption('allowHalt', allowed, false) ? () => process.kill(process.pid, 'SIGTERM') : undefined;
 }
 
 function invalid(what: string): ClusterError {

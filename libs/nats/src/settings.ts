@@ -66,6 +66,7 @@ export function resolveStore(options: NatsOptions, env: Environment): NatsSettin
 }
 
 export function readNatsSettings(reader: SettingReader, factory: string, options: NatsOptions): NatsSettings {
+  reader.expect(factory, options, 'connection');
   const at = (name: Exclude<keyof NatsOptions, 'connection'>): Setting => ({
     option: `${factory}.${name}`,
     variable: `CLUSTER_NATS_${name.toUpperCase()}`,

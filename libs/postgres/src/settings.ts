@@ -65,6 +65,7 @@ export function readPostgresSettings(
   group: string,
   options: PostgresOptions,
 ): PostgresSettings {
+  reader.expect(group, options, 'client');
   const schema = { option: `${group}.schema`, variable: 'CLUSTER_POSTGRES_SCHEMA', given: options.schema };
   const schemaRule = 'the name of a schema: at most 63 letters, digits and underscores';
   const client = { option: `${group}.client`, given: typeof options.client };
@@ -79,6 +80,7 @@ export function readPostgresSettings(
 function readUrl(reader: SettingReader, options: PostgresOptions, group: string): string {
   const setting = { option: `${group}.url`, variable: 'CLUSTER_POSTGRES_URL', given: options.url };
   const url = reader.given(setting);
+  reader.overrides(setting, (text) => text === url);
   if (typeof url === 'string' && /^postgres(ql)?:/.test(url) && URL.canParse(url)) return url;
   // An invalid URL may contain a password.
   const shown = url === undefined ? setting : { ...setting, given: '(hidden)' };

@@ -54,6 +54,7 @@ export function resolveStore(options: RedisOptions, env: Environment): RedisSett
 }
 
 export function readRedisSettings(reader: SettingReader, name: string, options: RedisOptions): RedisSettings {
+  reader.expect(name, options, 'client');
   const prefix = reader.text(
     { option: `${name}.prefix`, variable: 'CLUSTER_REDIS_PREFIX', given: options.prefix },
     'letters, digits, dots, colons, dashes and underscores, at most 100',
@@ -74,6 +75,7 @@ export function readRedisSettings(reader: SettingReader, name: string, options: 
 function readUrl(reader: SettingReader, option: string, given: string | undefined): string {
   const setting = { option, variable: 'CLUSTER_REDIS_URL', given };
   const url = reader.given(setting);
+  reader.overrides(setting, (text) => text === url);
   if (typeof url === 'string' && /^rediss?:\/\/./.test(url) && URL.canParse(url)) return url;
   const shown = url === undefined ? undefined : '(hidden)';
   // Without a client, the URL is required. It may contain a password.

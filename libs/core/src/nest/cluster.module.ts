@@ -57,6 +57,7 @@ import {
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './tokens.js';
+import { logNotes } from './options/option-reader.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -148,7 +149,11 @@ function clusterModule(
         provide: RESOLVED_OPTIONS,
         // The worker thread starts first, and loads its code while the key is derived from the secret.
         inject: [CLUSTER_OPTIONS, CREATE_CONTROL_PLANE],
-        useFactory: (given: Given) => resolveOptions(optionsOf(given), process.env),
+        useFactory: (given: Given) => {
+          const resolved = resolveOptions(optionsOf(given), process.env);
+          logNotes(resolved.notes);
+          return resolved;
+        },
       },
       { provide: RUNTIME, inject: [RESOLVED_OPTIONS], useFactory: runtimeOf },
       ...CONTROL_PLANE_PROVIDERS,

@@ -110,6 +110,8 @@ export interface StrategyDefinition {
   readonly name: string;
   /** All problems with the options and the environment. Empty when `create` will succeed. */
   problems(env: Environment): readonly OptionProblem[];
+  /** Lines for the log about settings that have no effect. */
+  notes?(env: Environment): readonly string[];
   /** Creates the strategy. Options that were not given come from `env`. */
   create(env: Environment): ClusterStrategy;
 }

@@ -71,3 +71,17 @@ export function parseContactPoint(text: string, defaultPort?: number): HostPort 
   const port = digits === undefined ? defaultPort : Number(digits);
   return isHost(host) && isPort(port) ? { host, port } : undefined;
 }
+
+/**
+ * The addresses in a list. A number after a host is its port: no host has such a name, and `127.0.0.1 7001` is how tables list it.
+ */
+export function addressesIn(items: readonly string[]): readonly string[] {
+  const addresses: string[] = [];
+  for (const item of items) {
+    // A port without a host becomes an invalid address.
+    if (/^:?\d*$/.test(item))
+      addresses.push(`${addresses.pop()?.replace(/:$/, '') ?? ''}:${item.replace(':', '')}`);
+    else addresses.push(item);
+  }
+  return addresses;
+}

@@ -8,13 +8,15 @@ export function defineStrategy<Settings>(
   read: (reader: SettingReader, env: Environment) => Settings,
   create: (settings: Settings, env: Environment) => ClusterStrategy,
 ): StrategyDefinition {
+  const readerFor = (env: Environment): SettingReader => {
+    const reader = new SettingReader(env);
+    read(reader, env);
+    return reader;
+  };
   return {
     name,
     create: (env) => create(read(new SettingReader(env), env), env),
-    problems: (env) => {
-      const reader = new SettingReader(env);
-      read(reader, env);
-      return reader.problems;
-    },
+    problems: (env) => readerFor(env).problems,
+    notes: (env) => readerFor(env).notes,
   };
 }

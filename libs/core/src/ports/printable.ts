@@ -17,3 +17,10 @@ export function printable(text: string, bytesMax: number): string {
   // A character that was cut in two decodes to U+FFFD. Drop it.
   return bytes.subarray(0, bytesMax).toString().replace(CONTROLS, '').trim() || '-';
 }
+
+/** Shows line breaks, terminal escapes and changes of the writing direction as in a string of JavaScript. */
+export function escaped(text: string): string {
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (character) =>
+    character === '\n' ? '\\n' : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}

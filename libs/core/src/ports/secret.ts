@@ -10,13 +10,18 @@ const KEY = /^[0-9a-f]{64}$/;
 
 export type KeyPurpose = 'link' | 'gossip' | 'registry';
 
+/** Whether a secret is a random key, as `openssl rand -hex 32` prints it. */
+export function isKey(secret: string): boolean {
+  return KEY.test(secret);
+}
+
 /**
  * Stretches a secret to 64 hexadecimal digits by scrypt (RFC 7914). An attacker can try secrets offline on a
  * recorded handshake or datagram; scrypt makes each try slow. A secret that already has this form is taken
  * for a random key and returned as is.
  */
 export function stretch(secret: string, cluster: string): string {
-  if (KEY.test(secret)) return secret;
+  if (isKey(secret)) return secret;
   return scryptSync(secret, `nest-cluster ${cluster}`, 32, SCRYPT).toString('hex');
 }
 

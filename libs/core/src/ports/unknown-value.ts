@@ -2,6 +2,7 @@
  * Reads values that may be anything: what application code returns and throws, and what came in a request.
  */
 import { ClusterError } from '@nest-cluster/protocol';
+import { escaped } from './printable.js';
 
 /** An object, which may be an array. Functions do not count. */
 export function isObject(value: unknown): value is object {
@@ -18,9 +19,10 @@ export function codeOf(error: unknown): string | undefined {
   return textAt(error, 'code');
 }
 
-/** The stack of an error; undefined when it has none. Never throws. */
+/** The stack of an error, with its message on one line; undefined when it has none. Never throws. */
 export function stackOf(error: unknown): string | undefined {
-  return textAt(error, 'stack');
+  const message = textAt(error, 'message') ?? '';
+  return textAt(error, 'stack')?.replace(message, () => escaped(message));
 }
 
 export function isPromiseLike(value: unknown): value is PromiseLike<unknown> {

@@ -2,11 +2,12 @@
  * Address and credentials for the API server: the pod's service account, or a kubeconfig file. The client
  * library reads them, so everything that `kubectl` supports works. It is loaded on demand.
  */
-import { existsSync, statSync } from 'node:fs';
-import { delimiter } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { delimiter, dirname } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node' with { 'resolution-mode': 'import' };
 import { ClusterError, type Environment } from '@nest-cluster/core';
 import { StrayRejections } from './stray-rejections.js';
+import { isRecord, messageOf, savedText, unquoted } from '@nest-cluster/core/internal';
 
 type Client = typeof import('@kubernetes/client-node');
 
@@ -21,7 +22,9 @@ export function kubeConfigFrom(env: Environment): LoadKubeConfig {
   return async () => {
     client ??= loadClient();
     const { KubeConfig } = await client;
-    const files = (env['KUBECONFIG'] ?? '').split(delimiter).filter((file) => file !== '');
+    const files = unquoted(env['KUBECONFIG'] ?? '')
+      .split(delimiter)
+      .filter((file) => file !== '');
     if (files.length > 0) return mergedFiles(files, KubeConfig);
     if (!env['KUBERNETES_SERVICE_HOST']) {
       throw invalid(
@@ -41,12 +44,7 @@ export function kubeConfigFrom(env: Environment): LoadKubeConfig {
 function mergedFiles(files: readonly string[], KubeConfig: Client['KubeConfig']): KubeConfig {
   const found = files.filter((file) => existsSync(file));
   if (found.length === 0) throw invalid(`KUBECONFIG names no existing file: ${files.join(', ')}`);
-  const configs = found.map((file) => {
-    const config = new KubeConfig();
-    // The client library rejects empty files.
-    if (statSync(file).size > 0) config.loadFromFile(file);
-    return config;
-  });
+  const configs = found.map((file) => configIn(file, KubeConfig));
   const config = new KubeConfig();
   config.loadFromOptions({
     clusters: firstOfEach(configs.flatMap(({ clusters }) => clusters)),
@@ -55,6 +53,27 @@ function mergedFiles(files: readonly string[], KubeConfig: Client['KubeConfig'])
     currentContext: configs.find(({ currentContext }) => currentContext)?.currentContext,
   });
   return config;
+}
+
+function configIn(file: string, KubeConfig: Client['KubeConfig']): KubeConfig {
+  const config = new KubeConfig();
+  const text = savedText(readFileSync(file));
+  // The client library rejects empty files.
+  if (text.replace(/^\s*#.*/gm, '').trim() === '') return config;
+  try {
+    config.loadFromString(text);
+  } catch (error) {
+    throw invalid(`the kubeconfig ${file} cannot be read: ${faultOf(error)}`);
+  }
+  config.makePathsAbsolute(dirname(file));
+  return config;
+}
+
+/** The parser's message shows the lines around the fault, and its reason may quote a value. Both can contain a token. */
+function faultOf(error: unknown): string {
+  if (!isRecord(error) || typeof error['reason'] !== 'string') return messageOf(error);
+  const line = isRecord(error['mark']) ? ` in line ${Number(error['mark']['line']) + 1}` : '';
+  return error['reason'].replace(/\s*["!:][^]*/, '') + line;
 }
 
 function firstOfEach<Entry extends { readonly name: string }>(entries: readonly Entry[]): readonly Entry[] {

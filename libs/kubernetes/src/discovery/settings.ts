@@ -73,6 +73,7 @@ export function readKubernetesSettings(
   reader: SettingReader,
   options: KubernetesOptions,
 ): KubernetesSettings {
+  reader.expect('kubernetes', options, 'kubeConfig');
   const at = (name: keyof KubernetesOptions, variable: string) => ({
     option: `kubernetes.${name}`,
     variable,

@@ -50,6 +50,7 @@ function readLease(
   options: KubernetesLeaseOptions,
   cluster: string,
 ): KubernetesLeaseSettings {
+  reader.expect('kubernetesLease', options, 'kubeConfig');
   const at = (name: keyof KubernetesLeaseOptions, variable: string) => ({
     option: `kubernetesLease.${name}`,
     variable,

@@ -4,6 +4,7 @@
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { inspect } from 'node:util';
+import { unquoted } from '@nest-cluster/core/internal';
 
 const HIDDEN = '[management token]';
 /** Node accepts headers of up to 16 KiB in total. */
@@ -22,8 +23,9 @@ export class AccessToken {
     return new AccessToken(randomBytes(16).toString('hex'));
   }
 
+  /** A client may have its token from the same file as this node, with the same quotes. */
   isSameAs(given: string): boolean {
-    return timingSafeEqual(digest(given), digest(this.#text));
+    return timingSafeEqual(digest(/\s/.test(given) ? given : unquoted(given)), digest(this.#text));
   }
 
   /** Returns the text, to log a generated token. */

@@ -3,6 +3,7 @@ import { incomingOf, addressOf, pathOf, type HttpRequest } from './http.js';
 import { KEYS_PER_PAGE, KEYS_PER_PAGE_MAX } from '../limits.js';
 import { decodeCursor } from '../store/key-page.js';
 import { badRequest, methodNotAllowed, noSuchCall, type Problem } from './problem.js';
+import { choiceOf } from '@nest-cluster/core/internal';
 
 /**
  * The decoded rest of the path after `/<path>/<kind>/`. A key or group may contain slashes, dots and percent
@@ -64,7 +65,7 @@ export function oneOf<const Choice extends string>(
   choices: readonly Choice[],
 ): Choice | undefined {
   const given = parameter(request, name);
-  const choice = choices.find((known) => known === given);
+  const choice = choiceOf(given, choices);
   if (given !== undefined && choice === undefined)
     throw badRequest(`${name} must be ${choices.join(' or ')}`);
   return choice;

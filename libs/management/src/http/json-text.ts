@@ -5,6 +5,7 @@
 import { isKeptExactly } from './exact-number.js';
 import { DEPTH_MAX } from '../limits.js';
 import { badRequest } from './problem.js';
+import { unicodeText } from '@nest-cluster/core/internal';
 
 const SHOWN_CHARS = 40;
 
@@ -18,7 +19,8 @@ const CLOSING = new Set([0x5d, 0x7d]);
 const NUMBER = /[-+.\deE]+/y;
 
 export function parseJson(bytes: Uint8Array): unknown {
-  const text = decode(bytes);
+  const text = unicodeText(bytes);
+  if (text === undefined) throw unreadable();
   inspect(text);
   try {
     return JSON.parse(text);
@@ -57,14 +59,6 @@ function inspectNumber(text: string, begin: number): number {
   if (isKeptExactly(literal)) return begin + literal.length - 1;
   const shown = literal.length > SHOWN_CHARS ? `${literal.slice(0, SHOWN_CHARS)}…` : literal;
   throw badRequest(`the number ${shown} cannot be kept exactly; send it as text`);
-}
-
-function decode(bytes: Uint8Array): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    throw unreadable();
-  }
 }
 
 function unreadable() {

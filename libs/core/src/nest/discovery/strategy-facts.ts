@@ -52,13 +52,14 @@ export async function readFacts(
       return fallback;
     }
   };
+  const identity = await orElse(
+    () => identityOf(strategy, timeoutMs, runtime),
+    {},
+    'the name and host from the strategy are ignored',
+  );
   const voters = await orElse(() => votersOf(strategy), NO_VOTERS, 'this node does not vote and never leads');
   return {
-    ...(await orElse(
-      () => identityOf(strategy, timeoutMs, runtime),
-      {},
-      'the name and host from the strategy are ignored',
-    )),
+    ...identity,
     ...(voters === undefined ? {} : { voters }),
     carriesPort: strategy.carriesPort === true,
     problems,

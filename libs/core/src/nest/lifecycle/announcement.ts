@@ -4,6 +4,7 @@ import type { NodeInfo } from '@nest-cluster/protocol';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { isExposed } from '../options/setting-file.js';
 import type { ClusterWarnings } from '../warnings/warnings.js';
+import { SettingReader } from '../../ports/setting-reader.js';
 
 /** Variables that name a file with a secret. */
 const SECRET_FILES = ['CLUSTER_SECRET_FILE', 'CLUSTER_TLS_KEY_FILE'];
@@ -17,7 +18,7 @@ export function announce(
 ): void {
   logger.log(`${self.name} is in cluster ${cluster} at ${self.address}; discovery by ${strategy}`);
   for (const variable of SECRET_FILES) {
-    const path = env[variable]?.trim() ?? '';
+    const path = new SettingReader(env).variable(variable) ?? '';
     if (isExposed(path))
       warnings.raise(
         'CLUSTER_SECRET_EXPOSED',

@@ -42,12 +42,14 @@ export class ApplicationParts {
   }
 
   async strategy(): Promise<LoadedStrategy> {
-    const { strategy: given, env, bind, discoveryTimeoutMs } = this.options;
+    const { strategy: given, env, bind, discoveryTimeoutMs, port, advertise, role } = this.options;
+    // These may be set in code, and a strategy sees only the environment.
+    const own = { CLUSTER_PORT: port?.toString(), CLUSTER_ADVERTISE: advertise, CLUSTER_ROLE: role };
     const strategy =
       typeof given === 'function'
         ? await this.moduleRef.create(given)
         : isDefinition(given)
-          ? given.create(env)
+          ? given.create({ ...env, ...own })
           : given;
     this.explorer.include(strategy);
     const facts = await readFacts(strategy, discoveryTimeoutMs, this.runtime);

@@ -4,6 +4,7 @@ import type { Environment } from '../../ports/cluster-strategy.js';
 import { isWildcard } from '../../ports/contact-point.js';
 import { applicationName, isTestRunner, type ProcessPlace } from './application-name.js';
 import { DEFAULTS } from './defaults.js';
+import { SettingReader } from '../../ports/setting-reader.js';
 
 /** Container bridges and interfaces, whose addresses are not reachable from other hosts. */
 const LOCAL_INTERFACES = /^(docker|br-|veth|virbr|cni|flannel|cali)/;
@@ -48,7 +49,7 @@ export function addressToAdvertise(bind: string): string | undefined {
  * container, where the process id is 1, keeps its name after a restart.
  */
 export function defaultNodeName(env: Environment): string {
-  const base = env.CLUSTER_NODE_BASENAME?.trim() || packageName(env);
+  const base = new SettingReader(env).variable('CLUSTER_NODE_BASENAME') || packageName(env);
   const process_ = process.pid === 1 ? '' : `-${process.pid}`;
   const which = namesGiven++ === 0 ? '' : `-${namesGiven}`;
   return `${base}${process_}${which}@${hostname()}`;

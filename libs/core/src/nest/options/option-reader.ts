@@ -5,11 +5,17 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import type { Environment, OptionProblem } from '../../ports/cluster-strategy.js';
 import { SettingReader, type Setting } from '../../ports/setting-reader.js';
-import { isRecord } from '../../ports/unknown-value.js';
+import { isRecord, isObject } from '../../ports/unknown-value.js';
 import { groupOf } from './option-group.js';
+import { didYouMean } from '../../ports/nearest-name.js';
+import { TextLogger } from '../text-logger.js';
+
+const HIDDEN = '(hidden)';
 
 export class OptionReader extends SettingReader {
   private readonly asked = new Set<string>();
+  /** The variables of all options that were read. */
+  readonly variables = new Set<string>();
 
   constructor(
     /** Options of a class may be getters. */
@@ -25,6 +31,7 @@ export class OptionReader extends SettingReader {
    */
   at(option: string, variable?: string): Setting {
     this.asked.add(option);
+    if (variable !== undefined) this.variables.add(variable);
     const [group = '', name] = option.split('.');
     const holder = groupOf(this.options, group);
     const value: unknown = name === undefined ? holder : isRecord(holder) ? holder[name] : undefined;
@@ -49,8 +56,9 @@ export class OptionReader extends SettingReader {
       const { given: value } = this.at(option);
       strangers.push({
         option,
-        value,
-        rule: `a known option; did you mean ${nearest(option, known)}?`,
+        // It may be a misspelt secret.
+        value: typeof value === 'string' || isObject(value) ? HIDDEN : value,
+        rule: `a known option${didYouMean(option, known)}`,
       });
     }
     return [...this.problems, ...strangers];
@@ -66,14 +74,19 @@ export function readSettings<Settings>(
   const settings = read(reader);
   const { problems } = reader;
   if (problems.length > 0) throw new ClusterError('CLUSTER_OPTIONS_INVALID', describeProblems(problems));
+  logNotes(reader.notes);
   return settings;
+}
+
+export function logNotes(notes: readonly string[]): void {
+  for (const note of notes) new TextLogger('Cluster').warn(`check the settings: ${note}`);
 }
 
 /** One message for all problems, each with option, value, rule and variable. Omits secrets. */
 export function describeProblems(problems: readonly OptionProblem[]): string {
   const lines = problems.map(({ option, value, rule, variable }) => {
     const shown =
-      /secret|certificates\.|password|token/i.test(option) && value !== undefined ? '(hidden)' : show(value);
+      /secret|certificates\.|password|token/i.test(option) && value !== undefined ? HIDDEN : show(value);
     return `  - ${option}: ${shown}, must be ${rule}${variable === undefined ? '' : ` (${variable})`}`;
   });
   const count = problems.length === 1 ? 'one option' : `${problems.length} options`;
@@ -84,27 +97,9 @@ function show(value: unknown): string {
   if (value === undefined) return 'not set';
   if (typeof value === 'number') return String(value);
   const text = typeof value === 'function' ? `function ${value.name}` : (jsonOf(value) ?? typeof value);
+  // A URL or an object with credentials, in the wrong setting.
+  if (/:(?!\/\/\*\*\*@).*@|\/\/(?!\*\*\*@).*@|(secret|passw|token)\w*\W*[:=]/i.test(text)) return HIDDEN;
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
-}
-
-function nearest(name: string, known: readonly string[]): string {
-  return known.reduce((best, candidate) =>
-    distance(name, candidate) < distance(name, best) ? candidate : best,
-  );
-}
-
-/** Number of edits between two names (Levenshtein, row by row). */
-function distance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let line = 1; line <= from.length; line++) {
-    const next = [line];
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = (row[column - 1] ?? 0) + Number(from[line - 1] !== to[column - 1]);
-      next.push(Math.min(replaced, (row[column] ?? 0) + 1, (next[column - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }
 
 /** Undefined for a value without JSON, such as a bigint or a circular object. */

@@ -4,10 +4,11 @@
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { LinkSecurity } from '../../planes/index.js';
-import type { Environment } from '../../ports/cluster-strategy.js';
 import type { Setting } from '../../ports/setting-reader.js';
 import type { OptionReader } from './option-reader.js';
 import { readSettingFile } from './setting-file.js';
+import { savedText } from '../../ports/saved-text.js';
+import { unquoted } from '../../ports/typed-value.js';
 
 type Certificates = Omit<Extract<LinkSecurity, { kind: 'certificates' }>, 'kind'>;
 
@@ -28,11 +29,11 @@ const isCertificates = (text: string): boolean => {
 const isKey = (text: string): boolean => attempt(() => createPrivateKey(text)) !== undefined;
 
 /** Undefined if none is given. Reports a problem if one is missing or broken. */
-export function readCertificates(reader: OptionReader, env: Environment): Certificates | undefined {
+export function readCertificates(reader: OptionReader): Certificates | undefined {
   const all = { ...reader.at('certificates'), given: undefined };
-  const ca = readPem(reader, env, 'ca');
-  const cert = readPem(reader, env, 'cert');
-  const key = readPem(reader, env, 'key');
+  const ca = readPem(reader, 'ca');
+  const cert = readPem(reader, 'cert');
+  const key = readPem(reader, 'key');
   if (ca === undefined && cert === undefined && key === undefined) return undefined;
   if (ca === undefined || cert === undefined || key === undefined) {
     reader.problem(
@@ -56,16 +57,34 @@ export function readCertificates(reader: OptionReader, env: Environment): Certif
   return { ca: ca.text, cert: cert.text, key: key.text };
 }
 
-function readPem(reader: OptionReader, env: Environment, name: keyof Certificates): Pem | undefined {
+function readPem(reader: OptionReader, name: keyof Certificates): Pem | undefined {
   const setting = reader.at(`certificates.${name}`);
   const variable = `CLUSTER_TLS_${name.toUpperCase()}_FILE`;
   const { given, option } = setting;
-  if (given !== undefined)
-    return { setting, text: typeof given === 'string' ? given : '', source: `the option ${option}` };
-  const text = readSettingFile(reader, { ...setting, variable }, env);
-  return text === undefined
-    ? undefined
-    : { setting: { ...setting, variable }, text, source: String(env[variable]).trim() };
+  reader.overrides({ ...setting, variable }, () => false);
+  if (given !== undefined) return { setting, text: pemOf(given), source: `the option ${option}` };
+  const bytes = readSettingFile(reader, { ...setting, variable });
+  return (
+    bytes && {
+      setting: { ...setting, variable },
+      text: pemOf(bytes),
+      source: String(reader.variable(variable)),
+    }
+  );
+}
+
+/** Restores the lines of each block. They get indented in YAML, and joined by spaces or `\n` in variables. */
+function pemOf(given: unknown): string {
+  const text = ArrayBuffer.isView(given)
+    ? savedText(given as Uint8Array)
+    : typeof given === 'string'
+      ? given
+      : '';
+  return unquoted(text.replace(/\\[rn]/g, '\n')).replace(
+    /[ \t]*(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,
+    (_, begin: string, body: string, end: string) =>
+      `${[begin, ...body.trim().split(/\s+/), end].join('\n')}\n`,
+  );
 }
 
 function check(

@@ -50,10 +50,11 @@ export function readLeadershipProvider(
 ): LeadershipProvider | undefined {
   const setting = reader.at('leadership.provider', 'CLUSTER_LEADERSHIP');
   // The compiler checks providers in code.
-  if (isObject(setting.given))
-    return setting.given instanceof RegisterLease
-      ? setting.given.copy(runtime && inBackground(runtime))
-      : (setting.given as LeadershipProvider);
+  if (isObject(setting.given)) {
+    const given = setting.given as LeadershipProvider;
+    reader.overrides(setting, (text) => `${text.toLowerCase()}-lease` === given.name);
+    return given instanceof RegisterLease ? given.copy(runtime && inBackground(runtime)) : given;
+  }
   const name = reader.choice<'quorum' | SystemName, 'quorum'>(setting, PROVIDERS, 'quorum');
   if (name === 'quorum') return undefined;
   const provider = madeFor(name, 'Lease', isProvider);

@@ -4,16 +4,15 @@
  */
 import { ClusterError } from '@nest-cluster/protocol';
 import type { LinkSecurity } from '../../planes/index.js';
-import type { Environment } from '../../ports/cluster-strategy.js';
 import { stretch } from '../../ports/secret.js';
 import type { OptionReader } from './option-reader.js';
 import { readCertificates } from './read-certificates.js';
 import { readSettingFile } from './setting-file.js';
 import { userKey } from './user-key.js';
+import { savedText, unicodeText } from '../../ports/saved-text.js';
+import { SECRET_BYTES_MIN, secretsIn, type SecretList } from './secret-list.js';
 
 const SECRETS_MAX = 8;
-/** Shorter secrets can be guessed despite slow key derivation. */
-const SECRET_BYTES_MIN = 16;
 
 /** Who may join the cluster (W2). */
 export type Admission =
@@ -49,9 +48,9 @@ export function protectLinks(
   return { security: given, admission: { type: 'host', problem: found.problem } };
 }
 
-export function readSecurity(reader: OptionReader, env: Environment): LinkSecurity {
-  const secrets = readSecrets(reader, env);
-  const certificates = readCertificates(reader, env);
+export function readSecurity(reader: OptionReader): LinkSecurity {
+  const secrets = readSecrets(reader);
+  const certificates = readCertificates(reader);
   if (certificates === undefined) return secrets.length > 0 ? { kind: 'psk', secrets } : { kind: 'plain' };
   if (secrets.length > 0)
     reader.problem(
@@ -61,39 +60,39 @@ export function readSecurity(reader: OptionReader, env: Environment): LinkSecuri
   return { kind: 'certificates', ...certificates };
 }
 
-function readSecrets(reader: OptionReader, env: Environment): readonly string[] {
+function readSecrets(reader: OptionReader): readonly string[] {
   const setting = reader.at('secret', 'CLUSTER_SECRET');
-  const isGiven = reader.given(setting) !== undefined;
-  const fromFile = isGiven
-    ? undefined
-    : readSettingFile(reader, { ...setting, variable: 'CLUSTER_SECRET_FILE' }, env);
-  const accept = (value: unknown): readonly string[] | undefined => {
-    const items: readonly unknown[] = Array.isArray(value) ? value : [value];
-    if (!items.every((item) => typeof item === 'string')) return undefined;
-    // An item with a comma would become two secrets.
-    if (Array.isArray(value) && items.some((item) => /[,\n]/u.test(item))) return undefined;
-    const secrets = items.flatMap((item) => item.split(/[,\n]/)).map((secret) => secret.trim());
-    const present = secrets.filter((secret) => secret !== '');
-    return present.length > 0 && present.length <= SECRETS_MAX ? present : undefined;
-  };
-  if (env['CLUSTER_SECRET']?.trim() && env['CLUSTER_SECRET_FILE']?.trim())
+  const inFile = { ...setting, variable: 'CLUSTER_SECRET_FILE' };
+  const inVariable = reader.raw('CLUSTER_SECRET') || undefined;
+  if (inVariable?.trim() && reader.variable(inFile.variable))
+    reader.problem(setting, 'in either CLUSTER_SECRET or CLUSTER_SECRET_FILE, not both');
+  reader.overrides(setting, () => String(setting.given).trim() === inVariable?.trim());
+  reader.overrides(inFile, () => false);
+  const given = setting.given ?? inVariable;
+  const bytes = given === undefined ? readSettingFile(reader, inFile) : undefined;
+  if (given === undefined && bytes === undefined) return [];
+  const { secrets, accepted, doubt } =
+    bytes === undefined ? listOf(given) : secretsIn(savedText(bytes), bytes.toString());
+  // A blank secret is a mistake, not a decision against one.
+  if (secrets.length === 0 || secrets.length > SECRETS_MAX)
     reader.problem(
-      { ...setting, given: undefined },
-      'in either CLUSTER_SECRET or CLUSTER_SECRET_FILE, not both',
+      bytes === undefined ? setting : inFile,
+      `a text that is not blank and not only a comment, or up to ${SECRETS_MAX} of them, separated by commas or line breaks; items of an array must contain neither`,
     );
-  // A blank variable is a mistake, not a decision against a secret.
-  if (
-    env['CLUSTER_SECRET'] !== undefined &&
-    env['CLUSTER_SECRET'] !== '' &&
-    env['CLUSTER_SECRET'].trim() === ''
+  if (bytes !== undefined && unicodeText(bytes) === undefined)
+    reader.note('the file in CLUSTER_SECRET_FILE is neither UTF-8 nor UTF-16, and is read as Latin-1');
+  if (doubt !== undefined) reader.note(doubt);
+  return accepted;
+}
+
+/** An item with a comma is refused: it may be a list from a variable. */
+function listOf(given: unknown): SecretList {
+  if (typeof given === 'string') return secretsIn(given);
+  const items: readonly unknown[] = Array.isArray(given) ? given : [];
+  const secrets = items.every(
+    (item): item is string => typeof item === 'string' && !/[,\n]/.test(item.trim()),
   )
-    reader.problem({ ...setting, given: undefined }, 'a text that is not blank');
-  const source =
-    fromFile === undefined ? setting : { option: 'secret', variable: 'CLUSTER_SECRET_FILE', given: fromFile };
-  return reader.read(
-    source,
-    `one to ${SECRETS_MAX} non-empty texts, separated by commas or line breaks; items of a list must contain neither`,
-    accept,
-    [],
-  );
+    ? items.map((item) => item.trim()).filter((item) => item !== '')
+    : [];
+  return { secrets, accepted: secrets };
 }

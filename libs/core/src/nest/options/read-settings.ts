@@ -9,6 +9,7 @@ import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import type { BusSettings, StoreLimits } from './cluster-options.js';
 import { DEFAULTS } from './defaults.js';
 import type { OptionReader } from './option-reader.js';
+import { jsonTextsOf } from '../../ports/typed-value.js';
 
 const VALUE_BYTES_MAX = 16 * 1_048_576;
 
@@ -75,12 +76,25 @@ export function readStore(reader: OptionReader): StoreLimits {
     writeTimeoutMs: whole('writeTimeoutMs', 10, 3_600_000),
     writesMax: whole('writesMax', 1, 10_000_000),
     clockIntervalMs: whole('clockIntervalMs', 20, 60_000),
-    conditional: reader.list(
-      reader.at('store.conditional', 'CLUSTER_STORE_CONDITIONAL'),
-      'a list of prefixes',
-      () => true,
-    ),
+    conditional: readPrefixes(reader),
   };
+}
+
+/** `seat:*` is how `keys()` and `subscribe()` write a prefix. */
+function readPrefixes(reader: OptionReader): readonly string[] {
+  const setting = reader.at('store.conditional', 'CLUSTER_STORE_CONDITIONAL');
+  const prefixes = reader
+    .list(setting, 'a list of prefixes', () => true)
+    .map((item) => item.replace(/\*+$/, ''));
+  const name = `${setting.option} (${setting.variable})`;
+  if (prefixes.some((prefix) => /[*|^,"']/.test(prefix)))
+    reader.note(
+      `${name} lists prefixes, not patterns: * | ^ and quotes or commas inside one match only themselves`,
+    );
+  const given = reader.given(setting);
+  if (typeof given === 'string' && jsonTextsOf(given) === undefined && /\w[ ;]+\w/.test(given))
+    reader.note(`${name} is split at spaces and semicolons; write ["a b:"] for a prefix that contains one`);
+  return prefixes;
 }
 
 export function readBus(reader: OptionReader): BusSettings {

@@ -14,7 +14,11 @@ const SYSTEMS_WITH_STORE = ['etcd', 'nats', 'postgres', 'redis'] as const satisf
 export function readStoreEngine(reader: OptionReader): StoreEngineSource | undefined {
   const setting = reader.at('store.engine', 'CLUSTER_STORE');
   // The compiler checks systems in code.
-  if (isObject(setting.given)) return setting.given as StoreEngineSource;
+  if (isObject(setting.given)) {
+    const given = setting.given as StoreEngineSource;
+    reader.overrides(setting, (text) => text.toLowerCase() === given.name);
+    return given;
+  }
   const name = reader.choice<'embedded' | (typeof SYSTEMS_WITH_STORE)[number], 'embedded'>(
     setting,
     ['embedded', ...SYSTEMS_WITH_STORE],

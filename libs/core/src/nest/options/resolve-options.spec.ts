@@ -196,7 +196,7 @@ describe('resolveOptions', () => {
   });
 
   it('rejects names that look like another one', () => {
-    for (const name of ['n1\u200b', 'n1 ', '\u202en1']) expect(problems({ name })).toHaveLength(1);
+    for (const name of ['n\u200b1', 'n 1', '\u202en1']) expect(problems({ name })).toHaveLength(1);
     for (const name of ['n1', 'bestellungen-ä@büro', '注文@東京']) expect(problems({ name })).toEqual([]);
   });
 

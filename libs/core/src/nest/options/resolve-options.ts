@@ -28,7 +28,9 @@ import { protectLinks, readSecurity, type Admission } from './read-security.js';
 import { givenOfLeadership, readLeadershipProvider } from './read-leadership-provider.js';
 import { checkStoreEngine, readStoreEngine } from './read-store-engine.js';
 import { readBus, readLeadership, readMembership, readStore, variableOf } from './read-settings.js';
-import { isDefinition, readStrategy } from './read-strategy.js';
+import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
+import { unusedVariables } from './variables.js';
+import { flagOf, numberOf, unquoted, choiceOf } from '../../ports/typed-value.js';
 
 type Decided =
   | 'cluster'
@@ -74,6 +76,8 @@ export interface ResolvedOptions extends Required<Pick<ClusterOptions, Decided>>
   readonly storeResolver: ResolverSource | undefined;
   /** Name of this node if neither an option nor the strategy sets one. Unique on this host. */
   readonly fallbackName: string;
+  /** Lines for the log about settings that have no effect, or that may be meant in another way. */
+  readonly notes: readonly string[];
   /** The environment that the variables were read from. */
   readonly env: Environment;
 }
@@ -85,8 +89,8 @@ export function readThread(reader: OptionReader): ResolvedOptions['thread'] {
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveOptions(given: ClusterOptions, env: Environment): ResolvedOptions {
   const reader = new OptionReader(given, env);
-  const strategy = readStrategy(reader);
-  const security = readSecurity(reader, env);
+  const strategy = readStrategy(reader, env);
+  const security = readSecurity(reader);
   const insecure = reader.flag(reader.at('insecure', 'CLUSTER_INSECURE'), DEFAULTS.insecure);
   const role = reader.choice(reader.at('role', 'CLUSTER_ROLE'), ['member', 'observer'], DEFAULTS.role);
   const port = (option: string, variable: string) =>
@@ -107,6 +111,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
     security,
     insecure,
     env,
+    notes: [],
     fallbackName: defaultNodeName(env),
     cluster: reader.text(reader.at('cluster', 'CLUSTER_NAME'), NAME_RULE, isName, defaultClusterName(env)),
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
@@ -154,12 +159,29 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
   checkRelations(reader, settings);
   reader.at('imports');
   const problems = [...reader.allProblems(), ...(isDefinition(strategy) ? strategy.problems(env) : [])];
-  if (problems.length > 0) throw new ClusterError('CLUSTER_OPTIONS_INVALID', describeProblems(problems));
-  const resolved = { ...settings, ...protectLinks(security, settings.cluster, insecure) };
+  const notes = notesOf(reader, settings);
+  // A misspelt variable is often the cause of a missing one.
+  if (problems.length > 0)
+    throw new ClusterError('CLUSTER_OPTIONS_INVALID', [describeProblems(problems), ...notes].join('\n'));
+  const resolved = { ...settings, notes, ...protectLinks(security, settings.cluster, insecure) };
   // Hides secrets from logs and JSON.
   for (const secret of ['security', 'env'] as const)
     Object.defineProperty(resolved, secret, { enumerable: false });
   return resolved;
+}
+
+function notesOf(reader: OptionReader, settings: Omit<ResolvedOptions, 'admission'>): readonly string[] {
+  const { strategy, leadershipProvider, storeEngine, env, insecure, security, name } = settings;
+  if (insecure && security.kind !== 'plain')
+    reader.note('insecure (CLUSTER_INSECURE) has no effect: there is a secret or a certificate');
+  if (name !== undefined && reader.variable('CLUSTER_NODE_BASENAME'))
+    reader.note('CLUSTER_NODE_BASENAME has no effect: name (CLUSTER_NODE_NAME) is set');
+  const parts = [...partsOf(strategy), leadershipProvider?.name ?? '', storeEngine?.name ?? ''];
+  return [
+    ...reader.notes,
+    ...(isDefinition(strategy) ? (strategy.notes?.(env) ?? []) : []),
+    ...unusedVariables(env, [...reader.variables], parts),
+  ];
 }
 
 function checkRelations(reader: OptionReader, settings: Omit<ResolvedOptions, 'admission'>): void {
@@ -194,7 +216,13 @@ function readBind(reader: OptionReader, security: LinkSecurity, insecure: boolea
   const isSecured = security.kind !== 'plain';
   const setting = reader.at('bind', 'CLUSTER_BIND');
   const fallback = isSecured ? everyAddress() : '127.0.0.1';
-  const bind = reader.text(setting, 'a host name or an address', isHost, fallback);
+  const hostOf = (value: unknown): string | undefined =>
+    [
+      unquoted(String(value))
+        .replace(/^\[(.*)\]$/, '$1')
+        .replace(/^localhost$/i, 'localhost'),
+    ].find((host) => typeof value === 'string' && isHost(host));
+  const bind = reader.read(setting, 'a host name or an address', hostOf, fallback);
   if (!isSecured && !insecure && !isLoopback(bind)) {
     reader.problem(
       setting,
@@ -214,9 +242,10 @@ function readAdvertise(reader: OptionReader): string | undefined {
 
 function readWaitForQuorum(reader: OptionReader): number | boolean | 'leader' {
   const accept = (value: unknown): number | boolean | 'leader' | undefined => {
-    if (typeof value === 'boolean' || value === 'leader') return value;
-    if (value === 'true' || value === 'false') return value === 'true';
-    const ms = typeof value === 'string' || typeof value === 'number' ? Number(value) : NaN;
+    // As texts, 0 and 1 are flags: no quorum forms within a millisecond.
+    const flag = typeof value === 'number' ? undefined : (flagOf(value) ?? choiceOf(value, ['leader']));
+    if (flag !== undefined) return flag;
+    const ms = numberOf(value, 'milliseconds') ?? NaN;
     return Number.isInteger(ms) && ms >= 0 && ms <= TIMER_MAX_MS ? ms : undefined;
   };
   const setting = reader.at('waitForQuorum', 'CLUSTER_WAIT_FOR_QUORUM');

@@ -1,22 +1,22 @@
 /** Files that contain the value of a setting, such as a secret. Variables name them. */
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
-import type { Environment } from '../../ports/cluster-strategy.js';
 import type { Setting } from '../../ports/setting-reader.js';
-import { codeOf, messageOf } from '../../ports/unknown-value.js';
+import { codeOf } from '../../ports/unknown-value.js';
 import type { OptionReader } from './option-reader.js';
 
 /** Undefined if the variable is not set, or if the file cannot be read, which is reported. */
 export function readSettingFile(
   reader: OptionReader,
   { option, variable = '' }: Setting,
-  env: Environment,
-): string | undefined {
-  const path = env[variable]?.trim();
-  if (path === undefined || path === '') return undefined;
+): Buffer | undefined {
+  const path = reader.variable(variable);
+  if (path === undefined) return undefined;
   try {
-    return readFileSync(path, 'utf8');
+    return readFileSync(path);
   } catch (error) {
-    reader.problem({ option, variable, given: path }, `in a readable file: ${messageOf(error)}`);
+    // The variable may contain the secret itself by mistake.
+    const shown = /^(?:[.~]*|[a-z]:)[/\\][\w./\\ -]*$/i.test(path) ? path : 'the path in the variable';
+    reader.problem({ option, variable, given: path }, `in a readable file: ${codeOf(error)} for ${shown}`);
     return undefined;
   }
 }

@@ -33,6 +33,7 @@ export function combine(
   return {
     name: nameOf(strategies),
     problems: (env) => strategies.flatMap((each) => ('problems' in each ? each.problems(env) : [])),
+    notes: (env) => strategies.flatMap((each) => ('problems' in each ? (each.notes?.(env) ?? []) : [])),
     create: (env) => new CombinedStrategy(created(env)),
   };
 }

@@ -182,6 +182,7 @@ function shortest(records: readonly Located[]): number {
 }
 
 function readSettings(reader: SettingReader, options: DnsOptions): Settings {
+  reader.expect('dns', options);
   const setting = (name: keyof DnsOptions, variable: string) => ({
     option: `dns.${name}`,
     variable,

@@ -135,6 +135,7 @@ function describe(error: unknown): string {
 }
 
 function readSettings(reader: SettingReader, options: EpmdOptions): Settings {
+  reader.expect('epmd', options);
   const setting = { option: 'epmd.hosts', variable: 'CLUSTER_EPMD_HOSTS', given: options.hosts };
   const rule = 'comma-separated hosts, or the names of all nodes as name@host';
   const items = reader.list(setting, rule, (item) => !item.startsWith('@') && isHost(hostOf(item)));

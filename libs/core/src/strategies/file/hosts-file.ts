@@ -12,10 +12,12 @@ import type {
   StrategyContext,
   StrategyDefinition,
 } from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, parseContactPoint } from '../../ports/contact-point.js';
+import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../ports/contact-point.js';
 import { defineStrategy } from '../../ports/define-strategy.js';
 import type { SettingReader } from '../../ports/setting-reader.js';
 import { isRecord, messageOf } from '../../ports/unknown-value.js';
+import { savedText } from '../../ports/saved-text.js';
+import { itemsOf } from '../../ports/typed-value.js';
 
 /** Options of `hostsFile()`. An option overrides its variable. */
 export interface HostsFileOptions {
@@ -50,7 +52,7 @@ class HostsFileStrategy implements ClusterStrategy {
   }
 
   async discover(signal: AbortSignal): Promise<readonly ContactPoint[]> {
-    const text = await readFile(this.path, { encoding: 'utf8', signal });
+    const text = savedText(await readFile(this.path, { signal }));
     return entriesOf(text, this.path).map((entry) => {
       const found = typeof entry === 'string' ? parseContactPoint(entry, this.ownPort) : undefined;
       if (found === undefined)
@@ -61,18 +63,17 @@ class HostsFileStrategy implements ClusterStrategy {
 }
 
 function entriesOf(text: string, path: string): readonly unknown[] {
-  if (JSON_ARRAY.test(text)) return parsed(text, path).flatMap(targetsOf);
-  const entries = text
-    .replace(/#.*/g, '')
-    .split(/[\s,]+/)
-    .filter((entry) => entry !== '');
+  const content = text.replace(/^[ \t]*(?:#|\/\/|;|---).*/gm, '');
+  if (JSON_ARRAY.test(content)) return parsed(content, path).flatMap(targetsOf);
+  // `.hosts.erlang` has a full stop after each quoted host.
+  const entries = addressesIn(itemsOf(content.replace(/#.*|\s\/\/.*|(?<=')\.[ \t]*$/gm, '')));
   if (entries.length === 0) throw new Error(`${path} lists no address`);
   return entries;
 }
 
 function parsed(text: string, path: string): readonly unknown[] {
   try {
-    return JSON.parse(text) as readonly unknown[];
+    return JSON.parse(text.replace(/,(?=\s*[\]}])/g, '')) as readonly unknown[];
   } catch (error) {
     throw new Error(`${path} is not valid JSON: ${messageOf(error)}`, { cause: error });
   }
@@ -82,8 +83,9 @@ function targetsOf(item: unknown): unknown {
   return isRecord(item) ? item['targets'] : item;
 }
 
-function readSettings(reader: SettingReader, { path }: HostsFileOptions): string {
-  const setting = { option: 'file.path', variable: 'CLUSTER_HOSTS_FILE', given: path };
+function readSettings(reader: SettingReader, options: HostsFileOptions): string {
+  reader.expect('file', options);
+  const setting = { option: 'file.path', variable: 'CLUSTER_HOSTS_FILE', given: options.path };
   const rule = 'the path of a file with the addresses of the nodes';
   reader.require(setting, rule);
   return reader.text(setting, rule, (text) => text !== '', '');

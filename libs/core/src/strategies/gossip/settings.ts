@@ -37,6 +37,7 @@ const setting = (name: keyof GossipOptions, suffix: string, given: unknown) => (
 });
 
 export function readGossipSettings(reader: SettingReader, options: GossipOptions): GossipSettings {
+  reader.expect('gossip', options);
   return {
     port: reader.port(setting('port', 'PORT', options.port), 45_892),
     multicastAddress: reader.text(

@@ -100,6 +100,7 @@ class StatefulSetStrategy implements ClusterStrategy {
 }
 
 function readSettings(reader: SettingReader, options: StatefulSetOptions, env: Environment): Settings {
+  reader.expect('statefulSet', options);
   const setting = (name: keyof StatefulSetOptions, variable?: string) => ({
     option: `statefulSet.${name}`,
     given: options[name],

@@ -14,9 +14,10 @@ import type {
   StrategyContext,
   StrategyDefinition,
 } from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, parseContactPoint } from '../../ports/contact-point.js';
+import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../ports/contact-point.js';
 import { defineStrategy } from '../../ports/define-strategy.js';
 import type { SettingReader } from '../../ports/setting-reader.js';
+import { choiceOf, numberOf } from '../../ports/typed-value.js';
 
 /**
  * Timeout of name resolution, in milliseconds. Names without an address by then do not belong to this
@@ -27,8 +28,8 @@ const LOOK_UP_MS = 2_000;
 /** Options of `staticHosts()`. An option overrides its variable, and a variable overrides the default. */
 export interface StaticHostsOptions {
   /**
-   * `host:port` of every node, as an array or comma-separated; default port 45893. `CLUSTER_HOSTS`, no
-   * default.
+   * `host:port` of every node, as an array or comma-separated; if no entry has a port, all have that of this
+   * node. `CLUSTER_HOSTS`, no default.
    */
   readonly hosts?: string | readonly string[];
 }
@@ -38,25 +39,35 @@ export function staticHosts(options: StaticHostsOptions = {}): StrategyDefinitio
   return defineStrategy(
     'static',
     (reader) => readSettings(reader, options),
-    (hosts, env) => new StaticStrategy(hosts, Number(env['CLUSTER_PORT'])),
+    (settings) => new StaticStrategy(settings),
   );
+}
+
+interface Settings {
+  readonly entries: readonly string[];
+  /** The port at which others reach this node, if it is set. */
+  readonly port: number | undefined;
+  readonly advertised: string | undefined;
+  /** The port of entries without one, if this node is in the list. */
+  readonly commonPort: number;
 }
 
 class StaticStrategy implements ClusterStrategy {
   readonly name = 'static';
+  private hosts: readonly ContactPoint[];
 
-  constructor(
-    private readonly hosts: readonly ContactPoint[],
-    /** NaN if it is not set. */
-    private readonly port: number,
-  ) {}
+  constructor(private readonly settings: Settings) {
+    this.hosts = pointsOf(settings.entries, settings.commonPort);
+  }
 
   start(context: StrategyContext): void {
     const { self } = context;
     const own = contactPoint(self.host, self.port);
     if (this.hosts.includes(own) || this.hosts.includes(self.name)) return;
+    const sameHost = this.hosts.find((point) => parseContactPoint(point)?.host === self.host);
+    const advice = sameHost === undefined ? '' : `, or correct the port: the list has ${sameHost}`;
     context.note?.(
-      `${own} is not in CLUSTER_HOSTS, so this node has no vote: set CLUSTER_ADVERTISE to its entry in the list`,
+      `${own} is not in CLUSTER_HOSTS, so this node has no vote: set CLUSTER_ADVERTISE to its entry in the list${advice}`,
     );
   }
 
@@ -74,9 +85,12 @@ class StaticStrategy implements ClusterStrategy {
    */
   async identity(): Promise<Identity> {
     const points = this.hosts.flatMap((text) => parseContactPoint(text) ?? []);
-    const withPort = points.filter(({ port }) => port === this.port);
+    const withPort = points.filter(({ port }) => port === this.settings.port);
     const hosts = [...new Set((withPort.length > 0 ? withPort : points).map(({ host }) => host))];
     const host = hosts.find((name) => name === hostname().toLowerCase()) ?? (await ownAmong(hosts));
+    const { entries, advertised = '' } = this.settings;
+    // The port of a node outside the list says nothing about the others.
+    if (host === undefined && !hosts.includes(advertised)) this.hosts = pointsOf(entries, CONTROL_PORT);
     return host === undefined ? {} : { host };
   }
 }
@@ -99,14 +113,23 @@ async function ownAmong(hosts: readonly string[]): Promise<string | undefined> {
   return hosts[answers.indexOf(true)];
 }
 
-function readSettings(reader: SettingReader, options: StaticHostsOptions): readonly ContactPoint[] {
+function readSettings(reader: SettingReader, options: StaticHostsOptions): Settings {
+  reader.expect('static', options);
   const setting = { option: 'static.hosts', variable: 'CLUSTER_HOSTS', given: options.hosts };
   const rule = 'comma-separated addresses of all nodes, each host:port';
-  const texts = reader.list(setting, rule, (item) => parseContactPoint(item, CONTROL_PORT) !== undefined);
-  if (texts.length === 0 && reader.problems.length === 0) reader.problem(setting, rule);
-  const points = texts.flatMap((text) => {
-    const parsed = parseContactPoint(text, CONTROL_PORT);
-    return parsed ? [contactPoint(parsed.host, parsed.port)] : [];
-  });
-  return [...new Set(points)];
+  const entries = addressesIn(reader.list(setting, rule, () => true));
+  if (entries.length === 0 || !entries.every((entry) => parseContactPoint(entry, CONTROL_PORT)))
+    reader.problem(setting, rule);
+  const bound = numberOf(reader.variable('CLUSTER_PORT')) || undefined;
+  const advertised = parseContactPoint(reader.variable('CLUSTER_ADVERTISE') ?? '', bound ?? CONTROL_PORT);
+  const port = advertised?.port ?? bound;
+  const isObserver = choiceOf(reader.variable('CLUSTER_ROLE'), ['observer']) !== undefined;
+  const isShared = !isObserver && entries.every((entry) => parseContactPoint(entry) === undefined);
+  const commonPort = (isShared ? port : undefined) ?? CONTROL_PORT;
+  return { entries, port, advertised: advertised?.host.toLowerCase(), commonPort };
+}
+
+function pointsOf(entries: readonly string[], defaultPort: number): readonly ContactPoint[] {
+  const parsed = entries.flatMap((entry) => parseContactPoint(entry, defaultPort) ?? []);
+  return [...new Set(parsed.map(({ host, port }) => contactPoint(host, port)))];
 }

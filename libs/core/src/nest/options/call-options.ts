@@ -1,0 +1,49 @@
+/** Reads the options of calls, decorators and adapters in the same way as those of the module. */
+import { ClusterError } from '@nest-cluster/protocol';
+import { didYouMean } from '../../ports/nearest-name.js';
+import { flagOf } from '../../ports/typed-value.js';
+import { isRecord } from '../../ports/unknown-value.js';
+import { TextLogger } from '../text-logger.js';
+
+/** Maximum number of different lines, because options may be built from the input of clients. */
+const LINES_MAX = 1_000;
+
+const logger = new TextLogger('Cluster');
+const logged = new Set<string>();
+
+/** Logs each unknown option of a call once. It is no error: programs pass objects with further fields. */
+export function noteUnknown(call: string, options: unknown, known: readonly string[]): void {
+  if (options === undefined || options === null) return;
+  if (!isRecord(options)) {
+    if (isNew(call))
+      logger.warn(`the options of ${call} have no effect: pass an object with ${known.join(', ')}`);
+    return;
+  }
+  for (const name in options)
+    if (!known.includes(name) && options[name] !== undefined && isNew(`${call} ${name}`))
+      logger.warn(`${name} has no effect: it is not an option of ${call}${didYouMean(name, known)}`);
+}
+
+/** The text `'false'` is false. Throws `CLUSTER_OPTIONS_INVALID` for what is neither true nor false. */
+export function flagOption(name: string, value: unknown, fallback: boolean): boolean {
+  const flag = isUnset(value) ? fallback : flagOf(value);
+  if (flag === undefined) throw invalidOption(name, value, 'true or false');
+  return flag;
+}
+
+/** Configuration gives null or an empty text for a missing value. */
+export function isUnset(value: unknown): boolean {
+  return value === undefined || value === null || value === '';
+}
+
+/** The error for an option of a call. */
+export function invalidOption(name: string, value: unknown, rule: string): ClusterError {
+  const shown = typeof value === 'string' ? `the text '${value}'` : String(value);
+  return new ClusterError('CLUSTER_OPTIONS_INVALID', `${name} is ${shown}; it must be ${rule}`);
+}
+
+function isNew(line: string): boolean {
+  if (logged.has(line) || logged.size >= LINES_MAX) return false;
+  logged.add(line);
+  return true;
+}

@@ -1,0 +1,199 @@
+/** Settings as people type and save them. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CA, NODE } from '../../ports/certificates.fixture.js';
+import type { Environment } from '../../ports/cluster-strategy.js';
+import { savedText } from '../../ports/saved-text.js';
+import { gossip, hostsFile, staticHosts } from '../../strategies/index.js';
+import type { ClusterOptions } from './cluster-options.js';
+import { resolveOptions } from './resolve-options.js';
+import { secretsIn } from './secret-list.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'settings-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function saved(name: string, content: string | Buffer): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+const FORMS: readonly [string, (text: string) => Buffer][] = [
+  ['UTF-8', (text) => Buffer.from(text)],
+  ['UTF-8 with a mark and CRLF', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
+  ['CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
+  ['UTF-16', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+  ['UTF-16 BE without a mark', (text) => Buffer.from(text, 'utf16le').swap16()],
+  ['indented Latin-1', (text) => Buffer.from(text.replace(/^/gm, '  '), 'latin1')],
+];
+const [NEW, OLD, KEY] = ['k3J9xTq7Lm2Vw8Zr5Hn1', 'Bc6Yd4Fg0PsQ8uE2iA7o', 'ab'.repeat(32)];
+const notesOf = (env: Environment, options: ClusterOptions = {}) => resolveOptions(options, env).notes;
+
+describe.each(FORMS)('a file in %s', (_form, save) => {
+  it('admits only what contains a whole secret', () => {
+    const bytes = save(
+      `# clé of the shop, rotated every year\n${NEW} # since May, for one year\n\n#retired-secret-0123456789\n"${OLD}"\n`,
+    );
+    const { secrets, accepted } = secretsIn(savedText(bytes), bytes.toString());
+    expect(secrets).toEqual([NEW, OLD]);
+    for (const text of accepted) expect(text.replaceAll('\0', '')).toMatch(new RegExp(`${NEW}|${OLD}`));
+  });
+
+  it('sends with the key that a node of version 0.1 derives from it', () => {
+    const bytes = save(`${NEW}\n`);
+    expect(secretsIn(savedText(bytes), bytes.toString()).accepted[0]).toBe(
+      bytes.toString().split('\n')[0]?.trim(),
+    );
+  });
+
+  it.each([
+    '# é\na:1\nb:2 # last\n',
+    '["a:1",\n"b:2",]',
+    '- a:1\n- "b:2"\n',
+    'a 1\nb\t2\n',
+    'a:1; b : 2',
+    "'a:1'.\n'b:2'.\n",
+  ])('lists hosts as %j', async (text) => {
+    const strategy = hostsFile({ path: saved('hosts', save(text)) }).create({});
+    expect(await strategy.discover(new AbortController().signal)).toEqual(['a:1', 'b:2']);
+  });
+
+  it('has certificates', () => {
+    const env = {
+      CLUSTER_TLS_CA_FILE: `"${saved('ca', save(CA))}"`,
+      CLUSTER_TLS_CERT_FILE: saved('cert', save(NODE.cert)),
+      CLUSTER_TLS_KEY_FILE: saved('key', save(NODE.key)),
+    };
+    expect(resolveOptions({}, env).security).toEqual({ kind: 'certificates', ca: CA, ...NODE });
+  });
+});
+
+describe('secrets', () => {
+  it.each([
+    [`${NEW},${OLD}`, [NEW, OLD], false],
+    [`"${NEW}, ${OLD}"`, [NEW, OLD], false],
+    [`["${NEW},7"]`, [`${NEW},7`], false],
+    [`#${NEW}`, [`#${NEW}`], false],
+    ['my # long passphrase', ['my # long passphrase'], false],
+    [`-----BEGIN PRIVATE KEY-----\n${NEW}\n-----END PRIVATE KEY-----`, [NEW], false],
+    [`${NEW},7`, [NEW], true],
+    [`7,${KEY}`, [KEY], true],
+    [`${NEW}\nQ==`, [NEW], true],
+    [`hunter2,${KEY}`, ['hunter2', KEY], true],
+  ])('in %j are %j', (text, secrets, isDoubtful) => {
+    const list = secretsIn(text);
+    expect([list.secrets, list.doubt !== undefined]).toEqual([secrets, isDoubtful]);
+    expect(list.accepted.filter((one) => !secrets.some((secret) => one.includes(secret)))).toEqual([]);
+  });
+
+  it('are missing in a file with only a comment', () => {
+    expect(() => notesOf({ CLUSTER_SECRET_FILE: saved('secret', '# put it here\n') })).toThrow(
+      'only a comment',
+    );
+  });
+
+  it.each([
+    [{ secert: NEW }, {}],
+    [{ tls: { key: NEW } }, {}],
+    [{}, { CLUSTER_SECRET_FILE: NEW }],
+    [{}, { CLUSTER_STORE: `redis://user:${NEW}@host` }],
+  ])('stay out of the error for %j and %j', (options, env) => {
+    const read = () => notesOf(env, options as ClusterOptions);
+    expect(read).toThrow('cannot be used');
+    expect(read).not.toThrow(NEW);
+  });
+});
+
+describe('a variable', () => {
+  it.each<[string, string[], object]>([
+    [
+      'LEASE_MS',
+      ['2s', '"2000"', '2 000', '2_000 ms', '2e+03', '2000 # slow\r', '2.0 Sec'],
+      { leadership: { leaseMs: 2_000 } },
+    ],
+    ['STORE_MAX_VALUE_BYTES', ['2Mi', '2 MiB', '2,097,152'], { store: { maxValueBytes: 2 ** 21 } }],
+    ['MINORITY', ['Read_Only', "'readonly'"], { minority: 'read-only' }],
+    ['WAIT_FOR_QUORUM', ['True', 'yes', '1', 'ON'], { waitForQuorum: true }],
+    ['WAIT_FOR_QUORUM', ['0', 'No', '""'], { waitForQuorum: false }],
+    ['BIND', ['[::1]'], { bind: '::1' }],
+    ['STRATEGY', ['Gossip; EPMD'], { strategy: { name: 'gossip-epmd' } }],
+    [
+      'STORE_CONDITIONAL',
+      ['a:*,b:*', 'a: b:', 'a:;b:', '["a:","b:"]', '"a:,b:"', '[a:, b:]'],
+      { store: { conditional: ['a:', 'b:'] } },
+    ],
+  ])('CLUSTER_%s may be typed as %j', (name, texts, expected) => {
+    for (const text of texts)
+      expect(resolveOptions({}, { [`CLUSTER_${name}`]: text })).toMatchObject({ ...expected, notes: [] });
+  });
+
+  it.each(['1.500', '1,500'])('is refused as the ambiguous %s', (CLUSTER_LEASE_MS) => {
+    expect(() => notesOf({ CLUSTER_LEASE_MS })).toThrow('ambiguous');
+  });
+
+  it('may follow a byte order mark', () => {
+    expect(resolveOptions({}, { '\ufeffCLUSTER_SIZE': '3' })).toMatchObject({ size: 3, notes: [] });
+  });
+
+  it.each<[Environment, ClusterOptions, RegExp]>([
+    [{ CLUSTER_SZIE: '3' }, {}, /^CLUSTER_SZIE .* mean CLUSTER_SIZE\?/],
+    [{ cluster_size: '3' }, {}, /mean CLUSTER_SIZE\?/],
+    [{ CLUSTER_STORE_ENGINE: 'redis' }, {}, /mean CLUSTER_STORE\?/],
+    [{ LIBCLUSTER_KUBERNETES_SELECTOR: 'a=b' }, {}, /mean CLUSTER_KUBERNETES_SELECTOR\?/],
+    [{ ERLANG_COOKIE: NEW }, {}, /CLUSTER_SECRET$/],
+    [{ CLUSTER_REDIS_URL: 'redis://a' }, {}, /it is for redis/],
+    [{ CLUSTER_SIZE: '1' }, { size: 3 }, /^CLUSTER_SIZE .* in code/],
+    [{ CLUSTER_STRATEGY: 'dns' }, { strategy: gossip() }, /^CLUSTER_STRATEGY .* in code/],
+    [{ CLUSTER_NAME: '"shop"' }, {}, /quotes/],
+    [{}, { strategy: gossip({ prot: 1 } as object) }, /mean gossip.port\?/],
+  ])('in %j is noted once', (env, options, note) => {
+    expect(notesOf(env, options)).toEqual([expect.stringMatching(note)]);
+  });
+
+  it('is not noted if Kubernetes set it, or if code has the same value', () => {
+    const links = {
+      CLUSTER_API_PORT: 'tcp://10.0.0.1:80',
+      CLUSTER_SERVICE_HOST: '10.0.0.1',
+      CLUSTER_PORT_80_TCP_PROTO: 'tcp',
+    };
+    expect(notesOf({ ...links, CLUSTER_SIZE: '3' }, { size: 3 })).toEqual([]);
+  });
+
+  it('is known if the settings of any package name it', () => {
+    const libs = join(__dirname, '../../../..');
+    const names = readdirSync(libs)
+      .flatMap((lib) =>
+        readdirSync(join(libs, lib, 'src'), { recursive: true }).map((file) =>
+          join(libs, lib, 'src', String(file)),
+        ),
+      )
+      .filter((path) => /(?<!read-)settings\.ts$/.test(path))
+      .flatMap((path) => readFileSync(path, 'utf8').match(/CLUSTER_(?!OPTIONS)\w+[A-Z]\b/g) ?? []);
+    expect(names.length).toBeGreaterThan(30);
+    const notes = notesOf(Object.fromEntries(names.map((name) => [name, 'x'])), {
+      strategy: staticHosts({ hosts: 'a' }),
+    });
+    expect(notes.filter((note) => note.includes('unknown'))).toEqual([]);
+  });
+
+  it.each<[Environment, string]>([
+    [{ CLUSTER_HOSTS: 'a,b' }, 'static'],
+    [{ CLUSTER_HOSTS: 'a,b', CLUSTER_GOSSIP_TTL: '2' }, 'static-gossip'],
+    [{ CLUSTER_SIZE: '3', CLUSTER_NAMESPACE: 'a', CLUSTER_SERVICE: 'b' }, 'statefulset'],
+    [{ CLUSTER_SERVICE: 'b' }, 'gossip'],
+  ])('in %j selects %s', (env, name) => {
+    const { strategy, notes } = resolveOptions({}, env);
+    expect([strategy.name, notes.length > 0]).toEqual([name, name === 'gossip']);
+  });
+
+  it.each<[Environment, string[]]>([
+    [{ CLUSTER_HOSTS: '127.0.0.1 127.0.0.2' }, ['127.0.0.1:7000', '127.0.0.2:7000']],
+    [{ CLUSTER_HOSTS: '127.0.0.1,127.0.0.1:7000' }, ['127.0.0.1:45893', '127.0.0.1:7000']],
+    [{ CLUSTER_HOSTS: '127.0.0.1', CLUSTER_ROLE: 'observer' }, ['127.0.0.1:45893']],
+    [{ CLUSTER_HOSTS: '192.0.2.1' }, ['192.0.2.1:45893']],
+  ])('CLUSTER_PORT=7000 and %j give the voters %j', async (env, voters) => {
+    const strategy = staticHosts().create({ ...env, CLUSTER_PORT: '7000' });
+    await strategy.identity?.();
+    expect(strategy.voters?.()).toEqual(voters);
+  });
+});
