@@ -7,6 +7,7 @@ import type { RegisterContext } from './context.js';
 import type { RegisterOperation, RegisterOutcome } from './message.js';
 import { NO_LEADER } from './operations.js';
 import type { Asked } from './waiters.js';
+import { isCrowded } from './room.js';
 
 interface Call {
   readonly id: number;
@@ -43,7 +44,7 @@ export class Calls {
 
   add(id: number, operation: RegisterOperation, timeoutMs: number): void {
     const { now, config } = this.context;
-    if (this.pending.size >= config.options.callsMax)
+    if (isCrowded(operation.key, this.pending.size, config.options.callsMax))
       return this.context.emit({ type: 'answered', id, outcome: { type: 'refused', reason: 'full' } });
     const waitsUntil = now.mono + (operation.type === 'write' ? operation.waitMs : 0);
     const call: Call = { id, operation, until: now.mono + timeoutMs, waitsUntil, sentTo: undefined };

@@ -11,6 +11,11 @@ interface Expiry {
   readonly revision: number;
 }
 
+/** After a change of the leader, many registers expire at the same time. Their deletions must fit in a turn and in a message. */
+const EXPIRED_PER_TICK = 1_024;
+/** Minimum number of outdated times for a sweep. */
+const STALE_MIN = 1_024;
+
 export class Expiries {
   private heap: Expiry[] = [];
   /** Monotonic times until which registers were renewed. */
@@ -33,14 +38,27 @@ export class Expiries {
     this.renewed.delete(key);
   }
 
-  /** Keys that have expired. */
+  /** Drops the times of replaced writes. With a long time to live, they would pile up without a limit. */
+  sweep(registers: ReadonlyMap<string, Register>): void {
+    if (this.heap.length <= 2 * registers.size + STALE_MIN) return;
+    const all = this.heap;
+    this.heap = [];
+    for (const expiry of all)
+      if (registers.get(expiry.key)?.revision === expiry.revision) addTo(this.heap, expiry);
+  }
+
+  /** The next keys that have expired. */
   *take(registers: ReadonlyMap<string, Register>, mono: number): IterableIterator<string> {
-    while (this.next <= mono) {
+    let left = EXPIRED_PER_TICK;
+    while (left > 0 && this.next <= mono) {
       const expiry = takeEarliest(this.heap);
       if (expiry === undefined || registers.get(expiry.key)?.revision !== expiry.revision) continue;
       const until = this.renewed.get(expiry.key) ?? 0;
       if (until > mono) addTo(this.heap, { ...expiry, at: until });
-      else yield expiry.key;
+      else {
+        left--;
+        yield expiry.key;
+      }
     }
   }
 }

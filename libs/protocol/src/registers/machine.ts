@@ -18,9 +18,9 @@ import type {
 
 /** Limits and intervals of the registers. */
 export interface RegisterOptions {
-  /** Maximum number of registers. */
+  /** Maximum number of registers of each kind. */
   readonly registersMax: number;
-  /** Maximum size of all keys and values, in bytes. */
+  /** Maximum size of all keys and values, in bytes. Locks, elections and jobs have a reserve beyond it. */
   readonly bytesMax: number;
   /** Maximum number of operations that wait at one node. Further ones are refused. */
   readonly callsMax: number;

@@ -8,6 +8,7 @@ import { Expiries } from './expiries.js';
 import type { Condition, Register, RegisterChange, RegisterOutcome } from './message.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
+import { FILL_MAX, isCrowded, kindOf } from './room.js';
 
 interface Answer {
   readonly from: Incarnation;
@@ -47,7 +48,8 @@ export class Operations {
     const { operation } = asked;
     const { table, now, config } = this.context;
     const register = table.all.get(operation.key);
-    if (this.answers.size >= config.options.callsMax) return this.answer(asked.from, asked.id, FULL);
+    if (isCrowded(operation.key, this.answers.size, config.options.callsMax))
+      return this.answer(asked.from, asked.id, FULL);
     switch (operation.type) {
       case 'read':
         return this.conclude(asked, 'done', register);
@@ -66,7 +68,8 @@ export class Operations {
         if (isMet(operation.condition, register)) return this.write(asked as Asked<WriteOperation>);
         const waits = operation.condition.type === 'absent' && operation.waitMs > 0;
         if (!waits) return this.conclude(asked, 'conflict', register);
-        if (this.waiters.size >= config.options.callsMax) return this.answer(asked.from, asked.id, FULL);
+        if (isCrowded(operation.key, this.waiters.size, config.options.callsMax))
+          return this.answer(asked.from, asked.id, FULL);
         const { from, id } = asked;
         this.waiters.add({ from, id, operation, at: now.mono + operation.waitMs });
       }
@@ -108,10 +111,15 @@ export class Operations {
     const isNew = !table.all.has(key);
     const register: Register = { value, ttlMs, revision: (table.position?.version ?? 0) + 1 };
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
-    if ((isNew && table.all.size >= registersMax) || bytes > bytesMax)
+    const kind = kindOf(key);
+    if (
+      (isNew && table.counts[kind] >= registersMax) ||
+      bytes > Math.max(table.bytes, bytesMax * FILL_MAX[kind])
+    )
       return this.answer(asked.from, asked.id, FULL);
     this.append({ key, register });
     this.expiries.add(key, register, this.context.now.mono);
+    this.expiries.sweep(table.all);
     this.conclude(asked, 'done', register);
   }
 

@@ -3,6 +3,7 @@
  */
 import type { Position, Register, RegisterChange } from './message.js';
 import type { RegisterEffect } from './machine.js';
+import { kindOf, type RegisterKind } from './room.js';
 
 /** Memory of an entry in addition to its key and value, in bytes. */
 const ENTRY_BYTES = 128;
@@ -16,6 +17,7 @@ export class RegisterTable {
    */
   isSpare = false;
   bytes = 0;
+  readonly counts: Record<RegisterKind, number> = { rateLimits: 0, entries: 0, locks: 0, records: 0 };
   private registers = new Map<string, Register>();
 
   constructor(private readonly emit: (effect: RegisterEffect) => void) {}
@@ -29,6 +31,7 @@ export class RegisterTable {
     const previous = this.registers.get(key);
     if (previous === undefined && register === undefined) return;
     this.bytes += sizeOf(key, register) - sizeOf(key, previous);
+    this.counts[kindOf(key)] += Number(previous === undefined) - Number(register === undefined);
     if (register === undefined) this.registers.delete(key);
     else this.registers.set(key, register);
     this.emit({ type: 'changed', change, previous });

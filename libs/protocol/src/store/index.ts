@@ -8,3 +8,4 @@ export { textOf, type EntryView, type ReadValue, type Replica, type StoredValue 
 export type * from './machine.js';
 export type * from './message.js';
 export type * from './message-parts.js';
+export { storedBytes } from './state/entry.js';

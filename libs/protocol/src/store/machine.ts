@@ -231,6 +231,8 @@ export interface StoreMachine {
   lookup(key: string): EntryView | undefined;
   /** Keys that are visible. */
   readonly size: number;
+  /** Estimated memory of all entries. */
+  readonly bytes: number;
   /** All visible entries in no particular order. May include entries that expire during the iteration. */
   entries(): IterableIterator<readonly [key: string, entry: EntryView]>;
   /** The current state. */

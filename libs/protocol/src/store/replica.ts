@@ -28,6 +28,10 @@ class StoreReplica implements StoreMachine {
     this.core = this.parts.core;
   }
 
+  get bytes(): number {
+    return this.core.state.entries.table.bytes;
+  }
+
   get size(): number {
     return this.core.state.entries.size;
   }

@@ -80,11 +80,13 @@ function pemOf(given: unknown): string {
     : typeof given === 'string'
       ? given
       : '';
-  return unquoted(text.replace(/\\[rn]/g, '\n')).replace(
-    /[ \t]*(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,
-    (_, begin: string, body: string, end: string) =>
-      `${[begin, ...body.trim().split(/\s+/), end].join('\n')}\n`,
-  );
+  return unquoted(text.replace(/\\[rn]/g, '\n'))
+    .replace(
+      /[ \t]*(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,
+      (_, begin: string, body: string, end: string) =>
+        `${[begin, ...body.trim().split(/\s+/), end].join('\n')}\n`,
+    )
+    .trimEnd();
 }
 
 function check(

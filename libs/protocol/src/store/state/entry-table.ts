@@ -2,7 +2,15 @@
  * The entries of a replica by key. The fields are stored in pages of typed arrays, because an object per entry would need three
  * times as much memory. Reads return copies. Pages never move, so the table grows without pauses (S7).
  */
-import type { Entry, ReadValue, Sibling, StoredValue, Write } from './entry.js';
+import {
+  storedBytes,
+  textOf,
+  type Entry,
+  type ReadValue,
+  type Sibling,
+  type StoredValue,
+  type Write,
+} from './entry.js';
 import { KeyMap } from './key-map.js';
 import type { VersionVector } from './version-vector.js';
 
@@ -34,6 +42,8 @@ export class EntryTable {
   private readonly several = new Map<number, readonly Sibling[]>();
   private readonly free: number[] = [];
   private used = 0;
+  /** Estimated memory of all entries. */
+  bytes = 0;
 
   get size(): number {
     return this.slots.size;
@@ -79,6 +89,7 @@ export class EntryTable {
     const slot = this.free.pop() ?? this.used++;
     if (slot >>> PAGE_BITS === this.pages.length) this.pages.push(newPage());
     this.slots.add(bucket, key, slot);
+    this.bytes += storedBytes(key, 0);
     (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] = key;
     this.write(slot, shown, origin, siblings);
   }
@@ -90,6 +101,7 @@ export class EntryTable {
   update(bucket: number, key: string, shown: Sibling, siblings?: readonly Sibling[]): string {
     const slot = this.slots.getIn(bucket, key);
     if (slot === undefined) return key;
+    this.bytes -= this.valueBytes(slot);
     this.write(slot, shown, shown.origin, siblings);
     return (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] ?? key;
   }
@@ -97,6 +109,7 @@ export class EntryTable {
   delete(bucket: number, key: string): void {
     const slot = this.slots.getIn(bucket, key);
     if (slot === undefined) return;
+    this.bytes -= storedBytes(key, this.valueBytes(slot));
     this.slots.delete(bucket, key);
     this.several.delete(slot);
     const page = this.pages[slot >>> PAGE_BITS] as Page;
@@ -159,6 +172,14 @@ export class EntryTable {
     fields[at + ORIGIN] = origin;
     if (siblings !== undefined) this.several.set(slot, siblings);
     else if (this.several.size > 0) this.several.delete(slot);
+    this.bytes += this.valueBytes(slot);
+  }
+
+  private valueBytes(slot: number): number {
+    const siblings = this.several.size === 0 ? undefined : this.several.get(slot);
+    if (siblings !== undefined)
+      return siblings.reduce((sum, { value }) => sum + storedBytes('', textOf(value).length), 0);
+    return textOf((this.pages[slot >>> PAGE_BITS] as Page).values[slot & (PAGE - 1)] as StoredValue).length;
   }
 
   private read(slot: number): Entry {

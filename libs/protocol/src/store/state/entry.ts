@@ -21,6 +21,14 @@ export function textOf(value: StoredValue): string {
   return typeof value === 'string' ? value : value.text;
 }
 
+/** Memory of an entry besides its key and value: its place in the tables, the headers of its strings, and its expiry. */
+const OVERHEAD_BYTES = 200;
+
+/** Estimated memory of an entry whose encoded value has this size. */
+export function storedBytes(key: string, valueBytes: number): number {
+  return OVERHEAD_BYTES + key.length + valueBytes;
+}
+
 /** A writer of dots: one copy of the store of one process. A `keep` creates a new generation (P4). */
 export interface Replica {
   /** Name of the node. */
