@@ -2,7 +2,7 @@ const shared = {
   testEnvironment: 'node',
   modulePathIgnorePatterns: ['<rootDir>/.*/dist/'],
   moduleNameMapper: {
-    '^@nest-cluster/([^/]+)/internal$': '<rootDir>/libs/$1/src/internal.ts',
+    '^@nest-cluster/([^/]+)/(internal|engine)$': '<rootDir>/libs/$1/src/$2.ts',
     '^@nest-cluster/([^/]+)$': '<rootDir>/libs/$1/src/index.ts',
     '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'],
     '^(\\.{1,2}/.*)\\.cjs$': ['$1.cjs', '$1.cts'],

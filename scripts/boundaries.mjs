@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { scan } from './scan-imports.mjs';
 
 const SCANNED = ['libs', 'apps', 'test', 'bench'];
+/** Others must be able to write a package like these. */
+const ENGINES = ['etcd', 'nats', 'postgres', 'redis'];
 const SKIPPED = new Set(['node_modules', 'dist', 'coverage', 'test-results']);
 
 /** Additional imports that are allowed in specs. */
@@ -101,9 +103,12 @@ const isPage = ({ lib, folders: [first, second] }) =>
 function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   const own = packageOf(name);
   const ours = own.startsWith('@nest-cluster/');
-  if (ours && own !== name && name !== `${own}/internal`)
+  const isPublic = own === name || name === `${CORE}/engine`;
+  if (ours && !isPublic && name !== `${own}/internal`)
     return 'packages are imported by name, without a path into them';
-  if (ours && own !== name && !MAY_USE_INTERNAL.includes(from.top))
+  if (ours && !isPublic && from.top === 'libs' && ENGINES.includes(from.lib))
+    return 'engines may only use the public API';
+  if (ours && !isPublic && !MAY_USE_INTERNAL.includes(from.top))
     return 'applications may only use the public API';
   if (from.top !== 'libs') return undefined;
   if (isSpec && (isBuiltin(name) || FOR_SPECS.includes(own))) return undefined;

@@ -123,6 +123,12 @@ describe('boundaries', () => {
       "import '@nest-cluster/core/internal';",
       'only use the public API',
     ],
+    [
+      'engines: public names only',
+      'libs/redis/src/a.ts',
+      "import '@nest-cluster/core/internal';",
+      'only use the public API',
+    ],
     ['bench by name', 'bench/main.mjs', "import '../libs/core/dist/index.js';", 'by package name'],
   ])('%s', (_, path, text, rule) => {
     expect(broken(path, text)).toEqual([expect.stringContaining(rule)]);

@@ -1,6 +1,6 @@
 /** Settings of discovery, leadership and the store with etcd: option, variable and default of each. */
 import type { Environment } from '@nest-cluster/core';
-import { readSettings, type SettingReader, type Setting } from '@nest-cluster/core/internal';
+import { readSettings, type SettingReader, type Setting } from '@nest-cluster/core/engine';
 import type { EtcdFetch } from './api/exchange.js';
 import { post } from './api/post.js';
 import type { Connection } from './api/gateway.js';

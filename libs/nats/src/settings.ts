@@ -1,7 +1,7 @@
 /** Settings of `nats()`, `natsLease()` and `natsStore()`: option, variable and default of each. */
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { Environment } from '@nest-cluster/core';
-import { readSettings, type SettingReader, type Setting } from '@nest-cluster/core/internal';
+import { readSettings, type SettingReader, type Setting } from '@nest-cluster/core/engine';
 
 /** Options of `nats()` and `natsStore()`. An option overrides its variable, and a variable overrides the default. */
 export interface NatsOptions {

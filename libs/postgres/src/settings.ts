@@ -1,6 +1,6 @@
 /** Settings of discovery, leadership and the store by PostgreSQL: option, variable and default of each. */
 import type { Environment } from '@nest-cluster/core';
-import { readSettings, type SettingReader } from '@nest-cluster/core/internal';
+import { readSettings, type SettingReader } from '@nest-cluster/core/engine';
 import { isClient, type PostgresClient } from './client/client.js';
 
 /** Options of `postgres()` and `postgresStore()`. An option overrides its variable, and a variable overrides the default. */

@@ -1,6 +1,6 @@
 /** The two clients for Redis, `ioredis` and `redis` (node-redis), behind one interface. */
 import { ClusterError } from '@nest-cluster/core';
-import { asError, isRecord } from '@nest-cluster/core/internal';
+import { asError, isRecord } from '@nest-cluster/core/engine';
 
 /**
  * A client of `ioredis` or `redis` (node-redis), for one server, Sentinel or Redis Cluster. Only its

@@ -2,7 +2,7 @@
  * A connection to Redis that is opened when it is needed, and replaced after a failure. The server may be gone
  * without closing it, and a fail-over may have made the server a replica.
  */
-import { messageOf } from '@nest-cluster/core/internal';
+import { messageOf } from '@nest-cluster/core/engine';
 import type { OpenClient, OwnClient } from './clients.js';
 
 export class RedisConnection {

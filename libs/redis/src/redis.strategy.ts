@@ -5,7 +5,7 @@ import {
   type Environment,
   type StrategyDefinition,
 } from '@nest-cluster/core';
-import { defineStrategy, readSettings } from '@nest-cluster/core/internal';
+import { defineStrategy, readSettings } from '@nest-cluster/core/engine';
 import { openerFor } from './clients.js';
 import { RedisConnection } from './connection.js';
 import { keyOf } from './keys.js';

@@ -1,6 +1,6 @@
 /** Settings of `redis()`, `redisLease()` and `redisStore()`: option, variable and default of each. */
 import type { Environment } from '@nest-cluster/core';
-import { readSettings, type SettingReader } from '@nest-cluster/core/internal';
+import { readSettings, type SettingReader } from '@nest-cluster/core/engine';
 import { openerOf, type OpenClient, type RedisClient } from './clients.js';
 
 /** Options of `redis()` and `redisStore()`. An option overrides its variable, and a variable overrides the default. */

@@ -2,7 +2,7 @@
  * The store in a system that other services use as well: a database, a key-value store. Every node keeps a copy of
  * all entries in its memory, so reads stay local. The system decides the order of all writes.
  *
- * An adapter only stores bytes under a key, and delivers changes. `storeEngineConformance()` of the testing package
+ * An adapter only stores bytes under a key, and delivers changes. `storeConformance()` of the testing package
  * checks the result.
  */
 

@@ -1,5 +1,5 @@
 /** The error of a failed request to etcd, with advice for operators. */
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 
 /** The server has ended the request before it knew the result. */
 const CANCELLED = 408;

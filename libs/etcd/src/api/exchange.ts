@@ -1,6 +1,6 @@
 /** One request to the JSON gateway of etcd. A response has one message, or one per line. */
 import { StringDecoder } from 'node:string_decoder';
-import { BACKGROUND_RUNTIME, isRecord } from '@nest-cluster/core/internal';
+import { BACKGROUND_RUNTIME, isRecord } from '@nest-cluster/core/engine';
 import { EtcdError, refusalError, silenceError } from './etcd-error.js';
 
 /** Sends a request, as `fetch` does. Must support `signal`. */

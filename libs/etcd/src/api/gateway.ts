@@ -4,7 +4,7 @@
  *
  * Reads are linearizable, which is the default of etcd.
  */
-import { monotonicMs, orAborted } from '@nest-cluster/core/internal';
+import { monotonicMs, orAborted } from '@nest-cluster/core/engine';
 import { EtcdError } from './etcd-error.js';
 import { exchange, type EtcdFetch, type Exchange, type Message } from './exchange.js';
 

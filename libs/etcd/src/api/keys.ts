@@ -1,5 +1,5 @@
 /** Keys and values of etcd. The JSON gateway transmits both in base64. */
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import type { Message } from './exchange.js';
 
 /** A key, or all keys from `key` up to `range_end`, without the latter. */

@@ -1,5 +1,5 @@
 /** Reports changes of keys. Compaction, a silent connection and a restart of the server end a watch. */
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import { EtcdError } from './etcd-error.js';
 import type { Gateway } from './gateway.js';
 import { valueOf, valuesIn, type KeyRange } from './keys.js';

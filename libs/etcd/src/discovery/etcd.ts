@@ -1,6 +1,6 @@
 /** Discovery with etcd: nodes publish their addresses there, and read those of the others. */
 import { registryStrategy, type StrategyDefinition } from '@nest-cluster/core';
-import { defineStrategy } from '@nest-cluster/core/internal';
+import { defineStrategy } from '@nest-cluster/core/engine';
 import { readEtcdSettings, type EtcdOptions } from '../settings.js';
 import { EtcdRegistry } from './etcd-registry.js';
 

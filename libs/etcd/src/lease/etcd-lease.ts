@@ -10,7 +10,7 @@ import {
   type LeadershipProvider,
   type LeaseServer,
 } from '@nest-cluster/core';
-import { leaseTiming } from '@nest-cluster/core/internal';
+import { leaseTiming } from '@nest-cluster/core/engine';
 import { Gateway } from '../api/gateway.js';
 import { folderOf } from '../api/keys.js';
 import { resolveLease, type EtcdLeaseOptions } from '../settings.js';

@@ -1,7 +1,7 @@
 /** One key as the register of an election. */
 import { leaseFromText, leaseToText } from '@nest-cluster/core';
 import type { LeaseChange, LeaseRecord, LeaseRegister, LeaseState } from '@nest-cluster/core';
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import type { Gateway } from '../api/gateway.js';
 import { toBase64, valuesIn } from '../api/keys.js';
 import { watchKeys } from '../api/watch.js';

@@ -10,13 +10,12 @@ import type {
   StoreEngineResult,
   StoreEngineWrite,
 } from '@nest-cluster/core';
-import { BACKGROUND_RUNTIME, isRecord, type Cancel } from '@nest-cluster/core/internal';
+import { BACKGROUND_RUNTIME, ConcurrencyLimit, isRecord, type Cancel } from '@nest-cluster/core/engine';
 import { EtcdError } from '../api/etcd-error.js';
 import type { Message } from '../api/exchange.js';
 import { Gateway } from '../api/gateway.js';
 import { folderOf, keysIn, toBase64 } from '../api/keys.js';
 import type { EtcdSettings } from '../settings.js';
-import { ConcurrencyLimit } from './concurrency-limit.js';
 import { pagesOf } from './pages.js';
 import {
   changesIn,

@@ -1,6 +1,6 @@
 /** Keys and values of the store in the messages of etcd. Both stay in base64 until they are needed. */
 import { randomUUID } from 'node:crypto';
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import { EtcdError } from '../api/etcd-error.js';
 import type { Message } from '../api/exchange.js';
 

@@ -1,6 +1,6 @@
 /** Discovery with NATS: nodes publish their addresses in a stream, and read those of the others. */
 import { registryStrategy, type ContactRegistry, type StrategyDefinition } from '@nest-cluster/core';
-import { defineStrategy } from '@nest-cluster/core/internal';
+import { defineStrategy } from '@nest-cluster/core/engine';
 import { readNatsSettings, type NatsOptions, type NatsSettings } from '../settings.js';
 import { ClusterStream } from '../stream/cluster-stream.js';
 import { NatsClient } from '../stream/nats-client.js';

@@ -10,7 +10,7 @@ import {
   type LeadershipProvider,
   type LeaseServer,
 } from '@nest-cluster/core';
-import { leaseTiming } from '@nest-cluster/core/internal';
+import { leaseTiming } from '@nest-cluster/core/engine';
 import { resolveLease, type NatsLeaseOptions } from '../settings.js';
 import { ClusterStream } from '../stream/cluster-stream.js';
 import { NatsClient } from '../stream/nats-client.js';

@@ -2,7 +2,7 @@
  * A consumer of the stream: NATS sends the messages in their order, and waits when this node reads them too slowly.
  * NATS deletes a consumer 5 seconds after the end of its subscription.
  */
-import { untilAborted } from '@nest-cluster/core/internal';
+import { untilAborted } from '@nest-cluster/core/engine';
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection } from '@nats-io/transport-node';
 import { FAILURES, NatsError } from '../stream/nats-error.js';

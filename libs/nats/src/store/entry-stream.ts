@@ -5,7 +5,7 @@
  * A deleted entry is a message that expires. Nodes that were disconnected for longer list all entries again.
  */
 import { createInbox, type NatsConnection } from '@nats-io/transport-node';
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import type { Answer, NatsClient } from '../stream/nats-client.js';
 import { ANSWERS, hasCode } from '../stream/nats-error.js';
 import { ReadyStream } from '../stream/ready-stream.js';

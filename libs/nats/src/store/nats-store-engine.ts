@@ -13,7 +13,7 @@ import type {
   StoreEngineResult,
   StoreEngineWrite,
 } from '@nest-cluster/core';
-import { monotonicMs, orAborted, untilAborted } from '@nest-cluster/core/internal';
+import { monotonicMs, orAborted, untilAborted } from '@nest-cluster/core/engine';
 import type { NatsClient } from '../stream/nats-client.js';
 import { FAILURES, NatsError } from '../stream/nats-error.js';
 import { STORED } from '../stream/stream-setup.js';

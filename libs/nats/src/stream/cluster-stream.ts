@@ -1,6 +1,6 @@
 /** Reads and writes the last message of each subject in the stream. Subjects are given without their first part. */
 import type { Msg } from '@nats-io/transport-node';
-import { isRecord, untilAborted } from '@nest-cluster/core/internal';
+import { isRecord, untilAborted } from '@nest-cluster/core/engine';
 import type { NatsClient } from './nats-client.js';
 import { ANSWERS, hasCode } from './nats-error.js';
 import { ReadyStream } from './ready-stream.js';

@@ -3,7 +3,7 @@
  * itself.
  */
 import { connect, headers, type Msg, type MsgHdrs, type NatsConnection } from '@nats-io/transport-node';
-import { isRecord, messageOf } from '@nest-cluster/core/internal';
+import { isRecord, messageOf } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import { FAILURES, NatsError } from './nats-error.js';
 

@@ -8,7 +8,7 @@
  * is read separately could have changed by then, so leases have no era.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 import type { Answer, NatsClient } from './nats-client.js';
 import { ANSWERS, FAILURES, hasCode, NatsError } from './nats-error.js';
 import type { StreamStorage } from './stream-storage.js';

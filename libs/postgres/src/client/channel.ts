@@ -1,5 +1,5 @@
 /** Notifications of PostgreSQL (LISTEN). They only save time: all of them may be lost. */
-import { untilAborted } from '@nest-cluster/core/internal';
+import { untilAborted } from '@nest-cluster/core/engine';
 import type { PgConnection, PgPool, PostgresJsClient } from './client.js';
 import { rowsOf } from './rows.js';
 

@@ -1,5 +1,5 @@
 /** The clients that applications use, and what this package needs of them. */
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 
 /** A `Pool` or `Client` of `pg`, or a wrapper around another client. */
 export interface QueryClient {

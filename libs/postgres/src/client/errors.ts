@@ -1,5 +1,5 @@
 /** Errors of the clients, whose classes differ. */
-import { codeOf, messageOf } from '@nest-cluster/core/internal';
+import { codeOf, messageOf } from '@nest-cluster/core/engine';
 
 /** False if the server refused the statement or the login. */
 export function isConnectionError(error: unknown): boolean {

@@ -1,5 +1,5 @@
 /** Results of statements, whose format depends on the client. */
-import { isRecord } from '@nest-cluster/core/internal';
+import { isRecord } from '@nest-cluster/core/engine';
 
 /** The columns in the order of the statement. Clients may rename them. */
 export type Row = readonly unknown[];

@@ -1,5 +1,5 @@
 /** Facts about the server that limit its guarantee. Every role may read them. */
-import { monotonicMs } from '@nest-cluster/core/internal';
+import { monotonicMs } from '@nest-cluster/core/engine';
 import type { Database } from './database.js';
 
 /** Interval of reads, in milliseconds. */

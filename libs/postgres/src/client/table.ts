@@ -1,5 +1,5 @@
 /** A table that is created on first use, if the role may do that. */
-import { codeOf, messageOf } from '@nest-cluster/core/internal';
+import { codeOf, messageOf } from '@nest-cluster/core/engine';
 import type { Database } from './database.js';
 import type { Row } from './rows.js';
 

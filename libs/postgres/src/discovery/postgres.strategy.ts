@@ -1,6 +1,6 @@
 /** Finds nodes by a table in PostgreSQL (D1, D2). `registryStrategy()` describes the failures. */
 import { registryStrategy, type StrategyDefinition } from '@nest-cluster/core';
-import { defineStrategy } from '@nest-cluster/core/internal';
+import { defineStrategy } from '@nest-cluster/core/engine';
 import { readPostgresSettings, type PostgresOptions } from '../settings.js';
 import { contactRegistry } from './contact-table.js';
 

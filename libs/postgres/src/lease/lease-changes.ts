@@ -1,5 +1,5 @@
 /** One connection that listens for changes of all leases, while at least one of them is watched. */
-import { untilAborted } from '@nest-cluster/core/internal';
+import { untilAborted } from '@nest-cluster/core/engine';
 import type { Channel } from '../client/channel.js';
 import { isConnectionError } from '../client/errors.js';
 

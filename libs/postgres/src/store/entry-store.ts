@@ -15,7 +15,7 @@ import {
   pause,
   withOwnSignal,
   WriteBatches,
-} from '@nest-cluster/core/internal';
+} from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { isConnectionError, StandbyError } from '../client/errors.js';
 import { ServerFacts } from '../client/server-facts.js';

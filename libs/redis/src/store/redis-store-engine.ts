@@ -16,7 +16,7 @@ import {
   pause,
   withOwnSignal,
   WriteBatches,
-} from '@nest-cluster/core/internal';
+} from '@nest-cluster/core/engine';
 import type { RedisConnection } from '../connection.js';
 import { changesIn, entriesIn, entryFrom, packed, revisionFrom, textsIn } from './responses.js';
 import { CHANGES, LIST, READ, WRITE } from './scripts.js';

@@ -3,7 +3,9 @@ import { untilAborted } from '../../../ports/abort.js';
 import { BACKGROUND_RUNTIME, pause } from '../../../ports/runtime.js';
 import type { StoreEngineChange } from '../../../ports/store-engine.js';
 
+/** Changes after a revision. */
 export interface ChangePage {
+  /** In their order. */
   readonly changes: readonly StoreEngineChange[];
   /** Revision of the last change on this page. */
   readonly last: number;
@@ -11,6 +13,7 @@ export interface ChangePage {
   readonly latest: number;
 }
 
+/** Implements `StoreEngine.follow` by reading pages of changes. */
 export class ChangeFollower {
   private waiting = new AbortController();
   private isWaiting = false;

@@ -21,12 +21,14 @@ interface Waiting<Result> {
   readonly reject: (reason: unknown) => void;
 }
 
+/** Collects the writes that wait while a batch is under way. */
 export class WriteBatches<Result> {
   private waiting: Waiting<Result>[] = [];
   private isRunning = false;
 
   constructor(private readonly execute: Execute<Result>) {}
 
+  /** Resolves with the result of this write. Rejects if its batch fails. */
   write(write: StoreEngineWrite, signal: AbortSignal): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ write, signal, resolve, reject });
