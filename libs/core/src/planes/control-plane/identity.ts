@@ -9,9 +9,8 @@ import {
   type Random,
 } from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
-import { VERSIONS } from '../../wire/index.js';
 import type { ControlPlaneConfig } from './config.js';
-import { INCARNATION_BYTES } from '../../wire/index.js';
+import { INCARNATION_BYTES, VERSIONS } from '../../wire/index.js';
 import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 
 /**

@@ -1,0 +1,95 @@
+// A node that writes, counts, locks, sends messages and runs a job until it is shut down, controlled like store-node.mjs.
+// It appends what it saw to the file JOURNAL, which outlives it. Releases run this file too, so it uses only their API.
+import 'reflect-metadata';
+import { openSync, writeSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { Cluster, ClusterBus, ClusterCron, ClusterLeadership, ClusterLocks, ClusterModule, ClusterStore } from '@nest-cluster/core';
+
+const by = process.env.RUN;
+const journal = openSync(process.env.JOURNAL, 'a');
+const note = (type, fields) => writeSync(journal, `${JSON.stringify({ type, by, ...fields })}\n`);
+/** The monotonic clock of the machine, which all processes share. */
+const now = () => Number(process.hrtime.bigint()) / 1e6;
+
+class Jobs {
+  tick({ scheduledAt, attempt }) {
+    note('tick', { value: scheduledAt, attempt });
+  }
+}
+ClusterCron('* * * * * *', { name: 'tick', missed: 'each' })(Jobs.prototype, 'tick', Object.getOwnPropertyDescriptor(Jobs.prototype, 'tick'));
+class App {}
+Module({ imports: [ClusterModule.forRoot()], providers: [Jobs] })(App);
+
+const log = (text) => note('log', { text });
+const app = await NestFactory.createApplicationContext(App, { logger: { log, warn: log, error: log } });
+app.enableShutdownHooks();
+process.once('disconnect', () => process.exit(0));
+const [cluster, bus, leadership, locks, store] = [Cluster, ClusterBus, ClusterLeadership, ClusterLocks, ClusterStore].map((type) => app.get(type));
+
+setInterval(() => {
+  const until = now();
+  const { token } = leadership;
+  // It led at some time between the two readings, so the recorded term is never too long.
+  if (token !== 0) note('led', { token, from: now(), until });
+}, 5);
+bus.handle('count', ({ body }) => void note('received', body));
+bus.handle('who', () => by);
+
+const LOADS = [
+  async (value) => {
+    await store.set(`${by}:${value}`, value);
+    note('written', { value });
+  },
+  async () => note('counted', { value: await store.update('counter', (value = 0) => value + 1) }),
+  () =>
+    locks.run('lock', async (lock) => {
+      const from = now();
+      await pause(10);
+      const until = now();
+      if (lock.isHeld) note('held', { token: lock.token, from, until });
+    }),
+  async (value) => {
+    bus.publish('count', { peer: by, value });
+    const { name } = cluster.nodes[value % cluster.nodes.length];
+    note('answered', { peer: await bus.request(name, 'who') });
+  },
+];
+let isLoading = false;
+let loads = [];
+
+const acts = {
+  state: () => ({ state: cluster.state, ready: store.ready }),
+  status: () => ({
+    isLeader: leadership.isLeader(),
+    protocols: cluster.nodes.filter(({ up }) => up).map(({ protocol }) => protocol),
+    protocol: cluster.protocol,
+    warnings: cluster.warnings,
+  }),
+  load() {
+    isLoading = true;
+    loads = LOADS.map(async (work) => {
+      for (let round = 1; isLoading; round++) {
+        await work(round).catch((error) => log(`${error.code}: ${error.message}`));
+        await pause(20);
+      }
+    });
+  },
+  async rest() {
+    isLoading = false;
+    await Promise.all(loads);
+  },
+  create: (key, value) => store.update(key, () => value),
+  read: async (key) => (await store.read(key)).value,
+  values: (keys) => Promise.all(keys.map((key) => store.get(key))),
+  tryLock: async (key) => Boolean(await locks.acquire(key, { waitMs: 0, ttlMs: 60_000 })),
+};
+
+process.on('message', async ({ id, act, args }) => {
+  try {
+    process.send({ id, result: (await acts[act](...args)) ?? null });
+  } catch (error) {
+    process.send({ id, error: { code: error.code, message: error.message } });
+  }
+});

@@ -1,0 +1,32 @@
+/** Builds a release from the history of this repository, with the dependencies of this checkout. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const root = join(__dirname, '../..');
+const PACKAGES = ['protocol', 'core'];
+const BUILD_MS = 300_000;
+
+/** Copies a program of this folder to where it imports the packages of the release, and returns its path. */
+export function programOfRelease(commit: string, program: string): string {
+  const folder = join(root, 'node_modules/.cache/releases', commit);
+  if (!existsSync(join(folder, 'built'))) build(commit, folder);
+  copyFileSync(join(__dirname, program), join(folder, program));
+  return join(folder, program);
+}
+
+function build(commit: string, folder: string): void {
+  if (spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status !== 0)
+    throw new Error(`the release ${commit} is not in the history of this checkout: run git fetch --unshallow`);
+  const scope = join(folder, 'node_modules/@nest-cluster');
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(scope, { recursive: true });
+  const paths = ['tsconfig.base.json', ...PACKAGES.map((name) => `libs/${name}`)];
+  execFileSync('git', ['archive', '-o', join(folder, 'source.tar'), commit, ...paths], { cwd: root });
+  const there = { cwd: folder, stdio: 'inherit', timeout: BUILD_MS } as const;
+  execFileSync('tar', ['xf', 'source.tar'], there);
+  for (const name of PACKAGES) symlinkSync(`../../libs/${name}`, join(scope, name));
+  // Without a check, because the typings of the dependencies move on.
+  execFileSync(process.execPath, [join(root, 'node_modules/typescript-7/bin/tsc'), '-b', '--noCheck', 'libs/core'], there);
+  writeFileSync(join(folder, 'built'), '');
+}
