@@ -4,7 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClusterWarning } from '@nest-cluster/core';
+import type { ClusterWarning, NodeInfo } from '@nest-cluster/core';
+import { createTcpTransport, type Transport } from '@nest-cluster/core/internal';
 import { freePorts } from '../support/free-port.js';
 import { programOfRelease } from '../support/release.js';
 import { green, StoreDriver } from '../support/store-driver.js';
@@ -84,7 +85,9 @@ async function shutDown(run: string): Promise<void> {
 
 function notes<Type extends keyof Notes>(type: Type): Note<Type>[] {
   const lines = readFileSync(join(folder, 'journal'), 'utf8').split('\n').slice(0, -1);
-  return lines.filter((line) => line.startsWith(`{"type":"${type}"`)).map((line) => JSON.parse(line) as Note<Type>);
+  return lines
+    .filter((line) => line.startsWith(`{"type":"${type}"`))
+    .map((line) => JSON.parse(line) as Note<Type>);
 }
 
 /** Resolves when each running node has done each kind of work again, and has exchanged messages with all others. */
@@ -95,7 +98,11 @@ async function allWork(): Promise<void> {
     const before = notes(type).length;
     await until(`all of ${runs.join(', ')} have ${type}`, () => {
       const fresh = notes(type).slice(before);
-      return runs.every((by) => runs.every((peer) => fresh.some((note) => note.by === by && (!('peer' in note) || note.peer === peer))));
+      return runs.every((by) =>
+        runs.every((peer) =>
+          fresh.some((note) => note.by === by && (!('peer' in note) || note.peer === peer)),
+        ),
+      );
     });
   }
   await until('the job has run', () => notes('tick').length > ticks);
@@ -106,7 +113,9 @@ function overlaps(spans: readonly Note<'led' | 'held'>[]): Span[] {
   const sorted = spans.toSorted((a, b) => a.token - b.token || a.from - b.from);
   return sorted.filter((span, at) => {
     const before = sorted[at - 1];
-    return before !== undefined && (before.token === span.token ? before.by !== span.by : span.from < before.until);
+    return (
+      before !== undefined && (before.token === span.token ? before.by !== span.by : span.from < before.until)
+    );
   });
 }
 
@@ -131,7 +140,8 @@ async function expectNothingLost(nodes: readonly StoreDriver[]): Promise<void> {
   expectSteps([...new Set(ticks.map(({ value }) => value))], 1_000);
   expect(new Set(ticks.map(({ value, attempt }) => `${value} ${attempt}`)).size).toBe(ticks.length);
   const streams = new Map<string, number[]>();
-  for (const { by, peer, value } of notes('received')) streams.set(by + peer, [...(streams.get(by + peer) ?? []), value]);
+  for (const { by, peer, value } of notes('received'))
+    streams.set(by + peer, [...(streams.get(by + peer) ?? []), value]);
   for (const values of streams.values()) expectSteps(values, 1);
 }
 
@@ -139,39 +149,102 @@ describe('a loaded cluster of the release eb46a5f0', () => {
   it.each([
     { way: 'in place, and the old nodes lead as long as possible', isSurge: false },
     { way: 'under new names, and the new nodes lead as soon as possible', isSurge: true },
-  ])('rolls to the current build $way', async ({ isSurge }) => {
-    const released = programOfRelease('eb46a5f0', 'loaded-node.mjs');
-    const old = [0, 1, 2].map((slot) => ({ slot, node: start(released, `old${slot}`, slot) }));
-    await green([...running.values()]);
-    const leader = await until('a node leads', () => notes('led').at(-1)?.by);
-    old.sort((a, b) => Number(`old${a.slot}` === leader) - Number(`old${b.slot}` === leader));
-    if (isSurge) old.reverse();
-    const last = old.at(-1)?.node;
-    await last?.ask('create', 'early', 'of the release');
-    expect(await last?.ask('tryLock', 'kept')).toBe(true);
-    for (const { node } of old) await node.ask('load');
-    await allWork();
-
-    for (const { slot, node: replaced } of old) {
-      if (!isSurge) await shutDown(`old${slot}`);
-      const node = start(CURRENT, `new${slot}`, isSurge ? slot + 3 : slot, { CLUSTER_PRIORITY: isSurge ? '1' : '0' });
+  ])(
+    'rolls to the current build $way',
+    async ({ isSurge }) => {
+      const released = programOfRelease('eb46a5f0', 'loaded-node.mjs');
+      const old = [0, 1, 2].map((slot) => ({ slot, node: start(released, `old${slot}`, slot) }));
       await green([...running.values()]);
-      await node.ask('load');
-      if (isSurge) await shutDown(`old${slot}`);
+      const leader = await until('a node leads', () => notes('led').at(-1)?.by);
+      old.sort((a, b) => Number(`old${a.slot}` === leader) - Number(`old${b.slot}` === leader));
+      if (isSurge) old.reverse();
+      const last = old.at(-1)?.node;
+      await last?.ask('create', 'early', 'of the release');
+      expect(await last?.ask('tryLock', 'kept')).toBe(true);
+      for (const { node } of old) await node.ask('load');
       await allWork();
-      if (replaced === last) continue;
-      expect(await node.ask('tryLock', 'kept')).toBe(false);
-      expect(await node.ask<Status>('status')).toMatchObject({ protocol: 5, protocols: Array(3).fill(expect.any(Number)) });
-    }
 
-    const nodes = [...running.values()];
-    await Promise.all(nodes.map((node) => node.ask('rest')));
-    await green(nodes);
-    await expectNothingLost(nodes);
-    expect(await nodes[0]?.ask('read', 'early')).toBe('of the release');
-    expect(new Set(notes('led').map(({ by }) => by.slice(0, 3)))).toEqual(new Set(['old', 'new']));
-    expect(overlaps(notes('led'))).toEqual([]);
-    expect(overlaps(notes('held'))).toEqual([]);
-    expect(notes('log').filter(({ text }) => /invalid data|INVARIANT|failed and was replaced/.test(text))).toEqual([]);
-  }, TEST_MS);
+      for (const { slot, node: replaced } of old) {
+        if (!isSurge) await shutDown(`old${slot}`);
+        const node = start(CURRENT, `new${slot}`, isSurge ? slot + 3 : slot, {
+          CLUSTER_PRIORITY: isSurge ? '1' : '0',
+        });
+        await green([...running.values()]);
+        await node.ask('load');
+        if (isSurge) await shutDown(`old${slot}`);
+        await allWork();
+        if (replaced === last) continue;
+        expect(await node.ask('tryLock', 'kept')).toBe(false);
+        expect(await node.ask<Status>('status')).toMatchObject({
+          protocol: 5,
+          protocols: Array(3).fill(expect.any(Number)),
+        });
+      }
+
+      const nodes = [...running.values()];
+      await Promise.all(nodes.map((node) => node.ask('rest')));
+      await green(nodes);
+      await expectNothingLost(nodes);
+      expect(await nodes[0]?.ask('read', 'early')).toBe('of the release');
+      expect(new Set(notes('led').map(({ by }) => by.slice(0, 3)))).toEqual(new Set(['old', 'new']));
+      expect(overlaps(notes('led'))).toEqual([]);
+      expect(overlaps(notes('held'))).toEqual([]);
+      expect(
+        notes('log').filter(({ text }) => /invalid data|INVARIANT|failed and was replaced/.test(text)),
+      ).toEqual([]);
+    },
+    TEST_MS,
+  );
+});
+
+describe('a node of a protocol that the current build does not speak', () => {
+  let foreign: Transport;
+  afterEach(() => foreign.close());
+
+  it(
+    'keeps a quorum of new nodes from founding a cluster until it has gone',
+    async () => {
+      const [host, port] = ['127.0.0.1', firstPort + 4];
+      const security = { kind: 'psk', secrets: [secret] } as const;
+      foreign = createTcpTransport({
+        cluster: 'releases',
+        host,
+        port,
+        security,
+        versions: { min: 1, max: 1 },
+      });
+      await foreign.listen();
+      let refusals = 0;
+      const ignore = (): void => undefined;
+      foreign.start({ incarnation: 'f'.repeat(32) } as NodeInfo, {
+        opened: ignore,
+        closed: ignore,
+        dialFailed: ignore,
+        frame: ignore,
+        rejected: () => void refusals++,
+      });
+      const env = {
+        CLUSTER_STRATEGY: 'static',
+        CLUSTER_HOSTS: [0, 2, 4].map((offset) => `${host}:${firstPort + offset}`).join(),
+        CLUSTER_MEMBERSHIP_REDIAL_MAX_MS: '1000',
+      };
+      const nodes = [0, 1].map((slot) => start(CURRENT, `new${slot}`, slot, env));
+      await until('they have tried for longer than a founding takes', () => refusals >= 20);
+      for (const node of nodes) {
+        expect(await node.state()).toEqual({ state: 'red', ready: false });
+        expect((await node.ask<Status>('status')).warnings).toContainEqual(
+          expect.objectContaining({
+            code: 'CLUSTER_OTHER_VERSION',
+            message: expect.stringContaining('stop all of them'),
+          }),
+        );
+      }
+      expect(notes('led')).toEqual([]);
+
+      await foreign.close();
+      await green([...nodes, start(CURRENT, 'new2', 2, env)]);
+      await until('a node leads', () => notes('led').length);
+    },
+    TEST_MS,
+  );
 });

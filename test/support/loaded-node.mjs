@@ -5,7 +5,15 @@ import { openSync, writeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Cluster, ClusterBus, ClusterCron, ClusterLeadership, ClusterLocks, ClusterModule, ClusterStore } from '@nest-cluster/core';
+import {
+  Cluster,
+  ClusterBus,
+  ClusterCron,
+  ClusterLeadership,
+  ClusterLocks,
+  ClusterModule,
+  ClusterStore,
+} from '@nest-cluster/core';
 
 const by = process.env.RUN;
 const journal = openSync(process.env.JOURNAL, 'a');
@@ -18,7 +26,11 @@ class Jobs {
     note('tick', { value: scheduledAt, attempt });
   }
 }
-ClusterCron('* * * * * *', { name: 'tick', missed: 'each' })(Jobs.prototype, 'tick', Object.getOwnPropertyDescriptor(Jobs.prototype, 'tick'));
+ClusterCron('* * * * * *', { name: 'tick', missed: 'each' })(
+  Jobs.prototype,
+  'tick',
+  Object.getOwnPropertyDescriptor(Jobs.prototype, 'tick'),
+);
 class App {}
 Module({ imports: [ClusterModule.forRoot()], providers: [Jobs] })(App);
 
@@ -26,7 +38,13 @@ const log = (text) => note('log', { text });
 const app = await NestFactory.createApplicationContext(App, { logger: { log, warn: log, error: log } });
 app.enableShutdownHooks();
 process.once('disconnect', () => process.exit(0));
-const [cluster, bus, leadership, locks, store] = [Cluster, ClusterBus, ClusterLeadership, ClusterLocks, ClusterStore].map((type) => app.get(type));
+const [cluster, bus, leadership, locks, store] = [
+  Cluster,
+  ClusterBus,
+  ClusterLeadership,
+  ClusterLocks,
+  ClusterStore,
+].map((type) => app.get(type));
 
 setInterval(() => {
   const until = now();

@@ -17,7 +17,9 @@ export function programOfRelease(commit: string, program: string): string {
 
 function build(commit: string, folder: string): void {
   if (spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status !== 0)
-    throw new Error(`the release ${commit} is not in the history of this checkout: run git fetch --unshallow`);
+    throw new Error(
+      `the release ${commit} is not in the history of this checkout: run git fetch --unshallow`,
+    );
   const scope = join(folder, 'node_modules/@nest-cluster');
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(scope, { recursive: true });
@@ -27,6 +29,10 @@ function build(commit: string, folder: string): void {
   execFileSync('tar', ['xf', 'source.tar'], there);
   for (const name of PACKAGES) symlinkSync(`../../libs/${name}`, join(scope, name));
   // Without a check, because the typings of the dependencies move on.
-  execFileSync(process.execPath, [join(root, 'node_modules/typescript-7/bin/tsc'), '-b', '--noCheck', 'libs/core'], there);
+  execFileSync(
+    process.execPath,
+    [join(root, 'node_modules/typescript-7/bin/tsc'), '-b', '--noCheck', 'libs/core'],
+    there,
+  );
   writeFileSync(join(folder, 'built'), '');
 }

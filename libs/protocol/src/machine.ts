@@ -28,6 +28,8 @@ export type NodeInput =
   /** The address of this node's host has changed. */
   | { readonly type: 'moved'; readonly address: Address }
   | { readonly type: 'stepDown' }
+  /** While on, this node votes, but does not run for the lease. */
+  | { readonly type: 'standBack'; readonly isOn: boolean }
   /** All leader work of this term has ended, so its lease may be released (L4). */
   | { readonly type: 'workEnded'; readonly token: number }
   | { readonly type: 'leave' }

@@ -72,6 +72,8 @@ export interface RunningNode {
   isStoreInSync(): boolean;
   /** False after `leave`, and once a shutdown has begun. */
   isMember(): boolean;
+  /** It has met nodes of a release that it cannot join. */
+  isKeptOut(): boolean;
   leave(): Promise<void>;
   rejoin(): Promise<void>;
 }
@@ -135,7 +137,7 @@ export class Cluster {
    * before the start.
    */
   get state(): ClusterState {
-    if (this.running === undefined) return 'red';
+    if (this.running === undefined || this.running.isKeptOut()) return 'red';
     const { state } = this.view();
     return state === 'green' && !this.running.isStoreInSync() ? 'yellow' : state;
   }

@@ -19,6 +19,8 @@ export interface ControlPlane {
   move(host: string): void;
   /** Ends this node's term, if it leads. */
   stepDown(): void;
+  /** While on, this node votes, but does not run for the lease. */
+  standBack?(isOn: boolean): void;
   /** Reports that no leader work of this term is running any more. */
   workEnded(token: number): void;
   /**

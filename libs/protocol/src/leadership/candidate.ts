@@ -23,6 +23,7 @@ export interface CandidateConfig {
 
 export class Candidate {
   readonly proposer: Proposer;
+  standsBack = false;
   private readonly self: Incarnation;
   private readonly options: LeadershipOptions;
   private lagMs = 0;
@@ -142,6 +143,7 @@ export class Candidate {
   private mayRun(now: Instant): boolean {
     return (
       this.options.candidate &&
+      !this.standsBack &&
       this.voter.voterId !== undefined &&
       this.members.has(this.self) &&
       this.lagMs < this.options.stallMs &&

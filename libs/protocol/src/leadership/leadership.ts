@@ -135,6 +135,9 @@ export class Leadership {
       case 'stepDown':
         this.candidate.stepDown('steppedDown', now);
         break;
+      case 'standBack':
+        this.candidate.standsBack = input.isOn;
+        break;
       case 'workEnded':
         this.candidate.release(input.token, now);
         break;

@@ -59,6 +59,8 @@ export type StoreInput =
   | { readonly type: 'start' }
   /** Discovery has completed. Nodes that are not up by now are absent (S7). */
   | { readonly type: 'discoveryCompleted' }
+  /** There are nodes that may have a store, and that this one cannot link with. */
+  | { readonly type: 'discoveryReopened' }
   | { readonly type: 'peerUp'; readonly node: NodeInfo }
   | { readonly type: 'peerDown'; readonly node: NodeInfo; readonly left: boolean }
   | { readonly type: 'linkOpened'; readonly peer: NodeInfo }

@@ -114,6 +114,8 @@ class StoreReplica implements StoreMachine {
         return this.parts.readiness.start();
       case 'discoveryCompleted':
         return this.parts.readiness.discoveryCompleted();
+      case 'discoveryReopened':
+        return this.parts.readiness.discoveryReopened();
       case 'peerUp':
         this.parts.lifecycle.up(input.node);
         return this.parts.sendFirstClock(input.node);

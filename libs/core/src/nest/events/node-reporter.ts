@@ -38,7 +38,8 @@ const WHY: Readonly<Record<RejectReason, string>> = {
   handshakeInvalid: 'the handshake with a peer failed',
   otherCluster: 'a peer belongs to a cluster of another name',
   otherSettings: 'a peer has another setting that must be the same on all nodes',
-  otherVersion: 'a peer supports no protocol version of this node',
+  otherVersion:
+    'a peer supports no protocol version of this node; run the same release on both, see docs/upgrading.md',
   frameTooLarge: 'a peer exceeded the limit for pending data',
   frameInvalid: 'a peer sent invalid data',
   tooManyLinks: 'too many peers are connected',
@@ -59,6 +60,7 @@ export class NodeReporter {
   private reportedState: ClusterState = 'red';
   private view: () => ClusterView = notStarted;
   private isNameChosen = false;
+  private isKeptOut = false;
   private isReporting = false;
   /** Configured number of nodes, once more of them were up. */
   private exceededSize: number | undefined;
@@ -109,6 +111,12 @@ export class NodeReporter {
     this.reportedState = state;
     this.stateChanged(state);
     this.events.emit(new ClusterStateChangedEvent(state, previous, this.runtime.wall()));
+  }
+
+  /** This node waits, or no longer waits, for nodes of a release that it cannot join. */
+  keptOut(isKeptOut: boolean): void {
+    this.isKeptOut = isKeptOut;
+    this.reviewState();
   }
 
   /** Logs the first rejection of each kind. `cluster_frames_rejected_total` counts all of them. */
@@ -164,6 +172,7 @@ export class NodeReporter {
     const state = this.cluster.state;
     if (members.some(({ node, status }) => node.incarnation === self.incarnation && status === 'left'))
       return 'this node has left the cluster';
+    if (this.isKeptOut) return 'this node cannot join nodes of another release';
     if (state !== 'red') return `${this.count()}${this.lag(state)}`;
     return quorum === Infinity
       ? `${this.count()}; without a size this node waits for a stable view before it relies on a quorum`

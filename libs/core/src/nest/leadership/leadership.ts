@@ -39,6 +39,7 @@ export abstract class Leadership {
   private starting: Promise<void> | undefined;
   /** False if this node is not a candidate. Overrides the provider. */
   private mayLead = true;
+  private standsBack = false;
 
   constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
     this.turn = new TurnBudget(runtime);
@@ -141,6 +142,12 @@ export abstract class Leadership {
     this.giveUp(provider, term, 'it was asked to step down');
   }
 
+  /** @internal While on, this node gives up each term at once. */
+  standBack(isOn: boolean): void {
+    this.standsBack = isOn;
+    if (isOn) this.stepDown();
+  }
+
   /** @internal Like `runAsLeader`, but returns the function's own result, error or promise. */
   attempt<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
     const { provider, term } = this;
@@ -232,7 +239,7 @@ export abstract class Leadership {
     this.term = term;
     this.unsettled.add(term);
     if (this.isEndingWork) return this.giveUp(provider, term, 'this node is shutting down');
-    if (!this.mayLead) return this.giveUp(provider, term, 'this node is not a candidate');
+    if (!this.mayLead || this.standsBack) return this.giveUp(provider, term, 'this node is not a candidate');
     this.renewals.watch(
       () => (provider.token() === token ? provider.leadsUntil() - this.runtime.mono() : 0),
       (isOverdue) => (isOverdue ? term.suspend() : term.resume()),

@@ -24,15 +24,19 @@ import { NodeLifecycle } from './node-lifecycle.js';
 import { isNameChosen, planeConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { quorumReached } from './quorum-wait.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
+import { VersionGate } from './version-gate.js';
 import { Shutdown } from './shutdown.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
-import { CREATE_CONTROL_PLANE, OWN_CLUSTER, RESOLVED_OPTIONS } from '../tokens.js';
+import { CREATE_CONTROL_PLANE, OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import { runtimeOf } from '../../ports/runtime.js';
 
 @Injectable()
 export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
   private readonly shutdown = new Shutdown();
   private plane: ControlPlane | undefined;
+  private gate: VersionGate | undefined;
   private starting: Promise<void> | undefined;
   private closing: Promise<void> | undefined;
 
@@ -44,6 +48,8 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     @Inject(NodeLifecycle) private readonly node: NodeLifecycle,
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
@@ -94,19 +100,38 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     reporter.attach(plane, keepsName);
     store.attach(plane);
     node.attach({ plane, shutdown, keepsName }, loaded, application.leadership(quorum));
+    const gate = this.gateOf(plane);
+    this.gate = gate;
     cluster.attach({
       plane,
       isStoreInSync: () => store.isInSync(),
-      isMember: () => node.isMember && !shutdown.hasBegun && !store.isNameTaken,
+      isMember: () => node.isMember && !shutdown.hasBegun && !store.isNameTaken && !gate.isClosed,
+      isKeptOut: () => gate.isClosed,
       leave: () => node.leave(),
       rejoin: () => node.rejoin(),
     });
     const entered = node.enter(self);
-    plane.start(store, node, reporter, quorum);
+    plane.start(gate, store, node, reporter, quorum);
     reporter.reviewState();
     await shutdown.orStop(entered);
     await quorumReached(cluster, options.waitForQuorum, () => store.isReady, shutdown, runtimeOf(options));
     shutdown.check();
+  }
+
+  private gateOf(plane: ControlPlane): VersionGate {
+    const { options, warnings, store, leadership, reporter } = this;
+    return new VersionGate({
+      plane,
+      warnings,
+      runtime: runtimeOf(options),
+      redialMaxMs: options.membership.redialMaxMs,
+      hasStore: () => store.hasReplica,
+      changed: (isClosed) => {
+        store.standBack(isClosed);
+        leadership.standBack(isClosed);
+        reporter.keptOut(isClosed);
+      },
+    });
   }
 
   private close(): Promise<void> {
@@ -126,6 +151,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     await attempt('leave the cluster', async () => plane?.leave());
     await attempt('close the store', () => store.close());
     await attempt('close the links', async () => plane?.close());
+    this.gate?.stop();
     cluster.attach(undefined);
     store.detach();
     reporter.close();

@@ -16,6 +16,8 @@ export interface WaitingStore {
 
 /** Informs the replica when discovery has completed, so it may bootstrap an empty store. */
 export class DiscoveryWait {
+  /** While true, discovery does not complete. */
+  isHeld = false;
   private answeredAt = Infinity;
   private timer: Cancel | undefined;
 
@@ -47,7 +49,7 @@ export class DiscoveryWait {
 
   /** Called when the view changed, and periodically. */
   check(): void {
-    if (this.timer === undefined) return;
+    if (this.timer === undefined || this.isHeld) return;
     const view = this.view();
     const knows = (incarnation: Incarnation): boolean =>
       incarnation === view.self.incarnation || this.store.knows(incarnation);

@@ -116,6 +116,21 @@ export class StoreLifecycle {
     this.data?.leads(leader?.incarnation as Incarnation | undefined, leader?.token ?? 0);
   }
 
+  /** True once this node has copied or started a store. With an engine that store is empty. */
+  get hasReplica(): boolean {
+    return this.data?.store.isReady ?? false;
+  }
+
+  /** While on, this node may copy a store, but starts none. */
+  standBack(isOn: boolean): void {
+    if (this.attached === undefined) return;
+    const { data, discoveryWait } = this.attached;
+    discoveryWait.isHeld = isOn;
+    if (!isOn) return;
+    data.discoveryReopened();
+    discoveryWait.start(0);
+  }
+
   discoveryAnswered(): void {
     this.attached?.discoveryWait.answered();
   }
@@ -176,6 +191,7 @@ export class StoreLifecycle {
   }
 
   detach(): void {
+    this.stopDiscoveryWait();
     this.store.attach(undefined);
     this.bus.attach(undefined);
     this.reporter.close();

@@ -95,6 +95,10 @@ export class SupervisedPlane implements ControlPlane {
     this.loop?.post({ type: 'stepDown' });
   }
 
+  standBack(isOn: boolean): void {
+    this.loop?.post({ type: 'standBack', isOn });
+  }
+
   workEnded(token: number): void {
     this.loop?.post({ type: 'workEnded', token });
   }

@@ -36,6 +36,7 @@ export type Command =
   | { readonly type: 'contacts'; readonly addresses: readonly Address[] }
   | { readonly type: 'move'; readonly host: string }
   | { readonly type: 'stepDown' }
+  | { readonly type: 'standBack'; readonly isOn: boolean }
   | { readonly type: 'workEnded'; readonly token: number }
   /** The latest `update` was processed. */
   | { readonly type: 'acknowledged' };

@@ -40,6 +40,7 @@ export class LoopServer {
         return this.loop?.move(command.host);
       case 'contacts':
       case 'stepDown':
+      case 'standBack':
       case 'workEnded':
         return this.loop?.input(command);
       case 'acknowledged':

@@ -107,6 +107,11 @@ export class DataPlane {
     return this.current?.replica.knows(incarnation) ?? false;
   }
 
+  /** No store is started until discovery completes again. */
+  discoveryReopened(): void {
+    this.current?.replica.feed({ type: 'discoveryReopened' });
+  }
+
   /** Discovery has completed. Members that are not up now count as absent (S7). */
   discoveryCompleted(): void {
     this.current?.replica.discoveryCompleted();

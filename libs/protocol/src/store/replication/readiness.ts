@@ -83,6 +83,11 @@ export class Readiness {
     this.review();
   }
 
+  discoveryReopened(): void {
+    this.isDiscovered = false;
+    this.review();
+  }
+
   /** A transfer from the peer is complete. */
   pulled(peer: Peer): void {
     if (this.state.type === 'copying' && this.state.source === peer)
