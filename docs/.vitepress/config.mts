@@ -13,6 +13,7 @@ type Page = readonly [text: string, page: string];
 
 const START: readonly Page[] = [
   ['Getting started', 'getting-started'],
+  ['Installation', 'installation'],
   ['Comparison', 'comparison'],
   ['Benchmarks', 'benchmarks'],
   ['Migration', 'migration'],

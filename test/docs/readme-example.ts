@@ -1,37 +1,16 @@
 import { Injectable, Module } from '@nestjs/common';
-import { Cron, ScheduleModule } from '@nestjs/schedule';
-import {
-  ClusterLeadership,
-  ClusterModule,
-  ClusterStore,
-  LeaderOnly,
-  OnNodeUp,
-  gossip,
-  type NodeUpEvent,
-} from '@nest-cluster/core';
+import { ClusterCron, ClusterModule, ClusterStore } from '@nest-cluster/core';
 
 @Injectable()
 export class Reports {
-  constructor(
-    private readonly store: ClusterStore,
-    private readonly leadership: ClusterLeadership,
-  ) {}
+  constructor(private readonly store: ClusterStore) {}
 
-  @OnNodeUp()
-  greet({ node }: NodeUpEvent): void {
-    console.log(`${node.name} is here`);
-  }
-
-  @Cron('0 * * * *')
-  @LeaderOnly()
-  async hourly(): Promise<void> {
-    const { signal, token } = this.leadership;
-    if (!signal.aborted) await this.store.set('last-report', { at: Date.now(), token });
+  @ClusterCron('*/2 * * * * *', { name: 'report' }) // runs on the leader only
+  async report(): Promise<void> {
+    console.log('report', await this.store.update<number>('reports', (count = 0) => count + 1));
   }
 }
 
-@Module({
-  imports: [ScheduleModule.forRoot(), ClusterModule.forRoot(gossip(), { size: 3 })],
-  providers: [Reports],
-})
+const size = Number(process.env['CLUSTER_SIZE'] ?? 1); // must be the number of replicas
+@Module({ imports: [ClusterModule.forRoot({ size })], providers: [Reports] })
 export class AppModule {}

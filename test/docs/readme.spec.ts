@@ -1,7 +1,6 @@
 /** The README's example compiles, starts, and behaves as described. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ScheduleModule } from '@nestjs/schedule';
 import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
 import { ClusterBus, ClusterLocks } from '@nest-cluster/core';
 import { Reports } from './readme-example.js';
@@ -15,25 +14,21 @@ it('contains code that is compiled here', () => {
   expect(README).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 
-it('contains a leader-only job whose report every node can read', async () => {
-  const greetings = jest.spyOn(console, 'log').mockImplementation(() => undefined);
+// `test/package/git.spec.ts` runs the whole module in one process and in three.
+it('contains a job whose count every node can read', async () => {
+  const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
   const cluster = await ClusterTestingModule.start({
-    module: (node) => ({ imports: [ScheduleModule.forRoot(), node], providers: [Reports] }),
+    module: (node) => ({ imports: [node], providers: [Reports] }),
   });
   try {
-    expect(greetings).toHaveBeenCalledWith('node-2 is here');
-    await eventually('every node has the store', () => cluster.nodes.every(({ store }) => store.ready));
-    const { leader } = cluster;
-    await Promise.all(cluster.nodes.map((node) => node.get(Reports).hourly()));
-    const token = leader?.leadership.token;
-    await eventually('every node holds the report', () =>
-      cluster.nodes.every(
-        (node) => (node.store.peek('last-report') as { token?: number } | undefined)?.token === token,
-      ),
+    await eventually('every node holds the count', () =>
+      cluster.nodes.every(({ store }) => store.ready && store.peek('reports') !== undefined),
     );
+    await eventually('the leader has printed it', () => printed.mock.calls.length > 0);
+    expect(printed).toHaveBeenNthCalledWith(1, 'report', 1);
   } finally {
     await cluster.close();
-    greetings.mockRestore();
+    printed.mockRestore();
   }
 });
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort, freePorts } from '../support/free-port.js';
 import { linesOf } from '../support/lines.js';
-import { packInto } from '../support/packing.js';
+import { createRepository } from '../support/installed-application.js';
 import { until } from '../support/until.js';
 
 const MINUTES = 60_000;
@@ -20,13 +20,11 @@ it(
   'leads to three nodes that go on when one is killed',
   async () => {
     const [create = '', module = '', start = '', use = '', fail = '', stop = ''] = blocks;
-    const tarballs = packInto(workshop, ['protocol', 'core', 'terminus', 'management']);
+    const repository = createRepository(join(workshop, 'repository'));
     const port = await freePorts(3);
     const here = (commands: string) =>
       commands
-        .replace('npx nest add', `npm install ${tarballs.join(' ')}\nnpx nest add`)
-        .replace('--strategy', '--skip-install --strategy')
-        .replace('npm install @nest-cluster/management\n', '')
+        .replace('git+<url of this repository>', repository)
         .replace(/\b300([123])\b/g, (_, node: string) => `${port + Number(node) - 1}`);
     const env = { ...process.env, NO_COLOR: '1', CLUSTER_GOSSIP_PORT: `${await freePort()}` };
     const shell = spawn('bash', ['-m'], { cwd: workshop, env: { ...env, npm_config_yes: 'true' } });

@@ -1,7 +1,7 @@
 /** Creates tarballs of the packages, and runs programs until they end. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
+import { packTarballs } from '../../scripts/tarballs.mjs';
 
 const ROOT = join(__dirname, '../..');
 const INSTALLED = ['protocol', 'core', 'testing', 'terminus', 'prometheus', 'management'];
@@ -22,23 +22,7 @@ export function run(
   }
 }
 
-/** Packs copies, because packages need a build of their own, and other tests use the usual one. */
+/** The tarballs of `npm run pack`. Their build stays in the folder `source` of the workshop. */
 export function packInto(workshop: string, packages: readonly string[] = INSTALLED): string[] {
-  const copy = join(workshop, 'source');
-  const isSource = (path: string) => !['node_modules', 'dist'].includes(basename(path));
-  for (const part of ['libs', 'scripts', 'tsconfig.base.json', 'tsconfig.json']) {
-    cpSync(join(ROOT, part), join(copy, part), { recursive: true, filter: isSource });
-  }
-  // Our packages must resolve each other's copies, and all other modules from the installation.
-  const modules = join(copy, 'node_modules');
-  mkdirSync(join(modules, '@nest-cluster'), { recursive: true });
-  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
-    if (name !== '@nest-cluster') symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
-  }
-  for (const lib of packages) symlinkSync(join(copy, 'libs', lib), join(modules, '@nest-cluster', lib));
-  run(copy, process.execPath, ['scripts/build-packages.mjs', ...packages]);
-  for (const lib of packages) run(join(copy, 'libs', lib), 'npm', ['pack', '--pack-destination', workshop]);
-  return readdirSync(workshop)
-    .filter((file) => file.endsWith('.tgz'))
-    .map((file) => join(workshop, file));
+  return packTarballs({ root: ROOT, copy: join(workshop, 'source'), out: workshop, names: packages });
 }

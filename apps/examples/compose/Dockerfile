@@ -1,6 +1,7 @@
 FROM node:22-alpine AS build
 WORKDIR /app
 COPY package*.json tsconfig.json ./
+COPY vendor/ vendor/
 RUN npm install
 COPY src/ src/
 RUN npm run build && npm prune --omit=dev

@@ -2,8 +2,10 @@
  * `nest add @nest-cluster/core`: imports the module, enables shutdown hooks, and adds health checks and metrics if the
  * application uses Terminus and Prometheus. Changes nothing that the application already has.
  */
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { missingFor, type Dependencies } from './dependencies.js';
 import { composeFile, HEALTH_CONTROLLER, withImport, withShutdownHooks } from './edits.js';
 
 export interface NestAddOptions {
@@ -26,7 +28,8 @@ export interface Context {
 }
 
 interface Manifest {
-  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly dependencies?: Dependencies;
+  readonly devDependencies?: Dependencies;
 }
 
 type Metadata = 'imports' | 'controllers' | 'providers';
@@ -124,10 +127,10 @@ function addDeployment(tree: Tree, { logger }: Context, { strategy, size }: Nest
 /** Adds the packages to package.json, and installs them with the application's package manager. */
 function install(tree: Tree, context: Context, manifest: Manifest, added: readonly string[]): void {
   const { dependencies = {} } = manifest;
-  const missing = added.filter((name) => dependencies[name] === undefined);
-  if (missing.length === 0) return;
-  const version = dependencies['@nest-cluster/core'] ?? 'latest';
-  const all = { ...dependencies, ...Object.fromEntries(missing.map((name) => [name, version])) };
+  // The tree ends at the application's folder, and tarballs may lie outside it.
+  const missing = missingFor(added, { ...manifest.devDependencies, ...dependencies }, existsSync);
+  if (Object.keys(missing).length === 0) return;
+  const all = { ...dependencies, ...missing };
   const sorted = Object.fromEntries(Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1)));
   tree.overwrite('package.json', `${JSON.stringify({ ...manifest, dependencies: sorted }, null, 2)}\n`);
   const packageManager = tree.exists('pnpm-lock.yaml') ? 'pnpm' : tree.exists('yarn.lock') ? 'yarn' : 'npm';

@@ -38,7 +38,7 @@ export function madeFor<Made>(
 /** Rule for a system whose package is missing. */
 export function installationOf(system: SystemName): string {
   const { package: name, client } = SYSTEMS[system];
-  return `installed: npm install @nest-cluster/${name} ${client}`.trimEnd();
+  return `installed: add @nest-cluster/${name} in the same way as @nest-cluster/core${client && `, and npm install ${client}`}`;
 }
 
 /** The result of the package's factory with this name, or undefined. */

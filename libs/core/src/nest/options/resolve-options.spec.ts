@@ -203,9 +203,9 @@ describe('resolveOptions', () => {
   it('names the package to install for a missing strategy', () => {
     const found = problems({}, { CLUSTER_STRATEGY: 'kubernetes' });
     // The package may or may not be installed here.
-    expect(found.join()).toMatch(/npm install @nest-cluster\/kubernetes|kubernetes\.selector: not set/);
+    expect(found.join()).toMatch(/add @nest-cluster\/kubernetes|kubernetes\.selector: not set/);
     expect(problems({}, { CLUSTER_STRATEGY: 'ecs' }).join()).toMatch(
-      /npm install @nest-cluster\/aws @aws-sdk\/client-ecs|ecs\.service: not set/,
+      /add @nest-cluster\/aws .*npm install @aws-sdk\/client-ecs|ecs\.service: not set/,
     );
     expect(problems({}, { CLUSTER_STRATEGY: 'carrier-pigeon' })).toEqual([
       '  - strategy: "carrier-pigeon", must be one of gossip, epmd, dns, statefulset, static, file, kubernetes, ec2, ecs, etcd, nats, postgres, redis, or several of them separated by commas (CLUSTER_STRATEGY)',

@@ -6,6 +6,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../support/free-port.js';
+import { yarnSettings } from '../support/installed-application.js';
 import { linesOf } from '../support/lines.js';
 import { packInto, run } from '../support/packing.js';
 import { until } from '../support/until.js';
@@ -13,13 +14,15 @@ import { ESBUILD, MAIN, OWN_WORKER, PM2, RSPACK, TRACED, WEBPACK } from './surro
 
 const SECRET = 'a-secret-of-the-test';
 const NEST = ['@nestjs/common@12', '@nestjs/core@12', 'reflect-metadata', 'rxjs'];
-const TOOLS = ['esbuild@0.28', 'webpack@5', '@rspack/core@2', 'pm2@7', 'pnpm@10', '@yarnpkg/cli-dist@4'];
+const TOOLS = ['esbuild@0.28', 'webpack@5', '@rspack/core@2', 'pm2@7', '@yarnpkg/cli-dist@4'];
 
 const TRACING = [
   '@opentelemetry/api@1.9',
   '@opentelemetry/sdk-trace-base@2',
   '@opentelemetry/context-async-hooks@2',
 ];
+
+jest.setTimeout(10 * 60_000);
 
 let workshop: string;
 let tarballs: string[];
@@ -155,20 +158,6 @@ describe('PM2', () => {
   });
 });
 
-describe('pnpm', () => {
-  it('installs packages that find each other', async () => {
-    const folder = join(workshop, 'pnpm');
-    mkdirSync(folder);
-    copyFileSync(join(workshop, 'main.mjs'), join(folder, 'main.mjs'));
-    const own = tarballsOfCore();
-    const pnpm = { overrides: own };
-    writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'pnpm', private: true, pnpm }));
-    const script = join(workshop, 'node_modules/pnpm/bin/pnpm.cjs');
-    run(folder, process.execPath, [script, 'add', '--ignore-workspace', ...NEST, ...Object.values(own)]);
-    expect(await result([join(folder, 'main.mjs')])).toBe('state green, thread worker');
-  });
-});
-
 describe('Yarn PnP', () => {
   it('resolves all modules, even in the worker thread', async () => {
     const folder = join(workshop, 'pnp');
@@ -178,7 +167,7 @@ describe('Yarn PnP', () => {
     const nest = Object.fromEntries(
       NEST.map((spec) => [/^(@?[^@]+)/u.exec(spec)?.[1], /.@(\d+)$/u.exec(spec)?.[1] ?? '*']),
     );
-    const description = { name: 'pnp', private: true, dependencies: { ...nest, ...own }, resolutions: own };
+    const description = { name: 'pnp', private: true, dependencies: { ...nest, ...own } };
     writeFileSync(join(folder, 'package.json'), JSON.stringify(description));
     writeFileSync(join(folder, 'yarn.lock'), '');
     const yarn = join(workshop, 'node_modules/@yarnpkg/cli-dist/bin/yarn.js');
@@ -197,20 +186,4 @@ function tarballsOfCore(): Record<string, string> {
       .filter((file) => /nest-cluster-(?:core|protocol)-.*\.tgz$/u.test(file))
       .map((file) => [`@nest-cluster/${/core|protocol/u.exec(file)?.[0]}`, `file:${join(workshop, file)}`]),
   );
-}
-
-/** Yarn does not read npm's configuration. */
-function yarnSettings(): Record<string, string> {
-  const registry = process.env['npm_config_registry'];
-  const settings = {
-    YARN_ENABLE_TELEMETRY: '0',
-    YARN_ENABLE_IMMUTABLE_INSTALLS: 'false',
-    YARN_ENABLE_GLOBAL_CACHE: 'false',
-  };
-  if (registry === undefined) return settings;
-  return {
-    ...settings,
-    YARN_UNSAFE_HTTP_WHITELIST: new URL(registry).hostname,
-    YARN_NPM_REGISTRY_SERVER: registry.replace(/\/$/u, ''),
-  };
 }

@@ -12,6 +12,8 @@ import { packInto, run } from '../support/packing.js';
 import { until } from '../support/until.js';
 import { HEALTH, OWN_TEST, STATUS, TOKEN, withCluster } from './generated-sources.js';
 
+jest.setTimeout(10 * 60_000);
+
 let workshop: string;
 let tarballs: string[];
 

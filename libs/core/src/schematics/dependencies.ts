@@ -1,0 +1,42 @@
+/** The dependencies that `nest add` adds. Our packages come from where the application has core from. */
+export type Dependencies = Readonly<Record<string, string>>;
+
+const SCOPE = '@nest-cluster/';
+const CORE_TARBALL = /nest-cluster-core(?=-[^/]+\.tgz$)/u;
+/** Only npm and pnpm install peers, and an installation from git declares none. */
+const CLIENTS: Readonly<Record<string, Dependencies>> = {
+  '@nest-cluster/kubernetes': { '@kubernetes/client-node': '^1.4.0' },
+};
+
+/** What the application lacks to use `packages`. Throws if one of them cannot be installed. */
+export function missingFor(
+  packages: readonly string[],
+  present: Dependencies,
+  exists: (path: string) => boolean,
+): Dependencies {
+  const lacks = (name: string): boolean => present[name] === undefined;
+  const core = present[`${SCOPE}core`];
+  const isFromGit = core === undefined && !lacks('nest-cluster');
+  const needed = CORE_TARBALL.test(core ?? '') ? [`${SCOPE}protocol`, ...packages] : packages;
+  const own = isFromGit
+    ? []
+    : needed.filter(lacks).map((name) => [name, beside(core, name, exists)] as const);
+  const clients = packages.flatMap((name) => Object.entries(CLIENTS[name] ?? {}));
+  return Object.fromEntries([...own, ...clients.filter(([name]) => lacks(name))]);
+}
+
+function beside(core: string | undefined, name: string, exists: (path: string) => boolean): string {
+  if (core !== undefined && CORE_TARBALL.test(core)) {
+    const short = name.slice(SCOPE.length);
+    const tarball = core.replace(CORE_TARBALL, `nest-cluster-${short}`);
+    const path = tarball.replace(/^file:/u, '');
+    if (/^https?:/u.test(tarball) || exists(path)) return tarball;
+    throw new Error(
+      `${path} does not exist. Create it with npm run pack -- ${short} in the nest-cluster repository, and run nest add again`,
+    );
+  }
+  // Any other path or URL names core alone.
+  if (core === undefined || /[:/]/u.test(core))
+    throw new Error(`Install ${name} in the same way as ${SCOPE}core, and run nest add again`);
+  return core;
+}

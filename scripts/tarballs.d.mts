@@ -1,0 +1,6 @@
+export function packTarballs(options: {
+  readonly root: string;
+  readonly copy: string;
+  readonly out: string;
+  readonly names: readonly string[];
+}): string[];

@@ -1,0 +1,56 @@
+// Packs the libraries so that they install from files, without a registry.
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+const SCOPE = '@nest-cluster';
+
+/**
+ * Builds the named libraries of the checkout `root` in the folder `copy`, because programs may be running from the checkout's own
+ * build. Writes their tarballs to `out`, and returns the paths in the order of the names.
+ */
+export function packTarballs({ root, copy, out, names }) {
+  copySources(root, copy, names);
+  const run = (command, args) => execFileSync(command, args, { cwd: copy, encoding: 'utf8' });
+  run(process.execPath, ['scripts/build-packages.mjs', ...names]);
+  for (const name of names) makeSiblingsPeers(join(copy, 'libs', name, 'package.json'));
+  mkdirSync(out, { recursive: true });
+  const folders = names.map((name) => `./libs/${name}`);
+  const packed = run('npm', [
+    'pack',
+    '--json',
+    '--loglevel=error',
+    '--ignore-scripts',
+    '--pack-destination',
+    out,
+    ...folders,
+  ]);
+  return Object.values(JSON.parse(packed)).map(({ filename }) => join(out, filename));
+}
+
+function copySources(root, copy, names) {
+  const isSource = (path) => !['node_modules', 'dist'].includes(basename(path));
+  for (const part of ['libs', 'scripts', 'tsconfig.base.json'])
+    cpSync(join(root, part), join(copy, part), { recursive: true, filter: isSource });
+  // Our packages must resolve each other's copies, and all other modules from the installation.
+  const modules = join(copy, 'node_modules');
+  mkdirSync(join(modules, SCOPE), { recursive: true });
+  for (const name of readdirSync(join(root, 'node_modules')))
+    if (name !== SCOPE) symlinkSync(join(root, 'node_modules', name), join(modules, name));
+  for (const name of names) symlinkSync(join(copy, 'libs', name), join(modules, SCOPE, name));
+}
+
+/**
+ * pnpm and Yarn ask the registry for a dependency even if the application has its tarball. No package manager asks for an optional
+ * peer, so a forgotten tarball is never replaced by a stranger's package of that name.
+ */
+function makeSiblingsPeers(file) {
+  const manifest = JSON.parse(readFileSync(file, 'utf8'));
+  for (const [name, range] of Object.entries(manifest.dependencies ?? {})) {
+    if (!name.startsWith(`${SCOPE}/`)) continue;
+    delete manifest.dependencies[name];
+    manifest.peerDependencies = { ...manifest.peerDependencies, [name]: range };
+    manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
+  }
+  writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
+}
