@@ -11,6 +11,11 @@ export const CAMPAIGNS: readonly Campaign[] = [
   { title: 'processes swap addresses', options: '--minutes 3 --scenarios changedAddresses', seeds: 30 },
   { title: 'all nodes start at once', options: '--minutes 3 --scenarios simultaneousStart', seeds: 15 },
   {
+    title: 'M4: refusals arrive after a restart',
+    options: '--minutes 2 --scenarios lateRefusals',
+    seeds: 30,
+  },
+  {
     title:
       'L1, L5: a raised quorum falls after the loss of additional nodes, and a partition never has two quorums',
     options:

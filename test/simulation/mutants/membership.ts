@@ -66,9 +66,7 @@ export const MEMBERSHIP_MUTANTS = [
     file: 'membership/links/links.js',
     find: 'refused && (record?.wasTried ?? true)',
     replace: 'refused',
-    scenarios: [],
-    options: ['--store', '--strict', '--nodes', '9', '--minutes', '3'],
-    seedsMax: 1,
+    scenarios: ['lateRefusals'],
   },
   {
     fault: 'the probe state survives a suspend',

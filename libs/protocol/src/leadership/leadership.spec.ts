@@ -203,6 +203,23 @@ describe('holding', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 
+  it('L4: after a clock jump, a failed attempt does not release the lease of the earlier work', () => {
+    const cluster = threeOf();
+    cluster.pass(500);
+    const { until } = cluster.node('a').lease;
+    let hasProposed = false;
+    cluster.loses = ({ from, to, message }) => {
+      hasProposed ||= from === 'a' && message.type === 'accept';
+      return hasProposed && to === 'a';
+    };
+    cluster.wall += 900_000;
+    cluster.input('a', { type: 'tick' });
+    cluster.pass(until - cluster.mono);
+    expect([hasProposed, cluster.leaders()]).toEqual([true, []]);
+    cluster.pass(2 * LEASE_MS);
+    expect(cluster.leaders()).toHaveLength(1);
+  });
+
   it('L6: after a clock jump, the next term hands over at once if the earlier work has ended', () => {
     const cluster = threeOf();
     cluster.pass(500);

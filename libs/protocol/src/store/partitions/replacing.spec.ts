@@ -247,7 +247,7 @@ describe('a dropped side of which only one node has copied the kept side (P4)', 
     fleet.run(7_000);
     fleet.heal();
     fleet.run(8_000);
-    if (allShown(fleet).length === 1) return;
+    expect(allShown(fleet)).toEqual(['0', '1']);
     for (const site of fleet.alive)
       expect([site.info.name, waitingAt(site).length]).toEqual([site.info.name, 1]);
     choose(fleet, late, fleet.at(0), { kind: 'merge' });

@@ -22,6 +22,7 @@ import {
   split,
   badNetwork,
 } from './links.js';
+import { lateRefusals } from './late-refusals.js';
 import { replacedLeader, changedAddresses, sameName, renamed, sameNameDuringCut } from './names.js';
 import {
   changingSides,
@@ -55,6 +56,7 @@ export const SCENARIOS: readonly Scenario[] = [
   handover,
   longWork,
   lateRelease,
+  lateRefusals,
   slowElection,
   sameName,
   sameNameDuringCut,
