@@ -1,6 +1,4 @@
 /** The campaigns and the written histories of `test/simulation`, with many seeds. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { CAMPAIGNS } from '../simulation/campaigns.js';
 import { firstViolation } from '../simulation/first-violation.js';
 import { MUTANTS } from '../simulation/mutants/index.js';
@@ -23,7 +21,5 @@ describe('the protocol passes the seed that kills the mutant in which', () => {
 
 describe('histories', () => {
   process.env['HISTORY_SEEDS'] ??= '25';
-  const folder = join(__dirname, '../simulation/histories');
-  for (const file of readdirSync(folder))
-    if (file.endsWith('.spec.ts')) jest.requireActual(join(folder, file));
+  jest.requireActual('../simulation/histories.spec.js');
 });
