@@ -41,7 +41,7 @@ const CORE_ROOMS = {
   wire: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
   planes: { rooms: ['ports', 'wire'], packages: [], protocol: 'code', node: true },
   strategies: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
-  schematics: { rooms: [], packages: [], protocol: 'types', node: ['node:module', 'node:path'] },
+  schematics: { rooms: [], packages: [], protocol: 'types', node: ['node:fs', 'node:module', 'node:path'] },
   nest: {
     rooms: ['planes', 'ports', 'strategies'],
     packages: ['@nestjs/*', 'rxjs', 'reflect-metadata', '@opentelemetry/api'],

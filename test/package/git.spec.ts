@@ -1,5 +1,5 @@
 /** `npm install git+<url>` in a new application. The tests are steps, and depend on their order. */
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -40,6 +40,7 @@ it('brings all packages, none of their clients, and a tree that npm finds valid'
 
 it('runs the main job after nest add', async () => {
   run(shop, 'npx', NEST_ADD);
+  expect(readFileSync(join(shop, 'package.json'), 'utf8')).not.toContain('@nest-cluster');
   await expectAddedCluster(shop);
 });
 

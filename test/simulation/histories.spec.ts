@@ -1,4 +1,4 @@
-// All histories are one test file. Jest loads the simulator anew for each file, which takes longer than most histories.
+// All histories are one test file. Jest loads the simulator again for each file, which takes longer than most histories.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -120,7 +120,7 @@ export interface Replica {
 export const reportsOf = ({ log }: Replica): number[] =>
   log.filter((line) => /^report \d+$/.test(line)).map((line) => Number(line.split(' ')[1]));
 
-/** A single replica is not told its size, as on a laptop. */
+/** A single replica gets no size, as on a laptop. */
 export async function withReplicas(
   folder: string,
   count: number,
