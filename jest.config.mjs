@@ -13,31 +13,46 @@ const shared = {
   sandboxInjectedGlobals: ['Math', 'Infinity', 'Number', 'Map', 'Set', 'Object', 'Array'],
 };
 
+// These run in real time, with servers or with leases on real links. The projects of `npm test` leave them out.
+const SERVERS = [
+  'libs/core/src/nest/(real-cluster|bus/closing|discovery/advertise-data)',
+  'libs/core/src/planes/cluster',
+  'libs/kubernetes/src/lease/election/election',
+  'libs/testing/src/conformance/.*conformance',
+  'test/docs/deployment',
+  'test/integration/(conformance|dns|engines/.*|epmd|kubernetes.*|prometheus|strange-strategies)',
+].map((path) => `/${path}[.]spec[.]ts$`);
+
 const room = (name, settings = {}) => ({
   ...shared,
   displayName: name,
   testMatch: [`<rootDir>/test/${name}/**/*.spec.ts`],
+  testPathIgnorePatterns: ['/node_modules/', ...SERVERS],
   ...settings,
 });
 
 // Real-time tests need more time on a busy machine. They wait for conditions and report the missing one.
 // Jest's default timeout of 5 s would end them before that.
 const real = { setupFilesAfterEnv: ['<rootDir>/test/support/test-timeout.cjs'] };
-const background = { setupFilesAfterEnv: ['<rootDir>/test/support/background-timeout.cjs'] };
+const slow = { setupFilesAfterEnv: ['<rootDir>/test/support/slow-timeout.cjs'] };
 
 export default {
   projects: [
-    room('unit', { ...real, testMatch: ['<rootDir>/{libs,apps}/*/src/**/*.spec.ts'] }),
-    room('boundaries'),
+    room('unit', {
+      ...real,
+      testMatch: ['<rootDir>/{libs,apps}/*/src/**/*.spec.ts', '<rootDir>/test/chaos/*/**/*.spec.ts'],
+    }),
+    room('boundaries', real),
     room('docs', real),
-    room('simulation', background),
+    room('simulation', slow),
     room('integration', real),
+    room('smoke', real),
+    { ...shared, ...real, displayName: 'servers', testRegex: SERVERS },
     room('cluster', real),
     room('hosts', real),
-    room('chaos', real),
     room('browser', real),
-    room('package', background),
-    room('long', real),
+    room('package', slow),
+    room('long', { ...real, testMatch: ['<rootDir>/test/{long,chaos}/*.spec.ts'] }),
   ],
   coverageProvider: 'v8',
   collectCoverageFrom: [

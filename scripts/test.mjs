@@ -1,78 +1,89 @@
-// Runs all tests, and prints one machine-readable line at the end: "N passed, N failed". With arguments it
-// starts a single Jest run: npm test -- libs/core
-import { spawn } from 'node:child_process';
+// Runs one tier of tests, and prints one machine-readable line at the end: "N passed, N failed". With further arguments it starts a
+// single Jest run: npm test -- libs/core
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism, constants, setPriority, tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundlePrograms } from './bundle-programs.mjs';
+import { missingFor } from './test-needs.mjs';
 
-const ALL_CORES = '--maxWorkers=100%';
-// These tests wait half of the time, so two of them share a core.
-const TWO_PER_CORE = `--maxWorkers=${2 * availableParallelism()}`;
+const QUICK = ['unit', 'boundaries', 'docs', 'integration', 'simulation'];
+const CORES = availableParallelism();
 
-// Tests with real processes measure times, so at most two of them run at the same time. The browser needs the processor for itself.
-// Runs in the background measure no times. They have the lowest priority, and the next step does not wait for them.
-const steps = [
-  {
-    runs: [['unit', 'boundaries', 'docs', 'integration', TWO_PER_CORE]],
-    background: [['simulation', ALL_CORES]],
-  },
-  {
-    runs: [
-      ['cluster', '--runInBand'],
-      ['chaos', 'hosts', '--runInBand'],
-    ],
-    background: [['package', ALL_CORES]],
-  },
-  { runs: [['browser', '--runInBand']], background: [] },
-];
+// The steps of each tier, one after the other. The runs of a step share the machine.
+const TIERS = {
+  quick: [[{ projects: QUICK, workers: CORES + 1 }], [{ projects: ['smoke'] }]],
+  system: [
+    // These tests wait half of the time, so two of them share a core.
+    [{ projects: ['servers'], workers: 2 * CORES }],
+    // Tests with real processes measure times, so at most two run at once.
+    [{ projects: ['cluster'] }, { projects: ['hosts', 'package'] }],
+    [{ projects: ['browser'] }],
+  ],
+  long: [[{ projects: QUICK, containing: 'timeBound(' }], [{ projects: ['long'] }]],
+};
 const FAILURE_LINES = 12;
+/** Marks a conformance test of something that the tested system does not have. */
+const NOT_APPLICABLE = '(does not apply';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const jest = join(root, 'node_modules/jest/bin/jest.js');
-const own = process.argv.slice(2);
+const [tier, ...own] = process.argv.slice(2);
 const reports = mkdtempSync(join(tmpdir(), 'nest-cluster-test-'));
+const pathOf = (file) => relative(root, file).split(sep).join('/');
 
 /** Only the first run of a step prints at once. The output of the others follows at their end. */
-function start(args, file, isFirst) {
-  return new Promise((resolve) => {
-    const child = spawn(process.execPath, [jest, ...args, '--json', `--outputFile=${file}`], {
-      cwd: root,
-      stdio: ['inherit', 'ignore', isFirst ? 'inherit' : 'pipe'],
-    });
-    if (args.includes('simulation') || args.includes('package'))
-      setPriority(child.pid, constants.priority.PRIORITY_LOW);
-    const output = [];
-    child.stderr?.on('data', (chunk) => output.push(chunk));
-    child.on('close', (code) => {
-      process.stderr.write(Buffer.concat(output));
-      resolve(code);
-    });
+async function runJest(args, place = 0) {
+  const file = join(mkdtempSync(join(reports, 'run-')), 'report.json');
+  const child = spawn(process.execPath, [jest, ...args, '--json', `--outputFile=${file}`], {
+    cwd: root,
+    stdio: ['inherit', 'ignore', place === 0 ? 'inherit' : 'pipe'],
   });
-}
-
-async function run(args, name, isFirst = true) {
-  const file = join(reports, `${name}.json`);
-  const code = await start(args, file, isFirst);
+  const output = [];
+  child.stderr?.on('data', (chunk) => output.push(chunk));
+  const [code] = await once(child, 'close');
+  process.stderr.write(Buffer.concat(output));
   let report;
   try {
     report = JSON.parse(readFileSync(file, 'utf8'));
   } catch {
-    return { passed: 0, failed: 1, failures: [`Jest wrote no report for ${name}`] };
+    return { passed: 0, failed: 1, failures: ['FAILED: Jest wrote no report'], skipped: [] };
   }
-  // A suite that fails to load has no failed tests, and a skipped test proves nothing.
-  const skipped = own.length === 0 ? report.numPendingTests + report.numTodoTests : 0;
-  if (skipped > 0)
-    console.error(
-      `${skipped} tests were skipped, because a required program is not installed (see scripts/ci-packages.sh). In CI this counts as a failure`,
-    );
-  const failed = report.numFailedTests + report.numRuntimeErrorTestSuites + (process.env.CI ? skipped : 0);
   return {
     passed: report.numPassedTests,
-    failed: failed || (code === 0 ? 0 : 1),
+    // A suite that fails to load has no failed tests.
+    failed: report.numFailedTests + report.numRuntimeErrorTestSuites || (code === 0 ? 0 : 1),
     failures: failuresOf(report),
+    skipped: skippedIn(report),
   };
+}
+
+/** Runs the spec files for which this machine has all that they need. */
+async function runProjects({ projects, workers = 1, containing = '' }, place) {
+  const selection = ['--selectProjects', ...projects];
+  const listed = spawnSync(process.execPath, [jest, ...selection, '--listTests', '--json'], { cwd: root });
+  const paths = JSON.parse(listed.stdout.toString())
+    .filter((file) => readFileSync(file, 'utf8').includes(containing))
+    .map(pathOf);
+  const lacking = paths.filter((path) => missingFor(path).length > 0);
+  const skipped = lacking.map((path) => `${path} (needs ${missingFor(path).join(', ')})`);
+  if (lacking.length === paths.length) return { passed: 0, failed: 0, failures: [], skipped };
+  const files = paths.filter((path) => !lacking.includes(path));
+  const result = await runJest(
+    [...selection, `--maxWorkers=${workers}`, '--runTestsByPath', ...files],
+    place,
+  );
+  return { ...result, skipped: [...skipped, ...result.skipped] };
+}
+
+function skippedIn({ testResults }) {
+  return testResults.flatMap(({ name, assertionResults }) =>
+    assertionResults
+      .filter(({ status }) => status !== 'passed' && status !== 'failed')
+      .map(({ fullName }) => `${pathOf(name)}: ${fullName}`),
+  );
 }
 
 /** The first lines of each failure. Logs are often cut in the middle, so they are repeated at the end. */
@@ -88,24 +99,33 @@ function failuresOf({ testResults }) {
     });
 }
 
-async function runAll() {
+async function runTier() {
   const results = [];
-  for (const { runs, background } of steps) {
-    const step = [...runs, ...background].map((args, place) =>
-      run(['--selectProjects', ...args], args[0], place === 0),
-    );
-    results.push(...step);
-    await Promise.all(step.slice(0, runs.length));
-  }
-  return Promise.all(results);
+  for (const step of TIERS[tier]) results.push(...(await Promise.all(step.map(runProjects))));
+  return results;
 }
 
+/** `npm test` takes a file of any tier. Tests that the arguments leave out do not count as skipped. */
+async function runOwn() {
+  const projects = TIERS[tier].flat().flatMap((run) => (run.containing === undefined ? run.projects : []));
+  const selection = tier === 'quick' ? [] : ['--selectProjects', ...projects, '--runInBand'];
+  return [{ ...(await runJest([...selection, ...own])), skipped: [] }];
+}
+
+if (tier === 'long') process.env.TIME_BOUNDS = 'true';
 process.env.PROGRAM_BUNDLES = await bundlePrograms();
-const results = own.length > 0 ? [await run(own, 'own')] : await runAll();
+const results = await (own.length > 0 ? runOwn() : runTier());
 rmSync(reports, { recursive: true, force: true });
 
+const skipped = results.flatMap((result) => result.skipped);
+for (const line of skipped) console.error(`SKIPPED ${line}`);
+const lacking = skipped.filter((line) => !line.includes(NOT_APPLICABLE)).length;
+if (lacking > 0)
+  console.error(
+    `${lacking} skipped for what this machine lacks (see scripts/ci-packages.sh). With CI set, they count as failed`,
+  );
 for (const failure of results.flatMap(({ failures }) => failures)) console.error(failure);
 const passed = results.reduce((sum, result) => sum + result.passed, 0);
-const failed = results.reduce((sum, result) => sum + result.failed, 0);
+const failed = results.reduce((sum, result) => sum + result.failed, process.env.CI ? lacking : 0);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed > 0 || passed === 0 ? 1 : 0;

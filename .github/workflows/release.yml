@@ -28,7 +28,7 @@ jobs:
           node-version: ${{ matrix.node-version }}
           package-manager-cache: false
       - run: npm ci
-      - run: npm test -- --selectProjects unit
+      - run: npm test
 
   publish:
     needs: versions

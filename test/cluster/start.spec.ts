@@ -57,7 +57,7 @@ it('runs three green nodes with one leader within 10 s, and Ctrl-C ends all of t
 
 const withRedis =
   installedProgram('redis-server') !== undefined || process.env['CI'] === 'true' ? it : it.skip;
-withRedis('starts a server for --engine, and its nodes use it', async () => {
+withRedis('starts a server for --engine, and its nodes use it (needs redis-server)', async () => {
   const started = start('--engine', 'redis', '--port', String(await freePorts(3)));
   try {
     await until('it reports that all are green', () =>

@@ -1,8 +1,8 @@
 /** The examples in the READMEs of the adapters compile and work. Some packages of Nest are replaced by stubs. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterBus, ClusterStore } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterBus } from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { buildSchema, parse, subscribe, type ExecutionResult } from 'graphql';
 import { AppModule as GraphqlApp, CommentsResolver } from './graphql-example.js';
 import { AppModule as LocksApp } from './locks-example.js';
@@ -16,11 +16,11 @@ it.each(['socket-io', 'graphql', 'locks'])('the README of %s shows code that is 
 });
 
 it('a GraphQL subscription receives what is published on other nodes, also after one of them has stopped', async () => {
-  const cluster = await ClusterTestingModule.start({ application: GraphqlApp });
+  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: GraphqlApp });
   try {
     const [first, second, third] = cluster.nodes;
     const resolverOf = (node = first) => node?.get(CommentsResolver) as CommentsResolver;
-    await eventually('all know the topic', () =>
+    await cluster.eventually('all know the topic', () =>
       cluster.nodes.every((node) => node.get(ClusterBus).handlersOf('graphql').length === 3),
     );
     const schema = buildSchema('type Query { none: String } type Subscription { commentAdded: String }');
@@ -48,11 +48,8 @@ it('a GraphQL subscription receives what is published on other nodes, also after
 });
 
 it('the lock store registers itself, and excludes other nodes', async () => {
-  const cluster = await ClusterTestingModule.start({ application: LocksApp });
+  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: LocksApp });
   try {
-    await eventually('the stores are ready', () =>
-      cluster.nodes.every((node) => node.get(ClusterStore).ready),
-    );
     const results = await Promise.all(
       cluster.nodes.map(async (node) =>
         node.get(LocksStorage).source?.acquire('invoices', node.name, 60_000),

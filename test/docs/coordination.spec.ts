@@ -16,6 +16,7 @@ it('shows code that is compiled here', () => {
 
 it('shows a seat that one guest gets, a count, and work under a lock', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node], providers: [Seats] }),
   });
   try {

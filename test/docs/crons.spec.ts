@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterCrons } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Invoices } from './crons-example.js';
 
 it('contains code that is compiled here', () => {
@@ -13,13 +13,14 @@ it('contains code that is compiled here', () => {
 
 it('contains a job that runs on the leader', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node], providers: [Invoices] }),
   });
   try {
     const [first] = cluster.nodes;
     await first?.get(ClusterCrons).run('invoices');
     const sent = () => cluster.nodes.flatMap((node) => node.get(Invoices).sent);
-    await eventually('the invoices are sent', () => sent().length > 0);
+    await cluster.eventually('the invoices are sent', () => sent().length > 0);
     expect(sent()).toEqual([
       expect.stringMatching(/^ada invoices@2.*Z$/),
       expect.stringMatching(/^bob invoices@2.*Z$/),

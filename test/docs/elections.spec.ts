@@ -1,7 +1,7 @@
 /** The example of "Elections by name" in `docs/coordination.md` compiles, and runs on one node. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Reports } from './elections-example.js';
 
 it('contains code that is compiled here', () => {
@@ -12,11 +12,12 @@ it('contains code that is compiled here', () => {
 
 it('shows a job that runs on the leader of its election', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node], providers: [Reports] }),
   });
   try {
     const reports = cluster.nodes.map((node) => node.get(Reports));
-    await eventually('one node leads', () => reports.some(({ done }) => done.length > 0));
+    await cluster.eventually('one node leads', () => reports.some(({ done }) => done.length > 0));
     await Promise.all(reports.map((report) => report.nightly()));
     expect(reports.flatMap(({ done }) => done)).toEqual([
       'leads reports',

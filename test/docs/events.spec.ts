@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as core from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Alerts } from './events-example.js';
 
 const page = readFileSync(join(__dirname, '../../docs/events.md'), 'utf8');
@@ -16,13 +16,14 @@ it('contains an example that is compiled here', () => {
 
 it('shows a handler that reports a node that left', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node], providers: [Alerts] }),
   });
   try {
     const [first, last] = [cluster.node('node-1'), cluster.node('node-3')];
     await last.stop();
     const { sent } = first.get(Alerts);
-    await eventually('the alert was sent', () => sent.length > 0);
+    await cluster.eventually('the alert was sent', () => sent.length > 0);
     expect(sent).toEqual(['node-3 left: 2 of 3 nodes are up']);
   } finally {
     await cluster.close();

@@ -6,10 +6,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { INestApplication, Type } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterCrons, ClusterStore } from '@nest-cluster/core';
-import { eventually, isolatedCluster } from '@nest-cluster/testing';
+import { isolatedCluster } from '@nest-cluster/testing';
 import { io } from 'socket.io-client';
 import { startIoApplication } from '../support/io-application.js';
-import { until } from '../support/until.js';
+import { time, until } from '../support/virtual-nodes.js';
 import { AppModule as CacheInvalidation } from '../../apps/examples/cache-invalidation/src/app.module.js';
 import { PriceCache } from '../../apps/examples/cache-invalidation/src/price-cache.js';
 import { AppModule as Chat } from '../../apps/examples/chat/src/app.module.js';
@@ -26,10 +26,11 @@ type Three = [INestApplication, INestApplication, INestApplication];
 const running: INestApplication[] = [];
 
 async function start(application: Type): Promise<Three> {
-  const { transport, cluster } = isolatedCluster();
+  const { transport, cluster } = isolatedCluster({ runtime: time.runtime });
   const startNode = async (bind: string): Promise<INestApplication> => {
     const strategy = { name: 'test', discover: () => Promise.resolve(HOSTS.map((host) => `${host}:20001`)) };
     const options = isolatedCluster({
+      runtime: time.runtime,
       transport,
       cluster,
       bind,
@@ -42,13 +43,13 @@ async function start(application: Type): Promise<Three> {
   };
   const apps = (await Promise.all(HOSTS.map(startNode))) as Three;
   running.push(...apps);
-  await eventually('all nodes are up and have the store', () =>
+  await until('all nodes are up and have the store', () =>
     apps.every((app) => app.get(Cluster).state === 'green' && app.get(ClusterStore).ready),
   );
   return apps;
 }
 
-afterEach(() => Promise.all(running.splice(0).map((app) => app.close())));
+afterEach(() => Promise.all(running.splice(0).map((app) => time.finish(app.close()))));
 
 const request = async (app: INestApplication, path: string, method = 'GET'): Promise<Response> =>
   fetch((await app.getUrl()) + path, { method });
@@ -69,7 +70,7 @@ it('cron: one node runs the jobs', async () => {
   const apps = await start(Crons);
   const crons = apps[0].get(ClusterCrons);
   await crons.run('report');
-  await eventually('the leader has run the job', () => crons.list()[0]?.last?.result === 'done');
+  await until('the leader has run the job', () => crons.list()[0]?.last?.result === 'done');
   expect(crons.list()[0]?.last?.node).toBe(apps[0].get(Cluster).leader?.name);
 });
 
@@ -94,7 +95,7 @@ it('rate-limit: a client has five attempts on all nodes together', async () => {
 
 it('chat: a message reaches the clients of all nodes, and those that connect later', async () => {
   const apps = await start(Chat);
-  await eventually('the gateways know each other', () =>
+  await until('the gateways know each other', () =>
     apps.every((app) => app.get(ClusterBus).handlersOf('socket.io').length === 3),
   );
   const connect = async (app: INestApplication) =>
@@ -107,7 +108,7 @@ it('chat: a message reaches the clients of all nodes, and those that connect lat
     const received = Promise.all(clients.map((client) => next(client)));
     clients[1]?.emit('message', 'hello');
     expect(await received).toEqual(['hello', 'hello', 'hello']);
-    await eventually('the message is kept', () => apps[2].get(ClusterStore).has('chat'));
+    await until('the message is kept', () => apps[2].get(ClusterStore).has('chat'));
     clients.push(await connect(apps[2]));
     expect(await next(clients[3], 'last')).toEqual(['hello']);
   } finally {

@@ -12,6 +12,7 @@ it('shows code that is compiled here', () => {
 
 it('shows a count of the visits on all nodes', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node, VisitsModule] }),
   });
   try {

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterBus } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Prices } from './messages-example.js';
 
 const page = readFileSync(join(__dirname, '../../docs/messages.md'), 'utf8');
@@ -16,13 +16,14 @@ it('shows code that is compiled here', () => {
 
 it('shows messages that reach all nodes, and a request that one node answers', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     nodes: ['a', 'b'],
     module: (node) => ({ imports: [node], providers: [Prices] }),
   });
   try {
     cluster.node('a').get(Prices).change('tea', 3);
     const counts = () => cluster.nodes.map((node) => node.get(Prices).count());
-    await eventually('both nodes have the price', () => counts().join() === '1,1');
+    await cluster.eventually('both nodes have the price', () => counts().join() === '1,1');
     await expect(cluster.node('a').get(Prices).countOn('b')).resolves.toBe(1);
   } finally {
     await cluster.close();

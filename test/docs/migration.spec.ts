@@ -1,7 +1,7 @@
 /** The code in `docs/migration.md` compiles, and the new one works. `redlock` is replaced by a stub. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Invoices } from './migration/cron-after.js';
 import { Sessions } from './migration/erlang-after.js';
 import { Prices } from './migration/redis-after.js';
@@ -18,20 +18,23 @@ it.each(['redis-before', 'redis-after', 'cron-before', 'cron-after', 'erlang-aft
 
 it('shows prices and sessions that all nodes share', async () => {
   const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
     module: (node) => ({ imports: [node], providers: [Prices, Sessions, Invoices] }),
   });
   try {
     const [one, other] = cluster.nodes;
-    await eventually('the stores are ready', () => cluster.nodes.every(({ store }) => store.ready));
     await one?.get(Prices).change('7', 12);
-    await eventually('the other node has the price', () => other?.store.has('price:7') === true);
+    await cluster.eventually('the other node has the price', () => other?.store.has('price:7') === true);
     expect(await other?.get(Prices).price('7')).toBe(12);
-    await eventually('the other node got the message', () => other?.get(Prices).changes.join() === '7');
+    await cluster.eventually(
+      'the other node got the message',
+      () => other?.get(Prices).changes.join() === '7',
+    );
 
     other?.get(Sessions).here.add('ada').add('bob');
     expect(await one?.get(Sessions).countAll()).toBe(2);
     one?.get(Sessions).close(other?.name ?? '', 'ada');
-    await eventually('the session is closed', () => other?.get(Sessions).here.size === 1);
+    await cluster.eventually('the session is closed', () => other?.get(Sessions).here.size === 1);
     expect(one?.get(Sessions).others()).toEqual(['node-2', 'node-3']);
   } finally {
     await cluster.close();

@@ -1,7 +1,7 @@
 /** The README's example compiles, starts, and behaves as described. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterBus, ClusterLocks } from '@nest-cluster/core';
 import { Reports } from './readme-example.js';
 import { coordinate } from './readme-coordination-example.js';
@@ -21,10 +21,10 @@ it('contains a job whose count every node can read', async () => {
     module: (node) => ({ imports: [node], providers: [Reports] }),
   });
   try {
-    await eventually('every node holds the count', () =>
+    await cluster.eventually('every node holds the count', () =>
       cluster.nodes.every(({ store }) => store.ready && store.peek('reports') !== undefined),
     );
-    await eventually('the leader has printed it', () => printed.mock.calls.length > 0);
+    await cluster.eventually('the leader has printed it', () => printed.mock.calls.length > 0);
     expect(printed).toHaveBeenNthCalledWith(1, 'report', 1);
   } finally {
     await cluster.close();
@@ -37,7 +37,10 @@ it('shows messages that reach their handlers', async () => {
   const shown = code.slice(code.indexOf('  bus.publish'), code.indexOf('  return')).replace(/^ {2}/gm, '');
   expect(README).toContain(`\`\`\`ts\n${shown}\`\`\``);
 
-  const cluster = await ClusterTestingModule.start({ module: (node) => ({ imports: [node] }) });
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node] }),
+  });
   try {
     const changed: string[] = [];
     for (const { bus, name } of cluster.nodes.map((node) => ({
@@ -50,7 +53,7 @@ it('shows messages that reach their handlers', async () => {
       bus.handle('cache.size', () => 0);
     }
     const buses = cluster.nodes.map((node) => node.get(ClusterBus));
-    await eventually('every node knows the topics', () =>
+    await cluster.eventually('every node knows the topics', () =>
       buses.every((bus) => bus.handlersOf('cache.size').length === 3),
     );
     expect(await example(cluster.node('node-1').get(ClusterBus))).toMatchObject({
@@ -59,7 +62,10 @@ it('shows messages that reach their handlers', async () => {
       answers: [{ answer: 0 }, { answer: 0 }, { answer: 0 }],
       missing: [],
     });
-    await eventually('every node got the event', () => changed.sort().join() === 'node-1,node-2,node-3');
+    await cluster.eventually(
+      'every node got the event',
+      () => changed.sort().join() === 'node-1,node-2,node-3',
+    );
   } finally {
     await cluster.close();
   }
@@ -87,10 +93,13 @@ it('shows conditional writes and a lock', async () => {
     .replace(/^ {2}/gm, '');
   expect(README).toContain(`\`\`\`ts\n${shown}\`\`\``);
 
-  const cluster = await ClusterTestingModule.start({ module: (node) => ({ imports: [node] }) });
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node] }),
+  });
   try {
     const { store } = cluster.node('node-1');
-    await eventually('the store is ready', () => store.ready);
+    await cluster.eventually('the store is ready', () => store.ready);
     await coordinate(store, cluster.node('node-1').get(ClusterLocks));
     expect(store.peek('stock:7')).toBe(1);
   } finally {

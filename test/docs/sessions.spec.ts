@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterSessions } from './sessions-example.js';
 
 const cookie = { originalMaxAge: 60_000 };
@@ -14,9 +14,11 @@ it('is shown as it is compiled here', () => {
 });
 
 it('shares sessions, and extends them without undoing the change of another request', async () => {
-  const cluster = await ClusterTestingModule.start({ module: (node) => ({ imports: [node] }) });
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node] }),
+  });
   try {
-    await eventually('all have the store', () => cluster.nodes.every(({ store }) => store.ready));
     const [one, other] = cluster.nodes.map(({ store }) => new ClusterSessions(store)) as [
       ClusterSessions,
       ClusterSessions,

@@ -1,5 +1,5 @@
-import { CLUSTER_OPTIONS, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually, isolatedCluster } from '@nest-cluster/testing';
+import { CLUSTER_OPTIONS, ClusterStore } from '@nest-cluster/core';
+import { ClusterTestingModule, isolatedCluster } from '@nest-cluster/testing';
 import { Test } from '@nestjs/testing';
 import { AppModule, Reports } from './app.module.js';
 
@@ -11,7 +11,6 @@ it('writes a report that the application can read', async () => {
   const app = module.createNestApplication();
   await app.init();
   try {
-    await eventually('it leads', () => app.get(ClusterLeadership).isLeader());
     await app.get(Reports).hourly();
     expect(app.get(ClusterStore).has('last-report')).toBe(true);
   } finally {
@@ -20,11 +19,10 @@ it('writes a report that the application can read', async () => {
 });
 
 it('writes one report on three nodes', async () => {
-  const cluster = await ClusterTestingModule.start({ nodes: 3, application: AppModule });
+  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: AppModule });
   try {
-    await eventually('all have the store', () => cluster.nodes.every(({ store }) => store.ready));
     await Promise.all(cluster.nodes.map((node) => node.get(Reports).hourly()));
-    await eventually('all have the report', () =>
+    await cluster.eventually('all have the report', () =>
       cluster.nodes.every(({ store }) => store.has('last-report')),
     );
   } finally {

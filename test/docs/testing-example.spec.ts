@@ -1,14 +1,12 @@
 import { Injectable } from '@nestjs/common';
-import { Cron } from '@nestjs/schedule';
-import { LeaderOnly } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterCron } from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 
 @Injectable()
 class Nightly {
   runs = 0;
 
-  @Cron('0 3 * * *')
-  @LeaderOnly()
+  @ClusterCron('0 3 * * *', { name: 'nightly', timeZone: 'UTC' })
   run(): void {
     this.runs += 1;
   }
@@ -19,6 +17,8 @@ describe('Nightly', () => {
 
   beforeEach(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      now: '2030-06-01T02:59:50Z',
       nodes: ['a', 'b', 'c'],
       module: (node) => ({ imports: [node], providers: [Nightly] }),
     });
@@ -26,17 +26,16 @@ describe('Nightly', () => {
 
   afterEach(() => cluster.close());
 
-  it('runs on one node only', () => {
-    for (const node of cluster.nodes) node.get(Nightly).run();
+  it('runs on one node only', async () => {
+    await cluster.advance(10_000);
     expect(cluster.nodes.map((node) => node.get(Nightly).runs).sort()).toEqual([0, 0, 1]);
   });
 
-  it('continues on another node when the leader is isolated', async () => {
+  it('runs on another node when the leader is isolated', async () => {
     const old = cluster.leader?.name ?? '';
     const others = ['a', 'b', 'c'].filter((name) => name !== old);
     cluster.split([old], others);
-    await eventually('another node leads', () => others.includes(cluster.leader?.name ?? ''));
-    cluster.heal();
-    await cluster.settled();
+    await cluster.eventually('it has run', () => cluster.leader?.get(Nightly).runs === 1);
+    expect(others).toContain(cluster.leader?.name);
   });
 });

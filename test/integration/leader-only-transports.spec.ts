@@ -10,7 +10,7 @@ import { WebSocket } from 'ws';
 import { ClusterLeadership, ClusterModule, LeaderOnly } from '@nest-cluster/core';
 import { MemoryNetwork } from '@nest-cluster/core/internal';
 import { freePort } from '../support/free-port.js';
-import { until } from '../support/until.js';
+import { time, until } from '../support/virtual-nodes.js';
 
 @Controller()
 class Orders {
@@ -68,8 +68,8 @@ async function start(size: number): Promise<{ app: INestApplication; port: numbe
       size,
       name: 'me',
       thread: 'main',
-      transport: new MemoryNetwork().transport,
-      leadership: { leaseMs: 500 },
+      transport: new MemoryNetwork(time.runtime).transport,
+      runtime: time.runtime,
     },
   );
   const module = await Test.createTestingModule({ imports: [cluster, Feature] }).compile();
@@ -119,7 +119,7 @@ describe.each([
 
   afterAll(async () => {
     await client.close();
-    await app.close();
+    await time.finish(app.close());
     logged.mockRestore();
   });
 

@@ -2,11 +2,12 @@
 import { Logger, Module, type INestApplication } from '@nestjs/common';
 import { WebSocketGateway, WebSocketServer } from '@nestjs/websockets';
 import { ClusterBus, type ClusterOptions } from '@nest-cluster/core';
-import { eventually, isolatedCluster } from '@nest-cluster/testing';
+import { isolatedCluster } from '@nest-cluster/testing';
 import type { Namespace, Server } from 'socket.io';
 import { io, type Socket } from 'socket.io-client';
 import { AppModule, ChatGateway } from '../docs/socket-io-example.js';
 import { startIoApplication } from '../support/io-application.js';
+import { time, until } from '../support/virtual-nodes.js';
 
 const NAMES = ['a', 'b', 'c'];
 const PORT = 20_001;
@@ -23,6 +24,7 @@ class TestModule {}
 async function start(transport: ClusterOptions['transport'], name: string): Promise<INestApplication> {
   const hosts = NAMES.map((_, index) => `127.0.0.${index + 1}`);
   const options = isolatedCluster({
+    runtime: time.runtime,
     cluster: 'chat',
     size: NAMES.length,
     name,
@@ -44,10 +46,10 @@ describe('socket.io servers of three nodes', () => {
     app.get<ClusterBus>(ClusterBus).handlersOf('socket.io').length === count;
 
   beforeAll(async () => {
-    const { transport } = isolatedCluster();
+    const { transport } = isolatedCluster({ runtime: time.runtime });
     apps = await Promise.all(NAMES.map((name) => start(transport, name)));
     servers = serversOf() as typeof servers;
-    await eventually('all know each other', () => apps.every(knows(3)));
+    await until('all know each other', () => apps.every(knows(3)));
   });
 
   beforeEach(async () => {
@@ -56,10 +58,10 @@ describe('socket.io servers of three nodes', () => {
 
   afterEach(async () => {
     for (const client of clients) client.disconnect();
-    await eventually('no client is left', () => servers.every((server) => server.sockets.sockets.size === 0));
+    await until('no client is left', () => servers.every((server) => server.sockets.sockets.size === 0));
   });
 
-  afterAll(() => Promise.all(apps.map((app) => app.close())));
+  afterAll(() => Promise.all(apps.map((app) => time.finish(app.close()))));
 
   async function connect(app: INestApplication, path = '', options = {}): Promise<Socket> {
     const url = (await app.getUrl()) + path;
@@ -200,7 +202,7 @@ describe('socket.io servers of three nodes', () => {
       });
     });
     servers[0].serverSideEmit('count', 1);
-    await eventually('both got it', () => got.length === 2);
+    await until('both got it', () => got.length === 2);
     expect(got.sort()).toEqual([
       [1, 1],
       [2, 1],
@@ -224,9 +226,9 @@ describe('socket.io servers of three nodes', () => {
     news.forEach((client, index) => client.on('test', () => got.push(`news ${index}`)));
     tenants.forEach((client, index) => client.on('test', () => got.push(`tenant ${index}`)));
     servers[2].of('/tenant-1').emit('test');
-    await eventually('the tenants got it', () => got.length === 2);
+    await until('the tenants got it', () => got.length === 2);
     apps[2]?.get(NewsGateway).server.emit('test');
-    await eventually('the readers got it', () => got.length === 5);
+    await until('the readers got it', () => got.length === 5);
     expect(got.sort()).toEqual(['news 0', 'news 1', 'news 2', 'tenant 0', 'tenant 1']);
     await expect(servers[0].of('/tenant-2').fetchSockets()).resolves.toHaveLength(1);
     for (const client of [...news, ...tenants]) client.disconnect();
@@ -254,10 +256,10 @@ describe('socket.io servers of three nodes', () => {
     clients[first].on('ask', (done: (ok: boolean) => void) => done(true));
     clients[second].on('ask', (done: (ok: boolean) => void) => done(true));
     const waiting = servers[0].timeout(60_000).emitWithAck('ask');
-    await apps[2]?.close();
+    await time.finish((apps[2] as INestApplication).close());
     await expect(waiting).resolves.toEqual([true, true]);
     await expect(servers[0].fetchSockets()).resolves.toHaveLength(2);
-    await eventually('its server is forgotten', () => apps.slice(0, 2).every(knows(2)));
+    await until('its server is forgotten', () => apps.slice(0, 2).every(knows(2)));
     clients[third].disconnect();
   });
 });

@@ -1,6 +1,6 @@
 /** Requests of one client that reach several nodes. */
 import { Cluster } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterThrottlerStorage, type ClusterThrottlerOptions } from '@nest-cluster/throttler';
 
 const LIMIT = 20;
@@ -13,7 +13,7 @@ describe('ClusterThrottlerStorage', () => {
   const ask = (storage: ClusterThrottlerStorage, client: string, ttl = MINUTE) =>
     storage.increment(client, ttl, LIMIT, ttl, 'default');
   const inSync = () =>
-    eventually('all have the same counts', () => {
+    cluster.eventually('all have the same counts', () => {
       const [first, ...others] = cluster.nodes.map(({ store }) =>
         JSON.stringify([...store.entries()].sort()),
       );
@@ -22,10 +22,10 @@ describe('ClusterThrottlerStorage', () => {
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       nodes: ['a', 'b', 'c'],
       module: (node) => ({ imports: [node] }),
     });
-    await eventually('all have the store', () => cluster.nodes.every(({ store }) => store.ready));
   });
 
   afterEach(async () => {
@@ -64,7 +64,7 @@ describe('ClusterThrottlerStorage', () => {
     const flood = async (name: string): Promise<void> => {
       while (!isDone) await hits(name);
     };
-    await eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
+    await cluster.eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
     const [leader, other] = [true, false].map((leads) =>
       cluster.nodes.find((node) => node.isLeader === leads),
     );
@@ -82,7 +82,9 @@ describe('ClusterThrottlerStorage', () => {
     const { writes } = cluster.node('a').store.counters();
     await Promise.all(Array.from({ length: 100 }, () => ask(storage, 'ada', 500)));
     expect(cluster.node('a').store.counters().writes).toBe(writes);
-    await eventually('all counts have expired', () => cluster.nodes.every(({ store }) => store.size === 0));
+    await cluster.eventually('all counts have expired', () =>
+      cluster.nodes.every(({ store }) => store.size === 0),
+    );
   });
 
   it('counts on each side of a partition, and adds up both sides after it', async () => {
@@ -103,7 +105,7 @@ describe('ClusterThrottlerStorage', () => {
     expect(await ask(storageOf('a'), 'ada')).toMatchObject({ totalHits: 6 });
     await cluster.node('c').start();
     await cluster.settled();
-    await eventually('it has the store', () => cluster.node('c').store.ready);
+    await cluster.eventually('it has the store', () => cluster.node('c').store.ready);
     expect(await ask(storageOf('c'), 'ada')).toMatchObject({ totalHits: 7 });
   });
 

@@ -1,12 +1,13 @@
 /**
- * Debian's Chromium, controlled by playwright-core, with the page of a demo node. Collects errors from its
+ * Chromium, controlled by playwright-core, with the page of a demo node. Collects errors from its
  * console.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { installedProgram } from '../integration/engines/server-process.js';
 
-const EXECUTABLE = '/usr/bin/chromium';
+const EXECUTABLE = installedProgram('chromium');
 /** Not in git. */
 const SCREENSHOTS = join(__dirname, '../../screenshots');
 const AXE = require.resolve('axe-core/axe.min.js');

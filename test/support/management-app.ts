@@ -1,6 +1,6 @@
 /**
- * Nest applications with the management module, as nodes of one cluster in this process. Links and HTTP are
- * real.
+ * Nest applications with the management module, as nodes of one cluster in this process. HTTP is real. The
+ * links are in memory, and time is virtual.
  */
 import { Module, type DynamicModule } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
@@ -20,7 +20,8 @@ import {
   type ManagementOptions,
   type ManagementRoutes,
 } from '@nest-cluster/management';
-import { until } from './until.js';
+import { MemoryNetwork } from '@nest-cluster/core/internal';
+import { time } from './virtual-nodes.js';
 
 export const TOKEN = 'token-of-these-tests';
 
@@ -28,8 +29,9 @@ export type Adapter = 'express' | 'fastify';
 export const ADAPTERS: readonly Adapter[] = ['express', 'fastify'];
 export type ManagedApp = NestExpressApplication | NestFastifyApplication;
 
-/** Discovery for the nodes of one test. */
+/** Network and discovery for the nodes of one test. */
 export class MemoryDiscovery {
+  readonly network = new MemoryNetwork(time.runtime);
   private readonly addresses: string[] = [];
 
   strategy(): ClusterStrategy {
@@ -78,6 +80,8 @@ export class ManagedNode {
           port: 0,
           dataPort: 0,
           thread: 'main',
+          runtime: time.runtime,
+          transport: place.network.transport,
           cluster: 'managed',
           ...cluster,
         }),
@@ -106,7 +110,7 @@ export class ManagedNode {
   }
 
   async settled(): Promise<this> {
-    await until(
+    await time.eventually(
       `${this.cluster.self.name} is green with a leader`,
       () => this.cluster.state === 'green' && this.cluster.leader,
     );
@@ -114,7 +118,7 @@ export class ManagedNode {
   }
 
   async close(): Promise<void> {
-    await this.app.close();
+    await time.finish(this.app.close());
   }
 }
 

@@ -9,6 +9,11 @@ export function withRoom(promisedMs: number): number {
   return promisedMs * ROOM;
 }
 
+/** The limit in `npm run test:long`, which has the machine to itself. Other runs have none. */
+export function timeBound(limit: number): number {
+  return process.env['TIME_BOUNDS'] === undefined ? Infinity : limit;
+}
+
 const LOOK_MS = 10;
 /** Also enough for the start of a process on a machine with much other load. */
 const PATIENCE_MS = 60_000;

@@ -55,6 +55,7 @@ export {
   type TcpTransportOptions,
   type TransportFactory,
 } from './planes/index.js';
+export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
 export { StoreValue } from './wire/codecs/store-value.js';
 // Parts of the module.
 export type { LeaderAttempt } from './nest/leadership/leadership.js';

@@ -1,6 +1,6 @@
 import { Logger } from '@nestjs/common';
 import { ClusterBus } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterPubSub } from './index.js';
 
 class Author {
@@ -35,9 +35,10 @@ describe('a pub-sub engine on the cluster', () => {
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [ClusterPubSub] }),
     });
-    await eventually('all know the topic', () => cluster.nodes.every(knowsAll));
+    await cluster.eventually('all know the topic', () => cluster.nodes.every(knowsAll));
   });
 
   beforeEach(() => {
@@ -45,7 +46,11 @@ describe('a pub-sub engine on the cluster', () => {
     warnings = jest.spyOn(Logger.prototype, 'warn').mockImplementation(() => undefined);
   });
 
-  afterEach(() => jest.restoreAllMocks());
+  afterEach(async () => {
+    // Events of this test may still be on their way.
+    await cluster.advance(0);
+    jest.restoreAllMocks();
+  });
   afterAll(() => cluster.close());
 
   const at = (index: number): ClusterPubSub =>
@@ -58,7 +63,7 @@ describe('a pub-sub engine on the cluster', () => {
     );
     for (const id of [1, 2, 3]) await at(0).publish('added', { id });
     await at(0).publish('removed', { id: 4 });
-    await eventually('all have received them', () => heard.every(({ length }) => length === 3));
+    await cluster.eventually('all have received them', () => heard.every(({ length }) => length === 3));
     expect(heard).toEqual([1, 2, 3].map(() => [{ id: 1 }, { id: 2 }, { id: 3 }]));
     ids.forEach((id, index) => at(index).unsubscribe(id));
   });
@@ -67,7 +72,7 @@ describe('a pub-sub engine on the cluster', () => {
     const heard: unknown[] = [];
     const id = await at(1).subscribe('added', (event) => heard.push(event));
     await at(0).publish('added', { added: [new Comment('hello')], bytes: new Uint8Array([1, 2]) });
-    await eventually('it has arrived', () => heard.length === 1);
+    await cluster.eventually('it has arrived', () => heard.length === 1);
     expect(heard).toEqual([
       { added: [{ at: new Date(7), text: 'hello', by: { name: 'ada' } }], bytes: new Uint8Array([1, 2]) },
     ]);
@@ -101,8 +106,8 @@ describe('a pub-sub engine on the cluster', () => {
     ]);
     await at(1).publish('added', 1);
     await at(1).publish('added', 2);
-    await eventually('both have arrived', () => heard.length === 2);
-    await eventually('all errors are logged', () => errors.mock.calls.length === 4);
+    await cluster.eventually('both have arrived', () => heard.length === 2);
+    await cluster.eventually('all errors are logged', () => errors.mock.calls.length === 4);
     for (const id of ids) at(0).unsubscribe(id);
   });
 
@@ -112,7 +117,7 @@ describe('a pub-sub engine on the cluster', () => {
     let last = 0;
     const id = await at(0).subscribe('added', (event) => (last = event as number));
     for (let event = 1; event <= 10_005; event++) await at(0).publish('added', event);
-    await eventually('all were delivered', () => last === 10_005);
+    await cluster.eventually('all were delivered', () => last === 10_005);
     await expect(first).resolves.toMatchObject({ value: 1 });
     const slow = warnings.mock.calls.filter(([text]) => String(text).includes('subscriber'));
     expect(slow).toEqual([['a subscriber of added is too slow: events are dropped']]);
@@ -140,7 +145,7 @@ describe('a pub-sub engine on the cluster', () => {
     await at(2).subscribe('added', (event) => heard.push(event));
     await cluster.node('node-2').stop();
     await at(0).publish('added', 'after');
-    await eventually('it has arrived', () => heard.length === 1);
+    await cluster.eventually('it has arrived', () => heard.length === 1);
   });
 });
 

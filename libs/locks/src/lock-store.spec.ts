@@ -1,6 +1,6 @@
 /** The rules of `LockStore`, with calls from several nodes. */
 import { ClusterError } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterLockStore, type LockAcquireResult } from './index.js';
 
 const TTL = 60_000;
@@ -15,11 +15,9 @@ describe('a lock store', () => {
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
-      // A pause of the process that outlasts the lease makes the outcome of a pending call unknown.
-      options: { leadership: { leaseMs: 10_000, stallMs: 10_000 }, membership: { suspicionMs: 10_000 } },
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [ClusterLockStore] }),
     });
-    await eventually('the stores are ready', () => cluster.nodes.every(({ store }) => store.ready));
     stores = cluster.nodes.map((node) => node.get(ClusterLockStore));
   });
 
@@ -38,8 +36,9 @@ describe('a lock store', () => {
   /** Resolves with the token of the first attempt that succeeds. */
   async function takeWhenFree(owner: string): Promise<number> {
     for (;;) {
-      const result = await at(1).acquire(key, owner, TTL);
+      const result = await cluster.finish(at(1).acquire(key, owner, TTL));
       if (result.acquired) return result.fencingToken;
+      await cluster.advance(10);
     }
   }
 
@@ -75,7 +74,7 @@ describe('a lock store', () => {
 
   it('does not revive an expired lock that has no new owner', async () => {
     await take('ada', SHORT);
-    await eventually('it is free', () => cluster.nodes.every(({ store }) => !holds(store, key)));
+    await cluster.eventually('it is free', () => cluster.nodes.every(({ store }) => !holds(store, key)));
     await expect(at(0).renew(key, 'ada', TTL)).resolves.toBe(false);
     await take('bob');
   });
@@ -100,7 +99,7 @@ describe('a lock store', () => {
     await at(0).release(key, 'ada');
     const before = cluster.leader;
     before?.leadership.stepDown();
-    await eventually('another node leads', () => ![undefined, before].includes(cluster.leader));
+    await cluster.eventually('another node leads', () => ![undefined, before].includes(cluster.leader));
     tokens.push(await takeWhenFree('bob'));
     expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
   });
@@ -133,8 +132,10 @@ describe('a lock store', () => {
     await take('ada', SHORT);
     const owners = Array.from({ length: 12 }, (_, index) => `owner ${index}`);
     const won: LockAcquireResult[] = [];
-    while (won.length === 0)
+    while (won.length === 0) {
       won.push(...winners(await Promise.all(owners.map((it, index) => at(index).acquire(key, it, TTL)))));
+      await cluster.advance(10);
+    }
     expect(won).toHaveLength(1);
   });
 
@@ -173,9 +174,7 @@ describe('a lock store', () => {
     await take('ada');
     cluster.split([alone ?? ''], others);
     try {
-      const refused = await at(0)
-        .acquire(key, 'bob', TTL)
-        .catch((error: unknown) => error);
+      const refused = await cluster.finish(at(0).acquire(key, 'bob', TTL)).catch((error: unknown) => error);
       expect(refused).toBeInstanceOf(ClusterError);
     } finally {
       cluster.heal();

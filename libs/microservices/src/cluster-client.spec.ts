@@ -1,5 +1,6 @@
 import { ClusterError, type RequestOptions } from '@nest-cluster/core';
 import { firstValueFrom } from 'rxjs';
+import { VirtualTime } from '@nest-cluster/testing';
 import { ClusterClient } from './cluster-client.js';
 
 type Bus = ConstructorParameters<typeof ClusterClient>[0];
@@ -7,11 +8,13 @@ type Bus = ConstructorParameters<typeof ClusterClient>[0];
 /** All its nodes refuse each request after `ms`, because they shut down. */
 function leavingNodes(count: number, ms: number): { bus: Bus; timeouts: number[] } {
   const timeouts: number[] = [];
+  const time = new VirtualTime();
   const bus = {
+    runtime: time.runtime,
     handlersOf: () => Array.from({ length: count }, (_, index) => `node-${index}`),
     request: async (_node: string, _topic: string, _body: string, { timeoutMs = 0 }: RequestOptions) => {
       timeouts.push(timeoutMs);
-      await new Promise((resolve) => setTimeout(resolve, ms));
+      await time.advance(ms);
       throw new ClusterError('CLUSTER_NO_HANDLER', 'its handler was removed; it did not run');
     },
   };
@@ -23,8 +26,7 @@ describe('a request that nodes refuse because they shut down', () => {
     const { bus, timeouts } = leavingNodes(2, 20);
     const answer = firstValueFrom(new ClusterClient(bus, { timeoutMs: 10_000 }).send('pattern', 1));
     await expect(answer).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
-    expect(timeouts).toEqual([10_000, expect.any(Number)]);
-    expect(timeouts[1]).toBeLessThan(9_990);
+    expect(timeouts).toEqual([10_000, 9_980]);
   });
 
   it('fails when its time is over, although more nodes are left', async () => {

@@ -12,7 +12,7 @@ import {
   LeaderOnly,
   type ClusterOptions,
 } from '@nest-cluster/core';
-import { eventually, isolatedCluster } from '@nest-cluster/testing';
+import { isolatedCluster, VirtualTime } from '@nest-cluster/testing';
 import { concat, firstValueFrom, Observable, of, throwError, timeout, toArray } from 'rxjs';
 import { CLUSTER_TRANSPORT, ClusterClient, ClusterContext, ClusterServer } from './index.js';
 
@@ -101,12 +101,14 @@ class Audit {
   }
 }
 
+const time = new VirtualTime();
 const NAMES = ['a', 'b', 'c'];
 const PORT = 20_001;
 
 async function start(transport: ClusterOptions['transport'], name: string): Promise<INestApplication> {
   const hosts = NAMES.map((_, index) => `127.0.0.${index + 1}`);
   const options = isolatedCluster({
+    runtime: time.runtime,
     cluster: 'orders',
     size: NAMES.length,
     name,
@@ -139,16 +141,16 @@ describe('Nest microservices over the cluster', () => {
   const orders = () => apps.map((app) => app.get(Orders));
 
   beforeAll(async () => {
-    const { transport } = isolatedCluster();
+    const { transport } = isolatedCluster({ runtime: time.runtime });
     apps = await Promise.all(NAMES.map((name) => start(transport, name)));
     client = apps[0]?.get(ClusterClient) as ClusterClient;
-    await eventually('all are known', () =>
+    await time.eventually('all are known', () =>
       apps.every((app) => app.get<ClusterBus>(ClusterBus).handlersOf('pattern:who').length === 3),
     );
-    await eventually('somebody leads', () => apps.some((app) => app.get(ClusterLeadership).isLeader()));
+    await time.eventually('somebody leads', () => apps.some((app) => app.get(ClusterLeadership).isLeader()));
   });
 
-  afterAll(() => Promise.all(apps.map((app) => app.close())));
+  afterAll(() => Promise.all(apps.map((app) => time.finish(app.close()))));
 
   it('handles patterns as objects or texts, with keys in any order', async () => {
     await expect(ask({ version: 1, cmd: 'add' }, [1, 2, 3])).resolves.toBe(6);
@@ -204,23 +206,23 @@ describe('Nest microservices over the cluster', () => {
     await expect(ask('nobody')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
     await expect(ask('outside')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
     const late = client.with({ timeoutMs: 20 }).send('endless', {});
-    await expect(firstValueFrom(late)).rejects.toMatchObject({ code: 'CLUSTER_CALL_TIMEOUT' });
+    await expect(time.finish(firstValueFrom(late))).rejects.toMatchObject({ code: 'CLUSTER_CALL_TIMEOUT' });
   });
 
   it('sends a request per subscription, and aborts the handler when it is unsubscribed', async () => {
     const stopped = () => orders().reduce((sum, { stopped: count }) => sum + count, 0);
-    await eventually('the one before was stopped', () => stopped() === 1);
+    await time.eventually('the one before was stopped', () => stopped() === 1);
     const endless = client.send('endless', {});
     const subscriptions = [endless.subscribe(), endless.subscribe()];
     await expect(firstValueFrom(endless.pipe(timeout(50)))).rejects.toThrow('Timeout');
     for (const subscription of subscriptions) subscription.unsubscribe();
-    await eventually('all three were stopped', () => stopped() === 4);
+    await time.eventually('all three were stopped', () => stopped() === 4);
   });
 
   it('sends an event to every handler on every node, with or without a subscription', async () => {
     client.emit('ordered', new Order(1));
     client.emit('ordered', new Order(2));
-    await eventually('all have received it', () =>
+    await time.eventually('all have received it', () =>
       orders().every(({ received: heard }) => heard.length === 4),
     );
     for (const { received: heard } of orders())
@@ -229,7 +231,7 @@ describe('Nest microservices over the cluster', () => {
 
   it('uses another node while one shuts down', async () => {
     const [, , last] = apps;
-    const closing = last?.close();
+    const closing = last && time.finish(last.close());
     let isClosed = false;
     void closing?.then(() => (isClosed = true));
     while (!isClosed) await expect(ask('order', 1)).resolves.toEqual({ id: 1 });
@@ -239,7 +241,7 @@ describe('Nest microservices over the cluster', () => {
   it('logs an event that cannot be sent, because most callers do not subscribe to the result', async () => {
     const logged = jest.spyOn(Logger.prototype, 'error').mockImplementation(() => undefined);
     apps[2]?.get(ClusterClient).emit('ordered', 3);
-    await eventually('it was logged', () => logged.mock.calls.length > 0);
+    await time.eventually('it was logged', () => logged.mock.calls.length > 0);
     expect(logged.mock.calls).toEqual([
       [expect.stringMatching('the event ordered was not sent: .*has stopped')],
     ]);

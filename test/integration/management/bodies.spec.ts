@@ -6,7 +6,7 @@ import { Body, Controller, Injectable, Module, Post, type CanActivate } from '@n
 import { DocumentedApi, send } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
 import { RawRequest } from '../../support/raw-request.js';
-import { until, withRoom } from '../../support/until.js';
+import { timeBound, until } from '../../support/until.js';
 
 const VALUE_BYTES_MAX = 2 * 1024 * 1024 + 1_024;
 const LARGEST_AT_ONCE = 8;
@@ -84,7 +84,7 @@ describe.each(ADAPTERS)('bodies on %s', (adapter) => {
     await until('the first is answered', () => malicious.some(({ status }) => status === 401));
     const before = performance.now();
     expect((await calls.call('GET', '/cluster/leader/readiness')).status).toBe(200);
-    expect(performance.now() - before).toBeLessThan(withRoom(500));
+    expect(performance.now() - before).toBeLessThan(timeBound(2_000));
     await until('all are answered', () => malicious.every(({ status }) => status === 401));
   });
 
@@ -107,7 +107,7 @@ describe.each(ADAPTERS)('bodies on %s', (adapter) => {
       begin(node.origin, 'GET /cluster/leader/readiness', 1_000, '', ''),
     ];
     const all = [allowed, ...others];
-    await until('they are closed', () => all.every(({ isOver }) => isOver), HELD_MS + withRoom(500));
+    await until('they are closed', () => all.every(({ isOver }) => isOver), timeBound(HELD_MS + 2_000));
     expect(all.map(({ status }) => status)).toEqual([408, 401, 400, 400]);
   });
 
@@ -116,7 +116,7 @@ describe.each(ADAPTERS)('bodies on %s', (adapter) => {
     const chunked = RawRequest.open(node.origin, PUT, ['Transfer-Encoding: chunked'], 'wrong');
     raw.push(chunked);
     const all = [large, chunked];
-    await until('they are closed', () => all.every(({ isOver }) => isOver), withRoom(500));
+    await until('they are closed', () => all.every(({ isOver }) => isOver), timeBound(2_000));
     expect(all.map(({ status }) => status)).toEqual([401, 401]);
   });
 

@@ -5,7 +5,7 @@
 import { ClusterLeadership, ClusterLocks } from '@nest-cluster/core';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { answered, until } from '../../support/virtual-nodes.js';
 
 const CREATE = { 'if-none-match': '*' };
 
@@ -150,9 +150,9 @@ it('conditional writes get a 503 without a leader, and locks are listed without 
   await one.app.get(ClusterLocks).acquire('a');
   await two.close();
   await until('no node leads', () => one.cluster.leader === null);
-  const { status, body } = await calls.call('PUT', '/cluster/keys/k', { json: 1, headers: CREATE });
+  const { status, body } = await answered(calls.call('PUT', '/cluster/keys/k', { json: 1, headers: CREATE }));
   expect([status, body['code']]).toEqual([503, 'CLUSTER_NO_LEADER']);
-  expect((await calls.call('GET', '/cluster/locks')).body['locks']).toMatchObject([
+  expect((await answered(calls.call('GET', '/cluster/locks'))).body['locks']).toMatchObject([
     { key: 'a', waiting: null },
   ]);
   await one.close();

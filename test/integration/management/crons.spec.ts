@@ -2,7 +2,7 @@
 import { ClusterCron } from '@nest-cluster/core';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
 
 class Reports {
   @ClusterCron('0 0 1 1 *', { name: 'report/year' })

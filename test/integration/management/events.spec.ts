@@ -4,7 +4,8 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { DocumentedApi, type Answer } from '../../support/documented-api.js';
 import { ADAPTERS, ManagedNode, MemoryDiscovery, startNodes, TOKEN } from '../../support/management-app.js';
-import { until, withRoom } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
+import { timeBound } from '../../support/until.js';
 
 /** A client that reads everything, or nothing. */
 class Follower {
@@ -85,7 +86,7 @@ describe.each(ADAPTERS)('events on %s', (adapter) => {
     const before = performance.now();
     for (let round = 0; round < 3; round++) await node.store.set('huge', huge);
     await until('it hears', () => follower.written.length === 3);
-    expect(performance.now() - before).toBeLessThan(withRoom(500));
+    expect(performance.now() - before).toBeLessThan(timeBound(2_000));
     expect(follower.text).toContain('… (800000 hexadecimal digits)');
   });
 

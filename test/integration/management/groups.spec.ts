@@ -4,7 +4,7 @@
 import { ClusterBus } from '@nest-cluster/core';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
 
 describe.each(ADAPTERS)('groups on %s', (adapter) => {
   let one: ManagedNode;

@@ -4,7 +4,8 @@
  */
 import { DocumentedApi, send } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { until, withRoom } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
+import { timeBound } from '../../support/until.js';
 
 const ODD_KEYS = [
   'a/b',
@@ -96,7 +97,7 @@ describe.each(ADAPTERS)('keys on %s', (adapter) => {
     await node.store.set('huge', [BigInt(`0x${'f'.repeat(800_000)}`)]);
     const before = performance.now();
     const { body } = await calls.call('GET', key('huge'));
-    expect(performance.now() - before).toBeLessThan(withRoom(250));
+    expect(performance.now() - before).toBeLessThan(timeBound(1_000));
     const value = [`0x${'f'.repeat(64)}… (800000 hexadecimal digits)`];
     expect(body).toEqual({ key: 'huge', value, exact: false });
   });

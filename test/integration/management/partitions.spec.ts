@@ -2,17 +2,12 @@
  * Manual recovery over HTTP (P4): waiting partitions, the preview of a choice, and the choice. Each response
  * is validated against the document.
  */
-import { MemoryNetwork } from '@nest-cluster/core/internal';
+import type { MemoryNetwork } from '@nest-cluster/core/internal';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, ManagedNode, MemoryDiscovery } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
 
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
-const QUICK = {
-  // On a busy machine the process stalls. With a shorter suspicion, that would make more partitions than the tests cut.
-  membership: { probeIntervalMs: 100, probeTimeoutMs: 60, suspicionMs: 3_000, redialMaxMs: 500 },
-  discoveryIntervalMs: 200,
-};
 
 describe.each(ADAPTERS)('partitions on %s', (adapter) => {
   let network: MemoryNetwork;
@@ -21,8 +16,8 @@ describe.each(ADAPTERS)('partitions on %s', (adapter) => {
   let callsOfThird: DocumentedApi;
 
   beforeAll(async () => {
-    network = new MemoryNetwork();
     const place = new MemoryDiscovery();
+    network = place.network;
     nodes = await Promise.all(
       HOSTS.map((bind, index) =>
         ManagedNode.start({
@@ -30,7 +25,7 @@ describe.each(ADAPTERS)('partitions on %s', (adapter) => {
           size: HOSTS.length,
           place,
           adapter,
-          cluster: { ...QUICK, bind, insecure: true, transport: network.transport, recovery: 'manual' },
+          cluster: { bind, insecure: true, recovery: 'manual' },
         }),
       ),
     );

@@ -1,7 +1,7 @@
 /** Incarnations of restarted nodes in the responses (M8). */
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, ManagedNode, MemoryDiscovery } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
 
 const RESTARTS = 3;
 

@@ -5,7 +5,7 @@
 import SwaggerParser from '@apidevtools/swagger-parser';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/virtual-nodes.js';
 
 describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
   let nodes: readonly ManagedNode[];

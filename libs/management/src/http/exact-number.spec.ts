@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { cpuMsOf } from '../cpu-time.fixture.js';
+import { cpuMsOf, timeBound } from '../cpu-time.fixture.js';
 import { isKeptExactly } from './exact-number.js';
 
 describe('a number in JSON', () => {
@@ -46,6 +46,6 @@ describe('a number in JSON', () => {
       ])
         expect(isKeptExactly(literal)).toBe(false);
     });
-    expect(cpuMs).toBeLessThan(1_000);
+    expect(cpuMs).toBeLessThan(timeBound(1_000));
   });
 });

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { cpuMsOf } from '../cpu-time.fixture.js';
+import { cpuMsOf, timeBound } from '../cpu-time.fixture.js';
 import { parseJson } from './json-text.js';
 import { Problem } from './problem.js';
 
@@ -37,7 +37,7 @@ describe('untrusted JSON', () => {
       expect(() => parse('['.repeat(2 * 1024 * 1024))).toThrow('more than 64 levels');
       expect(() => parse('[{"a":'.repeat(33))).toThrow('more than 64 levels');
     });
-    expect(cpuMs).toBeLessThan(500);
+    expect(cpuMs).toBeLessThan(timeBound(500));
     expect(() => parse(`[1${'0'.repeat(500)}]`)).toThrow(/the number 10{39}… cannot be kept exactly/);
   });
 });

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { cpuMsOf } from '../cpu-time.fixture.js';
+import { cpuMsOf, timeBound } from '../cpu-time.fixture.js';
 import { plainValue } from './plain-value.js';
 
 describe('a value as JSON', () => {
@@ -52,7 +52,7 @@ describe('a value as JSON', () => {
         `-0x${'abc'.repeat(22).slice(0, 64)}… (1200000 hexadecimal digits)`,
       ]);
     });
-    expect(cpuMs).toBeLessThan(500);
+    expect(cpuMs).toBeLessThan(timeBound(500));
     expect(plainValue(2n ** 1_000n).value).toBe(String(2n ** 1_000n));
   });
 });

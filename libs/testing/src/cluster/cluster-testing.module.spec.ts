@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { LeaderOnly, OnNodeDown, OnNodeUp, type NodeDownEvent, type NodeUpEvent } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from './index.js';
+import { ClusterTestingModule } from './index.js';
 
 @Injectable()
 class Job {
@@ -28,6 +28,7 @@ describe('ClusterTestingModule', () => {
 
   beforeEach(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [Job] }),
     });
   });
@@ -42,43 +43,47 @@ describe('ClusterTestingModule', () => {
   it('reports a stopped node as left, and as up when it is started again (M5)', async () => {
     const [first, second] = cluster.nodes.filter((node) => !node.isLeader);
     await second?.stop();
-    await eventually('it has left', () => first?.get(Job).seen.at(-1) === `left ${second?.name}`);
+    await cluster.eventually('it has left', () => first?.get(Job).seen.at(-1) === `left ${second?.name}`);
     await second?.start();
     await cluster.settled();
     expect(first?.get(Job).seen.at(-1)).toBe(`up ${second?.name}`);
   });
 
-  it('acknowledges the delete of a missing key at once (S1)', async () => {
+  it('acknowledges the delete of a missing key while the clocks stand still (S1)', async () => {
     const [node] = cluster.nodes;
-    await eventually('the store is ready', () => node?.store.ready === true);
-    const since = Date.now();
+    await cluster.eventually('the store is ready', () => node?.store.ready === true);
     expect(await node?.store.delete('never')).toBe(false);
-    expect(Date.now() - since).toBeLessThan(1_000);
   });
 
   it('is yellow on both ends of a broken link, and green on the other nodes (M7)', async () => {
     const [first, second, third] = cluster.nodes;
     const states = () => cluster.nodes.map((node) => node.cluster.state).join();
-    await eventually('all are green', () => states() === 'green,green,green');
+    await cluster.eventually('all are green', () => states() === 'green,green,green');
     cluster.split([first?.name ?? ''], [second?.name ?? '']);
-    await eventually('its ends say so', () => states() === 'yellow,yellow,green');
+    await cluster.eventually('its ends say so', () => states() === 'yellow,yellow,green');
     await first?.store.set('key', 1);
-    await eventually('what one of them writes reaches the other', () => second?.store.peek('key') === 1);
+    await cluster.eventually(
+      'what one of them writes reaches the other',
+      () => second?.store.peek('key') === 1,
+    );
     expect(third?.seenUp).toHaveLength(3);
     cluster.heal();
-    await eventually('all are green again', () => states() === 'green,green,green');
+    await cluster.eventually('all are green again', () => states() === 'green,green,green');
   });
 
   it('has one leader on the side with the quorum during a partition, and heals (L1, D2)', async () => {
     const lonely = cluster.leader?.name ?? '';
     const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== lonely);
     cluster.split([lonely], others);
-    await eventually('another leads', () => others.includes(cluster.leader?.name ?? ''));
+    await cluster.eventually('another leads', () => others.includes(cluster.leader?.name ?? ''));
     expect(cluster.node(lonely).isLeader).toBe(false);
-    await eventually('the isolated node sees no other', () => cluster.node(lonely).cluster.state === 'red');
+    await cluster.eventually(
+      'the isolated node sees no other',
+      () => cluster.node(lonely).cluster.state === 'red',
+    );
     cluster.heal();
     await cluster.settled();
-    await eventually('all are green, their stores among them (M7)', () =>
+    await cluster.eventually('all are green, their stores among them (M7)', () =>
       cluster.nodes.every(({ cluster: view }) => view.state === 'green'),
     );
   });

@@ -4,12 +4,18 @@
  * threads. Time is real, with short leases and probes, or virtual.
  */
 import type { ClusterOptions } from '@nest-cluster/core';
-import { leadershipSettings, MemoryNetwork, RegisterLease } from '@nest-cluster/core/internal';
+import {
+  leadershipSettings,
+  MemoryNetwork,
+  RegisterLease,
+  startOf,
+  VirtualTime,
+  type VirtualTimeOptions,
+} from '@nest-cluster/core/internal';
 import { eventually } from './eventually.js';
 import { forTests } from './isolated-cluster.js';
 import { openNode, type Logging, type OfApplication, type OfModules } from './open-node.js';
 import { TestNode } from './test-node.js';
-import { startOf, VirtualTime, type VirtualTimeOptions } from './virtual-time.js';
 
 /** The application and the nodes. */
 export type ClusterTestingOptions = (OfModules | OfApplication) & NodesOptions;

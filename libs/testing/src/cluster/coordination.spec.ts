@@ -1,6 +1,15 @@
 import { Injectable, type BeforeApplicationShutdown } from '@nestjs/common';
-import { ClusterBus, ClusterLocks, LEADER, WithLock, type Lock } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually, type TestNode } from './index.js';
+import {
+  ClusterBus,
+  ClusterLeadership,
+  ClusterLocks,
+  ClusterModule,
+  LEADER,
+  WithLock,
+  type Lock,
+} from '@nest-cluster/core';
+import { Test } from '@nestjs/testing';
+import { ClusterTestingModule, isolatedCluster, VirtualTime, type TestNode } from './index.js';
 
 @Injectable()
 class Billing {
@@ -31,11 +40,10 @@ describe('coordination', () => {
 
   beforeEach(async () => {
     cluster = await ClusterTestingModule.start({
-      // On a busy machine, a short lease can end while writes wait for their answer.
-      options: { store: { conditional: ['account:'] }, leadership: { leaseMs: 2_000 } },
+      time: 'virtual',
+      options: { store: { conditional: ['account:'] } },
       module: (node) => ({ imports: [node], providers: [Billing, OpenRequests] }),
     });
-    await eventually('the stores are ready', () => cluster.nodes.every(({ store }) => store.ready));
   });
 
   afterEach(() => cluster.close());
@@ -58,7 +66,7 @@ describe('coordination', () => {
     await Promise.all(adding);
     const [node] = cluster.nodes;
     expect(await node?.store.read('stock')).toMatchObject({ value: 30 });
-    await eventually('all nodes show it', () =>
+    await cluster.eventually('all nodes show it', () =>
       cluster.nodes.every(({ store }) => store.peek('stock') === 30),
     );
   });
@@ -102,7 +110,7 @@ describe('coordination', () => {
   });
 
   it('all nodes can update an entry that the node of the leader updates without a pause (K1)', async () => {
-    await eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
+    await cluster.eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
     let isDone = false;
     const count = async ({ store }: TestNode, times: number): Promise<void> => {
       for (let done = 0; done < times && !isDone; done++)
@@ -115,19 +123,21 @@ describe('coordination', () => {
   });
 
   it('a write of a leader that is cut off may have been executed, and read() shows it (K2)', async () => {
-    await eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
+    await cluster.eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
     const leader = cluster.nodes.find(({ isLeader }) => isLeader) as TestNode;
     const others = cluster.nodes.filter((node) => node !== leader);
     cluster.split(
       [leader.name],
       others.map(({ name }) => name),
     );
-    await expect(leader.store.set('seat:1', 'ada', { if: 'absent' })).rejects.toMatchObject({
+    await expect(cluster.finish(leader.store.set('seat:1', 'ada', { if: 'absent' }))).rejects.toMatchObject({
       code: 'CLUSTER_QUORUM_UNAVAILABLE',
     });
     cluster.heal();
     await cluster.settled();
-    const [first, ...rest] = await Promise.all(cluster.nodes.map(({ store }) => store.read('seat:1')));
+    const [first, ...rest] = await cluster.finish(
+      Promise.all(cluster.nodes.map(({ store }) => store.read('seat:1'))),
+    );
     expect([undefined, 'ada']).toContain(first?.value);
     for (const other of rest) expect(other).toEqual(first);
   });
@@ -177,10 +187,10 @@ describe('coordination', () => {
     await follower?.get(ClusterLocks).acquire('a');
     const other = cluster.nodes.find((node) => node !== follower);
     const next = other?.get(ClusterLocks).acquire('a', { waitMs: 5_000 });
-    const since = Date.now();
+    const since = cluster.now;
     await follower?.stop();
     expect(await next).not.toBeNull();
-    expect(Date.now() - since).toBeLessThan(3_000);
+    expect(cluster.now - since).toBeLessThan(3_000);
   });
 
   it('an aborted call never keeps a lock, even if it was about to get it (X3)', async () => {
@@ -212,7 +222,7 @@ describe('coordination', () => {
       for (;;) await locks.run('a', () => (hasRun = true), { ttlMs: 3_600_000 });
     };
     const repeated = Promise.allSettled(Array.from({ length: 20 }, repeat));
-    await eventually('it has the lock', () => hasRun);
+    await cluster.eventually('it has the lock', () => hasRun);
     await node.stop();
     for (const result of await repeated)
       expect(result).toMatchObject({
@@ -236,42 +246,51 @@ describe('coordination', () => {
   it('a node that closes does not wait for a leader if there is none (N6)', async () => {
     const [node, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
     await Promise.all(others.map((other) => other.stop()));
-    await eventually('there is no leader', () => node.leadership.leader === null);
+    await cluster.eventually('there is no leader', () => node.leadership.leader === null);
     const open = Promise.allSettled([
       node.store.update('account:1', () => 1),
       node.get(ClusterBus).request(LEADER, 'pay', undefined, { timeoutMs: 600_000 }),
     ]);
     node.get(OpenRequests).pending = open;
-    const since = performance.now();
+    const since = cluster.now;
     await node.stop();
-    expect(performance.now() - since).toBeLessThan(2_000);
+    expect(cluster.now - since).toBeLessThan(2_000);
     const stopped = { status: 'rejected', reason: { code: 'CLUSTER_STOPPED' } };
     expect(await open).toMatchObject([stopped, stopped]);
   });
 
   it('work sees that its lock or its lease has ended as soon as the process continues after a pause (L9, X1)', async () => {
-    const pause = (ms: number): void => {
-      for (const end = performance.now() + ms; performance.now() < end;);
-    };
-    const lock = (await locksOf(0).acquire('a', { ttlMs: 100 })) as Lock;
+    await cluster.close();
+    const time = new VirtualTime();
+    // Moves the clocks without a turn of the event loop, as synchronous work does.
+    let pausedMs = 0;
+    const pause = (ms: number): void => void (pausedMs += ms);
+    const mono = () => time.runtime.mono() + pausedMs;
+    const wall = () => time.now + pausedMs;
+    const runtime = { ...time.runtime, mono, wall, clocks: () => ({ mono: mono(), wall: wall() }) };
+    const app = await Test.createTestingModule({
+      imports: [ClusterModule.forRoot(isolatedCluster({ runtime }))],
+    }).compile();
+    await time.finish(app.init());
+    const lock = (await time.finish(app.get(ClusterLocks).acquire('a', { ttlMs: 100 }))) as Lock;
     expect(lock.signal.aborted).toBe(false);
     pause(150);
     expect([lock.signal.aborted, lock.isHeld]).toEqual([true, false]);
     expect(() => lock.signal.throwIfAborted()).toThrow(
       expect.objectContaining({ code: 'CLUSTER_LOCK_LOST' }),
     );
-    await eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
-    const { leadership } = cluster.nodes.find(({ isLeader }) => isLeader) as TestNode;
+    const leadership = app.get(ClusterLeadership);
     await leadership.runAsLeader((signal) => {
       expect(signal.aborted).toBe(false);
       pause(2_100);
       expect([signal.aborted, leadership.isLeader()]).toEqual([true, false]);
     });
+    await time.finish(app.close());
   });
 
   it('a call that waits for its own lock learns why it fails', async () => {
     const work = locksOf(0).run('a', () => locksOf(0).run('a', () => 1, { waitMs: 50 }));
-    await expect(work).rejects.toMatchObject({
+    await expect(cluster.finish(work)).rejects.toMatchObject({
       code: 'CLUSTER_LOCK_TAKEN',
       message: expect.stringContaining('this node holds it, and locks are not re-entrant'),
     });
@@ -280,6 +299,7 @@ describe('coordination', () => {
   it('a cluster that does not know its size refuses conditional writes and locks (K1)', async () => {
     await cluster.close();
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       nodes: 1,
       module: (node) => ({ imports: [node] }),
       options: { size: undefined },

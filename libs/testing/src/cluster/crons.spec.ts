@@ -6,7 +6,7 @@ import {
   OnCronInterrupted,
   type CronInterruptedEvent,
 } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually, type TestNode } from './index.js';
+import { ClusterTestingModule, type TestNode } from './index.js';
 
 /** What all nodes did. */
 let ticks: ClusterTick[];
@@ -43,9 +43,9 @@ describe('scheduled jobs', () => {
   beforeEach(async () => {
     [ticks, interrupted, running, most] = [[], [], 0, 0];
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [Jobs] }),
     });
-    await eventually('the stores are ready', () => cluster.nodes.every(({ store }) => store.ready));
   });
 
   afterEach(() => cluster.close());
@@ -55,10 +55,10 @@ describe('scheduled jobs', () => {
   const of = (job: string): ClusterTick[] => ticks.filter((tick) => tick.job === job);
 
   it('run each tick once, in order, also when the leader stops (C2, C4)', async () => {
-    await eventually('two ticks have run', () => of('each second').length >= 2);
+    await cluster.eventually('two ticks have run', () => of('each second').length >= 2);
     await leader().stop();
     const before = of('each second').length;
-    await eventually('the next leader runs the job', () => of('each second').length >= before + 2);
+    await cluster.eventually('the next leader runs the job', () => of('each second').length >= before + 2);
     const instants = of('each second').map(({ scheduledAt }) => scheduledAt);
     const [first = 0] = instants;
     expect(instants).toEqual(instants.map((_, index) => first + index * 1_000));
@@ -66,10 +66,10 @@ describe('scheduled jobs', () => {
 
   it('run again on the next leader if the leader stops inside a tick (C3)', async () => {
     await follower().get(ClusterCrons).run('long');
-    await eventually('the job runs', () => running === 1);
+    await cluster.eventually('the job runs', () => running === 1);
     const stopped = leader();
     await stopped.stop();
-    await eventually('the job has run again', () => {
+    await cluster.eventually('the job has run again', () => {
       const [status] = follower().get(ClusterCrons).list().slice(1);
       return status?.last?.result === 'done';
     });
@@ -81,14 +81,14 @@ describe('scheduled jobs', () => {
 
   it('run again when the leader is cut off inside a tick, after its signal has aborted (C2, C3)', async () => {
     await follower().get(ClusterCrons).run('long');
-    await eventually('the job runs', () => running === 1);
+    await cluster.eventually('the job runs', () => running === 1);
     const cutOff = leader();
     const others = cluster.nodes.filter((node) => node !== cutOff).map(({ name }) => name);
     cluster.split([cutOff.name], others);
-    await eventually('the next leader has run the job', () => of('long').length === 2, 20_000);
+    await cluster.eventually('the next leader has run the job', () => of('long').length === 2, 20_000);
     cluster.heal();
     await cluster.settled();
-    await eventually('all nodes show the result', () =>
+    await cluster.eventually('all nodes show the result', () =>
       cluster.nodes.every((node) => {
         const [, status] = node.get(ClusterCrons).list();
         return status?.last?.result === 'done' && status.running === null;
@@ -102,18 +102,18 @@ describe('scheduled jobs', () => {
   });
 
   it('stop during a pause, on all nodes', async () => {
-    await eventually('a tick has run', () => of('each second').length > 0);
+    await cluster.eventually('a tick has run', () => of('each second').length > 0);
     const crons = follower().get(ClusterCrons);
     await crons.pause('each second');
-    await eventually('all nodes show it', () =>
+    await cluster.eventually('all nodes show it', () =>
       cluster.nodes.every((node) => node.get(ClusterCrons).list()[0]?.isPaused === true),
     );
     const count = of('each second').length;
     await crons.run('each second');
-    await eventually('the manual run has ended', () => of('each second').length > count);
+    await cluster.eventually('the manual run has ended', () => of('each second').length > count);
     expect(of('each second').at(-1)).toMatchObject({ isManual: true });
     await crons.resume('each second');
-    await eventually('the job runs', () => of('each second').length > count + 1);
+    await cluster.eventually('the job runs', () => of('each second').length > count + 1);
     await expect(crons.run('other')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
   });
 });

@@ -7,7 +7,7 @@ import {
   OnElectionAcquired,
   OnElectionLost,
 } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually, type TestNode } from './index.js';
+import { ClusterTestingModule, type TestNode } from './index.js';
 
 const NAMES = Array.from({ length: 12 }, (_, index) => `job-${index}`);
 
@@ -38,6 +38,7 @@ describe('elections by name', () => {
 
   const start = async (rebalanceAfterMs = 30_000): Promise<void> => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [Billing] }),
       options: { rebalanceAfterMs },
     });
@@ -49,7 +50,11 @@ describe('elections by name', () => {
   const leadersOf = (name: string): TestNode[] =>
     running().filter(({ leadership }) => leadership.election(name).isLeader());
   const leaderOf = async (name: string, but?: TestNode): Promise<TestNode> => {
-    await eventually(`${name} has a leader`, () => leadersOf(name).some((node) => node !== but), 15_000);
+    await cluster.eventually(
+      `${name} has a leader`,
+      () => leadersOf(name).some((node) => node !== but),
+      15_000,
+    );
     const leaders = leadersOf(name);
     expect(leaders).toHaveLength(1);
     return leaders[0] as TestNode;
@@ -81,7 +86,8 @@ describe('elections by name', () => {
     const { token } = leader.leadership.election('billing');
     let hasEnded = false;
     const work = leader.leadership.election('billing').runAsLeader(async (signal) => {
-      await new Promise<void>((resolve) => signal.addEventListener('abort', () => setTimeout(resolve, 100)));
+      await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
+      await cluster.advance(100);
       expect(leadersOf('billing')).toEqual([]);
       hasEnded = true;
     });
@@ -107,7 +113,7 @@ describe('elections by name', () => {
     expect(election.isLeader()).toBe(false);
     expect(next.leadership.election('billing').token).toBeGreaterThan(token);
     cluster.heal();
-    await eventually('the old leader knows the next one', () => election.leader?.name === next.name);
+    await cluster.eventually('the old leader knows the next one', () => election.leader?.name === next.name);
   });
 
   it('a node that steps down lets another one lead', async () => {
@@ -125,7 +131,7 @@ describe('elections by name', () => {
     await node.stop();
     await Promise.all(NAMES.map((name) => leaderOf(name, node)));
     await node.start();
-    await eventually(
+    await cluster.eventually(
       'each election is where it was',
       () => NAMES.every((name, index) => leadersOf(name)[0] === before[index]),
       15_000,
@@ -134,6 +140,7 @@ describe('elections by name', () => {
 
   it('a single node leads at once', async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       nodes: 1,
       module: (node) => ({ imports: [node], providers: [Billing] }),
       options: { leadership: { leaseMs: 20_000 } },
@@ -144,6 +151,7 @@ describe('elections by name', () => {
 
   it('refuses without a known size', async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       nodes: 1,
       module: (node) => ({ imports: [node], providers: [Billing] }),
       options: { size: undefined },

@@ -8,4 +8,4 @@ export { FakeLeadership, fakeLeadership, type FakeLeadershipOptions } from './fa
 export { isolatedCluster } from './isolated-cluster.js';
 export type { Logging, OfApplication, OfModules } from './open-node.js';
 export { TestNode } from './test-node.js';
-export { VirtualTime, type VirtualTimeOptions } from './virtual-time.js';
+export { VirtualTime, type VirtualTimeOptions } from '@nest-cluster/core/internal';

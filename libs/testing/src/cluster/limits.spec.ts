@@ -1,6 +1,6 @@
 import { ClusterLocks, registerLease } from '@nest-cluster/core';
 import { MemoryLeaseServer, MemoryStoreEngine } from '../conformance/index.js';
-import { ClusterTestingModule, eventually } from './index.js';
+import { ClusterTestingModule } from './index.js';
 
 const FAIL_OVER = 'While it fails over, two nodes may lead.';
 const CRASH = 'If it crashes, writes may be lost.';
@@ -23,6 +23,7 @@ describe('the limits of another system', () => {
     } as const);
     const record = (line: unknown): void => void lines.push(String(line));
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node] }),
       nodes: 1,
       logger: { log: record, warn: record, error: record },
@@ -31,14 +32,14 @@ describe('the limits of another system', () => {
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('no node has started');
     const { leadership } = node;
-    await eventually('a node leads', () => leadership.isLeader(), 10_000);
+    await cluster.eventually('a node leads', () => leadership.isLeader(), 10_000);
     expect([leadership.guarantee, leadership.limits]).toEqual(['engine', []]);
     expect(node.store.status).toMatchObject({ guarantee: 'best-effort', limits: [CRASH] });
 
     leadership.election('billing');
     Object.assign(server, { guarantee: 'best-effort', limits: [FAIL_OVER] });
     const limits = () => lines.filter((line) => line.includes('with a limit'));
-    await eventually('it is logged', () => limits().length === 2, 10_000);
+    await cluster.eventually('it is logged', () => limits().length === 2, 10_000);
     expect([leadership.guarantee, leadership.limits]).toEqual(['best-effort', [FAIL_OVER]]);
     await expect(node.get(ClusterLocks).acquire('a')).rejects.toMatchObject({
       code: 'CLUSTER_NO_GUARANTEE',
@@ -52,6 +53,7 @@ describe('the limits of another system', () => {
 
   it('contain the reason if the nodes do not know their number', async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node] }),
       nodes: 1,
       options: { size: undefined },

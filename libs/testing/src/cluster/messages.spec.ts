@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Injectable } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterMessage, keyOf, LEADER, OnClusterMessage } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually } from './index.js';
+import { ClusterTestingModule } from './index.js';
 
 interface Topics {
   readonly 'prices.changed': { readonly body: { readonly price: number } };
@@ -75,9 +75,10 @@ describe('ClusterBus', () => {
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node], providers: [Prices] }),
     });
-    await eventually('topics are known', () => busOf(0).handlersOf('fail').length === 3);
+    await cluster.eventually('topics are known', () => busOf(0).handlersOf('fail').length === 3);
   });
 
   afterAll(() => cluster.close());
@@ -88,7 +89,7 @@ describe('ClusterBus', () => {
     busOf(0).send(nameOf(1), 'prices.changed', { price: 4 });
     const expected = [0, 1, 2, 3, 4].map((price) => `${nameOf(0)} ${price}`);
     const heard = () => cluster.nodes.map((node) => node.get(Prices).received.length);
-    await eventually('all have received it', () => heard().join() === '3,5,4');
+    await cluster.eventually('all have received it', () => heard().join() === '3,5,4');
     expect(cluster.nodes.map((node) => node.get(Prices).received)).toEqual([
       expected.slice(0, 3),
       expected,
@@ -123,16 +124,18 @@ describe('ClusterBus', () => {
     const prices = cluster.nodes[1]?.get(Prices);
     controller.abort(new Error('changed my mind'));
     await expect(asked).rejects.toThrow('changed my mind');
-    await expect(busOf(0).request(nameOf(1), 'hang', undefined, { timeoutMs: 20 })).rejects.toMatchObject({
+    await expect(
+      cluster.finish(busOf(0).request(nameOf(1), 'hang', undefined, { timeoutMs: 20 })),
+    ).rejects.toMatchObject({
       code: 'CLUSTER_CALL_TIMEOUT',
     });
-    await eventually('the handler was called', () => (prices?.aborted.length ?? 0) > 0);
+    await cluster.eventually('the handler was called', () => (prices?.aborted.length ?? 0) > 0);
   });
 
   it('keeps the cluster green while a handler hangs, and other handlers answer', async () => {
     const hanging = busOf(0).request(nameOf(1), 'hang', undefined, { timeoutMs: 200 });
     await expect(busOf(0).request(nameOf(1), 'cache.size', 'four')).resolves.toBe(4);
-    await expect(hanging).rejects.toMatchObject({ code: 'CLUSTER_CALL_TIMEOUT' });
+    await expect(cluster.finish(hanging)).rejects.toMatchObject({ code: 'CLUSTER_CALL_TIMEOUT' });
     for (const node of cluster.nodes) {
       const { state, nodes } = node.get(Cluster);
       expect([state, ...nodes.map(({ status }) => status)]).toEqual(['green', 'up', 'up', 'up']);
@@ -167,10 +170,10 @@ describe('ClusterBus', () => {
 
   it('handles a topic that is registered at runtime, until it is removed', async () => {
     const end = busOf(1).handle('rate.eur', ({ body }) => body * 2);
-    await eventually('the topic is known', () => busOf(0).handlersOf('rate.eur').length === 1);
+    await cluster.eventually('the topic is known', () => busOf(0).handlersOf('rate.eur').length === 1);
     await expect(busOf(0).request(nameOf(1), 'rate.eur', 2)).resolves.toBe(4);
     end();
-    await eventually('the topic is forgotten', () => busOf(0).handlersOf('rate.eur').length === 0);
+    await cluster.eventually('the topic is forgotten', () => busOf(0).handlersOf('rate.eur').length === 0);
     await expect(busOf(0).request(nameOf(1), 'rate.eur', 2)).rejects.toMatchObject({
       code: 'CLUSTER_NO_HANDLER',
     });
@@ -191,10 +194,10 @@ describe('ClusterBus', () => {
     const handlers = () => [0, 1, 2].map((index) => busOf(index).handlersOf('cache.size').length).join();
 
     cluster.split([alone], others);
-    await eventually('both sides see the cut', () => handlers() === '1,2,2');
+    await cluster.eventually('both sides see the cut', () => handlers() === '1,2,2');
     busOf(0).publish('prices.changed', { price: 10 });
     busOf(1).publish('prices.changed', { price: 11 });
-    await eventually('each side has received its own message', () =>
+    await cluster.eventually('each side has received its own message', () =>
       isDeepStrictEqual(heardWhileSplit(), ownSideOnly),
     );
     await expect(busOf(0).request(nameOf(1), 'cache.size')).rejects.toMatchObject({
@@ -202,9 +205,9 @@ describe('ClusterBus', () => {
     });
 
     cluster.heal();
-    await eventually('all see each other', () => handlers() === '3,3,3');
+    await cluster.eventually('all see each other', () => handlers() === '3,3,3');
     busOf(0).publish('prices.changed', { price: 12 });
-    await eventually('all have received it', () => heard(12).join() === '1,1,1');
+    await cluster.eventually('all have received it', () => heard(12).join() === '1,1,1');
     expect(heardWhileSplit()).toEqual(ownSideOnly);
   });
 

@@ -3,7 +3,7 @@ import type { INestApplicationContext } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Cluster, ClusterModule, ClusterStore, type ClusterOptions } from '@nest-cluster/core';
 import { MemoryNetwork, type TransportFactory } from '@nest-cluster/core/internal';
-import { VirtualTime } from './virtual-time.js';
+import { VirtualTime } from './index.js';
 
 const PORT = 20_001;
 const FOREIGN = `127.0.0.9:${PORT}`;

@@ -1,6 +1,6 @@
 import { registerLease, type LeaseServer } from '@nest-cluster/core';
 import { MemoryLeaseServer } from '../conformance/index.js';
-import { ClusterTestingModule, eventually, type TestNode } from './index.js';
+import { ClusterTestingModule, type TestNode } from './index.js';
 
 const NAMES = Array.from({ length: 12 }, (_, index) => `job-${index}`);
 
@@ -23,6 +23,7 @@ describe('elections by name on the registers of another system', () => {
       },
     };
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       module: (node) => ({ imports: [node] }),
       options: { leadership },
     });
@@ -35,7 +36,7 @@ describe('elections by name on the registers of another system', () => {
   it('are spread over the nodes, with one connection for each node', async () => {
     await start(new MemoryLeaseServer());
     for (const { leadership } of cluster.nodes) for (const name of NAMES) leadership.election(name);
-    await eventually('all have a leader', () => NAMES.every(leaderOf), 10_000);
+    await cluster.eventually('all have a leader', () => NAMES.every(leaderOf), 10_000);
     expect(new Set(NAMES.map(leaderOf)).size).toBe(3);
     expect([opened, closed]).toEqual([3, 0]);
     await cluster.close();
@@ -45,7 +46,7 @@ describe('elections by name on the registers of another system', () => {
   it('need no quorum, and also have a leader if the system gives no guarantee', async () => {
     const server = new MemoryLeaseServer();
     await start({ leaseMs: 1_000, guarantee: 'best-effort', register: (name) => server.register(name) });
-    await eventually('it has a leader', () => leaderOf('billing') !== undefined, 10_000);
+    await cluster.eventually('it has a leader', () => leaderOf('billing') !== undefined, 10_000);
     const leader = leaderOf('billing');
     const other = cluster.nodes.find((node) => node !== leader);
     expect(other?.leadership.election('billing').guarantee).toBe('best-effort');

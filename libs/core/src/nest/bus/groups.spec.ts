@@ -1,4 +1,4 @@
-/** Groups and entries with `lifetime: 'node'` between complete applications on loopback (B6). */
+/** Groups and entries with `lifetime: 'node'` between complete applications (B6). */
 import { Injectable, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Board } from '../board.fixture.js';
@@ -10,7 +10,7 @@ import { StoreDeletedEvent, StoreWrittenEvent } from '../store/store-event.js';
 import { ClusterBus } from './cluster-bus.js';
 import { GroupJoinedEvent, GroupLeftEvent } from './group-event.js';
 import { OnGroupJoined, OnGroupLeft } from './message.decorators.js';
-import { until } from '../../ports/until.fixture.js';
+import { time, until, VIRTUAL } from '../virtual-nodes.fixture.js';
 
 @Injectable()
 class Diary {
@@ -42,15 +42,13 @@ class Diary {
   }
 }
 
-jest.setTimeout(60_000);
-
 describe('two applications', () => {
   const running: INestApplicationContext[] = [];
   let one: INestApplicationContext;
   let two: INestApplicationContext;
 
   async function start(name: string, board: Set<string>): Promise<INestApplicationContext> {
-    const cluster = { name, thread: 'main', size: 2, secret: 'of the test', bind: '127.0.0.1' } as const;
+    const cluster = { name, size: 2, ...VIRTUAL } as const;
     @Module({ imports: [ClusterModule.forRoot(new Board(board), cluster)], providers: [Diary] })
     class App {}
     const app = await NestFactory.createApplicationContext(App, { logger: false, abortOnError: false });
@@ -64,7 +62,7 @@ describe('two applications', () => {
     await until(() => running.every((app) => app.get(Cluster).state === 'green'), 'green');
   });
 
-  afterEach(() => Promise.all(running.splice(0).map((app) => app.close())));
+  afterEach(() => Promise.all(running.splice(0).map((app) => time.finish(app.close()))));
 
   const heard = (app: INestApplicationContext): readonly string[] => app.get(Diary).received;
 
@@ -79,7 +77,7 @@ describe('two applications', () => {
     leave();
     leave();
     await until(() => one.get(ClusterBus).members('room:7').length === 1, 'one has left');
-    await two.close();
+    await time.finish(two.close());
     await until(() => one.get(ClusterBus).members('room:7').length === 0, 'the node is gone');
     expect(heard(one)).toEqual([
       'ada of two joined room:7',
@@ -101,7 +99,7 @@ describe('two applications', () => {
     await expect(store.set('plain', 1, { lifetime: 'node' })).rejects.toMatchObject({
       code: 'CLUSTER_KEY_TAKEN',
     });
-    await two.close();
+    await time.finish(two.close());
     await until(() => !store.has('worker:2'), 'it is gone');
     expect(heard(one)).toEqual(['worker:2 is {"port":1}', 'worker:2 is gone']);
     await expect(store.set('worker:2', 1, { ack: 'local' })).resolves.toBeUndefined();
@@ -121,7 +119,7 @@ describe('two applications', () => {
   it('receive left and joined events for the members of a node that was gone for a while', async () => {
     two.get(ClusterBus).join('room:7', { user: 'ada' });
     await until(() => heard(one).length === 1, 'she is seen');
-    await two.get(Cluster).leave();
+    await time.finish(two.get(Cluster).leave());
     await until(() => heard(one).length === 2, 'she is gone');
     expect(two.get(ClusterBus).members('room:7')).toEqual([]);
     await two.get(Cluster).rejoin();

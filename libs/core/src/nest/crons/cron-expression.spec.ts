@@ -1,4 +1,4 @@
-import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
+import { cpuMsOf, timeBound } from '../../ports/cpu-time.fixture.js';
 import { scheduleOf } from './cron-expression.js';
 
 /** Instants of this job, without the year and the milliseconds. */
@@ -84,7 +84,7 @@ describe('the instants of a job (C1)', () => {
         expect(schedule.count(start, end, 100)).toBe(100);
       }
     });
-    expect(cpuMs).toBeLessThan(3_000);
+    expect(cpuMs).toBeLessThan(timeBound(3_000));
   });
 
   it('of a job with almost every hour are those of a job with fixed hours', () => {

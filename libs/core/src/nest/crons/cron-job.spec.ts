@@ -10,6 +10,7 @@ import {
 import { StoreValue } from '../../planes/index.js';
 import type { LeaderAttempt } from '../leadership/leadership.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { scheduleOf } from './cron-expression.js';
 import type { ClusterTick } from './cron-event.js';
 import { CronJob, type JobParts } from './cron-job.js';
@@ -54,6 +55,7 @@ class Node {
         },
       },
       clock: this.clock,
+      runtime: NODE_RUNTIME,
     } as unknown as JobParts;
     const nothing = (): void => undefined;
     const listener = { decided: nothing, ended: nothing, failed: nothing };

@@ -20,7 +20,8 @@ import { CronJobs } from '../crons/cron-jobs.js';
 import { keyMatcher } from '../store/key-pattern.js';
 import { ClusterBus } from '../bus/cluster-bus.js';
 import { OnClusterMessage } from '../bus/message.decorators.js';
-import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP } from '../tokens.js';
+import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 
 const held = { byteLength: 1, copy: () => 1, peek: () => 1 };
 const up = (name = 'b') => new NodeUpEvent(nodeInfo(name), 1);
@@ -31,6 +32,7 @@ async function explore(...providers: Provider[]) {
     imports: [DiscoveryModule],
     providers: [
       HandlerExplorer,
+      { provide: RUNTIME, useValue: NODE_RUNTIME },
       ClusterEvents,
       ClusterLeadership,
       EphemeralEntries,

@@ -6,6 +6,7 @@ import {
 } from '@nest-cluster/protocol';
 import type { Cluster } from '../cluster.js';
 import type { Decided, Decisions } from '../coordination/decisions.js';
+import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { ClusterLocks } from './cluster-locks.js';
 
 const TTL_MS = 300;
@@ -26,7 +27,7 @@ describe('ClusterLocks', () => {
       const register = { value: '', ttlMs: TTL_MS, revision };
       return Promise.resolve({ type: 'done', register, version: revision } satisfies RegisterOutcome);
     };
-    const decisions = { execute, registers: {} } as unknown as Decisions;
+    const decisions = { execute, registers: {}, runtime: NODE_RUNTIME } as unknown as Decisions;
     const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster);
     const lock = await locks.acquire('job', { ttlMs: TTL_MS });
     expect(operations).toEqual(['write', 'renew', 'delete', 'write']);
@@ -46,7 +47,7 @@ describe('ClusterLocks', () => {
       if (operation.type === 'delete') register = undefined;
       return Promise.resolve({ type: 'done', register, version: 1 });
     };
-    const decisions = { execute, registers: {} } as unknown as Decisions;
+    const decisions = { execute, registers: {}, runtime: NODE_RUNTIME } as unknown as Decisions;
     const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster);
     const lock = await locks.acquire('job', { ttlMs: 3_600_000 });
     for (const fails of [() => lock?.release(), () => locks.acquire('job', { ttlMs: 3_600_000 })]) {

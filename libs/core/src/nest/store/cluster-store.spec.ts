@@ -23,7 +23,7 @@ import {
 } from '../events/handler.decorators.js';
 import type { StoreDeletedEvent, StoreWrittenEvent } from './store-event.js';
 import type { StoreEvent } from './store-subscriptions.js';
-import { until } from '../../ports/until.fixture.js';
+import { time, until } from '../virtual-nodes.fixture.js';
 
 @Injectable()
 class Ear {
@@ -81,6 +81,7 @@ async function start(name: string, options: ClusterOptions = {}): Promise<Node> 
         strategy: { name: 'known', discover: async () => [...addresses] },
         name,
         thread: 'main',
+        runtime: time.runtime,
         size: 3,
         insecure: true,
         bind: name,
@@ -117,7 +118,7 @@ async function three(options: ClusterOptions = {}): Promise<readonly [Node, Node
 
 async function alone(): Promise<Node> {
   const node = await start('a', { size: 1 });
-  await node.store.whenReady();
+  await time.finish(node.store.whenReady());
   return node;
 }
 
@@ -130,14 +131,14 @@ function cutOff(alone: string, others: readonly string[]): void {
 }
 
 beforeEach(() => {
-  network = new MemoryNetwork();
+  network = new MemoryNetwork(time.runtime);
   running = [];
   addresses.clear();
   Logger.overrideLogger(false);
 });
 
 afterEach(async () => {
-  await Promise.all(running.map((app) => app.close()));
+  await Promise.all(running.map((app) => time.finish(app.close())));
 });
 
 describe('ClusterStore', () => {
@@ -209,7 +210,7 @@ describe('ClusterStore', () => {
     store.subscribe('late', (event) => received.push(event.type));
     // The first hook after the modules were destroyed.
     app.get(Ear).beforeApplicationShutdown = () => store.set('late', 2);
-    await app.close();
+    await time.finish(app.close());
     expect(received).toEqual(['storeWritten']);
     expect(ear.received).toEqual(['ready', 'late']);
   });
@@ -249,13 +250,15 @@ describe('ClusterStore', () => {
 
   it('rejects reads before it is ready, or lets them wait (S7)', async () => {
     const { store } = await start('a', { size: 3 });
-    await expect(store.get('k')).rejects.toMatchObject({ code: 'CLUSTER_STORE_NOT_READY' });
+    await expect(time.finish(store.get('k'))).rejects.toMatchObject({ code: 'CLUSTER_STORE_NOT_READY' });
     expect(() => store.peek('k')).toThrow(expect.objectContaining({ code: 'CLUSTER_STORE_NOT_READY' }));
-    await expect(store.get('k', { wait: 20 })).rejects.toMatchObject({ code: 'CLUSTER_STORE_NOT_READY' });
+    await expect(time.finish(store.get('k', { wait: 20 }))).rejects.toMatchObject({
+      code: 'CLUSTER_STORE_NOT_READY',
+    });
     await expect(store.set('k', 1)).rejects.toMatchObject({ code: 'CLUSTER_STORE_NOT_READY' });
     const waiting = store.get('k', { wait: true });
     await Promise.all([start('b'), start('c')]);
-    expect(await waiting).toBeUndefined();
+    expect(await time.finish(waiting)).toBeUndefined();
     expect(store.ready).toBe(true);
   });
 
@@ -276,7 +279,7 @@ describe('ClusterStore', () => {
     expect(store.ready).toBe(false);
     isDown = false;
     await app.get(ClusterDiscovery).discoverNow();
-    await store.whenReady();
+    await time.finish(store.whenReady());
     expect(store.size).toBe(0);
   });
 
@@ -293,7 +296,7 @@ describe('ClusterStore', () => {
   it('copies the store to nodes that join or rejoin (S7)', async () => {
     const [a, b] = await three();
     for (let n = 0; n < 500; n++) void a.store.set(`key-${n}`, n);
-    await b.app.get(Cluster).leave();
+    await time.finish(b.app.get(Cluster).leave());
     expect(b.store.ready).toBe(false);
     await b.app.get(Cluster).rejoin();
     await until(() => b.store.ready);
@@ -320,7 +323,9 @@ describe('after a partition', () => {
     cutOff('c', ['a', 'b']);
     await seesAlone(c);
     await until(() => a.app.get(Cluster).size.current === 2);
-    await expect(c.store.set('both', { c: 1 })).rejects.toMatchObject({ code: 'CLUSTER_QUORUM_UNAVAILABLE' });
+    await expect(time.finish(c.store.set('both', { c: 1 }))).rejects.toMatchObject({
+      code: 'CLUSTER_QUORUM_UNAVAILABLE',
+    });
     await a.store.set('both', { a: 1 });
     await a.store.set('left', 'a');
     await c.store.set('right', 'c', { ack: 'local' });
@@ -352,8 +357,7 @@ describe('after a partition', () => {
     await seesAlone(c);
     for (const key of ['throws', 'promises']) {
       await a.store.set(key, 'early');
-      const at = Date.now();
-      await until(() => Date.now() > at);
+      await time.advance(1);
       await c.store.set(key, 'late', { ack: 'local' });
     }
     network.mend();
@@ -442,7 +446,7 @@ describe('after a partition', () => {
     for (const guest of ['d', 'e']) cutOff(guest, ['a', 'b', 'c']);
     await until(() => guests.every(({ app }) => app.get(Cluster).size.current === 2));
     const code = 'CLUSTER_QUORUM_UNAVAILABLE';
-    await expect(guests[0].store.set('k', 'among guests')).rejects.toMatchObject({ code });
+    await expect(time.finish(guests[0].store.set('k', 'among guests'))).rejects.toMatchObject({ code });
     await a.store.set('k', 'by a voter');
     expect([b, c].some(({ store }) => store.peek('k') === 'by a voter')).toBe(true);
   });
@@ -452,7 +456,9 @@ describe('after a partition', () => {
     await a.store.set('k', 1, { ack: 'all' });
     cutOff('c', ['a', 'b']);
     await seesAlone(c);
-    await expect(c.store.set('k', 2, { ack: 'local' })).rejects.toMatchObject({ code: 'CLUSTER_MINORITY' });
+    await expect(time.finish(c.store.set('k', 2, { ack: 'local' }))).rejects.toMatchObject({
+      code: 'CLUSTER_MINORITY',
+    });
     expect(await c.store.get('k')).toBe(1);
     await a.store.set('k', 3);
   });

@@ -1,7 +1,7 @@
 /** Spans of two nodes, which share one SDK because they run in one process. */
 import { Injectable, Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { until } from '../../ports/until.fixture.js';
+import { time, until, VIRTUAL } from '../virtual-nodes.fixture.js';
 import { Board } from '../board.fixture.js';
 import { ClusterBus } from '../bus/cluster-bus.js';
 import { OnClusterMessage } from '../bus/message.decorators.js';
@@ -45,7 +45,7 @@ class Orders {
 let apps: readonly INestApplicationContext[];
 
 async function start(name: string, board: Set<string>): Promise<INestApplicationContext> {
-  const options = { name, thread: 'main', size: 2, secret: 'of the test', bind: '127.0.0.1' } as const;
+  const options = { name, size: 2, ...VIRTUAL } as const;
   @Module({ imports: [ClusterModule.forRoot(new Board(board), options)], providers: [Orders] })
   class App {}
   return NestFactory.createApplicationContext(App, { logger: false, abortOnError: false });
@@ -59,7 +59,7 @@ beforeAll(async () => {
 }, 60_000);
 beforeEach(registerSdk);
 afterEach(removeSdk);
-afterAll(() => Promise.all(apps.map((app) => app.close())));
+afterAll(() => Promise.all(apps.map((app) => time.finish(app.close()))));
 
 async function ended(name: string, count = 1): Promise<readonly RecordedSpan[]> {
   const found = () => spans.filter((span) => span.name === name);

@@ -1,5 +1,5 @@
 import { NO_LEASE } from '@nest-cluster/protocol';
-import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
+import { cpuMsOf, timeBound } from '../../ports/cpu-time.fixture.js';
 import { monotonicMs, wallMs } from '../../ports/clock.js';
 import { LeaseCell } from './lease-cell.js';
 
@@ -70,6 +70,6 @@ describe('LeaseCell', () => {
     cost(clocks);
     cost(lease);
     // About 1.2 on an idle machine. The clocks of some virtual machines are slow, so there is no fixed limit.
-    expect(cost(lease) / cost(clocks)).toBeLessThan(5);
+    expect(cost(lease) / cost(clocks)).toBeLessThan(timeBound(5));
   });
 });

@@ -11,8 +11,8 @@ import { DnsServer, hasDnsServer, ZONE } from '../support/dns-server.js';
 import { freePort } from '../support/free-port.js';
 import { hasNameService, NameService } from '../support/name-service.js';
 import { until } from '../support/until.js';
-import { fakeApiServer } from './kubernetes/api-server.js';
-import { endpointSlice, slices } from './kubernetes/objects.js';
+import { fakeApiServer } from '../integration/kubernetes/api-server.js';
+import { endpointSlice, slices } from '../integration/kubernetes/objects.js';
 
 type Environment = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 /** Clocks that stand still until a test moves them, with the timers that follow them and random numbers from a seed. */
 import { setImmediate, setTimeout } from 'node:timers';
-import { TIMER_MAX_MS, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { TIMER_MAX_MS, type Cancel, type Runtime } from '../ports/runtime.js';
 import { seededRandom } from '@nest-cluster/protocol';
 
 /** The start of virtual time. */

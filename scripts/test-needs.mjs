@@ -1,0 +1,76 @@
+// What system tests need besides Node. scripts/ci-packages.sh installs the programs.
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+
+const POSTGRES = '/usr/lib/postgresql';
+const FOLDERS = [
+  ...(process.env.PATH ?? '').split(delimiter),
+  '/usr/sbin',
+  '/usr/local/kubebuilder/bin',
+  '/usr/local/nats',
+  ...(existsSync(POSTGRES) ? readdirSync(POSTGRES).map((version) => join(POSTGRES, version, 'bin')) : []),
+];
+
+/** @type {(command: string, ...args: string[]) => boolean} */
+const works = (command, ...args) =>
+  spawnSync(command, args, { stdio: 'ignore', timeout: 60_000 }).status === 0;
+
+/**
+ * Needs that are not the name of a program.
+ *
+ * @type {Record<string, () => boolean>}
+ */
+const PROBES = {
+  Linux: () => process.platform === 'linux',
+  root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
+  namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
+  'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
+};
+
+/**
+ * The start of a path, and what its spec files need.
+ *
+ * @type {Record<string, readonly string[]>}
+ */
+const NEEDS = {
+  'test/browser/': ['chromium'],
+  'test/browser/cuts': ['root', 'ip', 'nft'],
+  'test/chaos/chaos': ['root', 'ip', 'nft'],
+  'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],
+  'test/cluster/host-names': ['Linux', 'namespaces'],
+  'test/cluster/local-users': ['Linux', 'namespaces'],
+  'test/docs/deployment': ['nsd'],
+  'test/hosts/': ['root', 'ip', 'nft'],
+  'test/hosts/epmd': ['epmd'],
+  'test/integration/dns': ['nsd'],
+  'test/integration/engines/etcd': ['etcd'],
+  'test/integration/engines/nats': ['nats-server'],
+  'test/integration/engines/postgres': ['Linux', 'initdb', 'pgbouncer'],
+  'test/integration/engines/redis': ['redis-server'],
+  'test/integration/epmd': ['erl', 'epmd'],
+  'test/integration/prometheus': ['prometheus', 'promtool'],
+  'test/long/fuzz': ['Linux'],
+  'test/package/': ['a package registry'],
+};
+
+/** @type {Map<string, boolean>} */
+const known = new Map();
+
+/** @type {(need: string) => boolean} */
+function isMet(need) {
+  if (!known.has(need))
+    known.set(need, PROBES[need]?.() ?? FOLDERS.some((folder) => existsSync(join(folder, need))));
+  return known.get(need) === true;
+}
+
+/**
+ * What this machine lacks for a spec file, whose path is relative to the root and has slashes.
+ *
+ * @type {(path: string) => string[]}
+ */
+export function missingFor(path) {
+  return Object.entries(NEEDS)
+    .flatMap(([start, needs]) => (path.startsWith(start) ? needs : []))
+    .filter((need) => !isMet(need));
+}
