@@ -81,7 +81,7 @@ function brokenInside(from, to) {
   if (from.lib === 'protocol') {
     if (!MACHINES.includes(toRoom) || room === toRoom) return undefined;
     if (MACHINES.includes(room)) return `${MACHINES.join(', ')} do not import each other`;
-    const composes = room === undefined && COMPOSITIONS.includes(from.bare);
+    const composes = room === undefined && [...COMPOSITIONS, 'deprecated'].includes(from.bare);
     return composes ? undefined : `only ${COMPOSITIONS.join(' and ')} combine the machines`;
   }
   if (from.lib !== 'core' || room === undefined) return undefined;

@@ -36,3 +36,4 @@ export type {
   PartitionDiff,
   RecoveryMode,
 } from '@nest-cluster/protocol';
+export * from './deprecated.js';

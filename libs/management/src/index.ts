@@ -15,3 +15,4 @@ export type { PartitionReport, PartitionResponse } from './store/partition-repor
 export type { KeyPage } from './store/key-page.js';
 export type { EntryResponse } from './store/keys.controller.js';
 export type { DifferenceResponse, SideDifference } from './store/partitions.controller.js';
+export * from './deprecated.js';

@@ -17,3 +17,4 @@ export * from './jobs/index.js';
 export * from './lease-register/index.js';
 export * from './registers/index.js';
 export * from './store/index.js';
+export * from './deprecated.js';

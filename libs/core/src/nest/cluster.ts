@@ -17,11 +17,13 @@ import { contactPoint, parseContactPoint } from '../ports/contact-point.js';
 import type { LeaderView } from '../ports/leadership-provider.js';
 import type { ClusterView, ControlPlane, ControlPlaneCounters } from '../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
+import type { ClusterBus } from './bus/cluster-bus.js';
+import { FormerCalls, type ClusterAnswer } from './bus/former-calls.js';
 import type { ClusterEvent } from './events/cluster-event.js';
 import type { ClusterEvents } from './events/cluster-events.js';
 import type { ClusterLeadership } from './leadership/cluster-leadership.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
-import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from './tokens.js';
+import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from './tokens.js';
 import { ClusterWarnings, type ClusterWarning } from './warnings/warnings.js';
 
 /** A node as this one sees it. Times are wall clock in milliseconds. */
@@ -86,6 +88,7 @@ export interface RunningNode {
 @Injectable()
 export class Cluster {
   private running: RunningNode | undefined;
+  private readonly calls: FormerCalls | undefined;
 
   constructor(
     @Inject(OWN_EVENTS) private readonly clusterEvents: ClusterEvents,
@@ -93,7 +96,10 @@ export class Cluster {
     @Inject(ClusterWarnings) private readonly known: ClusterWarnings,
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
-  ) {}
+    @Inject(OWN_BUS) bus?: ClusterBus,
+  ) {
+    this.calls = bus && new FormerCalls(bus);
+  }
 
   /** False before the start and after the shutdown. */
   get isStarted(): boolean {
@@ -210,6 +216,18 @@ export class Cluster {
   async rejoin(): Promise<void> {
     if (this.running === undefined) throw notStarted();
     await this.running.rejoin();
+  }
+
+  /** @deprecated Use `ClusterBus.request`. The timeout is in milliseconds. */
+  async call(name: string, topic: string, body: unknown, timeoutMs?: number): Promise<unknown> {
+    if (this.calls === undefined) throw notStarted();
+    return this.calls.call(name, topic, body, timeoutMs);
+  }
+
+  /** @deprecated Use `ClusterBus.handle` or `@OnClusterMessage()`. */
+  answer(topic: string, answer: ClusterAnswer): void {
+    if (this.calls === undefined) throw notStarted();
+    this.calls.answer(topic, answer);
   }
 
   /** @internal */

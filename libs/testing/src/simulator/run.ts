@@ -31,12 +31,16 @@ export interface Report {
   readonly frames: number;
   /** Number of scenarios. */
   readonly scenarios: number;
+  /** @deprecated Use `scenarios`. */
+  readonly acts: number;
   /** Longest time from a recovery to convergence, in milliseconds. */
   readonly healedMs: number;
 }
 
 /** Options of a run. */
 export interface RunOptions extends SettingsOverrides {
+  /** @deprecated Use `scenarios`. */
+  readonly acts?: readonly string[] | undefined;
   /** Receives the settings and then the trace, line by line. Default: no output. */
   readonly print?: (line: string) => void;
   /** Includes all messages in the trace. Default: false. */
@@ -57,7 +61,7 @@ const QUIET_MS = 3_000;
 /** Runs one seed until it ends or a rule is broken. */
 export function runSeed(seed: number, implementation: Implementation, options: RunOptions = {}): Report {
   const { print, showsMessages } = options;
-  const settings = settingsOf(seed, options);
+  const settings = settingsOf(seed, { ...options, scenarios: options.scenarios ?? options.acts });
   print?.(`seed ${seed}`);
   print?.(`settings ${JSON.stringify(settings)}`);
   const world = new World(settings, implementation, print && new Trace(print, showsMessages));
@@ -83,6 +87,7 @@ export function runSeed(seed: number, implementation: Implementation, options: R
     violation,
     frames: network.frames,
     scenarios,
+    acts: scenarios,
     healedMs: Math.max(convergence.longestMs, store?.longestMs ?? 0),
   };
 }

@@ -9,10 +9,25 @@ import type { ClusterEvent, ClusterEventMap, ClusterEventType } from './cluster-
 import { Delivery } from './delivery.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 
+/** Events by their deprecated names. */
+interface FormerEventMap {
+  readonly refused: ClusterEventMap['nameTaken'];
+  readonly admitted: ClusterEventMap['nameFreed'];
+}
+const FORMER_TYPES: Partial<Record<ClusterEventType, readonly (keyof FormerEventMap)[]>> = {
+  nameTaken: ['refused'],
+  nameFreed: ['admitted'],
+};
+
+/** What a listener can subscribe to. */
+export type ListenedType = ClusterEventType | keyof FormerEventMap | '*';
+
 /** Event type of a listener; `*` means every event. */
-export type ClusterEventOf<Type extends ClusterEventType | '*'> = Type extends ClusterEventType
+export type ClusterEventOf<Type extends ListenedType> = Type extends ClusterEventType
   ? ClusterEventMap[Type]
-  : ClusterEvent;
+  : Type extends keyof FormerEventMap
+    ? FormerEventMap[Type]
+    : ClusterEvent;
 
 type AnyListener = (event: never) => unknown;
 
@@ -41,7 +56,7 @@ export class ClusterEvents {
    * listener twice to one type has no effect. `label` names the listener in the log. Returns a function that
    * ends the subscription.
    */
-  subscribe<Type extends ClusterEventType | '*'>(
+  subscribe<Type extends ListenedType>(
     type: Type,
     listener: (event: ClusterEventOf<Type>) => unknown,
     label = `listener ${listener.name || '(anonymous)'}`,
@@ -57,7 +72,7 @@ export class ClusterEvents {
   }
 
   /** Returns true if the subscription existed. Drops its queued events. */
-  unsubscribe<Type extends ClusterEventType | '*'>(
+  unsubscribe<Type extends ListenedType>(
     type: Type,
     listener: (event: ClusterEventOf<Type>) => unknown,
   ): boolean {
@@ -97,7 +112,7 @@ export class ClusterEvents {
   }
 
   private distribute(event: ClusterEvent): void {
-    for (const key of [event.type, '*']) {
+    for (const key of [event.type, ...(FORMER_TYPES[event.type] ?? []), '*']) {
       // A copy: a listener that subscribes during the delivery receives the next event first.
       const deliveries = Array.from(this.listeners.get(key)?.values() ?? []);
       for (const delivery of deliveries) delivery.deliver(event);

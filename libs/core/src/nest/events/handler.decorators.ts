@@ -4,7 +4,7 @@
  */
 import { Inject, Optional } from '@nestjs/common';
 import { ClusterError, type JobPlan } from '@nest-cluster/protocol';
-import type { ClusterEventType } from './cluster-event.js';
+import type { ListenedType } from './cluster-events.js';
 import { HANDLER_INSTANCES } from '../tokens.js';
 
 const HANDLES = 'nest-cluster:handles';
@@ -15,7 +15,7 @@ export type Subscription = EventSubscription | MessageSubscription | CronSubscri
 
 /** `pattern` filters store events by key, bus events by topic or group, and events of scheduled jobs by name. */
 export interface EventSubscription {
-  readonly type: ClusterEventType | '*';
+  readonly type: ListenedType;
   readonly pattern?: string;
 }
 
@@ -37,7 +37,7 @@ export interface HandlerInstances {
 }
 
 /** Handles events of one type, or every event with `*`. */
-export function OnClusterEvent(type: ClusterEventType | '*'): MethodDecorator {
+export function OnClusterEvent(type: ListenedType): MethodDecorator {
   return handles({ type });
 }
 

@@ -29,6 +29,7 @@ import { givenOfLeadership, readLeadershipProvider } from './read-leadership-pro
 import { checkStoreEngine, readStoreEngine } from './read-store-engine.js';
 import { readBus, readLeadership, readMembership, readStore, variableOf } from './read-settings.js';
 import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
+import { noteRemovedOptions } from './removed-options.js';
 import { unusedVariables } from './variables.js';
 import { flagOf, numberOf, unquoted, choiceOf } from '../../ports/typed-value.js';
 
@@ -158,6 +159,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
   };
   checkRelations(reader, settings);
   reader.at('imports');
+  noteRemovedOptions(reader);
   const problems = [...reader.allProblems(), ...(isDefinition(strategy) ? strategy.problems(env) : [])];
   const notes = notesOf(reader, settings);
   // A misspelt variable is often the cause of a missing one.

@@ -92,7 +92,7 @@ export class StoreReadyEvent {
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,
     /** False if no reachable node has the rest of the copy, or if a voter that may hold acknowledged writes did not answer (S7). */
-    readonly isComplete: boolean,
+    readonly isComplete: boolean = true,
   ) {}
 }
 

@@ -17,6 +17,8 @@ export interface ClusterStoreStatus {
   readonly conflicts: number;
   /** Number of times that the conflict resolver threw and the latest write won. */
   readonly resolverFailures: number;
+  /** @deprecated Always 0: the store no longer keeps a record of each delete. */
+  readonly deletes: number;
   /** Number of subscriptions. */
   readonly subscriptions: number;
   /** Recovery after a partition: stores merge automatically, or wait for a choice. */
@@ -41,6 +43,7 @@ export function statusOf(provider: StoreProvider | undefined, subscriptions: num
     replicas,
     conflicts,
     resolverFailures,
+    deletes: 0,
     recovery,
     guarantee,
     limits,
@@ -54,6 +57,7 @@ const NOTHING = {
   replicas: { all: 0, inSync: 0 },
   conflicts: 0,
   resolverFailures: 0,
+  deletes: 0,
   recovery: 'automatic',
   guarantee: null,
   limits: [],

@@ -85,7 +85,10 @@ export class DatagramSeal {
     if (datagram.length <= BODY_AT || datagram.length > DATAGRAM_BYTES_MAX)
       return invalid(`${datagram.length} bytes`);
     if (datagram.toString('latin1', 0, 4) !== MAGIC) return invalid('not a gossip datagram');
-    if (datagram[4] !== VERSION) return invalid(`version ${datagram[4]}`);
+    if (datagram[4] !== VERSION)
+      return invalid(
+        `version ${datagram[4]}: its sender runs a release that cannot join; see docs/upgrading.md`,
+      );
     if (!this.clusterHash.equals(datagram.subarray(CLUSTER_AT, KEY_ID_AT)))
       return { reason: 'gossipOtherCluster', detail: 'a cluster of another name' };
     const body = this.openBody(datagram);
