@@ -1,0 +1,11 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+it('the API equals its report, and has everything that a release offered', () => {
+  const script = join(__dirname, '../../scripts/api/main.mjs');
+  const { stderr, status } = spawnSync(process.execPath, [script, '--check'], {
+    encoding: 'utf8',
+    timeout: 300_000,
+  });
+  expect({ problems: status === 0 ? '' : stderr, status }).toEqual({ problems: '', status: 0 });
+});
