@@ -25,6 +25,7 @@ const PROBES = {
   Linux: () => process.platform === 'linux',
   root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
   namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
+  'the git history': () => works('git', 'cat-file', '-e', 'eb46a5f0'),
   'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
 };
 
@@ -40,6 +41,7 @@ const NEEDS = {
   'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],
   'test/cluster/host-names': ['Linux', 'namespaces'],
   'test/cluster/local-users': ['Linux', 'namespaces'],
+  'test/cluster/releases': ['the git history', 'tar'],
   'test/docs/deployment': ['nsd'],
   'test/hosts/': ['root', 'ip', 'nft'],
   'test/hosts/epmd': ['epmd'],

@@ -231,6 +231,7 @@ describe('the page, when nodes fail', () => {
     await victim.block(10_000);
     await opened.says('#node-rows tr[data-status=degraded]', victim.name);
     await opened.says('#findings', `Degraded, the application makes no progress: ${victim.name}`);
+    await opened.says('#node-rows tr[data-status=degraded] .protocol', /^\d+$/);
     await opened.says('#dots .dot.degraded .sign', '~');
     expect(await opened.accessibility()).toEqual([]);
     await opened.says('#picture-text', 'each sees all others');
