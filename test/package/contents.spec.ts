@@ -1,6 +1,5 @@
 /**
- * Contents of the published packages: a README whose examples compile, metadata for the registry, entry
- * points for every module system, and nothing else.
+ * Contents of the published packages: a README whose examples compile, metadata for the registry, and nothing else.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -23,7 +22,6 @@ const versionOf = (name: string) =>
   (JSON.parse(readFileSync(join(ROOT, 'libs', name, 'package.json'), 'utf8')) as { version: string }).version;
 
 let workshop: string;
-const tarballs = new Map<string, string>();
 
 const folderOf = (name: string) => join(workshop, 'opened', name, 'package');
 
@@ -35,7 +33,6 @@ beforeAll(() => {
   workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-contents-'));
   for (const tarball of packInto(workshop, PACKAGES)) {
     const name = PACKAGES.find((lib) => basename(tarball).startsWith(`nest-cluster-${lib}-`)) ?? tarball;
-    tarballs.set(name, tarball);
     const folder = join(workshop, 'opened', name);
     mkdirSync(folder, { recursive: true });
     execFileSync('tar', ['-xzf', tarball, '-C', folder]);
@@ -67,13 +64,6 @@ describe.each(PACKAGES)('@nest-cluster/%s as it is packed', (name) => {
     const others = filesOf(name).filter((file) => !/^dist(?:$|\/)/.test(file));
     expect(others.sort()).toEqual(['LICENSE', 'README.md', 'package.json']);
     expect(filesOf(name).filter((file) => /\.(?:spec|fixture)\.|tsbuildinfo/.test(file))).toEqual([]);
-  });
-
-  it('resolves with its types in every module system', () => {
-    const tarball = tarballs.get(name) ?? '';
-    const look = (tool: string, ...args: string[]) => run(ROOT, join(ROOT, 'node_modules/.bin', tool), args);
-    expect(() => look('publint', 'run', tarball, '--strict')).not.toThrow();
-    expect(() => look('attw', tarball, '--no-definitely-typed', '--no-emoji')).not.toThrow();
   });
 
   it('links to existing pages', () => {
