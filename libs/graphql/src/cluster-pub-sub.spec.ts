@@ -56,6 +56,19 @@ describe('a pub-sub engine on the cluster', () => {
   const at = (index: number): ClusterPubSub =>
     cluster.nodes.filter(({ isRunning }) => isRunning)[index]?.get(ClusterPubSub) as ClusterPubSub;
 
+  it('sends subclasses of built-in types, and instances within a Map or a Set', async () => {
+    class Lines extends Array<number> {}
+    class Authors extends Map<string, Author> {}
+    class Day extends Date {}
+    const [sender, receiver] = cluster.nodes.map((node) => node.get(ClusterPubSub));
+    const got: unknown[] = [];
+    await receiver?.subscribe('types', (payload) => got.push(payload));
+    const ada = new Author('ada');
+    await sender?.publish('types', [Lines.from([1]), new Authors([['a', ada]]), new Set([ada]), new Day(7)]);
+    await cluster.eventually('it has arrived', () => got.length > 0);
+    expect(got).toEqual([[[1], new Map([['a', { name: 'ada' }]]), new Set([{ name: 'ada' }]), new Date(7)]]);
+  });
+
   it('delivers events to the subscribers on all nodes, also on the one that published, in order', async () => {
     const heard: unknown[][] = [[], [], []];
     const ids = await Promise.all(

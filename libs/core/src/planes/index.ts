@@ -14,6 +14,9 @@ export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
 export { type MessageBus } from './bus/message-bus.js';
 export { type Received } from './bus/received.js';
+export { readStream, type TakePart } from './bus/stream-reader.js';
+export { isStream } from './bus/stream-writer.js';
+export { starGlob } from './bus/topic-pattern.js';
 export { type BusCounters, type TopicCount } from './bus/topic-counts.js';
 export { RequestRefusal, TopicHandlers, type TopicHandler } from './bus/topic-handlers.js';
 // Drivers for the simulator.

@@ -6,10 +6,12 @@ import { Inject, Injectable, Logger } from '@nestjs/common';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
   EphemeralEntries,
+  readStream,
   TopicHandlers,
   type BusCounters,
   type DataPlane,
   type MessageBus,
+  type TakePart,
 } from '../../planes/index.js';
 import { asError } from '../../ports/unknown-value.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
@@ -23,6 +25,7 @@ import {
   checkOptions,
   checkTopic,
   requestLimits,
+  type RequestLimits,
   type RequestOptions,
 } from './arguments.js';
 import { MessagesMissedEvent, type ClusterMessage } from './cluster-message.js';
@@ -31,6 +34,7 @@ import { LeaderWait } from './leader-wait.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
 import { requestByKey } from './request-key.js';
 import { requestLeader } from './request-leader.js';
+import { RunningBuses } from './running-buses.js';
 import { KeyTarget, LEADER, type RequestTarget } from './targets.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
@@ -129,33 +133,30 @@ export class ClusterBus<Topics extends object = object> {
     // Not `async`: one more promise would take some percent of the time of a request.
     try {
       checkTopic(topic);
-      const limits = requestLimits(options);
-      const bus = this.bus();
-      const answer = tracedCall('request', topic, () => {
-        if (target === LEADER)
-          return requestLeader(
-            () => this.busAgain(),
-            { leadership: this.leadership, wait: this.leaderWait },
-            { topic, ...limits },
-            body,
-            this.runtime,
-          );
-        if (target instanceof KeyTarget)
-          return requestByKey(
-            () => this.busAgain(),
-            { key: target.key, topic, ...limits },
-            body,
-            this.runtime,
-          );
-        checkNodeName(target);
-        const { timeoutMs, signal } = limits;
-        return bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal }, body, BY_NAME);
-      });
+      const answer = this.route(target, topic, body, requestLimits(options));
       // The caller knows the type of the answer.
       return this.turn.spend(answer as Promise<AnswerOf<Topics, Topic>>);
     } catch (error) {
       return this.turn.spend(Promise.reject(asError(error)));
     }
+  }
+
+  /**
+   * Like `request`, for a handler that returns an async iterable or an Observable (B8). Yields each value when it arrives; any
+   * other answer is the only value. The request is sent when the loop begins, and leaving the loop ends the handler's stream.
+   * `timeoutMs` applies until the first value.
+   */
+  stream<Topic extends TopicOf<Topics>>(
+    target: RequestTarget,
+    topic: Topic,
+    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, RequestOptions>
+  ): AsyncIterableIterator<AnswerOf<Topics, Topic>> {
+    checkTopic(topic);
+    const { timeoutMs, signal } = requestLimits(options);
+    const request = (take: TakePart, signal: AbortSignal): Promise<unknown> =>
+      this.turn.run(async () => this.route(target, topic, body, { timeoutMs, signal }, take));
+    // The caller knows the type of the values.
+    return readStream(request, signal) as AsyncIterableIterator<AnswerOf<Topics, Topic>>;
   }
 
   /**
@@ -204,6 +205,17 @@ export class ClusterBus<Topics extends object = object> {
     return this.handlers.add(topicHandler(subscription, this.leadership, 'a handler', handle));
   }
 
+  /** @internal Like `handle`, for an adapter with its own wildcards. Without a glob, it handles only the topic itself. */
+  handleGlob(
+    topic: string,
+    glob: string | undefined,
+    handler: (message: ClusterMessage) => unknown,
+    options: MessageHandlerOptions,
+  ): () => void {
+    const subscription = messageSubscription(topic, options);
+    return this.handlers.add({ ...topicHandler(subscription, this.leadership, 'a handler', handler), glob });
+  }
+
   /** Names of the live nodes that handle the topic, including this one. */
   handlersOf(topic: TopicOf<Topics>): readonly string[] {
     return this.bus()
@@ -239,6 +251,36 @@ export class ClusterBus<Topics extends object = object> {
   /** @internal */
   attach(plane: DataPlane | undefined): void {
     this.plane = plane;
+    RUNNING_BUSES.set(this as unknown as ClusterBus, plane !== undefined);
+  }
+
+  private route(
+    target: RequestTarget,
+    topic: string,
+    body: unknown,
+    { timeoutMs, signal }: RequestLimits,
+    take?: TakePart,
+  ): Promise<unknown> {
+    const bus = this.bus();
+    return tracedCall('request', topic, () => {
+      if (target === LEADER)
+        return requestLeader(
+          () => this.busAgain(),
+          { leadership: this.leadership, wait: this.leaderWait },
+          { topic, timeoutMs, signal, take },
+          body,
+          this.runtime,
+        );
+      if (target instanceof KeyTarget)
+        return requestByKey(
+          () => this.busAgain(),
+          { key: target.key, topic, timeoutMs, signal, take },
+          body,
+          this.runtime,
+        );
+      checkNodeName(target);
+      return bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal, take }, body, BY_NAME);
+    });
   }
 
   /** For a request that began while this node was in the cluster, and waits for a node that accepts it (N6). */
@@ -263,6 +305,9 @@ export class ClusterBus<Topics extends object = object> {
     return this.plane.bus;
   }
 }
+
+/** @internal */
+export const RUNNING_BUSES = new RunningBuses<ClusterBus>();
 
 const BY_NAME = { by: 'name' } as const;
 

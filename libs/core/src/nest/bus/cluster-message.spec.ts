@@ -8,7 +8,13 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 function leaderRequest() {
-  const received = new Received({} as NodeInfo, 'topic', { id: 1, route: { by: 'leader' } }, '', '');
+  const received = new Received(
+    {} as NodeInfo,
+    'topic',
+    { id: 1, route: { by: 'leader' }, caller: jest.fn() },
+    '',
+    '',
+  );
   const work = new AbortController();
   return { received, work, message: new ClusterMessage(received, { token: 1, signal: work.signal }) };
 }

@@ -16,7 +16,7 @@ const CONCURRENCY_MAX = 10_000;
 /**
  * Called with a `ClusterMessage` for each message and request with this topic. The result of the method, or
  * of its promise, is the answer to a request. The next message of the same sender waits until the method has
- * ended.
+ * ended. `*` in the topic matches any characters. An async iterable or an Observable answers `ClusterBus.stream`.
  */
 export function OnClusterMessage(topic: string, options?: MessageHandlerOptions): MethodDecorator {
   return handles(messageSubscription(topic, options));

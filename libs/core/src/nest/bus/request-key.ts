@@ -3,7 +3,7 @@
  * has not run.
  */
 import { ClusterError, ownerOf, type Incarnation } from '@nest-cluster/protocol';
-import type { MessageBus } from '../../planes/index.js';
+import type { MessageBus, TakePart } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 export interface KeyAsk {
@@ -11,6 +11,7 @@ export interface KeyAsk {
   readonly topic: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly take?: TakePart | undefined;
 }
 
 /**
@@ -19,7 +20,7 @@ export interface KeyAsk {
  */
 export async function requestByKey(
   bus: () => MessageBus,
-  { key, topic, timeoutMs, signal }: KeyAsk,
+  { key, topic, timeoutMs, signal, take }: KeyAsk,
   body: unknown,
   runtime: Runtime,
 ): Promise<unknown> {
@@ -28,7 +29,7 @@ export async function requestByKey(
   let refusal = new ClusterError('CLUSTER_NO_HANDLER', `no live node has @OnClusterMessage('${topic}')`);
   for (;;) {
     const nodes = bus()
-      .whoHandles(topic)
+      .whoAnswers(topic)
       .filter(({ incarnation }) => !refused.has(incarnation));
     const owner = ownerOf(
       key,
@@ -38,7 +39,7 @@ export async function requestByKey(
     const left = deadline - runtime.mono();
     if (to === undefined || left <= 0) throw refusal;
     try {
-      return await bus().request({ to, topic, timeoutMs: left, signal }, body, { by: 'key', key });
+      return await bus().request({ to, topic, timeoutMs: left, signal, take }, body, { by: 'key', key });
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== 'CLUSTER_NO_HANDLER') throw error;
       refusal = error;

@@ -1,6 +1,6 @@
 /** Sends a request to the leader (B3). Repeats it only after a refusal, because then it has not run. */
 import { ClusterError, type Incarnation } from '@nest-cluster/protocol';
-import type { MessageBus } from '../../planes/index.js';
+import type { MessageBus, TakePart } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -10,6 +10,7 @@ export interface LeaderAsk {
   readonly topic: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly take?: TakePart | undefined;
 }
 
 /**
@@ -20,7 +21,7 @@ export interface LeaderAsk {
 export async function requestLeader(
   bus: () => MessageBus,
   { leadership, wait }: { readonly leadership: ClusterLeadership; readonly wait: LeaderWait },
-  { topic, timeoutMs, signal }: LeaderAsk,
+  { topic, timeoutMs, signal, take }: LeaderAsk,
   body: unknown,
   runtime: Runtime,
 ): Promise<unknown> {
@@ -51,7 +52,7 @@ export async function requestLeader(
     named = undefined;
     if (to !== undefined && !unable.has(to.incarnation)) {
       try {
-        return await bus().request({ to, topic, timeoutMs: left, signal }, body, { by: 'leader' });
+        return await bus().request({ to, topic, timeoutMs: left, signal, take }, body, { by: 'leader' });
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         if (error.code === 'CLUSTER_NO_HANDLER') {

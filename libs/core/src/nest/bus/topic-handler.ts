@@ -1,7 +1,7 @@
 /** Calls a decorated method for the bus. A request to `LEADER` runs as leader work, or not at all (B3). */
 import { Logger } from '@nestjs/common';
-import { RequestRefusal, type Received, type TopicHandler } from '../../planes/index.js';
-import { codeOf, messageOf, stackOf } from '../../ports/unknown-value.js';
+import { isStream, RequestRefusal, starGlob, type Received, type TopicHandler } from '../../planes/index.js';
+import { codeOf, isPromiseLike, messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { MessageSubscription } from '../events/handler.decorators.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { ClusterMessage } from './cluster-message.js';
@@ -17,12 +17,13 @@ export function topicHandler(
 ): TopicHandler {
   return {
     topic,
+    glob: topic.includes('*') ? starGlob(topic) : undefined,
     concurrency,
     handle: (received) =>
-      tracedHandler(topic, received.traceparent, () =>
+      tracedHandler(received.topic, received.traceparent, () =>
         received.request?.route.by === 'leader'
           ? asLeader(received, leadership, handle)
-          : handle(new ClusterMessage(received)),
+          : answer(received, new ClusterMessage(received), handle),
       ),
     failed: ({ from }, error) => {
       // A `@LeaderOnly()` method on another node than the leader. No caller waits, and the leader received
@@ -37,13 +38,26 @@ export function topicHandler(
   };
 }
 
+/** A stream is sent from here, so that all of it is within the span and the leader work. */
+function answer(
+  received: Received,
+  message: ClusterMessage,
+  handle: (message: ClusterMessage) => unknown,
+): unknown {
+  const result = handle(message);
+  if (received.request === undefined) return result;
+  const send = (value: unknown): unknown =>
+    isStream(value) ? received.stream(value, message.signal) : value;
+  return isPromiseLike(result) ? Promise.resolve(result).then(send) : send(result);
+}
+
 function asLeader(
   received: Received,
   leadership: ClusterLeadership,
   handle: (message: ClusterMessage) => unknown,
 ): unknown {
   const attempt = leadership.attempt((signal, token) =>
-    handle(new ClusterMessage(received, { signal, token })),
+    answer(received, new ClusterMessage(received, { signal, token }), handle),
   );
   if (attempt.isDone) return attempt.result;
   throw new RequestRefusal('CLUSTER_NOT_LEADER', leadership.refusal().message, leadership.leader?.name);

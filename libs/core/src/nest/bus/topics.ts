@@ -1,5 +1,7 @@
 /** Types of bodies and answers by topic. `ClusterBus<Topics>` takes an interface of them. */
 
+import type { Observable } from 'rxjs';
+
 /** Without an interface, all topics, bodies and answers are allowed. */
 type IsOpen<Topics> = [keyof Topics] extends [never] ? true : false;
 
@@ -25,7 +27,9 @@ type Part<Topics, Topic extends string, Name extends string> =
 export type ReturnOf<Topics, Topic extends string> =
   undefined extends AnswerOf<Topics, Topic>
     ? unknown
-    : AnswerOf<Topics, Topic> | PromiseLike<AnswerOf<Topics, Topic>>;
+    : OneOrMany<AnswerOf<Topics, Topic>> | PromiseLike<OneOrMany<AnswerOf<Topics, Topic>>>;
+
+type OneOrMany<Answer> = Answer | AsyncIterable<Answer> | Observable<Answer>;
 
 /** The body may be omitted if it may be undefined. */
 export type BodyAndOptions<Body, Options> = undefined extends Body

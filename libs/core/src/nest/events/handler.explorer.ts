@@ -19,7 +19,7 @@ import {
 import { keyMatcher } from '../store/key-pattern.js';
 import { bindLeadership } from '../leadership/leader-only.decorator.js';
 import { electionOf, isLeaderOnly } from '../leadership/leader-only.rules.js';
-import type { ClusterBus } from '../bus/cluster-bus.js';
+import { RUNNING_BUSES, type ClusterBus } from '../bus/cluster-bus.js';
 import { CronJobs } from '../crons/cron-jobs.js';
 import { methodsOf, prototypeOf } from './methods.js';
 import { topicHandler } from '../bus/topic-handler.js';
@@ -149,6 +149,7 @@ export class HandlerExplorer implements HandlerInstances {
   private connect(instance: object, owner: Handler['owner']): Handler[] {
     if (this.seen.has(instance)) return [];
     this.seen.add(instance);
+    RUNNING_BUSES.own(this.bus, instance);
     return methodsOf(prototypeOf(instance)).flatMap(([name, method]) => {
       const isLeading = isLeaderOnly(method);
       if (isLeading) {

@@ -122,15 +122,17 @@ export class Inbox {
       return;
     }
     this.serve(message);
+    message.release = () => {
+      message.release = undefined;
+      queue.running--;
+      this.runNext(handler, queue, message.from);
+    };
     Promise.resolve(result)
       .then(
         (answer) => this.returned(message, answer),
         (error: unknown) => this.threw(handler, message, error),
       )
-      .finally(() => {
-        queue.running--;
-        this.runNext(handler, queue, message.from);
-      });
+      .finally(() => message.release?.());
   }
 
   private runNext(handler: TopicHandler, queue: SenderQueue, from: NodeInfo): void {

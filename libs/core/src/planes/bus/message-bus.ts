@@ -9,6 +9,7 @@ import {
   encodeBody,
   joinParts,
   readBusFrame,
+  StoreValue,
   type BusMessage,
   type BusMessageOf,
   type EncodedParts,
@@ -19,6 +20,7 @@ import { Inbox, failureOf } from './inbox.js';
 import { Outbox } from './outbox.js';
 import { Received } from './received.js';
 import { PendingRequests, type Ask } from './pending-requests.js';
+import { STREAM_TOPIC, type StreamCaller } from './stream-writer.js';
 import { TopicCounts, type BusCounters } from './topic-counts.js';
 import { RequestRefusal, type TopicHandlers } from './topic-handlers.js';
 
@@ -75,6 +77,14 @@ export class MessageBus {
   /** Live nodes that handle the topic. */
   whoHandles(topic: string): readonly NodeInfo[] {
     return this.nodes().filter(({ incarnation }) => this.config.handlers.isHandledBy(incarnation, topic));
+  }
+
+  /** Like `whoHandles`, but nodes with only a pattern count if no node has a handler of the topic itself. */
+  whoAnswers(topic: string): readonly NodeInfo[] {
+    const named = this.nodes().filter(({ incarnation }) =>
+      this.config.handlers.isNamedBy(incarnation, topic),
+    );
+    return named.length > 0 ? named : this.whoHandles(topic);
   }
 
   /** Takes the events of the control plane, in order. */
@@ -180,7 +190,9 @@ export class MessageBus {
       case 'message':
         return this.receive(from, message);
       case 'request':
-        return this.serve(from, message);
+        return message.topic === STREAM_TOPIC
+          ? this.takePart(incarnation, message)
+          : this.serve(from, message);
       case 'answer':
         return this.requests.answered(incarnation, message.id, joinParts(message.body), arrivedAt);
       case 'failure':
@@ -201,10 +213,11 @@ export class MessageBus {
   }
 
   private serve(from: NodeInfo, { id, topic, route, traceparent, body }: BusMessageOf<'request'>): void {
-    const [handler, second] = this.config.handlers.of(topic);
+    const [handler, second] = this.config.handlers.closestTo(topic);
     if (handler !== undefined && second === undefined) {
       this.counts.received(topic);
-      this.inbox.take(handler, new Received(from, topic, { id, route }, joinParts(body), traceparent));
+      const request = { id, route, caller: () => this.callerOf(from, id) };
+      this.inbox.take(handler, new Received(from, topic, request, joinParts(body), traceparent));
       return;
     }
     const reason =
@@ -213,6 +226,43 @@ export class MessageBus {
         : 'several methods handle it, so there is no single answer';
     const failure = failureOf(new RequestRefusal('CLUSTER_NO_HANDLER', reason));
     this.send(from.incarnation, { type: 'failure', id, failure });
+  }
+
+  private takePart(from: Incarnation, { id, body }: BusMessageOf<'request'>): void {
+    const list = new StoreValue(joinParts(body)).copy();
+    const [request, ...values] = Array.isArray(list) ? (list as unknown[]) : [];
+    const take = typeof request === 'number' ? this.requests.streamed(from, request) : undefined;
+    if (take !== undefined)
+      return take({ values, read: () => this.isOver || this.answer(from, id, undefined) });
+    const failure = failureOf(new Error('the answer is a stream; read it with ClusterBus.stream()'));
+    this.send(from, { type: 'failure', id, failure });
+  }
+
+  private callerOf(to: NodeInfo, request: number): StreamCaller {
+    const topic = STREAM_TOPIC;
+    return {
+      encode: (values) => joinParts(this.encode([request, ...values])),
+      send: (body, signal) => {
+        let isSent = false;
+        const read = this.requests.add({ to, topic, timeoutMs: Infinity, signal }, (id) => {
+          isSent = this.send(to.incarnation, {
+            type: 'request',
+            id,
+            topic,
+            route: { by: 'name' },
+            traceparent: '',
+            body,
+          });
+        });
+        if (isSent) return read;
+        read.catch(() => undefined);
+        throw new ClusterError('CLUSTER_BUSY', `too much data waits for ${to.name}`);
+      },
+      fail: (error) => {
+        if (!this.isOver)
+          this.send(to.incarnation, { type: 'failure', id: request, failure: failureOf(error) });
+      },
+    };
   }
 
   private answer(to: Incarnation, id: number, result: unknown): void {

@@ -171,9 +171,10 @@ export class Outbox {
 
   private lose({ node, lost }: Recipient, topic: string): void {
     const count = lost.get(topic) ?? 0;
-    // A node can only announce a limited number of topics.
-    if (count > 0 || lost.size < LOST_TOPICS_MAX || this.handlers.isHandledBy(node.incarnation, topic))
+    // A node can only announce a limited number of topics, but its patterns match any number.
+    if (count > 0 || lost.size < LOST_TOPICS_MAX || this.handlers.isNamedBy(node.incarnation, topic))
       lost.set(topic, count + 1);
+    else if (this.handlers.isHandledBy(node.incarnation, topic)) lost.set('*', (lost.get('*') ?? 0) + 1);
     this.dropped(topic);
   }
 

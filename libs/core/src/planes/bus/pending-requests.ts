@@ -10,6 +10,7 @@ import { asError } from '../../ports/unknown-value.js';
 import { StoreValue, type Failure } from '../../wire/index.js';
 import { DeadlineTimer } from '../deadline-timer.js';
 import { Samples } from '../samples.js';
+import type { TakePart } from './stream-reader.js';
 
 /** Maximum number of pending requests. */
 export const REQUESTS_MAX = 65_536;
@@ -19,11 +20,15 @@ export interface Ask {
   readonly topic: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Set if the caller reads a stream. */
+  readonly take?: TakePart | undefined;
 }
 
 interface Waiting {
   readonly ask: Ask;
   readonly since: number;
+  /** `Infinity` within a stream, which lasts as long as both ends want. */
+  deadline: number;
   readonly resolve: (answer: unknown) => void;
   readonly reject: (error: unknown) => void;
   /** Defined while there is a listener on the caller's signal. */
@@ -54,14 +59,22 @@ export class PendingRequests {
     if (signal?.aborted) return Promise.reject(asError(signal.reason));
     const id = ++this.lastId;
     return new Promise((resolve, reject) => {
-      const request: Waiting = { ask, since: this.runtime.mono(), resolve, reject, aborted: undefined };
+      const since = this.runtime.mono();
+      const request: Waiting = {
+        ask,
+        since,
+        deadline: since + timeoutMs,
+        resolve,
+        reject,
+        aborted: undefined,
+      };
       if (signal !== undefined) {
         request.aborted = () => this.giveUp(id, asError(signal.reason));
         // Node warns of a leak at the eleventh listener, but many requests may share a signal.
         setMaxListeners(Infinity, signal);
         signal.addEventListener('abort', request.aborted, { once: true });
       }
-      this.timer.set(request.since + timeoutMs);
+      if (timeoutMs < Infinity) this.timer.set(request.deadline);
       this.waiting.set(id, request);
       try {
         send(id);
@@ -79,8 +92,16 @@ export class PendingRequests {
     const request = this.waiting.get(id);
     if (request?.ask.to.incarnation !== from) return;
     this.remove(id, request);
-    this.samples.add(arrivedAt - request.since);
+    if (request.deadline < Infinity) this.samples.add(arrivedAt - request.since);
     request.resolve(new StoreValue(body).copy());
+  }
+
+  /** A part of a stream has arrived for this request. Returns its reader, if it has one. */
+  streamed(from: Incarnation, id: number): TakePart | undefined {
+    const request = this.waiting.get(id);
+    if (request?.ask.to.incarnation !== from || request.ask.take === undefined) return undefined;
+    request.deadline = Infinity;
+    return request.ask.take;
   }
 
   failed(from: Incarnation, id: number, { code, reason, detail }: Failure): void {
@@ -122,9 +143,8 @@ export class PendingRequests {
   private expire(): void {
     const now = this.runtime.mono();
     let next = Infinity;
-    for (const [id, { ask, since }] of this.waiting) {
+    for (const [id, { ask, deadline }] of this.waiting) {
       const { topic, to, timeoutMs } = ask;
-      const deadline = since + timeoutMs;
       if (deadline > now) next = Math.min(next, deadline);
       else
         this.giveUp(

@@ -1,6 +1,7 @@
 /** A message or request for a handler. Body and signal are created on first access. */
 import type { NodeInfo } from '@nest-cluster/protocol';
 import { StoreValue, type RequestRoute } from '../../wire/index.js';
+import { StreamWriter, type Stream, type StreamCaller } from './stream-writer.js';
 
 const UNREAD = Symbol('unread');
 
@@ -8,12 +9,15 @@ export class Received {
   private read: unknown = UNREAD;
   private controller: AbortController | undefined;
   private reason: Error | undefined;
+  /** Lets the handler take its next message. */
+  release: (() => void) | undefined;
 
   constructor(
     readonly from: NodeInfo,
     readonly topic: string,
     /** Undefined for a message without an answer. */
-    readonly request: { readonly id: number; readonly route: RequestRoute } | undefined,
+    readonly request:
+      { readonly id: number; readonly route: RequestRoute; readonly caller: () => StreamCaller } | undefined,
     private readonly text: string,
     /** W3C `traceparent` of the sender's span; empty without one. Not checked. */
     readonly traceparent: string,
@@ -38,6 +42,14 @@ export class Received {
     this.controller ??= new AbortController();
     if (this.reason !== undefined) this.controller.abort(this.reason);
     return this.controller.signal;
+  }
+
+  /** Answers a request with a stream. It may be endless, so the next message does not wait for it. */
+  async stream(source: Stream, signal: AbortSignal): Promise<void> {
+    if (this.request === undefined) return;
+    // The inbox sets `release` when the handler has returned.
+    void Promise.resolve().then(() => this.release?.());
+    await new StreamWriter(this.request.caller()).write(source, signal);
   }
 
   abort(reason: Error): void {

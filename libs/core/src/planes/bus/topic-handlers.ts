@@ -6,9 +6,12 @@ import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { FailureCode } from '../../wire/index.js';
 import type { EphemeralEntries, EphemeralSpace } from '../ephemeral/ephemeral-entries.js';
 import type { Received } from './received.js';
+import { topicMatcher, type TopicMatcher } from './topic-pattern.js';
 
 export interface TopicHandler {
   readonly topic: string;
+  /** Further topics that it handles. */
+  readonly glob?: string | undefined;
   /** Maximum number of messages from one sender that it handles concurrently. */
   readonly concurrency: number;
   /**
@@ -47,6 +50,11 @@ export class TopicHandlers {
   private readonly byTopic = new Map<string, readonly TopicHandler[]>();
   private readonly byNode = new Map<Incarnation, Set<string>>();
   private readonly announced: EphemeralSpace;
+  private readonly matchers = new Map<TopicHandler, TopicMatcher>();
+  private readonly globsByNode = new Map<Incarnation, Map<string, TopicMatcher>>();
+  /** A space of its own, because for earlier releases a `*` in a topic is only a character. */
+  private readonly announcedGlobs: EphemeralSpace;
+  private readonly byPrefix = new Map<string, readonly string[]>();
   /** Called when the topics of a live node have changed. */
   changed: () => void = () => undefined;
   /** Called when a handler of this node was removed. */
@@ -60,44 +68,103 @@ export class TopicHandlers {
       written: ({ node, key }) => this.learn(node.incarnation, key),
       deleted: ({ node, key }) => this.forget(node.incarnation, key),
     });
+    this.announcedGlobs = entries.space('glob', {
+      written: ({ node: { incarnation }, key }) => {
+        const globs = this.globsByNode.get(incarnation) ?? new Map<string, TopicMatcher>();
+        this.globsByNode.set(incarnation, globs.set(key, topicMatcher(key)));
+        this.changed();
+      },
+      deleted: ({ node: { incarnation }, key }) => {
+        const globs = this.globsByNode.get(incarnation);
+        if (globs?.delete(key) === true && globs.size === 0) this.globsByNode.delete(incarnation);
+        this.changed();
+      },
+    });
   }
 
+  /** The handlers of a message. */
   of(topic: string): readonly TopicHandler[] {
-    return this.byTopic.get(topic) ?? NONE;
+    if (this.matchers.size === 0) return this.named(topic);
+    const handlers = [...this.named(topic)];
+    for (const [handler, matches] of this.matchers)
+      if (handler.topic !== topic && matches(topic)) handlers.push(handler);
+    return handlers;
+  }
+
+  /** The handlers of a request: those of the topic itself, or else those of the longest pattern. */
+  closestTo(topic: string): readonly TopicHandler[] {
+    const named = this.named(topic);
+    if (named.length > 0) return named;
+    const [longest] = [...this.of(topic)].sort((one, other) => other.topic.length - one.topic.length);
+    return longest === undefined ? NONE : this.named(longest.topic);
+  }
+
+  /** True if this live node has announced the topic itself. */
+  isNamedBy(node: Incarnation, topic: string): boolean {
+    return this.byNode.get(node)?.has(topic) ?? false;
   }
 
   /** True if this live node is known to handle the topic. */
   isHandledBy(node: Incarnation, topic: string): boolean {
-    return this.byNode.get(node)?.has(topic) ?? false;
+    if (this.isNamedBy(node, topic)) return true;
+    for (const matches of this.globsByNode.get(node)?.values() ?? []) if (matches(topic)) return true;
+    return false;
   }
 
   /** Also true for a node that has not announced its topics yet. */
   mayBeHandledBy(node: Incarnation, topic: string): boolean {
-    return this.byNode.get(node)?.has(topic) ?? true;
+    return !this.byNode.has(node) || this.isHandledBy(node, topic);
+  }
+
+  /** The topics of all live nodes that begin with this text. It must be a constant, because results are kept. */
+  beginningWith(prefix: string): readonly string[] {
+    let topics = this.byPrefix.get(prefix);
+    if (topics === undefined) {
+      const all = [...this.byNode.values()].flatMap((ofNode) => [...ofNode]);
+      topics = [...new Set(all.filter((topic) => topic.startsWith(prefix)))];
+      this.byPrefix.set(prefix, topics);
+    }
+    return topics;
   }
 
   /** Returns a function that removes the handler. */
   add(handler: TopicHandler): () => void {
-    const { topic } = handler;
+    const { topic, glob } = handler;
+    if (glob !== undefined) {
+      if (!this.hasGlob(glob)) this.announcedGlobs.write(glob, null);
+      this.matchers.set(handler, topicMatcher(glob));
+    }
     if (!this.byTopic.has(topic)) this.announced.write(topic, null);
-    this.byTopic.set(topic, [...this.of(topic), handler]);
+    this.byTopic.set(topic, [...this.named(topic), handler]);
     return () => {
-      const left = this.of(topic).filter((other) => other !== handler);
+      this.matchers.delete(handler);
+      if (glob !== undefined && !this.hasGlob(glob)) this.announcedGlobs.delete(glob);
+      const left = this.named(topic).filter((other) => other !== handler);
       if (left.length > 0) this.byTopic.set(topic, left);
       else if (this.byTopic.delete(topic)) this.announced.delete(topic);
       this.removed(handler);
     };
   }
 
+  private named(topic: string): readonly TopicHandler[] {
+    return this.byTopic.get(topic) ?? NONE;
+  }
+
+  private hasGlob(glob: string): boolean {
+    return [...this.matchers.keys()].some((handler) => handler.glob === glob);
+  }
+
   private learn(node: Incarnation, topic: string): void {
     const topics = this.byNode.get(node) ?? new Set<string>();
     this.byNode.set(node, topics.add(topic));
+    this.byPrefix.clear();
     this.changed();
   }
 
   private forget(node: Incarnation, topic: string): void {
     const topics = this.byNode.get(node);
     if (topics?.delete(topic) === true && topics.size === 0) this.byNode.delete(node);
+    this.byPrefix.clear();
     this.changed();
   }
 }
