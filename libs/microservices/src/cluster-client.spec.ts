@@ -12,10 +12,11 @@ function leavingNodes(count: number, ms: number): { bus: Bus; timeouts: number[]
   const bus = {
     runtime: time.runtime,
     handlersOf: () => Array.from({ length: count }, (_, index) => `node-${index}`),
-    request: async (_node: string, _topic: string, _body: string, { timeoutMs = 0 }: RequestOptions) => {
+    request: jest.fn(),
+    async *stream(_node: string, _topic: string, _body: string, { timeoutMs = 0 }: RequestOptions) {
       timeouts.push(timeoutMs);
       await time.advance(ms);
-      throw new ClusterError('CLUSTER_NO_HANDLER', 'its handler was removed; it did not run');
+      yield Promise.reject(new ClusterError('CLUSTER_NO_HANDLER', 'its handler was removed; it did not run'));
     },
   };
   return { bus: bus as unknown as Bus, timeouts };

@@ -1,16 +1,20 @@
 /** Client of Nest's microservices on the cluster's bus. */
-import { Inject, Injectable, Logger, Optional } from '@nestjs/common';
-import { ClientProxy, RpcException, type ReadPacket, type WritePacket } from '@nestjs/microservices';
+import { Inject, Injectable, Optional } from '@nestjs/common';
+import { ClientProxy, NatsRecord, type ReadPacket, type WritePacket } from '@nestjs/microservices';
 import { ClusterBus, ClusterError, type RequestOptions, type RequestTarget } from '@nest-cluster/core';
-import { runtimeOf } from '@nest-cluster/core/internal';
-import { topicOf, type Packet, type PatternTopics } from './packet.js';
+import { noteUnknown, numberOf, RUNNING_BUSES, runtimeOf, TextLogger } from '@nest-cluster/core/internal';
+import { QUEUE_PREFIX, queueIn, topicOf, type Packet, type PatternTopics } from './packet.js';
+import { RemoteException } from './remote-exception.js';
 
-/** Target and timeout of requests. */
+/** A random node that handles the pattern. */
+export const ANY_NODE = Symbol('any node that handles the pattern');
+
+/** Targets and timeout of a client. */
 export interface ClusterClientOptions extends Pick<RequestOptions, 'timeoutMs'> {
-  /**
-   * The node that answers: its name, `LEADER`, or `keyOf(key)`. Default: any node that handles the pattern.
-   */
-  readonly target?: RequestTarget;
+  /** The node that answers: its name, `LEADER`, or `keyOf(key)`. Default `ANY_NODE`. */
+  readonly target?: RequestTarget | typeof ANY_NODE;
+  /** The one node that gets an event, given like `target`. Default: all nodes get it. */
+  readonly eventTarget?: RequestTarget | typeof ANY_NODE;
 }
 
 /** Default timeout, in milliseconds. The same as that of `ClusterBus.request`. */
@@ -20,95 +24,147 @@ const REFUSALS: readonly string[] = ['CLUSTER_NO_HANDLER', 'CLUSTER_BUSY', 'CLUS
 
 /**
  * `send` sends a request to one node with `@MessagePattern()` for the pattern. `emit` sends an event to every
- * node with `@EventPattern()` for it. Add the client to the providers of a module, and inject it. An
- * exception of a handler arrives as an `RpcException`, other errors as a `ClusterError` with the codes of
- * `ClusterBus.request`.
+ * node with `@EventPattern()` for it. Add the client to the providers of a module, or register it as `customClass` of
+ * `ClientsModule`. An exception of a handler arrives as an `RpcException` with its fields, other errors as a
+ * `ClusterError` with the codes of `ClusterBus.request`.
  */
 @Injectable()
 export class ClusterClient extends ClientProxy {
-  private readonly logger = new Logger('ClusterClient');
+  private readonly logger = new TextLogger('ClusterClient');
+  private readonly options: ClusterClientOptions;
+  private bus: () => ClusterBus;
 
+  /** `ClientsModule` passes only the options. The client then uses the bus of its application. */
   constructor(
-    @Inject(ClusterBus) private readonly bus: ClusterBus<PatternTopics>,
-    @Optional() private readonly options: ClusterClientOptions = {},
+    @Inject(ClusterBus) bus: ClusterBus<PatternTopics> | ClusterClientOptions = {},
+    @Optional() options: ClusterClientOptions = {},
   ) {
     super();
+    const isBus = 'request' in bus || 'publish' in bus;
+    this.options = isBus ? options : bus;
+    this.bus = isBus ? () => bus as unknown as ClusterBus : () => RUNNING_BUSES.of(this);
+    noteUnknown('ClusterClient', this.options, ['target', 'eventTarget', 'timeoutMs']);
   }
 
-  /** A client with another target or timeout: `client.with({ target: LEADER }).send(pattern, data)`. */
-  with(options: ClusterClientOptions): Pick<ClientProxy, 'send'> {
-    return new ClusterClient(this.bus, { ...this.options, ...options });
+  /**
+   * A client with another target or timeout: `client.with({ target: LEADER }).send(pattern, data)`. Here, `target`
+   * applies to events as well.
+   */
+  with(options: ClusterClientOptions): Pick<ClientProxy, 'send' | 'emit'> {
+    const eventTarget = options.target ?? this.options.eventTarget;
+    const client = new ClusterClient({ ...this.options, eventTarget, ...options });
+    client.bus = this.bus;
+    client.onDispatchHook = this.onDispatchHook;
+    return client;
   }
 
-  /** Does nothing. The application is connected while it is in the cluster. */
+  /** Only sets `status`. The application is connected while it is in the cluster. */
   connect(): Promise<void> {
+    this._status$.next('connected');
     return Promise.resolve();
   }
 
-  /** Does nothing, like `connect`. */
-  close(): void {}
+  /** Only sets `status`, like `connect`. */
+  close(): void {
+    this._status$.next('disconnected');
+  }
+
+  /** Logs that the listener is never called: the client has no connection of its own. */
+  override on(event: PropertyKey, _listener?: unknown): void {
+    this.logger.warn(`ClusterClient has no event ${String(event)}: subscribe to ClusterEvents`);
+  }
 
   /** The `ClusterBus`. */
   unwrap<T>(): T {
-    return this.bus as T;
+    return this.bus() as T;
   }
 
   protected publish(packet: ReadPacket, callback: (packet: WritePacket) => void): () => void {
     const controller = new AbortController();
-    this.request(packet, controller.signal).then(
-      (answers) => answers.forEach(callback),
-      (err: unknown) => callback({ err }),
-    );
-    return () => controller.abort();
+    let isOver = false;
+    this.request(packet, controller.signal, (answer) => {
+      isOver = answer.isDisposed === true;
+      callback(answer);
+    }).catch((err: unknown) => callback({ err }));
+    return () => {
+      if (!isOver) controller.abort();
+    };
   }
 
-  protected dispatchEvent<T>(packet: ReadPacket): Promise<T> {
+  protected async dispatchEvent<T>(packet: ReadPacket): Promise<T> {
     const pattern = this.normalizePattern(packet.pattern);
+    const { eventTarget } = this.options;
     try {
-      this.bus.publish(topicOf(pattern), textOf(packet, true));
-      return Promise.resolve(undefined as T);
+      await (eventTarget === undefined
+        ? this.emitToAll(pattern, packet)
+        : this.emitToOne(eventTarget, topicOf(pattern), packet));
+      return undefined as T;
     } catch (error) {
       // Logged here, because most callers do not subscribe to the result of emit().
       this.logger.error(`the event ${pattern} was not sent: ${String(error)}`);
-      return Promise.reject(error);
+      throw error;
     }
   }
 
   protected override serializeError(error: unknown): unknown {
-    return error instanceof Error ? error : new RpcException(error as string | object);
+    return error instanceof Error ? error : new RemoteException(error as string | object);
   }
 
-  private async request(packet: ReadPacket, signal: AbortSignal): Promise<readonly WritePacket[]> {
+  private async emitToAll(pattern: string, packet: ReadPacket): Promise<void> {
+    const bus = this.bus();
+    const known = new Set(bus.handlers.beginningWith(QUEUE_PREFIX).flatMap((topic) => queueIn(topic) ?? []));
+    const queues = [...known].filter((queue) => bus.handlersOf(topicOf(pattern, queue)).length > 0);
+    bus.publish(topicOf(pattern), textOf(packet, { isEvent: true, queues }));
+    await Promise.all(queues.map((queue) => this.emitToOne(ANY_NODE, topicOf(pattern, queue), packet)));
+  }
+
+  private emitToOne(
+    target: RequestTarget | typeof ANY_NODE,
+    topic: string,
+    packet: ReadPacket,
+  ): Promise<unknown> {
+    const body = textOf(packet, { isEvent: true, isForOne: true });
+    return this.callAt(target, topic, (node, timeoutMs) =>
+      this.bus().request(node, topic, body, { timeoutMs }),
+    );
+  }
+
+  private async request(
+    packet: ReadPacket,
+    signal: AbortSignal,
+    take: (answer: WritePacket) => void,
+  ): Promise<void> {
     const topic = topicOf(this.normalizePattern(packet.pattern));
-    const { target, timeoutMs } = this.options;
-    const body = textOf(packet, false);
-    const answer =
-      target === undefined
-        ? await this.requestAny(topic, body, { timeoutMs, signal })
-        : await this.bus.request(target, topic, body, { timeoutMs, signal });
-    return JSON.parse(answer) as readonly WritePacket[];
+    const body = textOf(packet, { isEvent: false, streams: true });
+    await this.callAt(this.options.target ?? ANY_NODE, topic, async (node, timeoutMs) => {
+      for await (const text of this.bus().stream(node, topic, body, { timeoutMs, signal }))
+        (JSON.parse(text as string) as readonly WritePacket[]).forEach(take);
+    });
   }
 
   /**
-   * A node that shuts down refuses requests before all others know about it. The request then goes to the
-   * next node, within the same time.
+   * A node that shuts down refuses requests before all others know about it. A request to any node then goes to the
+   * next one, within the same time.
    */
-  private async requestAny(
-    topic: keyof PatternTopics,
-    body: string,
-    { timeoutMs = TIMEOUT_MS, signal }: RequestOptions,
-  ): Promise<string> {
-    const runtime = runtimeOf(this.bus);
-    const deadline = runtime.mono() + timeoutMs;
-    let left = timeoutMs;
+  private async callAt(
+    target: RequestTarget | typeof ANY_NODE,
+    topic: string,
+    call: (target: RequestTarget, timeoutMs: number) => Promise<unknown>,
+  ): Promise<unknown> {
+    let left = this.options.timeoutMs ?? TIMEOUT_MS;
+    if (target !== ANY_NODE) return call(target, left);
+    const bus = this.bus();
+    const runtime = runtimeOf(bus);
+    const deadline = runtime.mono() + (numberOf(left, 'milliseconds') ?? NaN);
     const refused = new Set<string>();
-    let refusal = new ClusterError('CLUSTER_NO_HANDLER', `no live node handles ${topic}`);
+    let refusal: ClusterError | undefined;
     for (;;) {
-      const nodes = this.bus.handlersOf(topic).filter((name) => !refused.has(name));
+      const nodes = bus.handlersOf(topic).filter((name) => !refused.has(name));
       const node = nodes[Math.floor(runtime.random() * nodes.length)];
-      if (node === undefined) throw refusal;
+      if (node === undefined)
+        throw refusal ?? new ClusterError('CLUSTER_NO_HANDLER', `no live node handles ${topic}`);
       try {
-        return await this.bus.request(node, topic, body, { timeoutMs: left, signal });
+        return await call(node, left);
       } catch (error) {
         if (!(error instanceof ClusterError) || !REFUSALS.includes(error.code)) throw error;
         refusal = error;
@@ -120,7 +176,21 @@ export class ClusterClient extends ClientProxy {
   }
 }
 
-function textOf({ data }: ReadPacket<unknown>, isEvent: boolean): string {
-  const packet: Packet = { isEvent, data };
+function textOf({ data, metadata }: ReadPacket<unknown>, kind: Omit<Packet, 'data'>): string {
+  const record = (data instanceof NatsRecord ? data : { data }) as { data: unknown; headers?: object };
+  const packet: Packet = {
+    ...kind,
+    data: record.data,
+    headers: record.headers && listOf(record.headers),
+    metadata,
+  };
   return JSON.stringify(packet);
+}
+
+function listOf(headers: object): Packet['headers'] {
+  const entries = Symbol.iterator in headers ? headers : Object.entries(headers);
+  return Array.from(entries as Iterable<[string, string | string[]]>, ([name, values]) => [
+    name,
+    [values].flat(),
+  ]);
 }

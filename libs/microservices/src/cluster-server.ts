@@ -1,16 +1,23 @@
 /** Server of Nest's microservices on the cluster's bus. Each pattern is a topic. */
-import { once } from 'node:events';
-import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
-import {
-  BaseRpcContext,
-  Server,
-  type CustomTransportStrategy,
-  type MessageHandler,
-  type WritePacket,
-} from '@nestjs/microservices';
+import { Inject, Injectable, Optional, type OnModuleDestroy } from '@nestjs/common';
+import { Server, type CustomTransportStrategy, type MessageHandler } from '@nestjs/microservices';
 import { ClusterBus, type ClusterMessage } from '@nest-cluster/core';
-import { takeUntil } from 'rxjs';
-import { topicOf, type Packet, type PatternTopics } from './packet.js';
+import {
+  invalidOption,
+  isUnset,
+  literalGlob,
+  messageOf,
+  noteUnknown,
+  RequestRefusal,
+  runtimeOf,
+  TextLogger,
+  topicMatcher,
+} from '@nest-cluster/core/internal';
+import { finalize, type Observable } from 'rxjs';
+import { streamedAnswer, wholeAnswer } from './answers.js';
+import { ClusterContext } from './cluster-context.js';
+import { patternIn, queueIn, topicOf, type Packet, type PatternTopics } from './packet.js';
+import { globOf, type Wildcards } from './patterns.js';
 
 /**
  * `@MessagePattern(pattern, CLUSTER_TRANSPORT)` only handles messages from the cluster, not from other
@@ -23,15 +30,23 @@ const CONCURRENCY = 1_000;
 /** Maximum time until other nodes know that this one handles no more patterns, in milliseconds. */
 const CLOSE_MS = 1_000;
 
-/** Context that `@Ctx()` injects into a handler. */
-export class ClusterContext extends BaseRpcContext<[ClusterMessage]> {
-  /**
-   * The message, with its sender. Its `signal` aborts when the caller no longer waits, and its `token`
-   * belongs to a request to the leader.
-   */
-  getMessage(): ClusterMessage {
-    return this.args[0];
-  }
+/** Maximum number of running events that were sent to only this node. Further ones are refused. */
+const ACCEPTED_MAX = 10_000;
+
+/** Options of a `ClusterServer`. */
+export interface ClusterServerOptions {
+  /** Of all nodes in this queue group, one gets each event. `@EventPattern(pattern, { queue })` overrides it. Default: none. */
+  readonly queue?: string;
+  /** The transport whose wildcards apply in patterns. Default `nats`. */
+  readonly wildcards?: Wildcards;
+}
+
+interface Route {
+  readonly pattern: string;
+  readonly glob: string | undefined;
+  readonly matches: (pattern: string) => boolean;
+  readonly queue: string | undefined;
+  readonly handler: MessageHandler;
 }
 
 /**
@@ -43,18 +58,30 @@ export class ClusterContext extends BaseRpcContext<[ClusterMessage]> {
 export class ClusterServer extends Server implements CustomTransportStrategy, OnModuleDestroy {
   override readonly transportId = CLUSTER_TRANSPORT;
   private endings: (() => void)[] = [];
+  private readonly log = new TextLogger('ClusterServer');
+  /** The longest pattern is first. */
+  private routes: readonly Route[] = [];
+  private accepted = 0;
 
-  constructor(@Inject(ClusterBus) private readonly bus: ClusterBus<PatternTopics>) {
+  constructor(
+    @Inject(ClusterBus) private readonly bus: ClusterBus<PatternTopics>,
+    @Optional() private readonly options: ClusterServerOptions = {},
+  ) {
     super();
+    noteUnknown('ClusterServer', options, ['queue', 'wildcards']);
+    if (!['nats', 'redis', 'none', undefined].includes(options.wildcards))
+      throw invalidOption('wildcards', options.wildcards, "'nats', 'redis' or 'none'");
   }
 
   /** Called by Nest. Announces the handled patterns to other nodes. */
   listen(callback: () => void): void {
-    this.endings = [...this.messageHandlers].map(([pattern, handler]) =>
-      this.bus.handle(topicOf(pattern), (message) => this.receive(pattern, handler, message), {
-        concurrency: CONCURRENCY,
-      }),
-    );
+    this.routes = [...this.messageHandlers]
+      .map(([pattern, handler]) => this.routeOf(String(pattern), handler))
+      .sort((one, other) => other.pattern.length - one.pattern.length);
+    // The queue first: a sender that knew only the pattern would reach all nodes of the group.
+    for (const route of this.routes)
+      for (const queue of new Set([route.queue, undefined])) this.announce(route, queue);
+    this._status$.next('connected');
     callback();
   }
 
@@ -64,7 +91,8 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
    */
   async close(): Promise<void> {
     if (this.endings.length === 0) return;
-    for (const end of this.endings.splice(0)) end();
+    for (const end of this.endings.splice(0).reverse()) end();
+    this._status$.next('disconnected');
     // Links keep the order of messages, so a node that answers has received the end. A node that has not
     // started has no peers.
     await this.bus.ask('pattern:', '', { timeoutMs: CLOSE_MS }).catch(() => undefined);
@@ -75,9 +103,9 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     return this.close();
   }
 
-  /** Throws, because the server has no events. */
-  on(): never {
-    throw new Error('ClusterServer has no events: subscribe to ClusterEvents');
+  /** Logs that the listener is never called: the server has no connection of its own. */
+  on(event?: PropertyKey, _listener?: unknown): void {
+    this.log.warn(`ClusterServer has no event ${String(event)}: subscribe to ClusterEvents`);
   }
 
   /** The `ClusterBus`. */
@@ -85,28 +113,92 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     return this.bus as T;
   }
 
-  private async receive(
-    pattern: string,
-    handler: MessageHandler,
-    message: ClusterMessage<string>,
-  ): Promise<string> {
-    const { isEvent, data } = JSON.parse(message.body) as Packet;
-    const context = new ClusterContext([message]);
-    if (isEvent) {
-      await this.handleEvent(pattern, { pattern, data }, context);
-      return '';
-    }
-    const { signal } = message;
-    const aborted = once(signal, 'abort');
-    const result$ = this.transformToObservable(await handler(data, context));
-    const answers = await new Promise<readonly WritePacket[]>((resolve) => {
-      const packets: WritePacket[] = [];
-      this.send(result$.pipe(takeUntil(aborted)), (packet) => {
-        packets.push(packet);
-        if (packet.isDisposed === true) resolve(packets);
-      });
+  private routeOf(pattern: string, handler: MessageHandler): Route {
+    const given: unknown = handler.extras?.['queue'] ?? this.options.queue;
+    const queue = isUnset(given) ? undefined : given;
+    if (queue !== undefined && typeof queue !== 'string')
+      throw invalidOption(`queue of ${pattern}`, queue, 'a text');
+    const glob = globOf(pattern, this.options.wildcards ?? 'nats');
+    const fits = glob === undefined ? undefined : topicMatcher(topicOf(glob));
+    const matches = (sent: string): boolean => sent === pattern || fits?.(topicOf(sent)) === true;
+    return { pattern, glob, matches, queue, handler };
+  }
+
+  private announce(route: Route, queue: string | undefined): void {
+    const glob = route.glob && literalGlob(topicOf('', queue)) + route.glob;
+    const receive = (message: ClusterMessage): unknown => this.receive(route, message);
+    this.endings.push(
+      this.bus.handleGlob(topicOf(route.pattern, queue), glob, receive, { concurrency: CONCURRENCY }),
+    );
+  }
+
+  private receive(route: Route, message: ClusterMessage): unknown {
+    const packet = JSON.parse(message.body as string) as Packet;
+    if (!packet.isEvent) return this.answer(route, packet, message);
+    if (packet.isForOne === true) return this.accept(packet, message);
+    const comesByQueue = route.queue !== undefined && packet.queues?.includes(route.queue) === true;
+    return comesByQueue ? undefined : this.runEvent(route, packet, message);
+  }
+
+  /** Confirms an event before its handlers end, because they may take longer than the sender waits. */
+  private async accept(packet: Packet, message: ClusterMessage): Promise<void> {
+    if (this.accepted >= ACCEPTED_MAX)
+      throw new RequestRefusal('CLUSTER_BUSY', `${ACCEPTED_MAX} events run already; it did not run`);
+    const [pattern, queue] = [patternIn(message.topic), queueIn(message.topic)];
+    const failed = (error: unknown): void =>
+      this.log.error(`a handler of ${pattern} failed: ${messageOf(error)}`);
+    const runs = this.routes
+      .filter((route) => route.matches(pattern) && (queue === undefined || route.queue === queue))
+      .map((route) => this.runEvent(route, structuredClone(packet), message).catch(failed));
+    this.accepted++;
+    const ended = Promise.all(runs).finally(() => this.accepted--);
+    // Leader work lasts until the answer.
+    if (message.token !== 0) await ended;
+  }
+
+  private runEvent({ pattern }: Route, packet: Packet, message: ClusterMessage): Promise<unknown> {
+    return this.handleEvent(pattern, { pattern, data: packet.data }, new ClusterContext([message], packet));
+  }
+
+  private async answer(
+    closest: Route,
+    packet: Packet,
+    message: ClusterMessage,
+  ): Promise<string | Observable<string>> {
+    const pattern = patternIn(message.topic);
+    // A handler that listens to all events must not take the requests of others.
+    const route =
+      closest.pattern === pattern
+        ? closest
+        : this.routes.find(({ matches, handler }) => handler.isEventHandler !== true && matches(pattern));
+    if (route === undefined)
+      throw new RequestRefusal('CLUSTER_NO_HANDLER', 'it has no @MessagePattern() for it');
+    const context = new ClusterContext([message], packet);
+    return new Promise((resolve, reject) => {
+      const run = (): Promise<void> => this.runRequest(route, packet, context).then(resolve, reject);
+      // Nest 11.0 has no hooks.
+      if (this.onProcessingStartHook === undefined) void run();
+      else Promise.resolve(this.onProcessingStartHook(this.transportId, context, run)).catch(reject);
     });
-    signal.throwIfAborted();
-    return JSON.stringify(answers);
+  }
+
+  private async runRequest(
+    { handler }: Route,
+    packet: Packet,
+    context: ClusterContext,
+  ): Promise<string | Observable<string>> {
+    const { signal } = context.getMessage();
+    const ended = (): void => this.onProcessingEndHook?.(this.transportId, context);
+    let result$: Observable<unknown>;
+    try {
+      result$ = this.transformToObservable(await handler(packet.data, context)).pipe(finalize(ended));
+      signal.throwIfAborted();
+    } catch (error) {
+      ended();
+      throw error;
+    }
+    return packet.streams === true
+      ? streamedAnswer(result$, signal, runtimeOf(this.bus))
+      : wholeAnswer(result$, signal);
   }
 }

@@ -1,6 +1,17 @@
 /** Three hybrid applications in one process with an in-memory network. */
 import { Controller, Logger, Module, type INestApplication } from '@nestjs/common';
-import { Ctx, EventPattern, MessagePattern, Payload, RpcException, Transport } from '@nestjs/microservices';
+import {
+  ClientProxyFactory,
+  ClientsModule,
+  NatsRecord,
+  Ctx,
+  EventPattern,
+  MessagePattern,
+  Payload,
+  RpcException,
+  Transport,
+} from '@nestjs/microservices';
+import { BaseExceptionFilter } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
 import {
   Cluster,
@@ -13,8 +24,8 @@ import {
   type ClusterOptions,
 } from '@nest-cluster/core';
 import { isolatedCluster, VirtualTime } from '@nest-cluster/testing';
-import { concat, firstValueFrom, Observable, of, throwError, timeout, toArray } from 'rxjs';
-import { CLUSTER_TRANSPORT, ClusterClient, ClusterContext, ClusterServer } from './index.js';
+import { concat, range, Subject, firstValueFrom, Observable, of, throwError, timeout, toArray } from 'rxjs';
+import { ANY_NODE, CLUSTER_TRANSPORT, ClusterClient, ClusterContext, ClusterServer } from './index.js';
 
 class Order {
   constructor(readonly id: number) {}
@@ -24,6 +35,8 @@ class Order {
 class Orders {
   readonly received: string[] = [];
   stopped = 0;
+  readonly prices = new Subject<number>();
+  readonly events: string[] = [];
 
   constructor(private readonly cluster: Cluster) {}
 
@@ -64,6 +77,40 @@ class Orders {
   @MessagePattern('endless')
   endless(): Observable<number> {
     return new Observable(() => () => void this.stopped++);
+  }
+
+  @MessagePattern('prices')
+  watch(): Observable<number> {
+    return this.prices;
+  }
+
+  @MessagePattern('many')
+  many(count: number): Observable<number> {
+    return range(count);
+  }
+
+  @MessagePattern('nothing')
+  nothing(): void {}
+
+  @MessagePattern('throw')
+  throw(error: object): never {
+    throw new RpcException(error);
+  }
+
+  @MessagePattern('mail.*')
+  context(@Payload() data: unknown, @Ctx() context: ClusterContext): object {
+    return [context.getSubject(), data, context.getHeaders()?.get('version'), context.getMetadata()];
+  }
+
+  @EventPattern<string>('mail.sent.>')
+  sent(@Payload() id: number, @Ctx() context: ClusterContext): void {
+    this.events.push(`${context.getPattern()} ${id}`);
+  }
+
+  @EventPattern('mail.*.invoice', { queue: 'billing:eu' })
+  bill(id: number): Promise<void> {
+    this.events.push(`billed ${id}`);
+    return new Promise(() => undefined);
   }
 
   @MessagePattern('lead')
@@ -120,7 +167,11 @@ async function start(transport: ClusterOptions['transport'], name: string): Prom
   // One of them has an additional service.
   const controllers = name === 'c' ? [Orders, Audit] : [Orders];
   @Module({
-    imports: [ClusterModule.forRoot(options)],
+    imports: [
+      ClusterModule.forRoot(options),
+      ClientsModule.register([{ name: 'ORDERS', customClass: ClusterClient, options: { target: 'c' } }]),
+      ClientsModule.registerAsync([{ name: 'LATER', useFactory: () => ({ customClass: ClusterClient }) }]),
+    ],
     controllers,
     providers: [ClusterServer, ClusterClient],
   })
@@ -228,6 +279,84 @@ describe('Nest microservices over the cluster', () => {
     for (const { received: heard } of orders())
       expect(heard).toEqual(['ordered 1', 'also 1', 'ordered 2', 'also 2']);
   });
+
+  it('gives a client of ClientsModule the bus of its own application', async () => {
+    for (const [index, app] of apps.entries()) {
+      const who = (token: string) => firstValueFrom(app.get<ClusterClient>(token).send<unknown>('who', {}));
+      expect(await who('ORDERS')).toMatchObject({ who: 'c', from: NAMES[index] });
+      expect(await who('LATER')).toMatchObject({ from: NAMES[index] });
+    }
+    const stray = ClientProxyFactory.create({ customClass: ClusterClient });
+    await expect(firstValueFrom(stray.send('who', {}))).rejects.toThrow('this process runs several nodes');
+  });
+
+  it('gives an error the fields, the JSON and the HTTP status of the object that was thrown', async () => {
+    const thrown = { statusCode: 404, message: 'no such order', error: 'Not Found', code: 'GONE' };
+    const error = (await ask('throw', thrown).catch((reason: unknown) => reason)) as RpcException;
+    expect(Object.fromEntries(Object.entries(error))).toEqual(thrown);
+    expect(JSON.stringify(error)).toBe(JSON.stringify(thrown));
+    expect(error.getError()).toEqual(thrown);
+    expect(new BaseExceptionFilter().isHttpError(error)).toBe(true);
+  });
+
+  it('passes each value when it is emitted, beyond the timeout, until the caller unsubscribes', async () => {
+    const { prices } = orders()[1] as Orders;
+    const got: number[] = [];
+    const subscription = client
+      .with({ target: 'b' })
+      .send<number>('prices', {})
+      .subscribe((price) => got.push(price));
+    await time.eventually('the handler runs', () => prices.observed);
+    for (const price of [1, 2]) {
+      prices.next(price);
+      await time.advance(6_000);
+      expect(got.splice(0)).toEqual([price]);
+    }
+    subscription.unsubscribe();
+    await time.eventually('the handler has ended', () => !prices.observed);
+  });
+
+  it('passes a burst of values in order, and no value for a handler without a result', async () => {
+    const all = (pattern: string) => firstValueFrom(client.send(pattern, 500).pipe(toArray()));
+    expect(await all('many')).toEqual(Array.from({ length: 500 }, (_, index) => index));
+    expect(await all('nothing')).toEqual([]);
+  });
+
+  it('matches wildcards, and passes the pattern, headers and metadata in the context', async () => {
+    const traced = new ClusterClient(client.unwrap());
+    traced.setOnDispatchHook((packet) => (packet.metadata = { trace: 't' }));
+    const record = new NatsRecord(7, new Map([['version', ['2']]]));
+    expect(await firstValueFrom(traced.send('mail.read', record))).toEqual([
+      'mail.read',
+      7,
+      '2',
+      { trace: 't' },
+    ]);
+    await expect(ask('mail.sent.letter')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
+  });
+
+  it('sends an event to one node of a queue group, and to all other handlers', async () => {
+    for (const id of [1, 2]) await firstValueFrom(client.emit('mail.sent.invoice', id));
+    await time.advance(100);
+    expect(
+      orders()
+        .flatMap(({ events }) => events.splice(0))
+        .sort(),
+    ).toEqual(['billed 1', 'billed 2', ...[1, 1, 1, 2, 2, 2].map((id) => `mail.sent.invoice ${id}`)]);
+  });
+
+  it.each([ANY_NODE, keyOf('7'), 'b'] as const)(
+    'sends an event to all handlers of the one node %p',
+    async (target) => {
+      await firstValueFrom(client.with({ target }).emit('mail.sent.invoice', 3));
+      await time.advance(100);
+      expect(
+        orders()
+          .map(({ events }) => events.splice(0).sort())
+          .sort(),
+      ).toEqual([[], [], ['billed 3', 'mail.sent.invoice 3']]);
+    },
+  );
 
   it('uses another node while one shuts down', async () => {
     const [, , last] = apps;
