@@ -118,6 +118,66 @@ describe('socket.io servers of three nodes', () => {
     expect(got).toEqual([got[first], got[first], got[first]]);
   });
 
+  it('send subclasses and other unusual values as the parser does', async () => {
+    class Labels extends Map<string, string> {
+      toJSON(): object {
+        return Object.fromEntries(this);
+      }
+    }
+    class Lines extends Array<number> {}
+    const circular = Object.assign(new Map<string, unknown>(), { own: 1 });
+    const content = {
+      labels: new Labels([['en', 'hello']]),
+      lines: Lines.from([1, 2]),
+      circular: circular.set('self', circular),
+      day: Object.assign(new Date(7), { toJSON: () => 'today' }),
+      boxed: Object('text') as object,
+      keyed: { toJSON: (key: string) => key },
+      same: {
+        id: 1,
+        toJSON(): object {
+          return this;
+        },
+      },
+    };
+    const expected = [JSON.parse(JSON.stringify(content)) as unknown];
+    await expect(received(() => servers[0].emit('test', content))).resolves.toEqual([
+      expected,
+      expected,
+      expected,
+    ]);
+  });
+
+  it('get bytes as a Buffer, instances as objects, and the handshake as it is', async () => {
+    const bytes = Buffer.from([1]);
+    for (const client of clients) client.on('ask', (done: (response: object) => void) => done({ bytes }));
+    await expect(servers[0].timeout(60_000).emitWithAck('ask')).resolves.toStrictEqual([
+      { bytes },
+      { bytes },
+      { bytes },
+    ]);
+    servers[1].once('user', (got: unknown, done: (response: object) => void) =>
+      done([Buffer.isBuffer(got), new User('ada')]),
+    );
+    await expect(servers[0].serverSideEmitWithAck('user', bytes)).resolves.toEqual([[true, { name: 'ada' }]]);
+    const [remote] = await servers[0].in(clients[second].id ?? '').fetchSockets();
+    expect(Object.keys(remote?.handshake ?? {})).toEqual(Object.keys(socketOf(second)?.handshake ?? {}));
+  });
+
+  it('wait 5 s for the response of a server, but not for a namespace that closes', async () => {
+    const [asking, answering, silent] = servers.map((server) => server.of('/slow'));
+    answering?.on('ask', (done: (response: number) => void) => done(1));
+    silent?.on('ask', () => undefined);
+    const done = jest.fn();
+    asking?.serverSideEmit('ask', done);
+    await time.advance(4_900);
+    expect(done).not.toHaveBeenCalled();
+    await time.advance(200);
+    expect(done.mock.calls).toMatchObject([[{ message: 'timeout reached: missing 1 responses' }, [1]]]);
+    silent?.on('ask', () => void silent.adapter.close());
+    await expect(asking?.serverSideEmitWithAck('ask')).resolves.toEqual([1]);
+  });
+
   it('send to rooms, with exceptions, and only to their own clients with `local`', async () => {
     await socketOf(first)?.join('room');
     await socketOf(second)?.join(['room', 'other']);

@@ -1,5 +1,7 @@
 /** What a node asks the socket.io servers of the other nodes to do with their sockets. */
-import type { BroadcastOptions } from 'socket.io-adapter';
+import { types } from 'node:util';
+import type { BroadcastOptions, Session } from 'socket.io-adapter';
+import type { Stamp } from './event-log.js';
 
 /** An event for clients. */
 export interface Packet {
@@ -15,14 +17,13 @@ export type ServerEvent = [name: string, ...args: unknown[]];
 /** A socket of another node. */
 export interface SocketDetails {
   readonly id: string;
-  readonly handshake: unknown;
+  readonly handshake: { readonly url: string };
   readonly rooms: readonly string[];
   readonly data: unknown;
 }
 
 /** Orders have no answer. */
 export type Order =
-  | { readonly type: 'broadcast'; readonly packet: Packet; readonly opts: BroadcastOptions }
   | { readonly type: 'join' | 'leave'; readonly opts: BroadcastOptions; readonly rooms: string[] }
   | { readonly type: 'disconnect'; readonly opts: BroadcastOptions; readonly close: boolean }
   | { readonly type: 'emit'; readonly args: ServerEvent };
@@ -36,11 +37,49 @@ export type Question =
   /** The answer is a list with the response of the server, or an empty one. */
   | { readonly type: 'emitWithAck'; readonly args: ServerEvent };
 
+/** The children of a parent namespace, without those that get the event by their name. */
+export interface Children {
+  readonly parent: string;
+  readonly except: ReadonlySet<string>;
+}
+
+export interface Broadcast {
+  readonly packet: Packet;
+  readonly opts: BroadcastOptions;
+  /** Set for events that clients can recover. */
+  readonly stamp?: Stamp | undefined;
+}
+
+/** The state of a client whose connection broke. */
+export type LeftSession = Omit<Session, 'missedPackets'>;
+
+/** Orders and questions go to a namespace. The other calls matter even if the node does not have the namespace now. */
+export type Call =
+  | Order
+  | Question
+  | ({ readonly type: 'broadcast' } & Broadcast)
+  | ({ readonly type: 'broadcastToChildren'; readonly children: Children } & Broadcast)
+  | { readonly type: 'persist'; readonly session: LeftSession }
+  /** The sender restores this session, so no other node may. The answer is the `Head` of the node's events. */
+  | { readonly type: 'claim'; readonly pid: string };
+
 /** Sends a part of an answer. Resolves when it has arrived. */
 export type SendPart = (part: unknown) => Promise<unknown>;
 
 /** Names a call in the log. */
-export function nameOf(call: Order | Question): string {
+export function nameOf(call: Call): string {
   if ('packet' in call) return `the event ${String(call.packet.data[0])}`;
   return 'args' in call ? `the event ${call.args[0]}` : `the order to ${call.type}`;
+}
+
+/** socket.io gives binary data as `Buffer`, and the bus as `Uint8Array`. Changes the value in place. */
+export function withBuffers<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null) return value;
+  if (types.isUint8Array(value))
+    return Buffer.from(value.buffer, value.byteOffset, value.byteLength) as Value;
+  if (types.isSet(value)) return new Set(Array.from(value, withBuffers)) as Value;
+  if (value instanceof Map) for (const [key, item] of value) value.set(key, withBuffers(item));
+  const fields = value as Record<string, unknown>;
+  for (const key of Object.keys(fields)) fields[key] = withBuffers(fields[key]);
+  return value;
 }

@@ -1,14 +1,17 @@
 /** The sockets of one namespace on all nodes. The methods of the base class only act on those of this node. */
+import { ClusterError } from '@nest-cluster/core';
 import type { Namespace, Socket } from 'socket.io';
-import { Adapter, type BroadcastOptions } from 'socket.io-adapter';
+import { Adapter, type BroadcastOptions, type Session } from 'socket.io-adapter';
 import {
   nameOf,
+  type LeftSession,
   type Order,
   type Packet,
   type Question,
   type ServerEvent,
   type SocketDetails,
 } from './calls.js';
+import type { LinkedServer } from './linked-server.js';
 import { OwnSockets } from './own-sockets.js';
 import { codeOf, type Servers } from './servers.js';
 
@@ -17,23 +20,33 @@ type Acknowledged = (response: unknown) => void;
 type AllAcknowledged = (error: unknown, responses: readonly unknown[]) => void;
 
 export class NamespaceAdapter extends Adapter {
-  private readonly address: string;
-  private readonly remove: () => void;
+  private readonly name: string;
+  private readonly servers: Servers;
+  private readonly own: OwnSockets;
 
-  /** @param server number of the server among those of this node */
   constructor(
     namespace: Namespace,
-    private readonly servers: Servers,
-    server: number,
+    private readonly server: LinkedServer,
   ) {
     super(namespace);
-    this.address = `${server}${namespace.name}`;
-    const own = new OwnSockets(namespace, this, servers);
-    this.remove = servers.add(this.address, (...call) => own.receive(...call));
+    this.name = namespace.name;
+    this.servers = server.servers;
+    this.own = new OwnSockets(namespace, this, this.servers);
+    server.namespaces.set(this.name, this.own);
   }
 
   override close(): void {
-    this.remove();
+    this.own.close();
+    if (this.server.namespaces.get(this.name) === this.own) this.server.namespaces.delete(this.name);
+  }
+
+  override persistSession(session: LeftSession): void {
+    this.server.persist(this.name, session);
+  }
+
+  override restoreSession(pid: string, offset: string): Promise<Session> {
+    // socket.io expects no session for a client that cannot recover, although its types do not say so.
+    return this.server.restore(this.name, pid, offset) as Promise<Session>;
   }
 
   override serverCount(): Promise<number> {
@@ -41,8 +54,9 @@ export class NamespaceAdapter extends Adapter {
   }
 
   override broadcast(packet: Packet, opts: BroadcastOptions): void {
-    this.order({ type: 'broadcast', packet, opts });
-    super.broadcast(packet, opts);
+    // With recovery, `socket.emit` comes here. An id belongs to a callback of that socket.
+    const staysHere = isLocal(opts) || packet.id !== undefined;
+    super.broadcast(staysHere ? packet : this.server.broadcast(this.name, packet, opts), opts);
   }
 
   override addSockets(opts: BroadcastOptions, rooms: string[]): void {
@@ -67,9 +81,11 @@ export class NamespaceAdapter extends Adapter {
       const sockets: SocketDetails[] = [];
       const take = (part: readonly SocketDetails[]) => void sockets.push(...part);
       const question = { type: 'fetch', opts } as const;
-      const count = await this.servers.ask(node, this.address, question, opts.flags?.timeout, take);
+      const count = await this.ask(node, question, take);
       return count === undefined ? [] : sockets;
     });
+    const error = failureIn(await Promise.allSettled(others));
+    if (error !== null) throw error;
     return [...(await own), ...(await Promise.all(others)).flat()];
   }
 
@@ -89,12 +105,28 @@ export class NamespaceAdapter extends Adapter {
   /** The last argument may be a function that takes the responses of the other nodes. */
   override serverSideEmit(args: ServerEvent): void {
     const last = args.at(-1);
-    if (typeof last !== 'function') this.servers.order(this.address, { type: 'emit', args });
+    if (typeof last !== 'function') this.server.order(this.name, { type: 'emit', args });
     else void this.emitWithAck(args.slice(0, -1) as ServerEvent, last as AllAcknowledged);
   }
 
   private order(order: Exclude<Order, { readonly type: 'emit' }>): void {
-    if (!isLocal(order.opts)) this.servers.order(this.address, order);
+    if (!isLocal(order.opts)) this.server.order(this.name, order);
+  }
+
+  private ask<Part>(node: string, question: Question, take?: (part: Part) => void): Promise<unknown> {
+    const timeoutMs = ('opts' in question && question.opts.flags?.timeout) || this.servers.timeoutMs;
+    return this.server.ask(node, this.name, question, { timeoutMs, take });
+  }
+
+  /** An error of the application's callback is uncaught, as it is if a client of this node responds last. */
+  private callBack(callback: () => void): void {
+    try {
+      callback();
+    } catch (error) {
+      process.nextTick(() => {
+        throw error;
+      });
+    }
   }
 
   /** If the node goes down, only the clients that have responded count. */
@@ -107,17 +139,11 @@ export class NamespaceAdapter extends Adapter {
     let responses = 0;
     const take = (response: unknown): void => {
       responses++;
-      acknowledged(response);
+      this.callBack(() => acknowledged(response));
     };
     try {
-      const clients = await this.servers.ask(
-        node,
-        this.address,
-        question,
-        question.opts.flags?.timeout,
-        take,
-      );
-      counted(typeof clients === 'number' ? clients : responses);
+      const clients = await this.ask(node, question, take);
+      this.callBack(() => counted(typeof clients === 'number' ? clients : responses));
     } catch (error) {
       // socket.io reports the timeout to the caller.
       if (codeOf(error) !== 'CLUSTER_CALL_TIMEOUT') this.servers.failed(nameOf(question), error);
@@ -126,15 +152,22 @@ export class NamespaceAdapter extends Adapter {
 
   private async emitWithAck(args: ServerEvent, acknowledged: AllAcknowledged): Promise<void> {
     const question = { type: 'emitWithAck', args } as const;
-    const asked = this.servers.others().map((node) => this.servers.ask(node, this.address, question));
+    const asked = this.servers.others().map((node) => this.ask(node, question));
     const results = await Promise.allSettled(asked);
-    const failure = results.find((result) => result.status === 'rejected');
     const answers = results.map((result) => (result.status === 'fulfilled' ? result.value : undefined));
-    acknowledged(
-      failure?.reason ?? null,
-      answers.flatMap((answer) => (answer ?? []) as unknown[]),
-    );
+    const responses = answers.flatMap((answer) => (answer ?? []) as unknown[]);
+    this.callBack(() => acknowledged(failureIn(results), responses));
   }
+}
+
+/** A timeout has the message of socket.io's own adapters, by which applications know it. */
+function failureIn(results: readonly PromiseSettledResult<unknown>[]): Error | null {
+  const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as Error] : []));
+  const [cause = null] = errors;
+  if (codeOf(cause) !== 'CLUSTER_CALL_TIMEOUT') return cause;
+  return new ClusterError('CLUSTER_CALL_TIMEOUT', `timeout reached: missing ${errors.length} responses`, {
+    cause,
+  });
 }
 
 function isLocal({ flags }: BroadcastOptions): boolean {

@@ -1,5 +1,6 @@
 /** Does what other nodes ask for with the sockets of this node. */
 import type { ClusterMessage } from '@nest-cluster/core';
+import { plainBody } from '@nest-cluster/core/internal';
 import type { Namespace, Socket } from 'socket.io';
 import { Adapter, type BroadcastOptions } from 'socket.io-adapter';
 import type { Order, Packet, Question, SendPart, ServerEvent, SocketDetails } from './calls.js';
@@ -11,17 +12,26 @@ const SOCKETS_AT_ONCE = 50;
 const own = Adapter.prototype;
 
 export class OwnSockets {
+  /** Each ends a question that waits for a listener of this server. */
+  private readonly unanswered = new Set<() => void>();
+
   constructor(
     private readonly namespace: Namespace,
     private readonly adapter: Adapter,
     private readonly servers: Servers,
   ) {}
 
+  close(): void {
+    for (const end of this.unanswered) end();
+  }
+
+  broadcast(packet: Packet, opts: BroadcastOptions): void {
+    own.broadcast.call(this.adapter, packet, opts);
+  }
+
   receive(call: Order | Question, sendPart: SendPart, message: ClusterMessage): unknown {
     const { adapter, namespace } = this;
     switch (call.type) {
-      case 'broadcast':
-        return own.broadcast.call(adapter, call.packet, call.opts);
       case 'join':
         return own.addSockets.call(adapter, call.opts, call.rooms);
       case 'leave':
@@ -39,12 +49,16 @@ export class OwnSockets {
     }
   }
 
-  private async emit(args: ServerEvent, signal: AbortSignal): Promise<readonly unknown[]> {
+  private async emit(args: ServerEvent, signal: AbortSignal): Promise<unknown> {
     if (this.namespace.listenerCount(args[0]) === 0) return [];
-    return new Promise((resolve) => {
-      signal.addEventListener('abort', () => resolve([]), { once: true });
+    let end = (): void => undefined;
+    const responses = new Promise<readonly unknown[]>((resolve) => {
+      end = () => resolve([]);
+      this.unanswered.add(end);
+      signal.addEventListener('abort', end, { once: true });
       this.namespace._onServerSideEmit([...args, (response: unknown) => resolve([response])]);
     });
+    return plainBody(await responses.finally(() => this.unanswered.delete(end)));
   }
 
   private async sendSockets(opts: BroadcastOptions, sendPart: SendPart): Promise<number> {
@@ -83,12 +97,15 @@ export class OwnSockets {
         sent++;
         check();
       };
+      const failed = (error: unknown): void => {
+        if (!signal.aborted) this.servers.failed(`a response to ${String(packet.data[0])}`, error);
+      };
       own.broadcastWithAck.call(
         this.adapter,
         packet,
         opts,
         (count) => (clients = count),
-        (response: unknown) => void send(response).catch(() => undefined),
+        (response: unknown) => void send(response).catch(failed),
       );
       check();
       const forget = (): void => {
@@ -102,10 +119,7 @@ export class OwnSockets {
 
 function detailsOf({ id, handshake, rooms, data }: Socket): SocketDetails {
   // express-session adds its store to the handshake.
-  return {
-    id,
-    handshake: { ...handshake, sessionStore: undefined },
-    rooms: [...rooms],
-    data: data as unknown,
-  };
+  const sent = { ...handshake };
+  Reflect.deleteProperty(sent, 'sessionStore');
+  return { id, handshake: sent, rooms: [...rooms], data: data as unknown };
 }

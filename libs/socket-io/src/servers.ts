@@ -1,94 +1,161 @@
-/** Connects the namespaces of this node with the same ones on the other nodes. All share one topic. */
-import { Logger } from '@nestjs/common';
+/** Connects the socket.io servers of this node with the same ones on the other nodes. All share one topic. */
 import { ClusterError, type Cluster, type ClusterBus, type ClusterMessage } from '@nest-cluster/core';
-import { plainBody } from '@nest-cluster/core/internal';
-import { nameOf, type Order, type Question, type SendPart } from './calls.js';
+import { plainBody, runtimeOf, TextLogger, type Runtime } from '@nest-cluster/core/internal';
+import { nameOf, withBuffers, type Call, type SendPart, type SocketDetails } from './calls.js';
+import { NumberedServers } from './numbered-servers.js';
+import { correspondingPort, type ServerAddress } from './server-address.js';
 
 interface Body {
-  /** Address of the namespace. */
-  readonly to: string;
-  readonly call: Order | Question | { readonly type: 'part'; readonly part: unknown };
+  readonly at?: ServerAddress & { readonly namespace: string };
+  /** Instead of `at`, to and from the release eb46a5f0: the number of the server, followed by the namespace. */
+  readonly to?: string;
+  readonly call: Call | { readonly type: 'part'; readonly part: unknown };
   /** Identifies a question at the node that asks. */
   readonly id?: number;
 }
 
+/** Has no messages. Nodes that read `at` announce it. */
+const BY_PATH = 'nest-cluster:socket.io';
+
 /** Topics of the bus. */
 export interface Topics {
   readonly 'socket.io': { readonly body: Body; readonly answer: unknown };
+  readonly [BY_PATH]: object;
 }
 
 /** Does what another node asks for. */
-export type Receiver = (call: Order | Question, sendPart: SendPart, message: ClusterMessage) => unknown;
+export type Receiver = (
+  namespace: string,
+  call: Call,
+  sendPart: SendPart,
+  message: ClusterMessage,
+) => unknown;
+
+/** A server of this node. */
+export interface OwnServer {
+  readonly number: number;
+  readonly path: string;
+  readonly port: string;
+  readonly receive: Receiver;
+}
+
+export interface Asking<Part> {
+  readonly timeoutMs: number;
+  readonly take?: (part: Part) => void;
+}
 
 /** The node has no sockets any more, or this node leaves the cluster. */
 const GONE = ['CLUSTER_NODE_DOWN', 'CLUSTER_NODE_UNKNOWN', 'CLUSTER_NO_HANDLER', 'CLUSTER_STOPPED'];
-/** In milliseconds. Longer than it takes to notice that a host is gone, so that calls end without it and do not fail. */
-const TIMEOUT_MS = 10_000;
 /** Handlers start in the order of arrival. Those that wait for clients do not delay the next ones. */
 const CONCURRENCY = 10_000;
+/** Ends the look at the servers of an earlier release, whatever it answers. */
+const SERVERS_MAX = 100;
 
 export class Servers {
-  private readonly logger = new Logger('ClusterIoAdapter');
-  private readonly receivers = new Map<string, Receiver>();
+  readonly runtime: Runtime;
+  private readonly logger = new TextLogger('ClusterIoAdapter');
+  private readonly own: OwnServer[] = [];
   private readonly parts = new Map<number, (part: unknown) => void>();
+  private readonly numbered: NumberedServers;
+  private readonly ambiguousPaths = new Set<string>();
   private asked = 0;
-  private readonly end: () => void;
+  private readonly endings: readonly (() => void)[];
 
+  /** @param timeoutMs for questions without a timeout of their own */
   constructor(
     private readonly bus: ClusterBus<Topics>,
     private readonly cluster: Cluster,
+    readonly timeoutMs: number,
   ) {
-    this.end = bus.handle('socket.io', (message) => this.receive(message), { concurrency: CONCURRENCY });
+    this.runtime = runtimeOf(bus);
+    // First to begin and last to end, so that no node takes this one for an earlier release.
+    const end = bus.handle(BY_PATH, () => undefined);
+    this.endings = [
+      bus.handle('socket.io', (message) => this.receive(message), { concurrency: CONCURRENCY }),
+      end,
+    ];
+    this.numbered = new NumberedServers(
+      {
+        paths: () => this.own.map(({ path }) => path),
+        urlsOf: (node) => this.urlsOf(node),
+        differs: (node) =>
+          this.logger.warn(
+            `${node} runs an earlier release with other gateways: until it is updated, only servers whose clients show their path exchange events with it`,
+          ),
+      },
+      this.runtime,
+    );
   }
 
-  /** Returns a function that removes the namespace. */
-  add(address: string, receiver: Receiver): () => void {
-    this.receivers.set(address, receiver);
-    return () => {
-      if (this.receivers.get(address) === receiver) this.receivers.delete(address);
-    };
+  add(path: string, port: number | undefined, receive: Receiver): OwnServer {
+    const earlier = this.portsOf(path).filter((other) => other.startsWith(`${port}#`)).length;
+    const server = { number: this.own.length, path, port: `${port}#${earlier}`, receive };
+    this.own.push(server);
+    this.numbered.keepOnly([]);
+    return server;
   }
 
   close(): void {
-    this.end();
-    this.receivers.clear();
+    for (const end of this.endings) end();
   }
 
   /** Names of the other nodes with socket.io servers. There are none while this node is not in the cluster. */
-  others(): readonly string[] {
+  others(topic: keyof Topics = 'socket.io'): readonly string[] {
     try {
-      return this.bus.handlersOf('socket.io').filter((name) => name !== this.cluster.self.name);
+      return this.bus.handlersOf(topic).filter((name) => name !== this.cluster.self.name);
     } catch (error) {
       if (codeOf(error) === 'CLUSTER_NOT_STARTED') return [];
       throw error;
     }
   }
 
+  /** Sends a call, which is plain already, to all other nodes. */
+  order(server: OwnServer, namespace: string, call: Call): void {
+    this.attempt(call, () => {
+      this.bus.publish('socket.io', { at: this.addressOf(server, namespace), call }, { self: false });
+      for (const node of this.earlierNodes())
+        void this.numberedAddress(node, server, namespace).then((to) => {
+          if (to !== undefined) this.attempt(call, () => this.bus.send(node, 'socket.io', { to, call }));
+        });
+    });
+  }
+
+  /** Resolves with undefined if the node is gone, or has no such namespace. */
+  async ask<Part>(
+    node: string,
+    server: OwnServer,
+    namespace: string,
+    call: Call,
+    asking: Asking<Part>,
+  ): Promise<unknown> {
+    if (this.others(BY_PATH).includes(node))
+      return this.request(node, { at: this.addressOf(server, namespace), call }, asking);
+    const to = await this.numberedAddress(node, server, namespace);
+    return to === undefined ? undefined : this.request(node, { to, call }, asking);
+  }
+
   /**
-   * Sends to all other nodes. Never throws: many applications pass on what clients send, and an exception in a listener
-   * of socket.io ends the process.
+   * Logs instead of throwing: many applications pass on what clients send, and an exception in a listener of socket.io ends
+   * the process.
    */
-  order(to: string, order: Order): void {
+  attempt<Result>(call: Call, act: () => Result): Result | undefined {
     try {
-      this.bus.publish('socket.io', { to, call: plainBody(order) as Order }, { self: false });
+      return act();
     } catch (error) {
-      if (codeOf(error) !== 'CLUSTER_NOT_STARTED') this.failed(nameOf(order), error);
+      if (codeOf(error) !== 'CLUSTER_NOT_STARTED') this.failed(nameOf(call), error);
+      return undefined;
     }
   }
 
-  /** Resolves with undefined if the node is gone. */
-  async ask<Part>(
-    node: string,
-    to: string,
-    question: Question,
-    timeoutMs = TIMEOUT_MS,
-    take: (part: Part) => void = () => undefined,
-  ): Promise<unknown> {
+  failed(what: string, error: unknown): void {
+    this.logger.error(`${what} did not reach the other nodes: ${String(error)}`);
+  }
+
+  private async request<Part>(node: string, body: Body, { timeoutMs, take }: Asking<Part>): Promise<unknown> {
     const id = ++this.asked;
-    this.parts.set(id, take as (part: unknown) => void);
+    if (take !== undefined) this.parts.set(id, take as (part: unknown) => void);
     try {
-      const body = { to, id, call: plainBody(question) as Question };
-      return await this.bus.request(node, 'socket.io', body, { timeoutMs });
+      return withBuffers(await this.bus.request(node, 'socket.io', { ...body, id }, { timeoutMs }));
     } catch (error) {
       if (GONE.includes(codeOf(error))) return undefined;
       throw error;
@@ -97,16 +164,88 @@ export class Servers {
     }
   }
 
-  failed(what: string, error: unknown): void {
-    this.logger.error(`${what} did not reach the other nodes: ${String(error)}`);
-  }
-
   private receive(message: ClusterMessage<Body>): unknown {
-    const { to, call, id = 0 } = message.body;
+    const { at, to = '', id = 0 } = message.body;
+    const call = withBuffers(message.body.call);
     if (call.type === 'part') return this.parts.get(id)?.(call.part);
     const sendPart = async (part: unknown): Promise<unknown> =>
-      this.bus.request(message.from, 'socket.io', { to, id, call: { type: 'part', part: plainBody(part) } });
-    return this.receivers.get(to)?.(call, sendPart, message);
+      this.bus.request(message.from, 'socket.io', { id, call: { type: 'part', part: plainBody(part) } });
+    if (at !== undefined)
+      return this.serverAt(at, message.from)?.receive(at.namespace, call, sendPart, message);
+    return this.numbered
+      .of(message.from)
+      .then((numbers) =>
+        this.own[numbers[Number.parseInt(to, 10)] ?? -1]?.receive(
+          to.replace(/^\d+/, ''),
+          call,
+          sendPart,
+          message,
+        ),
+      );
+  }
+
+  private serverAt(address: ServerAddress, from: string): OwnServer | undefined {
+    const { path } = address;
+    const ports = this.portsOf(path);
+    const port = correspondingPort(address, ports);
+    if (
+      port === undefined &&
+      ports.some((one) => !address.ports.includes(one)) &&
+      !this.ambiguousPaths.has(path)
+    ) {
+      this.ambiguousPaths.add(path);
+      this.logger.warn(
+        `${from} has another number of servers on ${path}, with other ports, so their events are dropped; give each its own path`,
+      );
+    }
+    return this.own.find((server) => server.path === path && server.port === port);
+  }
+
+  private addressOf({ path, port }: OwnServer, namespace: string): NonNullable<Body['at']> {
+    return { path, port, ports: this.portsOf(path), namespace };
+  }
+
+  private portsOf(path: string): readonly string[] {
+    return this.own.filter((server) => server.path === path).map(({ port }) => port);
+  }
+
+  private earlierNodes(): readonly string[] {
+    const current = new Set(this.others(BY_PATH));
+    const nodes = this.others().filter((node) => !current.has(node));
+    this.numbered.keepOnly(nodes);
+    return nodes;
+  }
+
+  private async numberedAddress(
+    node: string,
+    server: OwnServer,
+    namespace: string,
+  ): Promise<string | undefined> {
+    const number = (await this.numbered.of(node)).indexOf(server.number);
+    return number < 0 ? undefined : `${number}${namespace}`;
+  }
+
+  private async urlsOf(node: string): Promise<readonly string[]> {
+    const urls: string[] = [];
+    const call = { type: 'fetch', opts: { rooms: new Set<string>() } } as const;
+    while (urls.length < SERVERS_MAX) {
+      let url = '';
+      const take = ([socket]: readonly SocketDetails[]): never => {
+        url = socket?.handshake.url ?? '';
+        throw new Error('one socket is enough');
+      };
+      try {
+        const body = { to: `${urls.length}/`, call };
+        if ((await this.request(node, body, { timeoutMs: this.timeoutMs, take })) === undefined) break;
+      } catch (error) {
+        if (codeOf(error) !== 'CLUSTER_HANDLER_FAILED') {
+          this.failed(`the question for the servers of ${node}`, error);
+          return [];
+        }
+      }
+      urls.push(url);
+    }
+    return urls;
   }
 }
 
