@@ -1,4 +1,5 @@
 /** Requests of one client that reach several nodes. */
+import { Logger } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterThrottlerStorage, type ClusterThrottlerOptions } from '@nest-cluster/throttler';
@@ -24,6 +25,7 @@ describe('ClusterThrottlerStorage', () => {
     cluster = await ClusterTestingModule.start({
       time: 'virtual',
       nodes: ['a', 'b', 'c'],
+      options: { membership: { rememberMs: MINUTE } },
       module: (node) => ({ imports: [node] }),
     });
   });
@@ -69,11 +71,12 @@ describe('ClusterThrottlerStorage', () => {
       cluster.nodes.find((node) => node.isLeader === leads),
     );
     const flooded = flood(leader?.name ?? '');
-    const counted: number[] = [];
-    for (let request = 0; request < 5; request++) counted.push(await hits(other?.name ?? ''));
+    const warned = jest.spyOn(Logger.prototype, 'warn');
+    for (let request = 0; request < 5; request++) await hits(other?.name ?? '');
     isDone = true;
     await flooded;
-    expect(counted).not.toContain(0);
+    expect(warned).not.toHaveBeenCalled();
+    warned.mockRestore();
   });
 
   it('stores nothing while a client is blocked, nor after the ttl', async () => {
@@ -107,6 +110,33 @@ describe('ClusterThrottlerStorage', () => {
     await cluster.settled();
     await cluster.eventually('it has the store', () => cluster.node('c').store.ready);
     expect(await ask(storageOf('c'), 'ada')).toMatchObject({ totalHits: 7 });
+  });
+
+  it('keeps a block after the cluster has forgotten the node that began it', async () => {
+    const [month, running] = [30 * 24 * 60 * MINUTE, storageOf('a')];
+    await ask(running, 'bob');
+    for (let request = 0; request <= LIMIT; request++) await ask(storageOf('c'), 'ada', month);
+    await inSync();
+    await cluster.node('c').stop();
+    await cluster.advance(3 * MINUTE);
+    expect(cluster.node('a').cluster.nodes).toHaveLength(2);
+    for (const storage of [running, storageOf('b')])
+      expect(await ask(storage, 'ada', month)).toMatchObject({ isBlocked: true });
+    await cluster.node('c').start();
+    await cluster.settled();
+  });
+
+  it('with `exact`, a node without a leader goes on from the last count', async () => {
+    const storage = storageOf('a', { exact: true });
+    for (let request = 0; request < LIMIT - 2; request++) await cluster.finish(ask(storage, 'ada'));
+    await inSync();
+    cluster.split(['a'], ['b', 'c']);
+    await cluster.advance(15_000);
+    for (const isBlocked of [false, false, true])
+      expect(await cluster.finish(ask(storage, 'ada'))).toMatchObject({ isBlocked });
+    cluster.heal();
+    await cluster.settled();
+    expect(await ask(storage, 'ada')).toMatchObject({ isBlocked: true });
   });
 
   it('allows exactly the limit with `exact`, if all requests arrive at the same time', async () => {

@@ -4,14 +4,20 @@ import { ClusterError, type Cluster, type ClusterStore } from '@nest-cluster/cor
 import { ClusterThrottlerStorage } from './index.js';
 
 const FAILURE = new ClusterError('CLUSTER_STORE_NOT_READY', 'the store is not ready');
-const ALLOWED = { totalHits: 0, timeToExpire: 60, isBlocked: false, timeToBlockExpire: 0 };
+const ALLOWED = { totalHits: 1, timeToExpire: 60, isBlocked: false, timeToBlockExpire: 0 };
 
 describe('ClusterThrottlerStorage', () => {
   const clock = jest.spyOn(Date, 'now');
   const lines: unknown[] = [];
   const peek = jest.fn();
   const update = jest.fn();
-  const store = { peek, update, set: () => Promise.resolve() } as unknown as ClusterStore;
+  const store = {
+    keys: () => [],
+    subscribe: jest.fn(),
+    peek,
+    update,
+    set: () => Promise.resolve(),
+  } as unknown as ClusterStore;
   const cluster = { self: { name: 'a' }, nodes: [] } as unknown as Cluster;
 
   beforeAll(() => {
@@ -21,21 +27,32 @@ describe('ClusterThrottlerStorage', () => {
   beforeEach(() => lines.splice(0));
   afterAll(() => jest.restoreAllMocks());
 
-  it('allows all requests while they cannot be counted, and logs the beginning and the end', async () => {
+  it('counts alone while the store cannot be read, and logs the beginning and the end', async () => {
     const storage = new ClusterThrottlerStorage(store, cluster);
-    const ask = () => storage.increment('ada', 60_000, 1, 60_000, 'default');
+    const ask = () => storage.increment('ada', 60_000, 100, 60_000, 'default');
     for (let second = 0; second < 60; second++) {
       clock.mockReturnValue(second * 1_000);
       // Failures that come and go count as one.
       peek.mockImplementation(() => {
         if (second < 30 && second % 3 === 0) throw FAILURE;
       });
-      expect(await ask()).toMatchObject(second < 30 && second % 3 === 0 ? ALLOWED : { totalHits: 1 });
+      expect(await ask()).toMatchObject({ totalHits: 1 + Math.min(10, Math.ceil(second / 3)) });
     }
     expect(lines).toEqual([
-      'All requests are allowed, because they cannot be counted: the store is not ready',
-      'Requests are counted again',
+      'This node counts requests alone, because the cluster cannot: the store is not ready',
+      'The cluster counts requests again',
     ]);
+  });
+
+  it('keeps the counts that it cannot write, and writes them with the next one', async () => {
+    peek.mockReturnValue(undefined);
+    const set = jest.spyOn(store, 'set').mockRejectedValue(FAILURE);
+    const storage = new ClusterThrottlerStorage(store, cluster);
+    const ask = () => storage.increment('ada', 60_000, 3, 60_000, 'default');
+    for (const totalHits of [1, 2, 3]) expect(await ask()).toMatchObject({ totalHits, isBlocked: false });
+    expect(await ask()).toMatchObject({ isBlocked: true });
+    expect(JSON.parse(String(set.mock.lastCall?.[1]))).toMatchObject({ hits: [[Date.now(), 4]] });
+    set.mockRestore();
   });
 
   it('counts requests that arrive while another system still writes the last count', async () => {
@@ -44,7 +61,12 @@ describe('ClusterThrottlerStorage', () => {
       await new Promise(setImmediate);
       written.set(key, value);
     };
-    const slow = { peek: (key: string) => written.get(key), set } as unknown as ClusterStore;
+    const slow = {
+      keys: () => [],
+      subscribe: jest.fn(),
+      peek: (key: string) => written.get(key),
+      set,
+    } as unknown as ClusterStore;
     const storage = new ClusterThrottlerStorage(slow, cluster);
     const ask = () => storage.increment('ada', 60_000, 5, 60_000, 'default');
     const answers = await Promise.all(Array.from({ length: 8 }, ask));
@@ -62,9 +84,10 @@ describe('ClusterThrottlerStorage', () => {
     await jest.advanceTimersByTimeAsync(1_000);
     expect(await answer).toEqual(ALLOWED);
     expect(await ask('bob')).toEqual(ALLOWED);
+    expect(await ask('bob')).toMatchObject({ isBlocked: true });
     jest.useRealTimers();
     expect(lines).toEqual([
-      'All requests are allowed, because they cannot be counted: the leader has not answered within 1000 ms',
+      'This node counts requests alone, because the cluster cannot: the leader has not answered within 1000 ms',
     ]);
   });
 });

@@ -5,7 +5,9 @@ import type { Cluster, ClusterStore } from '@nest-cluster/core';
 import { messageOf, runtimeOf } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
+import { CountingNodes, keyOf } from './counting-nodes.js';
 import { ExactCounts } from './exact-counts.js';
+import { LocalCounts } from './local-counts.js';
 
 /** Options of a `ClusterThrottlerStorage`. */
 export interface ClusterThrottlerOptions {
@@ -16,19 +18,22 @@ export interface ClusterThrottlerOptions {
   readonly exact?: boolean;
 }
 
-/** Time without a failure after which the log says that requests are limited again, in milliseconds. */
+/** Time without a failure after which the log says that the cluster counts again, in milliseconds. */
 const CALM_MS = 10_000;
 /** About 35 years. The store refuses a much longer time to live, and JSON cannot express `Infinity`. */
 const DURATION_MAX_MS = 2 ** 40;
 
 /**
  * Counts the requests of each client on all nodes. Pass it as `storage` to `ThrottlerModule`. By default, a node decides at once, with
- * what it knows of the other nodes. While the cluster cannot count, all requests are allowed, and the log says so.
+ * what it knows of the other nodes. While the cluster cannot count, each node counts alone, and the log says so.
  */
 export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly logger = new Logger('ClusterThrottler');
-  /** Counts that the store does not return yet, because another system has to write them first. */
-  private readonly unwritten = new Map<string, Count>();
+  /** Counts that the store does not return yet, because their write is pending or has failed. */
+  private readonly unwritten = new LocalCounts();
+  /** Requests that came while the store could not be read, or without a leader. They add to the counts in the store. */
+  private readonly alone = new LocalCounts();
+  private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
   private failedAt: number | undefined;
 
@@ -37,6 +42,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     private readonly cluster: Cluster,
     { exact = false }: ClusterThrottlerOptions = {},
   ) {
+    this.nodes = new CountingNodes(store, cluster);
     this.exactCounts = exact ? new ExactCounts(store) : undefined;
   }
 
@@ -55,47 +61,58 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     };
     // Keys of applications can be longer than those of the store.
     const id = createHash('sha256').update(`${throttlerName}:${key}`).digest('base64url');
+    const alone = this.alone.get(id, runtimeOf(this.store).wall());
+    const more = alone === undefined ? [] : [alone];
     try {
-      const answer = await (this.exactCounts?.count(`throttler:${id}`, limits) ?? this.count(id, limits));
-      this.succeeded();
+      if (this.exactCounts === undefined) return await this.count(id, limits, more);
+      const answer = await this.exactCounts.count(`throttler:${id}`, limits, more);
+      if (!answer.isBlocked) this.succeeded();
       return answer;
     } catch (error) {
       this.failed(error);
-      return { totalHits: 0, timeToExpire: Math.ceil(ttl / 1_000), isBlocked: false, timeToBlockExpire: 0 };
+      return this.countAlone(id, limits);
     }
   }
 
   /** Only this node writes its own count, so counts never conflict. */
-  private async count(id: string, limits: Limits): Promise<Answer> {
-    const keyOf = (node: string) => `throttler:${id}:${node}`;
-    const key = keyOf(this.cluster.self.name);
-    const others = this.cluster.nodes
-      .filter(({ self }) => !self)
-      .map(({ name }) => countIn(this.store.peek(keyOf(name))))
-      .filter((count) => count !== undefined);
-    const own = this.unwritten.get(key) ?? countIn(this.store.peek(key));
+  private async count(id: string, limits: Limits, more: readonly Count[]): Promise<Answer> {
+    const key = keyOf(id, this.cluster.self.name);
+    const others = this.nodes.of(id).flatMap((node) => countIn(this.store.peek(keyOf(id, node))) ?? []);
     const now = runtimeOf(this.store).wall();
-    const { answer, next } = decide(own, others, limits, now);
+    const own = this.unwritten.get(id, now) ?? countIn(this.store.peek(key));
+    const { answer, next } = decide(own, [...others, ...more], limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
-    this.unwritten.set(key, next);
-    try {
-      await this.store.set(key, JSON.stringify(next), { ttl, ack: 'local' });
-    } finally {
-      if (this.unwritten.get(key) === next) this.unwritten.delete(key);
-    }
+    this.unwritten.set(id, next, limits.ttl, now);
+    const written = this.store.set(key, JSON.stringify(next), { ttl, ack: 'local' }).then(
+      () => {
+        this.unwritten.delete(id, next);
+        this.succeeded();
+      },
+      (error: unknown) => this.failed(error),
+    );
+    // A store that fails would delay each request by its timeout.
+    if (this.failedAt === undefined) await written;
+    return answer;
+  }
+
+  private countAlone(id: string, limits: Limits): Answer {
+    const now = runtimeOf(this.store).wall();
+    const known = this.exactCounts?.lastKnown(`throttler:${id}`) ?? this.unwritten.get(id, now);
+    const { answer, next } = decide(this.alone.get(id, now), known === undefined ? [] : [known], limits, now);
+    if (next !== undefined) this.alone.set(id, next, limits.ttl, now);
     return answer;
   }
 
   private failed(error: unknown): void {
     if (this.failedAt === undefined)
-      this.logger.warn(`All requests are allowed, because they cannot be counted: ${messageOf(error)}`);
+      this.logger.warn(`This node counts requests alone, because the cluster cannot: ${messageOf(error)}`);
     this.failedAt = runtimeOf(this.store).wall();
   }
 
   private succeeded(): void {
     if (this.failedAt === undefined || runtimeOf(this.store).wall() - this.failedAt < CALM_MS) return;
     this.failedAt = undefined;
-    this.logger.log('Requests are counted again');
+    this.logger.log('The cluster counts requests again');
   }
 }

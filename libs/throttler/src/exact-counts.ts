@@ -1,10 +1,11 @@
 /** Counts that the leader decides, with conditional writes. */
 import { ClusterError, type ClusterStore } from '@nest-cluster/core';
 import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
-import { countIn, decide, type Answer, type Limits } from './count.js';
+import { countIn, decide, type Answer, type Count, type Limits } from './count.js';
 
 /** Maximum time that a request waits for the leader, in milliseconds. */
 const WAIT_MS = 1_000;
+const EMPTY: Count = { hits: [], windowEnd: 0, blockedUntil: 0 };
 
 export class ExactCounts {
   /** Requests that the leader has not answered, also those that no longer wait. */
@@ -14,9 +15,20 @@ export class ExactCounts {
 
   constructor(private readonly store: ClusterStore) {}
 
-  async count(key: string, limits: Limits): Promise<Answer> {
+  /** The copy of this node, if it can be read. */
+  lastKnown(key: string): Count | undefined {
+    try {
+      return countIn(this.store.peek(key));
+    } catch {
+      // `count` has reported the same error.
+      return undefined;
+    }
+  }
+
+  /** `more` are counts that the leader does not have. */
+  async count(key: string, limits: Limits, more: readonly Count[]): Promise<Answer> {
     // The copy of this node may be outdated, but a block that it shows is real. So floods cost no messages.
-    const known = decide(countIn(this.store.peek(key)), [], limits, runtimeOf(this.store).wall());
+    const known = decide(countIn(this.store.peek(key)), more, limits, runtimeOf(this.store).wall());
     // No count lasts longer.
     const ttl = Math.max(limits.ttl, limits.blockDuration);
     if (known.next === undefined || ttl <= 0) return known.answer;
@@ -29,19 +41,19 @@ export class ExactCounts {
       });
     });
     try {
-      return await Promise.race([late, this.write(key, limits, ttl)]);
+      return await Promise.race([late, this.write(key, limits, ttl, more)]);
     } finally {
       timer?.();
     }
   }
 
-  private async write(key: string, limits: Limits, ttl: number): Promise<Answer> {
+  private async write(key: string, limits: Limits, ttl: number, more: readonly Count[]): Promise<Answer> {
     let { answer } = decide(undefined, [], limits, runtimeOf(this.store).wall());
     const change = (text: string | undefined): string => {
       const count = countIn(text);
-      const decision = decide(count, [], limits, runtimeOf(this.store).wall());
+      const decision = decide(count, more, limits, runtimeOf(this.store).wall());
       answer = decision.answer;
-      return JSON.stringify(decision.next ?? count);
+      return JSON.stringify(decision.next ?? count ?? EMPTY);
     };
     this.waiting++;
     try {

@@ -1,0 +1,50 @@
+/**
+ * Finds the nodes that may have counted a client. A count can last longer than the cluster remembers its node, so the counts
+ * of forgotten nodes are listed by client.
+ */
+import type { Cluster, ClusterStore, StoreEvent } from '@nest-cluster/core';
+
+const KEYS = 'throttler:*:*';
+
+export function keyOf(id: string, node: string): string {
+  return `throttler:${id}:${node}`;
+}
+
+export class CountingNodes {
+  private readonly forgotten = new Map<string, Set<string>>();
+  /** The nodes whose counts are not in `forgotten`. Undefined if the store must be searched. */
+  private known: ReadonlySet<string> | undefined;
+
+  constructor(
+    private readonly store: ClusterStore,
+    private readonly cluster: Cluster,
+  ) {}
+
+  /** Without this node. Throws while it has no store. */
+  of(id: string): readonly string[] {
+    const self = this.cluster.self.name;
+    const names = new Set([self, ...this.cluster.nodes.map(({ name }) => name)]);
+    if (this.known === undefined || [...this.known].some((name) => !names.has(name))) {
+      this.known = undefined;
+      this.forgotten.clear();
+      for (const key of this.store.keys(KEYS)) this.note(key, true, names);
+      this.store.subscribe(KEYS, this.changed);
+    }
+    this.known = names;
+    const others = [...(this.forgotten.get(id) ?? [])].filter((name) => !names.has(name));
+    return [...names, ...others].filter((name) => name !== self);
+  }
+
+  private readonly changed = (event: StoreEvent): void => {
+    if (event.type === 'storeMissed') this.known = undefined;
+    else if (this.known !== undefined) this.note(event.key, event.type === 'storeWritten', this.known);
+  };
+
+  private note(key: string, exists: boolean, known: ReadonlySet<string>): void {
+    const [, id = ''] = key.split(':', 2);
+    const node = key.slice(keyOf(id, '').length);
+    const nodes = this.forgotten.get(id);
+    if (exists && !known.has(node)) this.forgotten.set(id, (nodes ?? new Set<string>()).add(node));
+    else if (nodes?.delete(node) === true && nodes.size === 0) this.forgotten.delete(id);
+  }
+}
