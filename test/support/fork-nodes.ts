@@ -1,12 +1,12 @@
 /** Starts the nodes of one cluster on this machine, each in a process of its own. */
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
+import { resolve } from 'node:path';
 import { freePort } from './free-port.js';
 import { StoreDriver } from './store-driver.js';
 
 /**
- * @param program file in this folder
+ * @param program file in this folder, or an absolute path
  * @param more further environment variables
  */
 export async function forkNodes(
@@ -24,7 +24,7 @@ export async function forkNodes(
     ...more,
   };
   return names.map((name) => {
-    const child = fork(join(__dirname, program), [], {
+    const child = fork(resolve(__dirname, program), [], {
       silent: true,
       env: { ...env, CLUSTER_NODE_NAME: name },
     });

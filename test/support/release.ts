@@ -8,14 +8,14 @@ const PACKAGES = ['protocol', 'core'];
 const BUILD_MS = 300_000;
 
 /** Copies a program of this folder to where it imports the packages of the release, and returns its path. */
-export function programOfRelease(commit: string, program: string): string {
-  const folder = join(root, 'node_modules/.cache/releases', commit);
-  if (!existsSync(join(folder, 'built'))) build(commit, folder);
+export function programOfRelease(commit: string, program: string, adapters: readonly string[] = []): string {
+  const folder = join(root, 'node_modules/.cache/releases', [commit, ...adapters].join('-'));
+  if (!existsSync(join(folder, 'built'))) build(commit, folder, [...PACKAGES, ...adapters]);
   copyFileSync(join(__dirname, program), join(folder, program));
   return join(folder, program);
 }
 
-function build(commit: string, folder: string): void {
+function build(commit: string, folder: string, packages: readonly string[]): void {
   if (spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status !== 0)
     throw new Error(
       `the release ${commit} is not in the history of this checkout: run git fetch --unshallow`,
@@ -23,15 +23,15 @@ function build(commit: string, folder: string): void {
   const scope = join(folder, 'node_modules/@nest-cluster');
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(scope, { recursive: true });
-  const paths = ['tsconfig.base.json', ...PACKAGES.map((name) => `libs/${name}`)];
+  const paths = ['tsconfig.base.json', ...packages.map((name) => `libs/${name}`)];
   execFileSync('git', ['archive', '-o', join(folder, 'source.tar'), commit, ...paths], { cwd: root });
   const there = { cwd: folder, stdio: 'inherit', timeout: BUILD_MS } as const;
   execFileSync('tar', ['xf', 'source.tar'], there);
-  for (const name of PACKAGES) symlinkSync(`../../libs/${name}`, join(scope, name));
+  for (const name of packages) symlinkSync(`../../libs/${name}`, join(scope, name));
   // Without a check, because the typings of the dependencies move on.
   execFileSync(
     process.execPath,
-    [join(root, 'node_modules/typescript-7/bin/tsc'), '-b', '--noCheck', 'libs/core'],
+    [join(root, 'node_modules/typescript-7/bin/tsc'), '-b', '--noCheck', ...paths.slice(1)],
     there,
   );
   writeFileSync(join(folder, 'built'), '');
