@@ -61,6 +61,15 @@ groups:
           summary: 'concurrent writes in {{ $labels.job }}'
           description: 'The conflict resolver was called for values that were written at the same time, or during a partition.'
 
+      - alert: ClusterStoreNearlyFull
+        expr: max by (job) (cluster_store_bytes / cluster_store_budget_bytes) > 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the store of {{ $labels.job }} is nearly full'
+          description: 'New writes are refused when it reaches its budget. Delete entries, or give the nodes more memory.'
+
       - alert: ClusterStoreNotReady
         expr: cluster_store_ready == 0
         for: 2m

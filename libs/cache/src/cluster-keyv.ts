@@ -4,7 +4,20 @@
  */
 import { Logger } from '@nestjs/common';
 import { ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
-import { messageOf, runtimeOf } from '@nest-cluster/core/internal';
+import {
+  messageOf,
+  runtimeOf,
+  choiceOption,
+  inBatches,
+  inTurns,
+  invalidOption,
+  isUnset,
+  noteUnknown,
+  numberOf,
+  storedBytes,
+  StoreValue,
+} from '@nest-cluster/core/internal';
+import { Eviction, type CacheLimits } from './eviction.js';
 
 /** Options of a `ClusterKeyv`. */
 export interface ClusterKeyvOptions {
@@ -12,13 +25,18 @@ export interface ClusterKeyvOptions {
   readonly prefix?: string;
   /** Nodes that must hold a write before it resolves. Default `local`. */
   readonly ack?: StoreWriteOptions['ack'];
-  /** New keys are not cached while the cluster's store has this many entries, of any kind. Default 100,000. */
+  /** Memory of the cache, in bytes. Beyond it, cold entries are evicted. Default: a quarter of `store.bytesMax`. */
+  readonly bytesMax?: number;
+  /** Number of entries beyond which cold ones are evicted. Default 100,000. */
   readonly entriesMax?: number;
 }
 
 /** Minimum time between two warnings with the same code, in milliseconds. */
 const WARNING_INTERVAL_MS = 60_000;
-const DELETED_AT_ONCE = 100;
+const DELETED_AT_ONCE = 256;
+const ENTRIES_MAX = 100_000;
+/** Default part of the store's budget for a cache. */
+const BUDGET_SHARE = 0.25;
 
 /**
  * A cache that all nodes share, for Keyv and Nest's `CacheModule`. Reads are local. It never rejects: while this node does not have
@@ -27,27 +45,53 @@ const DELETED_AT_ONCE = 100;
 export class ClusterKeyv {
   /** Keyv 5 offers `iterator()` only for dialects that it knows, so this names one of them. */
   readonly opts: Record<string, unknown> = { dialect: 'redis', url: '' };
-  /** Set by Keyv, which also adds it to the keys. `clear()` deletes only this namespace; without one, the whole cache. */
-  namespace?: string | undefined;
 
   private readonly logger = new Logger('ClusterKeyv');
   private readonly warnedAt = new Map<string, number>();
   private readonly prefix: string;
   private readonly writing: StoreWriteOptions;
-  private readonly entriesMax: number;
+  private readonly bytesMax: number | undefined;
+  private readonly entriesMax: number | undefined;
+  /** The namespace of each Keyv that uses this adapter, except that of the latest one. */
+  private readonly otherNamespaces = new Set<string | undefined>();
+  private ownNamespace: string | undefined;
+  private hasKeyv = false;
+  /** Keyv has passed a key without its namespace, as it does with `useKeyPrefix: false`. */
+  private hasBareKeys = false;
 
   constructor(
     private readonly store: ClusterStore,
-    { prefix = 'cache:', ack = 'local', entriesMax = 100_000 }: ClusterKeyvOptions = {},
+    options: ClusterKeyvOptions = {},
   ) {
-    this.prefix = prefix;
-    this.writing = { ack };
-    this.entriesMax = entriesMax;
+    noteUnknown('ClusterKeyv', options, ['prefix', 'ack', 'bytesMax', 'entriesMax']);
+    this.prefix = options.prefix ?? 'cache:';
+    this.writing = {
+      ack: choiceOption('ack of ClusterKeyv', options.ack, ['local', 'quorum', 'all']) ?? 'local',
+    };
+    this.bytesMax = this.limitOf('bytesMax', options.bytesMax, 'bytes');
+    this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
+  }
+
+  /** Set by Keyv, which also adds it to the keys. `clear()` deletes only this namespace; without one, the whole cache. */
+  get namespace(): string | undefined {
+    return this.ownNamespace;
+  }
+
+  /** Warns if another Keyv uses this adapter with another namespace. */
+  set namespace(namespace: string | undefined) {
+    this.ownNamespace = namespace;
+    this.otherNamespaces.delete(namespace);
+    if (this.otherNamespaces.size === 1)
+      this.logger.warn(
+        'several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv',
+      );
   }
 
   /** The value; undefined if it is not cached or this node does not have the store. */
   async get<Value>(key: string): Promise<Value | undefined> {
-    return this.store.ready ? this.store.get<Value>(this.prefix + key) : undefined;
+    if (!this.store.ready) return undefined;
+    this.evictionFor(key)?.used(this.prefix + key);
+    return this.store.get<Value>(this.prefix + key);
   }
 
   /**
@@ -57,9 +101,8 @@ export class ClusterKeyv {
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const entry = this.prefix + key;
     return this.attempt(`${key} was not cached`, async () => {
-      this.checkSpace(entry);
       try {
-        await this.store.set(entry, value, { ...this.writing, ...(ttl && { ttl }) });
+        await this.write(key, value, numberOf(ttl, 'milliseconds') ?? ttl);
       } catch (error) {
         // All nodes would go on returning the outdated value.
         await this.store.delete(entry, { ack: 'local' }).catch(() => undefined);
@@ -79,9 +122,12 @@ export class ClusterKeyv {
   /** Deletes the keys of the namespace that exist now. */
   async clear(): Promise<void> {
     await this.attempt('The cache was not cleared', async () => {
-      const keys = this.keysOf(this.namespace);
-      while (keys.length > 0)
-        await Promise.all(keys.splice(0, DELETED_AT_ONCE).map((key) => this.store.delete(key, this.writing)));
+      // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
+      const isWhole = this.hasBareKeys && this.prefix !== '';
+      const keys = await this.keysOf(isWhole ? [undefined] : [this.namespace, ...this.otherNamespaces]);
+      await inBatches(keys, DELETED_AT_ONCE, runtimeOf(this.store), (key) =>
+        this.store.delete(key, this.writing),
+      );
       return true;
     });
   }
@@ -89,28 +135,91 @@ export class ClusterKeyv {
   /** Pairs of key and value, unordered. Keys contain the namespace, and Keyv removes it. */
   async *iterator<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
     if (!this.store.ready) return;
-    for (const key of this.keysOf(namespace)) {
+    for (const key of await this.keysOf([namespace])) {
       const value = await this.store.get<Value>(key);
       if (value !== undefined) yield [key.slice(this.prefix.length), value];
     }
   }
 
-  /** Does nothing, because this store emits no events. Keyv needs the method. */
+  /** This store emits no events. Each Keyv calls this once, before it sets its namespace. */
   on(): this {
+    if (this.hasKeyv) this.otherNamespaces.add(this.namespace);
+    this.hasKeyv = true;
     return this;
   }
 
-  private keysOf(namespace: string | undefined): string[] {
-    const start = this.prefix + (namespace ? `${namespace}:` : '');
-    return [...this.store.keys()].filter((key) => key.startsWith(start));
+  /** Writes before it waits for anything, so a later `delete` cannot be overtaken. */
+  private async write(key: string, value: unknown, ttl: number | undefined): Promise<void> {
+    const { store } = this;
+    const entry = this.prefix + key;
+    const eviction = store.ready ? this.evictionFor(key) : undefined;
+    const limits = {
+      bytesMax: this.bytesMax ?? BUDGET_SHARE * store.budget.bytesMax,
+      entriesMax: this.entriesMax ?? ENTRIES_MAX,
+    };
+    const encoded = StoreValue.of(value, store.conditional.valueBytesMax);
+    const bytes = storedBytes(entry, encoded.byteLength);
+    const room = eviction?.room(limits) ?? this.roomWithoutEviction(entry, limits);
+    // Entries of the application may have taken the room of the cache.
+    const before = this.trim(eviction, limits);
+    if (bytes > room)
+      throw new ClusterError(
+        'CLUSTER_ENTRIES_FULL',
+        `it takes ${bytes} bytes, and the cache has room for ${room}. Raise bytesMax, or store.bytesMax`,
+      );
+    await store.set(entry, encoded, { ...this.writing, ...(ttl && { ttl }) });
+    await before;
+    await this.trim(eviction, limits);
   }
 
-  private checkSpace(key: string): void {
-    if (this.store.size < this.entriesMax || this.store.has(key)) return;
-    throw new ClusterError(
-      'CLUSTER_ENTRIES_FULL',
-      `the store has ${this.store.size} entries. Set a ttl, or raise entriesMax`,
-    );
+  private trim(eviction: Eviction | undefined, limits: CacheLimits): Promise<void> | undefined {
+    return eviction
+      ?.trim(limits)
+      .catch((error: unknown) => this.warn('Cold entries were not evicted', error));
+  }
+
+  /**
+   * Caches with the default limits share them. One with its own limits has them for its namespace. Undefined if nothing distinguishes the
+   * keys of the cache from those of the application, which must never be evicted.
+   */
+  private evictionFor(key: string): Eviction | undefined {
+    const { prefix, namespace } = this;
+    const isShared = this.otherNamespaces.size > 0;
+    const isInNamespace = !namespace || key.startsWith(`${namespace}:`);
+    this.hasBareKeys ||= !isInNamespace && !isShared;
+    const isApart = prefix === '' || (this.bytesMax ?? this.entriesMax) !== undefined;
+    const start = isApart && isInNamespace && !isShared ? this.startOf(namespace) : prefix;
+    return start === '' ? undefined : Eviction.of(this.store, start);
+  }
+
+  /** All entries of the store count. */
+  private roomWithoutEviction(entry: string, { bytesMax, entriesMax }: CacheLimits): number {
+    const { store } = this;
+    if (!store.ready || store.has(entry)) return Infinity;
+    return store.size < entriesMax ? Math.max(0, bytesMax - store.budget.bytes) : 0;
+  }
+
+  private startOf(namespace: string | undefined): string {
+    return namespace ? `${this.prefix}${namespace}:` : this.prefix;
+  }
+
+  private async keysOf(namespaces: readonly (string | undefined)[]): Promise<string[]> {
+    const starts = namespaces.map((namespace) => this.startOf(namespace));
+    const keys: string[] = [];
+    await inTurns(this.store.keys(), runtimeOf(this.store), (key) => {
+      if (starts.some((start) => key.startsWith(start))) keys.push(key);
+    });
+    return keys;
+  }
+
+  private limitOf(name: string, given: unknown, unit: 'bytes' | 'count'): number | undefined {
+    const limit = numberOf(given, unit) ?? NaN;
+    if (limit >= 0) return limit;
+    if (!isUnset(given))
+      this.logger.warn(
+        `check the settings: ${invalidOption(name, given, 'a number, so the default is used').message}`,
+      );
+    return undefined;
   }
 
   private async attempt(failure: string, act: () => Promise<boolean>): Promise<boolean> {

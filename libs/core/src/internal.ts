@@ -68,7 +68,16 @@ export { POLLED_ONLY, RequestLog } from './nest/leadership/lease-register/reques
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
 export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
 export { savedText, unicodeText } from './ports/saved-text.js';
-export { flagOption, invalidOption, isUnset, noteUnknown } from './nest/options/call-options.js';
+export {
+  choiceOption,
+  flagOption,
+  invalidOption,
+  isUnset,
+  noteUnknown,
+} from './nest/options/call-options.js';
+export { storedBytes } from '@nest-cluster/protocol';
+export { inBatches, inTurns, nextTurn } from './ports/in-turns.js';
+export type { KeyIndex } from './nest/store/key-indexes.js';
 export { TextLogger } from './nest/text-logger.js';
 export { DEFAULTS } from './nest/options/defaults.js';
 export { leadershipSettings } from './nest/options/option-group.js';

@@ -33,3 +33,8 @@ describe('the token in the options', () => {
     expect(one.token?.reveal()).not.toBe(other.token?.reveal());
   });
 });
+
+it.each(['hush\r\n', ' hush', '"hush"'])('reads the token %j, and a flag that is text', (CLUSTER_MANAGEMENT_TOKEN) => {
+  const { token, halt } = resolveManagement({ allowHalt: 'false' } as object, {}, { CLUSTER_MANAGEMENT_TOKEN });
+  expect([token?.isSameAs('hush'), halt]).toEqual([true, undefined]);
+});

@@ -6,6 +6,7 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { register, type Registry } from 'prom-client';
 import { ClusterMetrics, METRICS_REGISTRY } from './cluster-metrics.js';
 import { EventTally, Readings } from './readings.js';
+import { noteUnknown } from '@nest-cluster/core/internal';
 
 /** Options of `ClusterMetricsModule`. */
 export interface ClusterMetricsOptions {
@@ -24,7 +25,9 @@ export interface ClusterMetricsOptions {
 @Module({})
 export class ClusterMetricsModule {
   /** Configures the module for the given registry; default: the registry of the process. */
-  static forRoot({ registry = register }: ClusterMetricsOptions = {}): DynamicModule {
+  static forRoot(options: ClusterMetricsOptions = {}): DynamicModule {
+    noteUnknown('ClusterMetricsModule', options, ['registry']);
+    const { registry = register } = options;
     return {
       module: ClusterMetricsModule,
       providers: [{ provide: METRICS_REGISTRY, useValue: registry }, EventTally, Readings, ClusterMetrics],

@@ -28,6 +28,16 @@ export function storeMetrics(meters: Meters, { store, tally, readings }: StoreSo
     read: () => store.size,
   });
   meters.gauge({
+    name: 'cluster_store_bytes',
+    help: 'Estimated memory of the entries on this node.',
+    read: () => store.status.bytes,
+  });
+  meters.gauge({
+    name: 'cluster_store_budget_bytes',
+    help: 'Memory of the entries beyond which new writes are refused: the smallest budget among the nodes.',
+    read: () => store.status.bytesMax,
+  });
+  meters.gauge({
     name: 'cluster_store_subscriptions',
     help: 'Subscriptions to the store on this node.',
     read: () => store.status.subscriptions,

@@ -10,7 +10,7 @@ import {
   type HealthIndicatorStatus,
 } from '@nestjs/terminus';
 import { Cluster, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
-import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
+import { runtimeOf, type Cancel, choiceOption, flagOption, noteUnknown } from '@nest-cluster/core/internal';
 import {
   assessHealth,
   assessLiveness,
@@ -45,7 +45,7 @@ export class ClusterHealthIndicator {
   ) {}
 
   /**
-   * `degraded` while the cluster is yellow or this application lags. `down` without a quorum, or if another
+   * `degraded` while the cluster is yellow, a limit refuses work, or this application lags. `down` without a quorum, or if another
    * expectation is not met.
    */
   async isHealthy<const Key extends string>(
@@ -53,7 +53,7 @@ export class ClusterHealthIndicator {
     expected: ClusterHealthExpectations = {},
   ): Promise<ClusterHealthResult<Key>> {
     const reading = await this.read();
-    return this.answer(key, reading, assessHealth(reading, expected));
+    return this.answer(key, reading, assessHealth(reading, expectationsOf(expected)));
   }
 
   /** `up` while this node has a quorum and the store, votes, and is not leaving. */
@@ -81,6 +81,10 @@ export class ClusterHealthIndicator {
         lag,
         storeReady: this.store.ready,
       },
+      // A mock of the cluster may have no warnings.
+      refusal: cluster.warnings?.find(
+        ({ code }) => code === 'CLUSTER_STORE_FULL' || code === 'CLUSTER_LIMIT_REACHED',
+      )?.message,
       isMember: cluster.isMember,
       abstainingVoters: cluster.nodes.filter(({ abstaining }) => abstaining).map(({ name }) => name),
       isAbstaining: cluster.isStarted && cluster.self.abstaining,
@@ -114,4 +118,13 @@ export class ClusterHealthIndicator {
     // Terminus 11 does not support `degraded`. The status is then `up`, with the reason in the message.
     return result.status === 'degraded' && 'degraded' in session ? session.degraded(data) : session.up(data);
   }
+}
+
+function expectationsOf(given: ClusterHealthExpectations): ClusterHealthExpectations {
+  noteUnknown('isHealthy()', given, ['state', 'leader', 'storeReady']);
+  return {
+    state: choiceOption('state of isHealthy()', given.state, ['green', 'yellow']) ?? 'yellow',
+    leader: flagOption('leader of isHealthy()', given.leader, false),
+    storeReady: flagOption('storeReady of isHealthy()', given.storeReady, false),
+  };
 }

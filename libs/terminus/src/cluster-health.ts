@@ -41,6 +41,8 @@ export interface ClusterReading {
   readonly isAbstaining: boolean;
   /** The application of this node lags, and other nodes see it as degraded (M4). */
   readonly isDegraded: boolean;
+  /** The warning about a limit that refuses work on any node. */
+  readonly refusal?: string | undefined;
 }
 
 export type Verdict =
@@ -63,6 +65,7 @@ export function assessHealth(reading: ClusterReading, expected: ClusterHealthExp
     const message = inSight ?? abstention(reading) ?? 'the store is not in sync';
     return expected.state === 'green' ? down(message) : degraded(message);
   }
+  if (reading.refusal !== undefined) return degraded(reading.refusal);
   return reading.isDegraded ? degraded('the application makes no progress') : UP;
 }
 

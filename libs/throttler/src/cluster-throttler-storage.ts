@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
-import { messageOf, runtimeOf } from '@nest-cluster/core/internal';
+import { messageOf, runtimeOf, flagOption, noteUnknown, numberOf } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
 import { CountingNodes, keyOf } from './counting-nodes.js';
@@ -40,10 +40,11 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   constructor(
     private readonly store: ClusterStore,
     private readonly cluster: Cluster,
-    { exact = false }: ClusterThrottlerOptions = {},
+    options: ClusterThrottlerOptions = {},
   ) {
     this.nodes = new CountingNodes(store, cluster);
-    this.exactCounts = exact ? new ExactCounts(store) : undefined;
+    noteUnknown('ClusterThrottlerStorage', options, ['exact']);
+    this.exactCounts = flagOption('exact', options.exact, false) ? new ExactCounts(store) : undefined;
   }
 
   /** Counts a request. `ttl` and `blockDuration` are in milliseconds, and the times of the result in seconds. Never rejects. */
@@ -55,9 +56,9 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     throttlerName: string,
   ): Promise<Answer> {
     const limits = {
-      ttl: Math.min(ttl, DURATION_MAX_MS),
-      limit,
-      blockDuration: Math.min(blockDuration, DURATION_MAX_MS),
+      ttl: Math.min(numberOf(ttl, 'milliseconds') ?? ttl, DURATION_MAX_MS),
+      limit: numberOf(limit) ?? limit,
+      blockDuration: Math.min(numberOf(blockDuration, 'milliseconds') ?? blockDuration, DURATION_MAX_MS),
     };
     // Keys of applications can be longer than those of the store.
     const id = createHash('sha256').update(`${throttlerName}:${key}`).digest('base64url');

@@ -71,7 +71,7 @@ describe.each(ADAPTERS)('M8: nodes after restarts, on %s', (adapter) => {
     expect(await names('')).toEqual(['n1@test', 'n2@test', 'n3@test']);
   });
 
-  it.each(['?past=maybe', '?past=', '?past=1', '?past=TRUE', '?past=true&past=true'])(
+  it.each(['?past=maybe', '?past=', '?past=1', '?past=truth', '?past=true&past=true'])(
     'rejects %s',
     async (query) => {
       const { status, body } = await calls.call('GET', `/cluster/nodes${query}`);

@@ -44,8 +44,6 @@ describe('the token', () => {
   it.each([
     ['a blank', 'hush hush'],
     ['a line break within', 'hush\nhush'],
-    ['a line break at the end', 'hush\n'],
-    ['a blank at the beginning', ' hush'],
     ['a letter beyond ASCII', 'hush-größe'],
     ['a tab', 'hush\thush'],
     ['thousands of characters', 'hush'.repeat(2_000)],

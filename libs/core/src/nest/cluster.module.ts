@@ -58,6 +58,8 @@ import {
   RUNTIME,
 } from './tokens.js';
 import { logNotes } from './options/option-reader.js';
+import { SharedLimits } from './warnings/shared-limits.js';
+import { StoreBudget } from './store/store-budget.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -167,6 +169,8 @@ function clusterModule(
       Coordination,
       StoreSubscriptions,
       ClusterWarnings,
+      SharedLimits,
+      StoreBudget,
       HandlerExplorer,
       { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer },
       ApplicationParts,

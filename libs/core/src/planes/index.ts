@@ -36,3 +36,4 @@ export { NodeDriver, type DrivenMachine } from './control-plane/node-driver.js';
 export { decodeMessage } from '../wire/index.js';
 export { MemoryNetwork } from './memory-network.js';
 export { createTcpTransport, type TcpTransportOptions } from '../wire/index.js';
+export { usableBytes } from '../wire/index.js';

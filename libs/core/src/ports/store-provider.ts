@@ -33,6 +33,8 @@ export interface StoreProvider {
   readonly isLagging: boolean;
   /** Number of visible keys. */
   readonly size: number;
+  /** Estimated memory of the entries on this node. Without it, the store has no budget. */
+  readonly bytes?: number;
   /** Undefined for a missing key. */
   read(key: string): ApplicationValue | undefined;
   /** All visible entries, unordered. */
@@ -151,6 +153,8 @@ export interface StoreProviderListener {
   rejected(reason: RejectReason, detail: string, count: number): void;
   /** A live node has no store link with this one, because its data port cannot be dialled. */
   unreachable(node: NodeInfo, address: Address, failure: DialFailure): void;
+  /** A write was refused, because too many wait. */
+  busy?(): void;
   /** The replica broke an invariant and has stopped. */
   failed(error: Error): void;
 }

@@ -23,10 +23,13 @@ import {
 import { FailedLogins } from './failed-logins.js';
 import { OPEN_TO, type OpenTo } from './open-to.decorator.js';
 import { bearerOf } from './token.js';
+import { GuessLimit, WAIT_MS_MAX } from './guess-limit.js';
+import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 
 @Injectable()
 export class AccessGuard implements CanActivate, OnModuleInit {
   private guards: readonly CanActivate[] = [];
+  private readonly guesses = new GuessLimit();
 
   constructor(
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
@@ -34,6 +37,7 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
     @Inject(Reflector) private readonly reflector: Reflector,
     @Inject(FailedLogins) private readonly failedLogins: FailedLogins,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
   async onModuleInit(): Promise<void> {
@@ -48,7 +52,7 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     harden(http.getResponse<HttpResponse>());
     const openTo = this.reflector.get<OpenTo | undefined>(OPEN_TO, context.getHandler());
     if (openTo === 'everybody') return true;
-    this.assertToken(http.getRequest<HttpRequest>(), openTo);
+    await this.assertToken(http.getRequest<HttpRequest>(), openTo);
     for (const guard of this.guards) {
       if (!(await decisionOf(guard, context)))
         throw new Problem(403, 'FORBIDDEN', 'a guard of the application rejected this call');
@@ -56,18 +60,32 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     return true;
   }
 
-  private assertToken(request: HttpRequest, openTo: OpenTo | undefined): void {
+  private async assertToken(request: HttpRequest, openTo: OpenTo | undefined): Promise<void> {
     const { token } = this.management;
     if (token === undefined) return;
     const isLink = openTo === 'link';
     const given =
       bearerOf(request.headers.authorization) ?? (isLink ? parameter(request, 'token') : undefined);
-    if (given !== undefined && token.isSameAs(given)) return;
     const { remoteAddress } = incomingOf(request).socket;
-    if (given !== undefined) this.failedLogins.note('wrong', remoteAddress);
-    // A browser that opens the page without a token gets a form for it, so this is not a failed login.
-    else if (!isLink) this.failedLogins.note('missing', remoteAddress);
-    throw unauthorized();
+    if (given === undefined) {
+      // A browser that opens the page without a token gets a form for it, so this is not a failed login.
+      if (!isLink) this.failedLogins.note('missing', remoteAddress);
+      throw unauthorized();
+    }
+    const isWrong = !token.isSameAs(given);
+    if (isWrong) this.failedLogins.note('wrong', remoteAddress);
+    const waitMs = this.guesses.waitMs(remoteAddress ?? '', isWrong, this.runtime.mono());
+    if (waitMs > WAIT_MS_MAX)
+      throw new Problem(
+        429,
+        'TOO_MANY_REQUESTS',
+        'too many wrong tokens came from this address; try again later',
+        {
+          'Retry-After': String(Math.ceil(waitMs / 1_000)),
+        },
+      );
+    if (waitMs > 0) await new Promise<void>((resolve) => this.runtime.background(waitMs, resolve));
+    if (isWrong) throw unauthorized();
   }
 }
 

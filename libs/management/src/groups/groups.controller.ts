@@ -1,6 +1,6 @@
 /** Groups and their members on all live nodes. */
 import { Get, Inject, Req, Res } from '@nestjs/common';
-import { ClusterBus } from '@nest-cluster/core';
+import { ClusterBus, type GroupMember } from '@nest-cluster/core';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { pageOf, pathEnd } from '../http/input.js';
 import { ManagementController } from '../http/management-controller.decorator.js';
@@ -8,8 +8,9 @@ import { notFound } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { groupOperations } from '../openapi/operations.js';
-import { keyPage } from '../store/key-page.js';
+import { ListPages } from '../store/list-pages.js';
 import { plainValue } from '../store/plain-value.js';
+import { runtimeOf } from '@nest-cluster/core/internal';
 
 /** Response to `GET /cluster/groups`. */
 export interface GroupsResponse {
@@ -46,16 +47,26 @@ export interface GroupResponse {
 
 @ManagementController('groups')
 export class GroupsController {
+  private readonly groups: ListPages<string>;
+  private readonly members: ListPages<GroupMember>;
+
   constructor(
     @Inject(ClusterBus) private readonly bus: ClusterBus,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
-  ) {}
+  ) {
+    this.groups = new ListPages(runtimeOf(bus), () => bus.groups(), String);
+    this.members = new ListPages(
+      runtimeOf(bus),
+      (group) => bus.members(group),
+      ({ id }) => id,
+    );
+  }
 
   @Get()
   @Operation(groupOperations.list)
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const { prefix, limit, after } = pageOf(request);
-    const { keys, cursor, total } = await keyPage(this.bus.groups(), prefix, limit, after);
+    const { keys, cursor, total } = await this.groups.page(prefix, limit, after);
     const groups = keys.map((group) => {
       const members = this.bus.members(group);
       return { group, size: members.length, nodes: [...new Set(members.map(({ node }) => node))].sort() };
@@ -68,9 +79,8 @@ export class GroupsController {
   async show(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const group = pathEnd(request, this.management.path, 'groups', 'group');
     const { limit, after } = pageOf(request);
-    const known = new Map(this.bus.members(group).map((member) => [member.id, member]));
+    const { keys, cursor, total, known } = await this.members.page('', limit, after, group);
     if (known.size === 0) throw notFound(`the group ${JSON.stringify(group)} has no members`);
-    const { keys, cursor, total } = await keyPage(known.keys(), '', limit, after);
     const members = keys.flatMap((id) => {
       const member = known.get(id);
       return member === undefined ? [] : [{ ...member, metadata: plainValue(member.metadata).value ?? null }];

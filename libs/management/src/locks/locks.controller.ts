@@ -1,6 +1,6 @@
 /** Held locks. Each node knows their holders. The leader knows how many calls wait. */
 import { Get, Inject, Req, Res } from '@nestjs/common';
-import { ClusterLeadership, ClusterLocks } from '@nest-cluster/core';
+import { ClusterLeadership, ClusterLocks, type LockStatus } from '@nest-cluster/core';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { pageOf } from '../http/input.js';
 import { ManagementController } from '../http/management-controller.decorator.js';
@@ -8,7 +8,8 @@ import { KEYS_PER_PAGE_MAX } from '../limits.js';
 import { NodeRpc } from '../nodes/node-rpc.js';
 import { Operation } from '../openapi/operation.js';
 import { lockOperations } from '../openapi/operations.js';
-import { keyPage } from '../store/key-page.js';
+import { ListPages } from '../store/list-pages.js';
+import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 
 /** Response to `GET /cluster/locks`. */
 export interface LocksResponse {
@@ -30,11 +31,19 @@ export interface LocksResponse {
 
 @ManagementController('locks')
 export class LocksController {
+  private readonly pages: ListPages<LockStatus>;
+
   constructor(
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
     @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
+    @Inject(RUNTIME) runtime: Runtime,
   ) {
+    this.pages = new ListPages(
+      runtime,
+      () => held.each(),
+      ({ key }) => key,
+    );
     rpc.on('lockWaiters', (keys) => this.waiting(keys));
   }
 
@@ -42,8 +51,7 @@ export class LocksController {
   @Operation(lockOperations.list)
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const { prefix, limit, after } = pageOf(request);
-    const known = new Map(this.held.list().map((lock) => [lock.key, lock]));
-    const { keys, cursor, total } = await keyPage(known.keys(), prefix, limit, after);
+    const { keys, cursor, total, known } = await this.pages.page(prefix, limit, after);
     const waiting = await this.askLeader(keys);
     const locks = keys.flatMap((key, index) => {
       const lock = known.get(key);

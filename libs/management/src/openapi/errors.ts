@@ -2,7 +2,7 @@
 
 /** The first applies to every call, the second to every call with a token. */
 export const ERRORS_OF_ALL = [400];
-export const ERRORS_OF_ACCESS = [401, 403];
+export const ERRORS_OF_ACCESS = [401, 403, 429];
 /** Errors of every call with a body. */
 export const ERRORS_OF_BODIES = [408, 413, 415, 503];
 
@@ -16,5 +16,6 @@ export const ERRORS: Readonly<Record<number, string>> = {
   412: 'the condition does not hold; nothing was changed',
   413: 'the body is too large',
   415: 'the body is compressed',
+  429: 'too many wrong tokens came from this address',
   503: 'not possible now, or not on this node',
 };

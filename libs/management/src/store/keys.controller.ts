@@ -10,7 +10,7 @@ import { ACKS, TTL_MS_MAX } from '../limits.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { keyOperations } from '../openapi/store-operations.js';
-import { keyPage } from './key-page.js';
+import { StorePages } from './store-pages.js';
 import { plainValue } from './plain-value.js';
 import { conditionOf, tagOf } from './preconditions.js';
 
@@ -26,18 +26,22 @@ export interface EntryResponse {
 
 @ManagementController('keys')
 export class KeysController {
+  private readonly pages: StorePages;
+
   constructor(
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(BodyReader) private readonly bodies: BodyReader,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
-  ) {}
+  ) {
+    this.pages = new StorePages(store);
+  }
 
   @Get()
   @Operation(keyOperations.list)
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     assertNoEmptyKey(request);
     const { prefix, limit, after } = pageOf(request);
-    answer(response, 200, await keyPage(this.store.keys(), prefix, limit, after));
+    answer(response, 200, await this.pages.page(prefix, limit, after));
   }
 
   @Delete()

@@ -28,7 +28,7 @@ describe('options of requests', () => {
     expect(requestLimits({ timeoutMs: TIMER_MAX_MS, signal })).toEqual({ timeoutMs: TIMER_MAX_MS, signal });
   });
 
-  it.each([5000n, '5000', 0, -1, NaN, Infinity, TIMER_MAX_MS + 1, null, {}, circular])(
+  it.each([5000n, '5,000', 0, -1, NaN, Infinity, TIMER_MAX_MS + 1, null, {}, circular])(
     'reject timeoutMs: %p',
     (timeoutMs) => {
       expect(() => requestLimits({ timeoutMs } as RequestOptions)).toThrow(

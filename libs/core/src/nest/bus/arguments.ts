@@ -4,9 +4,12 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { TOPIC_BYTES_MAX } from '../../planes/index.js';
+import { numberOf } from '../../ports/typed-value.js';
+import { noteUnknown } from '../options/call-options.js';
 
 const GROUP_BYTES_MAX = 512;
 const TIMEOUT_MS = 5_000;
+const REQUEST_OPTIONS = ['timeoutMs', 'signal'];
 
 /** Options of `request` and `ask`. */
 export interface RequestOptions {
@@ -24,20 +27,22 @@ export interface RequestLimits {
 
 /** Throws `CLUSTER_OPTIONS_INVALID`, like all functions here. */
 export function requestLimits(options: RequestOptions | undefined): RequestLimits {
-  checkOptions(options);
-  const { timeoutMs = TIMEOUT_MS, signal } = options ?? {};
+  checkOptions('a request', options, REQUEST_OPTIONS);
+  const { timeoutMs: given = TIMEOUT_MS, signal } = options ?? {};
+  const timeoutMs = numberOf(given, 'milliseconds');
   if (typeof timeoutMs !== 'number' || !(timeoutMs > 0 && timeoutMs <= TIMER_MAX_MS))
     throw invalid(
-      `timeoutMs is ${shown(timeoutMs)}; pass a number of milliseconds above 0, up to ${TIMER_MAX_MS}`,
+      `timeoutMs is ${shown(given)}; pass a number of milliseconds above 0, up to ${TIMER_MAX_MS}`,
     );
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw invalid(`signal is ${shown(signal)}; pass the signal of an AbortController, or omit it`);
   return { timeoutMs, signal };
 }
 
-export function checkOptions(options: unknown): void {
+export function checkOptions(call: string, options: unknown, known: readonly string[]): void {
   if (options !== undefined && !isRecord(options))
     throw invalid(`the options are ${shown(options)}; pass an object, or omit them`);
+  noteUnknown(call, options, known);
 }
 
 export function checkTopic(topic: unknown): asserts topic is string {

@@ -39,6 +39,8 @@ import { KeyTarget, LEADER, type RequestTarget } from './targets.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
 import type { AnswerOf, BodyAndOptions, BodyOf, ReturnOf, TopicOf } from './topics.js';
+import { flagOption } from '../options/call-options.js';
+import { SharedLimits } from '../warnings/shared-limits.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -74,11 +76,13 @@ export class ClusterBus<Topics extends object = object> {
     @Inject(OWN_EVENTS) events: ClusterEvents,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
+    @Inject(SharedLimits) limits: SharedLimits,
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
     this.handlers = new TopicHandlers(entries, {
+      busy: () => limits.refused('messages'),
       missed: (topic, from, missed) =>
         events.emit(new MessagesMissedEvent(topic, from.name, missed, this.runtime.wall())),
       stalled: (node) => this.logger.warn(`${node.name} does not read: messages to it are dropped`),
@@ -98,9 +102,9 @@ export class ClusterBus<Topics extends object = object> {
     ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, PublishOptions>
   ): void {
     checkTopic(topic);
-    checkOptions(options);
+    checkOptions('bus.publish()', options, ['self']);
     const bus = this.bus();
-    tracedCall('publish', topic, () => bus.publish(topic, body, options?.self ?? true));
+    tracedCall('publish', topic, () => bus.publish(topic, body, flagOption('self', options?.self, true)));
   }
 
   /** Like `publish`, but only to the node with this name. Does nothing if it is not up. */

@@ -1,6 +1,7 @@
 /** Decorators for methods that handle messages and group events. */
 import { handles, type MessageSubscription } from '../events/handler.decorators.js';
 import { checkOptions, checkTopic, invalid, shown } from './arguments.js';
+import { numberOf } from '../../ports/typed-value.js';
 
 /** Options of `@OnClusterMessage()`. */
 export interface MessageHandlerOptions {
@@ -25,11 +26,12 @@ export function OnClusterMessage(topic: string, options?: MessageHandlerOptions)
 /** Throws `CLUSTER_OPTIONS_INVALID`. */
 export function messageSubscription(topic: string, options?: MessageHandlerOptions): MessageSubscription {
   checkTopic(topic);
-  checkOptions(options);
-  const { concurrency = 1 } = options ?? {};
+  checkOptions('a handler of messages', options, ['concurrency']);
+  const { concurrency: given = 1 } = options ?? {};
+  const concurrency = numberOf(given) ?? NaN;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX)
     throw invalid(
-      `concurrency of ${topic} is ${shown(concurrency)}; it must be a whole number from 1 to ${CONCURRENCY_MAX}`,
+      `concurrency of ${topic} is ${shown(given)}; it must be a whole number from 1 to ${CONCURRENCY_MAX}`,
     );
   return { type: 'message', topic, concurrency };
 }

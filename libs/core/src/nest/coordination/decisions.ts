@@ -10,6 +10,7 @@ import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
+import { SharedLimits } from '../warnings/shared-limits.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -22,6 +23,7 @@ export class Decisions {
     @Inject(Registers) readonly registers: Registers,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
@@ -82,6 +84,7 @@ export class Decisions {
           'CLUSTER_NO_LEADER',
           `no leader was reachable for ${Math.round(timeoutMs)} ms; nothing was written`,
         );
+      this.limits.refused('registers');
       throw new ClusterError(
         'CLUSTER_BUSY',
         'the leader has too many conditional keys and locks, or too many calls wait; nothing was written',

@@ -9,6 +9,8 @@ import {
 import { checkKey } from '../../planes/index.js';
 import { handles } from '../events/handler.decorators.js';
 import { scheduleOf } from './cron-expression.js';
+import { choiceOf, unquoted } from '../../ports/typed-value.js';
+import { noteUnknown } from '../options/call-options.js';
 
 /** Options of `@ClusterCron()`. */
 export interface ClusterCronOptions {
@@ -29,8 +31,8 @@ export interface ClusterCronOptions {
   readonly guarantee?: CronGuarantee;
 }
 
-const MISSED: readonly unknown[] = ['once', 'each', 'skip'];
-const GUARANTEES: readonly unknown[] = ['atLeastOnce', 'atMostOnce'];
+const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
+const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
 
 /**
  * Runs the method on the leader, at each instant of a cron expression. It receives a `ClusterTick`. Each tick is started by one leader
@@ -39,10 +41,12 @@ const GUARANTEES: readonly unknown[] = ['atLeastOnce', 'atMostOnce'];
  * `CLUSTER_OPTIONS_INVALID`.
  */
 export function ClusterCron(expression: string, options: ClusterCronOptions): MethodDecorator {
-  const { name, timeZone = 'UTC', missed = 'once', guarantee = 'atLeastOnce' } = options;
+  const { name } = options;
+  const timeZone = unquoted(options.timeZone ?? '') || 'UTC';
+  noteUnknown(`the job ${name}`, options, ['name', 'timeZone', 'missed', 'guarantee']);
   checkKey(name, STORE_DEFAULTS.keyBytesMax);
-  checkChoice(name, 'missed', missed, MISSED);
-  checkChoice(name, 'guarantee', guarantee, GUARANTEES);
+  const missed = checkedChoice(name, 'missed', options.missed ?? 'once', MISSED);
+  const guarantee = checkedChoice(name, 'guarantee', options.guarantee ?? 'atLeastOnce', GUARANTEES);
   const schedule = scheduleOf(expression, timeZone);
   const plan: JobPlan = { expression, timeZone, missed, guarantee, schedule };
   return handles({ type: 'cron', job: name, plan });
@@ -55,8 +59,14 @@ export const OnCronMissed = (job?: string): MethodDecorator => handles({ type: '
 export const OnCronInterrupted = (job?: string): MethodDecorator =>
   handles({ type: 'cronInterrupted', pattern: job });
 
-function checkChoice(job: string, option: string, value: unknown, choices: readonly unknown[]): void {
-  if (choices.includes(value)) return;
+function checkedChoice<Choice extends string>(
+  job: string,
+  option: string,
+  value: unknown,
+  choices: readonly Choice[],
+): Choice {
+  const choice = choiceOf(value, choices);
+  if (choice !== undefined) return choice;
   throw new ClusterError(
     'CLUSTER_OPTIONS_INVALID',
     `${option} of the job ${job} is ${String(value)}; it must be one of ${choices.join(', ')}`,

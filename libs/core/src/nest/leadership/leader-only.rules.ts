@@ -6,6 +6,7 @@ import { isObject } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from './cluster-leadership.js';
 import type { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
+import { choiceOption, noteUnknown } from '../options/call-options.js';
 
 /** Options of `@LeaderOnly()`. */
 export interface LeaderOnlyOptions {
@@ -32,7 +33,9 @@ const ELECTION = 'nest-cluster:election';
 
 /** Without an election, the method belongs to the leader of the cluster. */
 export function markLeaderOnly(method: object, options: LeaderOnlyOptions, election?: string): void {
-  Reflect.defineMetadata(LEADER_ONLY, options, method);
+  noteUnknown('@LeaderOnly()', options, ['otherwise']);
+  const otherwise = choiceOption('otherwise of @LeaderOnly()', options.otherwise, ['throw', 'skip']);
+  Reflect.defineMetadata(LEADER_ONLY, otherwise === undefined ? options : { otherwise }, method);
   if (election !== undefined) Reflect.defineMetadata(ELECTION, election, method);
 }
 

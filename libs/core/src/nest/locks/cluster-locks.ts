@@ -14,6 +14,8 @@ import { traced } from '../tracing/traced.js';
 import { settlesWithin } from '../with-timeout.js';
 import { TurnBudget } from '../turn-budget.js';
 import { leaving, Lock, nameOf, persist } from './lock.js';
+import { numberOf } from '../../ports/typed-value.js';
+import { invalidOption, noteUnknown } from '../options/call-options.js';
 
 /** Options for locks. */
 export interface LockOptions {
@@ -96,7 +98,7 @@ export class ClusterLocks {
     if (lock === null)
       throw new ClusterError(
         'CLUSTER_LOCK_TAKEN',
-        `the lock on ${key} was not free within ${options.waitMs ?? WAIT_MS} ms${this.holderOf(key)}`,
+        `the lock on ${key} was not free within ${numberOf(options.waitMs, 'milliseconds') ?? WAIT_MS} ms${this.holderOf(key)}`,
       );
     const result = (async () => traced('lock hold', {}, () => work(lock)))();
     this.running.set(lock, result);
@@ -112,13 +114,12 @@ export class ClusterLocks {
    * Waits for the lock. Resolves with null if it is not free in time. The caller must release it. Rejects with
    * `CLUSTER_NO_GUARANTEE`, `CLUSTER_NO_LEADER` and `CLUSTER_STOPPED`.
    */
-  async acquire(
-    key: string,
-    { waitMs = WAIT_MS, ttlMs = TTL_MS, signal }: LockOptions = {},
-  ): Promise<Lock | null> {
+  async acquire(key: string, options: LockOptions = {}): Promise<Lock | null> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
-    checkMs('waitMs', waitMs, 0, WAIT_MS_MAX);
-    checkMs('ttlMs', ttlMs, LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX);
+    noteUnknown('a lock', options, ['waitMs', 'ttlMs', 'signal']);
+    const { waitMs: wait = WAIT_MS, ttlMs: ttl = TTL_MS, signal } = options;
+    const waitMs = checkedMs('waitMs', wait, 0, WAIT_MS_MAX);
+    const ttlMs = checkedMs('ttlMs', ttl, LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX);
     return traced('lock wait', {}, () => this.wait(key, waitMs, ttlMs, signal));
   }
 
@@ -213,16 +214,19 @@ export class ClusterLocks {
 
   /** All held locks of the cluster, as this node knows them. */
   list(): LockStatus[] {
-    return [...this.decisions.registers.entries('lock')].map(([key, { revision, value }]) => {
-      const content = new StoreValue(value).peek();
-      const holder = isRecord(content) ? content['holder'] : undefined;
-      return { key, holder: typeof holder === 'string' ? holder : '', token: revision };
-    });
+    return [...this.each()];
+  }
+
+  /** @internal Like `list`, for a walk over several turns. */
+  *each(): IterableIterator<LockStatus> {
+    for (const [key, register] of this.decisions.registers.entries('lock'))
+      yield { key, holder: holderIn(register.value), token: register.revision };
   }
 
   private holderOf(key: string): string {
-    const holder = this.list().find((lock) => lock.key === key)?.holder;
-    if (holder === undefined) return '';
+    const register = this.decisions.registers.peek(nameOf(key));
+    if (register === undefined) return '';
+    const holder = holderIn(register.value);
     // A call under the same lock would wait until its timeout, so the message names the reason.
     return holder === this.cluster.self.name
       ? '; this node holds it, and locks are not re-entrant'
@@ -254,11 +258,14 @@ export class ClusterLocks {
   }
 }
 
-function checkMs(name: string, value: number, min: number, max: number): void {
-  if (typeof value === 'number' && value >= min && value <= max) return;
-  const shown = typeof value === 'string' ? `the text '${String(value)}'` : String(value);
-  throw new ClusterError(
-    'CLUSTER_OPTIONS_INVALID',
-    `${name} is ${shown}; it must be a number of milliseconds from ${min} to ${max}`,
-  );
+function holderIn(value: string): string {
+  const content = new StoreValue(value).copy();
+  const holder = isRecord(content) ? content['holder'] : undefined;
+  return typeof holder === 'string' ? holder : '';
+}
+
+function checkedMs(name: string, value: number, min: number, max: number): number {
+  const ms = numberOf(value, 'milliseconds') ?? NaN;
+  if (ms >= min && ms <= max) return ms;
+  throw invalidOption(name, value, `a number of milliseconds from ${min} to ${max}`);
 }

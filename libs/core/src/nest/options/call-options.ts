@@ -1,7 +1,7 @@
 /** Reads the options of calls, decorators and adapters in the same way as those of the module. */
 import { ClusterError } from '@nest-cluster/protocol';
 import { didYouMean } from '../../ports/nearest-name.js';
-import { flagOf } from '../../ports/typed-value.js';
+import { flagOf, choiceOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { TextLogger } from '../text-logger.js';
 
@@ -24,11 +24,23 @@ export function noteUnknown(call: string, options: unknown, known: readonly stri
       logger.warn(`${name} has no effect: it is not an option of ${call}${didYouMean(name, known)}`);
 }
 
-/** The text `'false'` is false. Throws `CLUSTER_OPTIONS_INVALID` for what is neither true nor false. */
+/** The text `'false'` is false. What is neither true nor false is logged once, and counts as JavaScript takes it. */
 export function flagOption(name: string, value: unknown, fallback: boolean): boolean {
   const flag = isUnset(value) ? fallback : flagOf(value);
-  if (flag === undefined) throw invalidOption(name, value, 'true or false');
-  return flag;
+  if (flag === undefined) choiceOption(name, value, ['true', 'false']);
+  return flag ?? Boolean(value);
+}
+
+/** Undefined if it is not set. Another value is logged once and counts as not set, because it never stopped a program. */
+export function choiceOption<const Choice extends string>(
+  name: string,
+  value: unknown,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const choice = choiceOf(value, choices);
+  if (choice === undefined && !isUnset(value) && isNew(name))
+    logger.warn(`check the settings: ${invalidOption(name, value, choices.join(' or ')).message}`);
+  return choice;
 }
 
 /** Configuration gives null or an empty text for a missing value. */

@@ -230,6 +230,11 @@ export interface StoreLimits {
    */
   readonly writesMax: number;
   /**
+   * Memory that the entries may take, in bytes. Beyond it, new writes get `CLUSTER_STORE_FULL`. The smallest value among the nodes
+   * counts. `CLUSTER_STORE_BYTES_MAX`, default: a quarter of the heap limit, or of what the container leaves for the heap.
+   */
+  readonly bytesMax: number;
+  /**
    * Interval at which replicas exchange their version vectors, in milliseconds. A shorter interval repairs
    * lost messages sooner. `CLUSTER_STORE_CLOCK_INTERVAL_MS`, default 500.
    */

@@ -10,6 +10,7 @@ import type { BusSettings, StoreLimits } from './cluster-options.js';
 import { DEFAULTS } from './defaults.js';
 import type { OptionReader } from './option-reader.js';
 import { jsonTextsOf } from '../../ports/typed-value.js';
+import { usableBytes } from '../../planes/index.js';
 
 const VALUE_BYTES_MAX = 16 * 1_048_576;
 
@@ -64,7 +65,7 @@ export function readMembership(reader: OptionReader): MembershipOptions {
 }
 
 export function readStore(reader: OptionReader): StoreLimits {
-  const whole = (name: Exclude<keyof StoreLimits, 'conditional'>, min: number, max: number) =>
+  const whole = (name: Exclude<keyof StoreLimits, 'conditional' | 'bytesMax'>, min: number, max: number) =>
     reader.integer(
       reader.at(`store.${name}`, variableOf('CLUSTER_STORE', name)),
       min,
@@ -76,8 +77,21 @@ export function readStore(reader: OptionReader): StoreLimits {
     writeTimeoutMs: whole('writeTimeoutMs', 10, 3_600_000),
     writesMax: whole('writesMax', 1, 10_000_000),
     clockIntervalMs: whole('clockIntervalMs', 20, 60_000),
+    bytesMax: readBudget(reader),
     conditional: readPrefixes(reader),
   };
+}
+
+/** A quarter, because a merge of two full sides of a partition needs twice the budget, and the application needs memory as well. */
+function readBudget(reader: OptionReader): number {
+  const usable = usableBytes();
+  const setting = reader.at('store.bytesMax', 'CLUSTER_STORE_BYTES_MAX');
+  const bytesMax = reader.integer(setting, 4_096, Number.MAX_SAFE_INTEGER, Math.floor(usable / 4));
+  if (bytesMax > usable)
+    reader.note(
+      `${setting.option} (${setting.variable}) has no effect: this process runs out of memory at ${usable} bytes`,
+    );
+  return bytesMax;
 }
 
 /** `seat:*` is how `keys()` and `subscribe()` write a prefix. */

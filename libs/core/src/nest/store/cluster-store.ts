@@ -23,6 +23,9 @@ import type {
 } from './store-options.js';
 import { ReadableStore } from './readable-store.js';
 import { Updates } from './updates.js';
+import { noteUnknown } from '../options/call-options.js';
+
+const SET_OPTIONS = ['ttl', 'ack', 'lifetime', 'if'];
 
 /**
  * The replicated in-memory store of the cluster. Inject it anywhere. Reads are local and cost no message. A
@@ -32,7 +35,7 @@ import { Updates } from './updates.js';
  */
 @Injectable()
 export class ClusterStore extends ReadableStore {
-  private readonly updates = new Updates(() => this.conditions, this.conditional.valueBytesMax);
+  private readonly updates = new Updates(() => this.conditions, this.budget);
 
   /**
    * Stores a copy of the value. Default `ack`: `quorum`. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few
@@ -42,6 +45,7 @@ export class ClusterStore extends ReadableStore {
    * - `CLUSTER_KEY_INVALID`, `CLUSTER_VALUE_INVALID`, `CLUSTER_VALUE_TOO_LARGE`, `CLUSTER_OPTIONS_INVALID`
    * - `CLUSTER_KEY_TAKEN`: the key has `lifetime: 'node'`
    * - `CLUSTER_NOT_STARTED`, `CLUSTER_STORE_NOT_READY`: this node does not have the store
+   * - `CLUSTER_STORE_FULL`: the store would grow beyond `store.bytesMax`
    * - `CLUSTER_STORE_BUSY`: too many writes wait for acknowledgements
    * - `CLUSTER_MINORITY`: this node sees no quorum, and `minority` is `read-only`
    * - `CLUSTER_OBSERVER`: observers cannot write
@@ -68,6 +72,7 @@ export class ClusterStore extends ReadableStore {
   ): Promise<number | void> {
     // Not `async`, because that has a measurable cost for frequent writes.
     try {
+      noteUnknown('store.set()', options, SET_OPTIONS);
       const { ttl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
       if (hasCondition(options)) {
         if (lifetime !== undefined)
@@ -81,7 +86,7 @@ export class ClusterStore extends ReadableStore {
         return Promise.resolve(this.ephemeralEntries.set(key, value, this.access.running(), options));
       if (this.ephemeralEntries.read(key) !== undefined)
         throw taken(key, 'it belongs to a node; delete it there first');
-      return this.access.running().write(key, value, checkedTtl(ttl), checked(ack));
+      return this.access.running().write(key, this.budget.admit(key, value), checkedTtl(ttl), checked(ack));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -94,6 +99,7 @@ export class ClusterStore extends ReadableStore {
    */
   delete(key: string, options: StoreDeleteOptions = {}): Promise<boolean> {
     return this.turn.run(async () => {
+      noteUnknown('store.delete()', options, ['ack', 'if']);
       const { ack = 'quorum' } = options;
       const provider = this.access.running();
       if (hasCondition(options)) {
@@ -124,11 +130,12 @@ export class ClusterStore extends ReadableStore {
   update<Value>(
     key: string,
     change: (value: Value | undefined) => Value,
-    { ttl }: Pick<StoreSetOptions, 'ttl'> = {},
+    options: Pick<StoreSetOptions, 'ttl'> = {},
   ): Promise<Value> {
     return this.turn.run(async () => {
       this.checkOrdinary(key);
-      const ttlMs = checkedTtl(ttl);
+      noteUnknown('store.update()', options, ['ttl']);
+      const ttlMs = checkedTtl(options.ttl);
       return traced('store update', {}, () => this.updates.execute(key, change, ttlMs));
     });
   }
@@ -139,9 +146,10 @@ export class ClusterStore extends ReadableStore {
   }
 
   /** Deletes all current keys, except entries with `lifetime: 'node'`. Rejects like `delete`. */
-  clear({ ack = 'quorum' }: StoreWriteOptions = {}): Promise<void> {
+  clear(options: StoreWriteOptions = {}): Promise<void> {
     return this.turn.run(async () => {
-      return this.access.running().clear(checked(ack));
+      noteUnknown('store.clear()', options, ['ack']);
+      return this.access.running().clear(checked(options.ack ?? 'quorum'));
     });
   }
 
@@ -196,7 +204,9 @@ export class ClusterStore extends ReadableStore {
   private writeIf(key: string, value: unknown, ttlMs: number, expected: StoreRevision): Promise<number> {
     this.access.running();
     this.checkOrdinary(key);
-    return traced('store set', {}, () => this.conditions.write(key, value, ttlMs, expected));
+    return traced('store set', {}, () =>
+      this.conditions.write(key, this.budget.admit(key, value), ttlMs, expected),
+    );
   }
 
   /** A key has either a conditional entry or another one. */

@@ -3,7 +3,7 @@
  * either such an entry or an ordinary one. Reads without `read()` show this node's copy.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { STORE_DEFAULTS, type Condition, type Register } from '@nest-cluster/protocol';
+import { STORE_DEFAULTS, type Condition, type Register, storedBytes } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import type {
   ApplicationChange,
@@ -25,6 +25,8 @@ const TURN_MS = 1_000;
 @Injectable()
 export class ConditionalEntries implements ConditionalStore {
   private readonly values = new Map<string, StoreValue>();
+  /** Estimated memory of the entries. */
+  bytes = 0;
   /** Receives the changes that readers see. */
   changed: (change: ApplicationChange) => void = () => undefined;
 
@@ -124,6 +126,7 @@ export class ConditionalEntries implements ConditionalStore {
 
   private follow(key: string, register: Register | undefined): void {
     const node = this.decisions.leaderName;
+    this.bytes += bytesOf(key, register?.value) - bytesOf(key, this.values.get(key)?.text);
     if (register === undefined) {
       this.values.delete(key);
       this.changed({ type: 'deleted', key, node, local: false, expired: false });
@@ -133,6 +136,11 @@ export class ConditionalEntries implements ConditionalStore {
       this.changed({ type: 'written', key, value, node, local: false });
     }
   }
+}
+
+/** An entry is in two tables, which share only its value. */
+function bytesOf(key: string, text: string | undefined): number {
+  return text === undefined ? 0 : storedBytes(key, text.length) + storedBytes('', 0);
 }
 
 function conditionOf(expected: StoreRevision | undefined): Condition {

@@ -6,6 +6,7 @@ import { bySeniority, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protoco
 import { checkKey, type EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
 import type { ApplicationChange, ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
 import type { StoreSetOptions } from './store-options.js';
+import { choiceOf } from '../../ports/typed-value.js';
 
 export class EphemeralStoreEntries {
   /**
@@ -45,7 +46,7 @@ export class EphemeralStoreEntries {
     provider: StoreProvider,
     { ttl, ack, lifetime }: StoreSetOptions = {},
   ): void {
-    if (lifetime !== 'node' || ttl !== undefined || ack !== undefined)
+    if (choiceOf(lifetime, ['node']) === undefined || ttl !== undefined || ack !== undefined)
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',
         "lifetime must be 'node' or left out, and does not allow ttl or ack",

@@ -2,6 +2,7 @@
  * Reading the replicated store: local, without a message (S1).
  */
 import { Inject, Injectable } from '@nestjs/common';
+import { ModuleRef } from '@nestjs/core';
 import type { ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
 import { EphemeralEntries } from '../../planes/index.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -16,6 +17,12 @@ import { statusOf, type ClusterStoreStatus } from './store-status.js';
 import { StoreWithConditions } from './store-with-conditions.js';
 import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
 import { notReady } from './store-wait.js';
+import { KeyIndexes } from './key-indexes.js';
+import { StoreBudget } from './store-budget.js';
+import { flagOption, noteUnknown } from '../options/call-options.js';
+import { numberOf } from '../../ports/typed-value.js';
+
+const READ_OPTIONS = ['wait'];
 
 /** The methods of `ClusterStore` that read. */
 @Injectable()
@@ -25,6 +32,8 @@ export abstract class ReadableStore {
 
   /** @internal */
   readonly ephemeralEntries: EphemeralStoreEntries;
+  /** @internal */
+  readonly indexes: KeyIndexes;
 
   constructor(
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
@@ -32,10 +41,19 @@ export abstract class ReadableStore {
     /** @internal */
     @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
     /** @internal */
+    @Inject(StoreBudget) readonly budget: StoreBudget,
+    /** @internal For adapters that are given only the store. */
+    @Inject(ModuleRef) readonly providers: ModuleRef,
+    /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
     this.access = new StoreAccess(runtime);
+    this.indexes = new KeyIndexes(
+      () => this.all(),
+      (key) => this.access.provider && this.lookup(this.access.provider, key),
+      runtime,
+    );
     this.ephemeralEntries = new EphemeralStoreEntries(entries);
   }
 
@@ -49,7 +67,7 @@ export abstract class ReadableStore {
    * milliseconds, and with `CLUSTER_STOPPED` when the application closes first. Default: no limit.
    */
   whenReady(timeoutMs?: number): Promise<void> {
-    return this.turn.spend(this.access.whenReady(timeoutMs));
+    return this.turn.spend(this.access.whenReady(numberOf(timeoutMs, 'milliseconds') ?? timeoutMs));
   }
 
   /**
@@ -57,6 +75,7 @@ export abstract class ReadableStore {
    * `CLUSTER_STORE_NOT_READY` before this node has the store, unless `wait` allows more time.
    */
   get<Value = unknown>(key: string, options?: StoreReadOptions): Promise<Value | undefined> {
+    noteUnknown('store.get()', options, READ_OPTIONS);
     const { provider } = this.access;
     if (provider === undefined || !provider.isReady)
       return this.turn.spend(this.getLater(key, options?.wait ?? false));
@@ -129,13 +148,18 @@ export abstract class ReadableStore {
 
   /** Current state of this node's store. */
   get status(): ClusterStoreStatus {
-    return statusOf(this.access.provider, this.subscriptions.size);
+    const { bytes, bytesMax } = this.budget;
+    return { ...statusOf(this.access.provider, this.subscriptions.size), bytes, bytesMax };
   }
 
   /** @internal */
   attach(provider: StoreProvider | undefined): void {
     const decidesAll = provider === undefined || provider.conditions !== undefined;
-    this.access.attach(decidesAll ? provider : new StoreWithConditions(provider, this.conditional));
+    this.access.attach(
+      decidesAll ? provider : new StoreWithConditions(provider, this.conditional, this.runtime),
+    );
+    this.budget.attach(this.access.provider);
+    this.indexes.end();
   }
 
   /** @internal Settles all calls that wait for the store. */
@@ -157,7 +181,8 @@ export abstract class ReadableStore {
     return this.lookup(provider, key)?.copy() as Value | undefined;
   }
 
-  private async getLater<Value>(key: string, wait: number | boolean): Promise<Value | undefined> {
+  private async getLater<Value>(key: string, given: number | boolean): Promise<Value | undefined> {
+    const wait = numberOf(given, 'milliseconds') ?? flagOption('wait', given, false);
     if (wait === false) throw notReady();
     await this.whenReady(wait === true ? undefined : wait);
     return this.get<Value>(key);
@@ -167,8 +192,8 @@ export abstract class ReadableStore {
     return this.ephemeralEntries.read(key) ?? provider.read(key);
   }
 
-  private *all(): IterableIterator<readonly [string, ApplicationValue]> {
-    yield* this.ephemeralEntries.withOrdinary(this.access.readable());
+  private all(): IterableIterator<readonly [string, ApplicationValue]> {
+    return this.ephemeralEntries.withOrdinary(this.access.readable());
   }
 }
 

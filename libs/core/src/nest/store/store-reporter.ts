@@ -55,12 +55,21 @@ export class StoreReporter implements StoreProviderListener {
     return this.connectedTo.has(incarnation);
   }
 
+  busy(): void {
+    this.store.budget.limits.refused('writes');
+  }
+
   get isObserved(): boolean {
+    return this.store.indexes.size > 0 || this.hasListeners;
+  }
+
+  private get hasListeners(): boolean {
     const { events, subscriptions } = this;
     return subscriptions.size > 0 || events.hasListener('storeWritten') || events.hasListener('storeDeleted');
   }
 
   changed(change: ApplicationChange): void {
+    this.store.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
     const { events, subscriptions } = this;
     const hasListener = events.hasListener(change.type === 'written' ? 'storeWritten' : 'storeDeleted');
     if (!hasListener && subscriptions.size === 0) return;
@@ -80,7 +89,7 @@ export class StoreReporter implements StoreProviderListener {
   /** Decorated handlers get no event for this, so it is also logged. */
   missed(count: number): void {
     this.subscriptions.missed(count);
-    if (!this.isObserved || this.runtime.mono() < this.missedLoggedAt + MISSED_LOG_MS) return;
+    if (!this.hasListeners || this.runtime.mono() < this.missedLoggedAt + MISSED_LOG_MS) return;
     this.missedLoggedAt = this.runtime.mono();
     this.logger.warn(
       `listeners of the store missed intermediate values (about ${count}), because this node was new, disconnected or too slow; they got the latest ones`,
@@ -89,6 +98,7 @@ export class StoreReporter implements StoreProviderListener {
 
   ready(readiness: StoreReadiness): void {
     const { store, events, warnings } = this;
+    store.indexes.end();
     if (readiness !== 'stopped') {
       const isComplete = readiness === 'complete';
       if (isComplete) this.logger.log(`the store is ready: ${count(store.size, 'key')}`);
@@ -105,6 +115,7 @@ export class StoreReporter implements StoreProviderListener {
   }
 
   replaced(): void {
+    this.store.indexes.end();
     this.logger.log('the store of this node was replaced by that of the kept side');
   }
 

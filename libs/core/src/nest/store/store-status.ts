@@ -8,6 +8,10 @@ export interface ClusterStoreStatus {
   readonly ready: boolean;
   /** Number of readable keys. */
   readonly size: number;
+  /** Estimated memory of the entries on this node. */
+  readonly bytes: number;
+  /** The smallest `store.bytesMax` among the nodes. */
+  readonly bytesMax: number;
   /**
    * Number of connected replicas, and of those that held everything this one holds when they last compared. They
    * compare every 2.5 s, or 500 ms during writes, so `inSync` is often lower for a moment after a write.
@@ -33,7 +37,10 @@ export interface ClusterStoreStatus {
 }
 
 /** `provider`: undefined before the start and after the end. */
-export function statusOf(provider: StoreProvider | undefined, subscriptions: number): ClusterStoreStatus {
+export function statusOf(
+  provider: StoreProvider | undefined,
+  subscriptions: number,
+): Omit<ClusterStoreStatus, 'bytes' | 'bytesMax'> {
   if (provider === undefined) return { ...NOTHING, subscriptions };
   const { ready, size, replicas, conflicts, resolverFailures, recovery } = provider.status();
   const { guarantee = null, limits = [] } = provider;

@@ -5,11 +5,16 @@
 import type { AckLevel, Choice, PartitionDiff, RecoveryMode, StoreStatus } from '@nest-cluster/protocol';
 import type { ApplicationValue, StoreCounters, StoreProvider } from '../../ports/store-provider.js';
 import type { ConditionalEntries } from './conditional-entries.js';
+import type { Runtime } from '../../ports/runtime.js';
+import { inBatches } from '../../ports/in-turns.js';
+
+const CLEARED_AT_ONCE = 512;
 
 export class StoreWithConditions implements StoreProvider {
   constructor(
     private readonly store: StoreProvider,
     private readonly conditional: ConditionalEntries,
+    private readonly runtime: Runtime,
   ) {}
 
   get name(): string {
@@ -22,6 +27,10 @@ export class StoreWithConditions implements StoreProvider {
 
   get isLagging(): boolean {
     return this.store.isLagging;
+  }
+
+  get bytes(): number {
+    return (this.store.bytes ?? 0) + this.conditional.bytes;
   }
 
   get size(): number {
@@ -44,12 +53,17 @@ export class StoreWithConditions implements StoreProvider {
 
   delete(key: string, ack: AckLevel): Promise<boolean> {
     if (!this.conditional.owns(key)) return this.store.delete(key, ack);
-    return this.conditional.delete(key);
+    if (this.store.read(key) === undefined) return this.conditional.delete(key);
+    // It was written before its prefix became conditional.
+    return Promise.all([this.store.delete(key, ack), this.conditional.delete(key)]).then(() => true);
   }
 
   async clear(ack: AckLevel): Promise<void> {
     const keys = [...this.conditional.entries()].map(([key]) => key);
-    await Promise.all([this.store.clear(ack), ...keys.map((key) => this.conditional.delete(key))]);
+    await Promise.all([
+      this.store.clear(ack),
+      inBatches(keys, CLEARED_AT_ONCE, this.runtime, (key) => this.conditional.delete(key)),
+    ]);
   }
 
   status(): StoreStatus {

@@ -4,10 +4,11 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { ClusterError, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import type { StoreValue } from '../../planes/index.js';
 import type { ConditionalStore } from '../../ports/store-provider.js';
 import { synchronous } from '../../ports/unknown-value.js';
 import { isConditionFailure } from './conditional-store.js';
+import type { StoreBudget } from './store-budget.js';
 
 /** Maximum number of attempts of a write. */
 const ATTEMPTS_MAX = 100;
@@ -36,8 +37,7 @@ export class Updates {
 
   constructor(
     private readonly store: () => ConditionalStore,
-    /** Maximum size of an encoded value. */
-    private readonly bytesMax: number,
+    private readonly budget: StoreBudget,
   ) {}
 
   /** Replaces a value by the result of the function. Resolves with the new value. `ttlMs`: 0 for none. */
@@ -46,8 +46,10 @@ export class Updates {
     change: (value: Value | undefined) => Value,
     ttlMs: number,
   ): Promise<Value> {
-    if (this.pending >= REGISTER_DEFAULTS.callsMax)
+    if (this.pending >= REGISTER_DEFAULTS.callsMax) {
+      this.budget.limits.refused('registers');
       throw new ClusterError('CLUSTER_BUSY', 'too many updates wait; nothing was written');
+    }
     this.pending++;
     try {
       return await new Promise<Value>((resolve, reject) => {
@@ -82,7 +84,7 @@ export class Updates {
       for (let attempt = 1; ; attempt++) {
         endTurn ??= await store.takeTurn?.(key, attempt > ATTEMPTS_WITHOUT_TURN);
         const { value, revision } = await store.current(key);
-        const { last, ttlMs, settles } = this.apply(batch, value);
+        const { last, ttlMs, settles } = this.apply(key, batch, value);
         if (last === undefined) return settles;
         try {
           await store.write(key, last, ttlMs, revision);
@@ -97,7 +99,7 @@ export class Updates {
   }
 
   /** Calls the functions one after the other. One that fails changes nothing. `last`: undefined if all failed. */
-  private apply(batch: readonly Update[], value: unknown): Applied {
+  private apply(key: string, batch: readonly Update[], value: unknown): Applied {
     let last: StoreValue | undefined;
     let ttlMs = 0;
     const settles = batch.map((update) => {
@@ -107,7 +109,7 @@ export class Updates {
           update.change(last === undefined ? value : last.copy()),
           'the function of update()',
         );
-        last = StoreValue.of(next, this.bytesMax);
+        last = this.budget.admit(key, next);
         ttlMs = update.ttlMs;
         return () => resolve(next);
       } catch (error) {

@@ -26,6 +26,8 @@ export interface TopicHandler {
 
 /** Events of the bus besides messages. */
 export interface BusListener {
+  /** A message or a request was refused, because too many wait. */
+  readonly busy?: () => void;
   /** Messages of this sender were lost, because this node did not read or a handler was too slow. */
   readonly missed: (topic: string, from: NodeInfo, count: number) => void;
   /** This node does not read, so messages to it are dropped. */

@@ -24,6 +24,7 @@ export interface LinkedMachineConfig<Message> {
 }
 
 export class LinkedMachine<Message, Input, News extends { readonly type: string }> {
+  private readonly channel: MachineChannel<Message>;
   private readonly driver: MachineDriver<Input | LinkInput<Message>, Send<Message> | News>;
 
   constructor(
@@ -31,9 +32,16 @@ export class LinkedMachine<Message, Input, News extends { readonly type: string 
     { links, channel: name, codec, runtime, backpressure }: LinkedMachineConfig<Message>,
     owner: MachineDriverOwner<News>,
   ) {
-    const channel = new MachineChannel(links, name, codec, (input) => this.driver.feed(input), backpressure);
+    this.channel = new MachineChannel(
+      links,
+      name,
+      codec,
+      (input) => this.driver.feed(input),
+      runtime,
+      backpressure,
+    );
     const carryOut = (effect: Send<Message> | News): void => {
-      if (isSend(effect)) channel.send(effect.to, effect.message);
+      if (isSend(effect)) this.channel.send(effect.to, effect.message);
       else owner.carryOut(effect);
     };
     this.driver = new MachineDriver(machine, { carryOut, failed: (error) => owner.failed(error) }, runtime);
@@ -47,6 +55,7 @@ export class LinkedMachine<Message, Input, News extends { readonly type: string 
   /** Stops the machine. */
   end(): void {
     this.driver.end();
+    this.channel.end();
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type StoreOptions,
 } from '@nest-cluster/protocol';
 import type { Durations } from '../../ports/durations.js';
-import { checkKey, encodeValue } from '../../wire/index.js';
+import { checkKey, StoreValue } from '../../wire/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { PendingWrites } from './pending-writes.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
@@ -32,7 +32,7 @@ export class ReplicaRequests {
 
   write(replica: ReplicaDriver, key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
-    const text = encodeValue(value, this.options.valueBytesMax);
+    const { text } = StoreValue.of(value, this.options.valueBytesMax);
     this.writes++;
     const done = this.ask(replica, (id) => ({ type: 'write', id, key, value: text, ttlMs, ack }));
     return paced(done, ack, replica);

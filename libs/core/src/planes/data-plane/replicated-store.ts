@@ -59,6 +59,10 @@ export class ReplicatedStore implements StoreProvider {
     return this.ready && !this.isNameTaken;
   }
 
+  get bytes(): number {
+    return this.current?.machine.bytes ?? 0;
+  }
+
   get size(): number {
     return this.current?.machine.size ?? 0;
   }
@@ -91,6 +95,7 @@ export class ReplicatedStore implements StoreProvider {
       case 'acked':
       case 'failed':
       case 'diff':
+        if (effect.type === 'failed' && effect.code === 'CLUSTER_STORE_BUSY') listener?.busy?.();
         return this.requests.answered(effect);
       case 'ready':
         this.ready = true;

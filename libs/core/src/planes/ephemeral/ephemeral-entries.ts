@@ -21,7 +21,7 @@ const TOO_LARGE =
   "this is the limit for members of groups and for entries with lifetime 'node'; put large data in an " +
   'ordinary entry of the store, and only its key here';
 
-export type SpaceName = 'glob' | 'group' | 'store' | 'topic';
+export type SpaceName = 'glob' | 'group' | 'limits' | 'store' | 'topic';
 
 /** An entry of this node or of another live one. */
 export interface SeenEntry {
@@ -49,6 +49,8 @@ export interface EphemeralSpace {
 }
 
 export class EphemeralEntries {
+  /** Called when an entry does not fit. */
+  full: () => void = () => undefined;
   private readonly own = new Map<string, StoreValue>();
   private ownBytes = 0;
   private readonly listeners = new Map<string, SpaceListener>();
@@ -102,11 +104,13 @@ export class EphemeralEntries {
   private write(key: string, given: unknown): void {
     const value = StoreValue.of(given, EPHEMERAL_VALUE_BYTES_MAX, TOO_LARGE);
     const bytes = this.ownBytes - this.bytesOf(key) + sizeOf(key, value);
-    if (bytes > EPHEMERAL_DEFAULTS.bytesMax)
+    if (bytes > EPHEMERAL_DEFAULTS.bytesMax) {
+      this.full();
       throw new ClusterError(
         'CLUSTER_ENTRIES_FULL',
         `this node has ${this.own.size} ephemeral entries, and no more fit; delete some, or use smaller values`,
       );
+    }
     this.ownBytes = bytes;
     this.own.set(key, value);
     this.life?.driver.feed({ type: 'write', key, value });

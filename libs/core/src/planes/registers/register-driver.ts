@@ -18,7 +18,11 @@ export type DrivenRegisters = Driven<RegisterInput, RegisterEffect>;
 /** Effects of the registers except messages. */
 export type RegisterNews = Exclude<RegisterEffect, { readonly type: 'send' }>;
 
-const CODEC = { encode: encodeRegisters, decode: decodeRegisters };
+const CODEC = {
+  encode: encodeRegisters,
+  decode: decodeRegisters,
+  isPart: (message: RegisterMessage): boolean => message.type === 'state' && !message.isLast,
+};
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews> {
   /** `links` must not be started yet. */

@@ -5,6 +5,7 @@
 import type { EphemeralValue, ReadValue } from '@nest-cluster/protocol';
 import { decodeValue } from './value-decoder.js';
 import { encodeValue } from './value-encoder.js';
+import { hasRoomForCopy } from '../memory.js';
 
 const UNREAD = Symbol('unread');
 /** Decoded once. A value that is read again is likely to be read often, so the second read caches it. */
@@ -36,7 +37,7 @@ export class StoreValue implements EphemeralValue, ReadValue {
 
   /** A copy that belongs to the caller. */
   copy(): unknown {
-    if (this.frozen === UNREAD) {
+    if (this.frozen === UNREAD || (this.frozen === READ_ONCE && !hasRoomForCopy(0))) {
       this.frozen = READ_ONCE;
       return decodeValue(this.text, false).value;
     }
@@ -50,7 +51,7 @@ export class StoreValue implements EphemeralValue, ReadValue {
     const { frozen } = this;
     if (frozen !== UNREAD && frozen !== READ_ONCE) return frozen;
     const { value, isPlain } = decodeValue(this.text, true);
-    if (isPlain) this.frozen = value;
+    if (isPlain && hasRoomForCopy(this.text.length)) this.frozen = value;
     return value;
   }
 }

@@ -1,0 +1,125 @@
+/**
+ * Evicts the cold entries among the keys with one prefix. Each node that uses the cache knows all entries and their order of use. The
+ * node that writes also deletes. Reads are local, so a node reports the keys that are hot on it to the others.
+ */
+import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
+import { nextTurn, runtimeOf, storedBytes, type KeyIndex } from '@nest-cluster/core/internal';
+import { Recency } from './recency.js';
+
+/** No cache takes the store beyond this part of its budget. That is below the store's warning. */
+const STORE_SHARE = 0.75;
+const EVICTED_AT_ONCE = 256;
+const TOPIC = 'nest-cluster:cache';
+/** Maximum number of keys in one report. */
+const REPORTED_MAX = 256;
+
+export interface CacheLimits {
+  readonly bytesMax: number;
+  readonly entriesMax: number;
+}
+
+/** Applications may create any number of adapters for the same keys. */
+const running = new WeakMap<ClusterStore, Map<string, Eviction>>();
+
+export class Eviction implements KeyIndex {
+  private readonly recency = new Recency();
+  /** Evicted entries that the store still counts, because another system has to delete them first. */
+  private readonly leaving = new Recency();
+  private readonly bus: ClusterBus;
+  private readonly stopHandling: () => void;
+  /** Undefined once all keys are known. */
+  private loading: Promise<void> | undefined;
+  private hasEnded = false;
+  private hot: string[] = [];
+
+  /** Throws `CLUSTER_STORE_NOT_READY`. */
+  static of(store: ClusterStore, prefix: string): Eviction {
+    const known = running.get(store)?.get(prefix);
+    if (known !== undefined) return known;
+    const eviction = new Eviction(store, prefix);
+    running.set(store, (running.get(store) ?? new Map<string, Eviction>()).set(prefix, eviction));
+    return eviction;
+  }
+
+  private constructor(
+    private readonly store: ClusterStore,
+    private readonly prefix: string,
+  ) {
+    this.loading = store.indexes.add(this).then(() => (this.loading = undefined));
+    this.bus = store.providers.get(ClusterBus);
+    this.stopHandling = this.bus.handle(TOPIC, ({ body }) => {
+      if (Array.isArray(body)) for (const key of body) this.recency.use(String(key));
+    });
+  }
+
+  set(key: string, valueBytes: number): void {
+    if (key.startsWith(this.prefix)) this.recency.set(key, storedBytes(key, valueBytes));
+  }
+
+  delete(key: string): void {
+    this.recency.delete(key);
+    this.leaving.delete(key);
+  }
+
+  ended(): void {
+    this.hasEnded = true;
+    this.stopHandling();
+    running.get(this.store)?.delete(this.prefix);
+  }
+
+  used(key: string): void {
+    if (!this.recency.use(key)) return;
+    const count = this.hot.push(key);
+    if (count === 1) runtimeOf(this.store).soon(() => this.report());
+    else if (count === REPORTED_MAX) this.report();
+  }
+
+  /** The bytes that these entries may take now. */
+  room({ bytesMax }: CacheLimits): number {
+    const { budget } = this.store;
+    const others = this.loading === undefined ? budget.bytes - this.recency.bytes - this.leaving.bytes : 0;
+    return Math.max(0, Math.floor(Math.min(bytesMax, STORE_SHARE * budget.bytesMax - others)));
+  }
+
+  /** Deletes cold entries until the rest is within the limits. */
+  async trim(limits: CacheLimits): Promise<void> {
+    const { recency } = this;
+    // A burst of writes must not outrun the index, so what is known is trimmed at once.
+    for (;;) {
+      const { loading } = this;
+      const room = this.room(limits);
+      const deletes: Promise<void>[] = [];
+      while (!this.hasEnded && recency.coldest !== undefined && deletes.length < EVICTED_AT_ONCE) {
+        if (recency.bytes <= room && recency.size <= limits.entriesMax) break;
+        deletes.push(this.evict(recency.coldest.key, recency.coldest.bytes));
+      }
+      if (deletes.length > 0) await Promise.all(deletes);
+      if (loading === undefined && deletes.length < EVICTED_AT_ONCE) return;
+      await (loading ?? nextTurn(runtimeOf(this.store)));
+    }
+  }
+
+  private async evict(key: string, bytes: number): Promise<void> {
+    const { store, recency, leaving } = this;
+    recency.delete(key);
+    leaving.set(key, bytes);
+    try {
+      await store.delete(key, { ack: 'local' });
+    } catch (error) {
+      if (store.ready && store.has(key)) recency.set(key, bytes);
+      throw error;
+    } finally {
+      leaving.delete(key);
+    }
+  }
+
+  private report(): void {
+    const { hot } = this;
+    this.hot = [];
+    try {
+      if (hot.length > 0) this.bus.publish(TOPIC, hot, { self: false });
+    } catch {
+      // This node has left, or its messages are limited to a smaller size. At worst, a hot entry is loaded again.
+    }
+  }
+}

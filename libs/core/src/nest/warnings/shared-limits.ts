@@ -1,0 +1,111 @@
+/**
+ * What the nodes know of each other's limits: the memory budget of each store, and which limits refuse work. Each node announces both
+ * in one ephemeral entry. Its size is fixed, so it can still change when the ephemeral entries are full. Nodes of version 0.1 ignore it.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { isObserver, type Incarnation } from '@nest-cluster/protocol';
+import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
+import type { Runtime } from '../../ports/runtime.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { ClusterWarnings } from './warnings.js';
+
+/** The order is that of the flags in the entry. */
+const LIMITS = ['store', 'registers', 'writes', 'ephemeral', 'messages'] as const;
+export type Limit = (typeof LIMITS)[number];
+
+const REFUSED: Readonly<Record<Exclude<Limit, 'store'>, string>> = {
+  registers: 'conditional entries, exact rate limits or locks: there are too many, or too many calls wait',
+  writes: 'writes: too many wait for their acknowledgements (store.writesMax)',
+  ephemeral: "members of groups and entries with lifetime 'node': no more fit",
+  messages: 'messages or requests: too many wait for a slow node or handler',
+};
+
+/** Time after its last refusal for which a limit counts as reached, in milliseconds. */
+const REACHED_MS = 30_000;
+
+/** The memory budget of a node's store. */
+export interface NodeBudget {
+  /** Name of the node. */
+  readonly node: string;
+  /** Its `store.bytesMax`. */
+  readonly bytesMax: number;
+}
+
+@Injectable()
+export class SharedLimits {
+  /** Among the live members, because each of them holds the whole store. */
+  smallest: NodeBudget;
+  private readonly own: NodeBudget;
+  private readonly nodes = new Map<Incarnation, NodeBudget & { readonly flags: string }>();
+  /** The limits that this node has reached, each with a function that says whether this still holds. */
+  private readonly reached = new Map<Limit, () => boolean>();
+  private readonly space: EphemeralSpace;
+
+  constructor(
+    @Inject(RESOLVED_OPTIONS) { store }: ResolvedOptions,
+    @Inject(EphemeralEntries) entries: EphemeralEntries,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    this.smallest = this.own = { node: 'this node', bytesMax: store.bytesMax };
+    this.space = entries.space('limits', {
+      written: (entry) => this.learn(entry),
+      deleted: ({ node }) => {
+        this.nodes.delete(node.incarnation);
+        this.compare();
+      },
+    });
+    entries.full = () => this.refused('ephemeral');
+    this.announce();
+  }
+
+  /** This node has refused work. `holds` can end the report early. */
+  refused(limit: Limit, holds: () => boolean = () => true): void {
+    const isNew = !this.reached.has(limit);
+    const until = this.runtime.mono() + REACHED_MS;
+    this.reached.set(limit, () => this.runtime.mono() < until && holds());
+    if (isNew) this.announce();
+  }
+
+  /** Names of the nodes that have reached this limit. */
+  nodesAt(limit: Limit): readonly string[] {
+    const at = LIMITS.indexOf(limit);
+    return [...this.nodes.values()].filter(({ flags }) => flags[at] === '1').map(({ node }) => node);
+  }
+
+  /** Ends the reports that no longer hold. */
+  review(): void {
+    const { size } = this.reached;
+    for (const [limit, holds] of this.reached) if (!holds()) this.reached.delete(limit);
+    if (this.reached.size < size) this.announce();
+  }
+
+  private announce(): void {
+    this.space.write('', [
+      this.own.bytesMax,
+      LIMITS.map((limit) => Number(this.reached.has(limit))).join(''),
+    ]);
+  }
+
+  private learn({ node, value }: SeenEntry): void {
+    const content = value.peek();
+    const [bytesMax, flags]: readonly unknown[] = Array.isArray(content) ? content : [];
+    // A small tool must not stop the writes of the cluster (N8).
+    if (typeof bytesMax !== 'number' || typeof flags !== 'string' || isObserver(node)) return;
+    this.nodes.set(node.incarnation, { node: node.name, bytesMax, flags });
+    this.compare();
+    for (const [at, limit] of LIMITS.entries())
+      if (limit !== 'store' && flags[at] === '1')
+        this.warnings.raise('CLUSTER_LIMIT_REACHED', `${node.name} refuses ${REFUSED[limit]}`, {
+          about: limit,
+          holds: () => this.nodesAt(limit).length > 0,
+        });
+  }
+
+  private compare(): void {
+    this.smallest = this.own;
+    for (const budget of this.nodes.values())
+      if (budget.bytesMax < this.smallest.bytesMax) this.smallest = budget;
+  }
+}
