@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchEngines } from './engines/main.mjs';
+import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
 import { benchStore } from './store/main.mjs';
 
@@ -12,6 +13,7 @@ const BENCHES = {
   store: benchStore,
   messages: benchMessages,
   coordination: benchCoordination,
+  limits: benchLimits,
   engines: benchEngines,
 };
 

@@ -76,10 +76,10 @@ export class Processes {
   }
 
   /** Nodes of one instance form a cluster. Resolves once the process has reported that it is ready. */
-  async start(file, env = {}) {
+  async start(file, env = {}, heapMb = 4_096) {
     const child = fork(file, [], {
       env: { ...this.#env, ...env },
-      execArgv: ['--expose-gc', '--max-old-space-size=4096'],
+      execArgv: ['--expose-gc', `--max-old-space-size=${heapMb}`],
     });
     const waiting = new Map();
     const node = {

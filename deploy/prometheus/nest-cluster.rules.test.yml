@@ -178,6 +178,23 @@ tests:
               description: >-
                 It has not copied the store from another node for two minutes. Look at its log and its links.
 
+  - name: a store that fills up
+    interval: 1m
+    input_series:
+      - series: 'cluster_store_bytes{job="app", instance="a"}'
+        values: '75x3 85x5'
+      - series: 'cluster_store_budget_bytes{job="app", instance="a"}'
+        values: '100x9'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: ClusterStoreNearlyFull, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: ClusterStoreNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: app }
+            exp_annotations:
+              summary: the store of app is nearly full
+              description: New writes are refused when it reaches its budget. Delete entries, or give the nodes more memory.
+
   - name: a lost lock
     interval: 15s
     input_series:

@@ -3,7 +3,7 @@ import { Logger } from '@nestjs/common';
 import { CACHE_MANAGER, CacheModule, type Cache } from '@nestjs/cache-manager';
 import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterStore } from '@nest-cluster/core';
-import { ClusterTestingModule, eventually, type TestNode } from '@nest-cluster/testing';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { Keyv } from 'keyv';
 
 const ENTRIES_MAX = 50;
@@ -14,10 +14,11 @@ describe('ClusterKeyv', () => {
   const cacheOf = (name: string): Cache => cluster.node(name).get<Cache>(CACHE_MANAGER);
   const storeOf = (name: string): ClusterStore => cluster.node(name).store;
   const everywhere = (what: string, holds: (node: TestNode) => boolean) =>
-    eventually(what, () => cluster.nodes.every(holds));
+    cluster.eventually(what, () => cluster.nodes.every(holds));
 
   beforeAll(async () => {
     cluster = await ClusterTestingModule.start({
+      time: 'virtual',
       nodes: ['a', 'b', 'c'],
       options: { store: { maxValueBytes: 10_000 } },
       module: (node) => ({
@@ -37,7 +38,7 @@ describe('ClusterKeyv', () => {
 
   beforeEach(() => (warnings = jest.spyOn(Logger.prototype, 'warn').mockImplementation()));
   afterEach(async () => {
-    await storeOf('a').clear({ ack: 'all' });
+    await cluster.finish(storeOf('a').clear({ ack: 'all' }));
     warnings.mockRestore();
   });
   afterAll(() => cluster.close());
@@ -52,11 +53,11 @@ describe('ClusterKeyv', () => {
   });
 
   it('deletes a value on all nodes after its ttl, in milliseconds', async () => {
-    const start = Date.now();
     await cacheOf('a').set('short', 1, 300);
-    await everywhere('all have it', ({ store }) => store.has('cache:short'));
-    await everywhere('it has expired', ({ store }) => store.size === 0);
-    expect(Date.now() - start).toBeGreaterThanOrEqual(300);
+    await cluster.advance(250);
+    expect(cluster.nodes.map(({ store }) => store.size)).toEqual([1, 1, 1]);
+    await cluster.advance(100);
+    expect(cluster.nodes.map(({ store }) => store.size)).toEqual([0, 0, 0]);
   });
 
   it('clears the cache, and keeps the other entries of the application', async () => {
@@ -105,26 +106,23 @@ describe('ClusterKeyv', () => {
     }
   });
 
-  it('does not cache new keys while the store is full, and warns once', async () => {
+  it('evicts the oldest keys when it is full', async () => {
     for (let key = 0; key <= ENTRIES_MAX + 1; key++) await cacheOf('a').set(`key:${key}`, key);
-    await cacheOf('a').set('key:0', 'changed');
-    expect(await cacheOf('a').get('key:0')).toBe('changed');
+    expect(await cacheOf('a').mget(['key:1', 'key:2', 'key:51'])).toEqual([undefined, 2, 51]);
     expect(storeOf('a').size).toBe(ENTRIES_MAX);
-    expect(warnings.mock.calls).toEqual([
-      ['key:50 was not cached: the store has 50 entries. Set a ttl, or raise entriesMax'],
-    ]);
+    expect(warnings.mock.calls).toEqual([]);
   });
 
   it('misses while the node does not have the store, and the application goes on', async () => {
     await cacheOf('a').set('key', 1);
-    await cluster.node('a').cluster.leave();
+    await cluster.finish(cluster.node('a').cluster.leave());
     expect(await cacheOf('a').get('key')).toBeUndefined();
     await cacheOf('a').set('key', 2);
     await cacheOf('a').del('key');
     await cacheOf('a').clear();
     const own = warnings.mock.calls.flat().filter((text) => /\bcached?\b/u.test(String(text)));
     expect(own).toEqual([expect.stringMatching(/^key was not cached: the store is not running/u)]);
-    await cluster.node('a').cluster.rejoin();
+    await cluster.finish(cluster.node('a').cluster.rejoin());
     await everywhere('all have the store', ({ store }) => store.ready);
     expect(await cacheOf('a').get('key')).toBe(1);
   });

@@ -22,6 +22,8 @@ const METRICS = [
   'cluster_store_best_effort',
   'cluster_store_ready',
   'cluster_store_size',
+  'cluster_store_bytes',
+  'cluster_store_budget_bytes',
   'cluster_store_subscriptions',
   'cluster_store_partitions_total',
   'cluster_store_connections_total',

@@ -2,7 +2,6 @@
  * A store for Keyv on the store of the cluster. It follows the interface of Keyv 5, which Keyv 6 accepts as well. It does not import
  * Keyv's types, because they differ between these versions.
  */
-import { Logger } from '@nestjs/common';
 import { ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
 import {
   messageOf,
@@ -16,6 +15,7 @@ import {
   numberOf,
   storedBytes,
   StoreValue,
+  TextLogger,
 } from '@nest-cluster/core/internal';
 import { Eviction, type CacheLimits } from './eviction.js';
 
@@ -46,7 +46,7 @@ export class ClusterKeyv {
   /** Keyv 5 offers `iterator()` only for dialects that it knows, so this names one of them. */
   readonly opts: Record<string, unknown> = { dialect: 'redis', url: '' };
 
-  private readonly logger = new Logger('ClusterKeyv');
+  private readonly logger = new TextLogger('ClusterKeyv');
   private readonly warnedAt = new Map<string, number>();
   private readonly prefix: string;
   private readonly writing: StoreWriteOptions;

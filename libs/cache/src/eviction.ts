@@ -29,6 +29,8 @@ export class Eviction implements KeyIndex {
   private readonly stopHandling: () => void;
   /** Undefined once all keys are known. */
   private loading: Promise<void> | undefined;
+  /** Bytes of the other entries that the first walk has seen so far. */
+  private othersSeen = 0;
   private hasEnded = false;
   private hot: string[] = [];
 
@@ -54,6 +56,7 @@ export class Eviction implements KeyIndex {
 
   set(key: string, valueBytes: number): void {
     if (key.startsWith(this.prefix)) this.recency.set(key, storedBytes(key, valueBytes));
+    else this.othersSeen += storedBytes(key, valueBytes);
   }
 
   delete(key: string): void {
@@ -77,7 +80,8 @@ export class Eviction implements KeyIndex {
   /** The bytes that these entries may take now. */
   room({ bytesMax }: CacheLimits): number {
     const { budget } = this.store;
-    const others = this.loading === undefined ? budget.bytes - this.recency.bytes - this.leaving.bytes : 0;
+    const rest = budget.bytes - this.recency.bytes - this.leaving.bytes;
+    const others = this.loading === undefined ? rest : Math.min(rest, this.othersSeen);
     return Math.max(0, Math.floor(Math.min(bytesMax, STORE_SHARE * budget.bytesMax - others)));
   }
 

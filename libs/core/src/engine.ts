@@ -17,3 +17,5 @@ export { ConcurrencyLimit } from './nest/store/engine/concurrency-limit.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
 // Answers and errors of clients.
 export { asError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
+// A logger that keeps the texts of servers on one line.
+export { TextLogger } from './nest/text-logger.js';

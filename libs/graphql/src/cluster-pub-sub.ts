@@ -1,7 +1,7 @@
 /** GraphQL subscriptions on the cluster's bus. All triggers share one topic, so a new subscription misses nothing. */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ClusterBus } from '@nest-cluster/core';
-import { plainBody } from '@nest-cluster/core/internal';
+import { plainBody, TextLogger } from '@nest-cluster/core/internal';
 import { PubSubEngine } from 'graphql-subscriptions';
 import { IteratorEvents } from './iterator-events.js';
 
@@ -17,7 +17,7 @@ type Listener = (payload: unknown) => unknown;
  */
 @Injectable()
 export class ClusterPubSub extends PubSubEngine {
-  private readonly logger = new Logger('ClusterPubSub');
+  private readonly logger = new TextLogger('ClusterPubSub');
   private readonly byTrigger = new Map<string, Map<number, Listener>>();
   private readonly triggers = new Map<number, string>();
   private subscribed = 0;

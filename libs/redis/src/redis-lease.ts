@@ -5,7 +5,6 @@
  * take over. This is logged once per change. After a restart or a fail-over of the server, which may have lost
  * the last writes, no node takes the lease for the duration of a lease (L1).
  */
-import { Logger } from '@nestjs/common';
 import {
   registerLease,
   type Environment,
@@ -18,6 +17,7 @@ import { RedisConnection } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisRegister, type ServerFacts } from './redis-register.js';
 import { resolveLease, type RedisLeaseOptions, type RedisLeaseSettings } from './settings.js';
+import { TextLogger } from '@nest-cluster/core/engine';
 
 /**
  * The node that holds a lease in Redis leads. Works with any strategy. Missing options come from
@@ -43,7 +43,7 @@ const TWO_PRIMARIES = 'While Redis fails over, two nodes may lead until the form
 
 class RedisLeaseServer implements LeaseServer {
   readonly leaseMs: number;
-  private readonly logger = new Logger('ClusterRedis');
+  private readonly logger = new TextLogger('ClusterRedis');
   /** Rules for evictions that were logged. */
   private readonly warned = new Set<string>();
   private hasReplicas = false;

@@ -1,8 +1,7 @@
 /** The storage of `@nestjs/throttler` on the store of the cluster. */
 import { createHash } from 'node:crypto';
-import { Logger } from '@nestjs/common';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
-import { messageOf, runtimeOf, flagOption, noteUnknown, numberOf } from '@nest-cluster/core/internal';
+import { messageOf, runtimeOf, flagOption, noteUnknown, numberOf, TextLogger } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
 import { CountingNodes, keyOf } from './counting-nodes.js';
@@ -28,7 +27,7 @@ const DURATION_MAX_MS = 2 ** 40;
  * what it knows of the other nodes. While the cluster cannot count, each node counts alone, and the log says so.
  */
 export class ClusterThrottlerStorage implements ThrottlerStorage {
-  private readonly logger = new Logger('ClusterThrottler');
+  private readonly logger = new TextLogger('ClusterThrottler');
   /** Counts that the store does not return yet, because their write is pending or has failed. */
   private readonly unwritten = new LocalCounts();
   /** Requests that came while the store could not be read, or without a leader. They add to the counts in the store. */

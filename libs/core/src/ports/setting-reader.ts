@@ -38,7 +38,11 @@ export class SettingReader {
   private readonly seen = new Set<string>();
   private readonly expected: string[] = [];
 
-  constructor(private readonly env: Environment) {}
+  private readonly padded = new Map<string, string | undefined>();
+
+  constructor(private readonly env: Environment) {
+    for (const name of Object.keys(env)) if (name !== name.trim()) this.padded.set(name.trim(), env[name]);
+  }
 
   /** All problems so far. */
   get problems(): readonly OptionProblem[] {
@@ -73,10 +77,9 @@ export class SettingReader {
     return given ?? this.variable(variable);
   }
 
-  /** The text of a variable as it is. `node --env-file` keeps the byte order mark of a file in the first name. */
+  /** The text of a variable as it is. `node --env-file` leaves a byte order mark or a blank line in the next name. */
   raw(variable: string): string | undefined {
-    const marked = `\ufeff${variable}`;
-    return this.env[variable] ?? (marked in this.env ? this.env[marked] : undefined);
+    return this.env[variable] ?? this.padded.get(variable);
   }
 
   /**

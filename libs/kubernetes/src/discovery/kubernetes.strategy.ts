@@ -5,9 +5,14 @@
  * requests are retried with back-off. Rotated tokens are read again, an expired list is reloaded, and a
  * silent watch is closed. The next list makes up for missed events.
  */
-import { Logger } from '@nestjs/common';
 import type { ClusterStrategy, ContactPoint, StrategyContext, StrategyDefinition } from '@nest-cluster/core';
-import { defineStrategy, POLLED_ONLY, RequestLog, withAnySignal } from '@nest-cluster/core/internal';
+import {
+  defineStrategy,
+  POLLED_ONLY,
+  RequestLog,
+  withAnySignal,
+  TextLogger,
+} from '@nest-cluster/core/internal';
 import { kubeConfigFrom, type LoadKubeConfig } from '../api/kube-access.js';
 import { isRefused } from '../api/api-error.js';
 import { KubernetesApi } from '../api/kubernetes-api.js';
@@ -81,7 +86,7 @@ class Watching {
     const { lookup, namespace, selector } = naming;
     const [path, read] = lookup === 'pods' ? ([PODS, ofPod] as const) : ([SLICES, ofEndpointSlice] as const);
     const troubles = new RequestLog(
-      new Logger('ClusterKubernetes'),
+      new TextLogger('ClusterKubernetes'),
       `${lookup} of ${selector} in ${namespace}`,
       ACTIONS,
     );

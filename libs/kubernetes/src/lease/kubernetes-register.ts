@@ -1,7 +1,6 @@
 /** A Lease object of the Kubernetes API as the register of an election. */
-import { Logger } from '@nestjs/common';
 import type { LeaseChange, LeaseRecord, LeaseRegister, LeaseState } from '@nest-cluster/core';
-import { POLLED_ONLY, RequestLog } from '@nest-cluster/core/internal';
+import { POLLED_ONLY, RequestLog, TextLogger } from '@nest-cluster/core/internal';
 import { errorOf, isRefused, type KubernetesApiError } from '../api/api-error.js';
 import type { KubernetesApi } from '../api/kubernetes-api.js';
 import { Reflector, type ApiObject } from '../api/reflector.js';
@@ -35,7 +34,9 @@ export class KubernetesRegister implements LeaseRegister {
     const { namespace, name } = address;
     this.subject = `Lease ${namespace}/${name}`;
     this.collection = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`;
-    this.watchLog = new RequestLog(new Logger('ClusterLeadership'), this.subject, { watch: 'be watched' });
+    this.watchLog = new RequestLog(new TextLogger('ClusterLeadership'), this.subject, {
+      watch: 'be watched',
+    });
   }
 
   async read(): Promise<LeaseState> {

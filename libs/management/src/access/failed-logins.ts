@@ -2,8 +2,8 @@
  * Counts calls without the correct token, and logs them: the first one at once, later ones once a minute in
  * one line.
  */
-import { Inject, Injectable, Logger, type OnModuleDestroy } from '@nestjs/common';
-import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
+import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime, TextLogger } from '@nest-cluster/core/internal';
 
 /** Minimum time between two lines, in milliseconds. */
 const QUIET_MS = 60_000;
@@ -12,7 +12,7 @@ export type FailedLogin = 'wrong' | 'missing';
 
 @Injectable()
 export class FailedLogins implements OnModuleDestroy {
-  private readonly logger = new Logger('ClusterManagement');
+  private readonly logger = new TextLogger('ClusterManagement');
   /** Numbers since the last line. */
   private counts: Record<FailedLogin, number> = { wrong: 0, missing: 0 };
   private total = 0;

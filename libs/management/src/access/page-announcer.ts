@@ -1,9 +1,9 @@
 /** Logs the address of the page with the generated token, once the application listens. */
 import type { AddressInfo } from 'node:net';
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ApplicationConfig, HttpAdapterHost } from '@nestjs/core';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { isWildcard } from '@nest-cluster/core/internal';
+import { isWildcard, TextLogger } from '@nest-cluster/core/internal';
 
 /** The required part of an HTTP or HTTPS server. */
 interface Server {
@@ -14,7 +14,7 @@ interface Server {
 
 @Injectable()
 export class PageAnnouncer {
-  private readonly logger = new Logger('ClusterManagement');
+  private readonly logger = new TextLogger('ClusterManagement');
 
   constructor(
     @Inject(HttpAdapterHost) host: HttpAdapterHost,

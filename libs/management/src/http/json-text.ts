@@ -5,7 +5,7 @@
 import { isKeptExactly } from './exact-number.js';
 import { DEPTH_MAX } from '../limits.js';
 import { badRequest } from './problem.js';
-import { unicodeText } from '@nest-cluster/core/internal';
+import { unicodeText, messageOf } from '@nest-cluster/core/internal';
 
 const SHOWN_CHARS = 40;
 
@@ -20,12 +20,14 @@ const NUMBER = /[-+.\deE]+/y;
 
 export function parseJson(bytes: Uint8Array): unknown {
   const text = unicodeText(bytes);
-  if (text === undefined) throw unreadable();
+  if (text === undefined) throw badRequest('the body is not JSON in UTF-8 or UTF-16');
   inspect(text);
   try {
     return JSON.parse(text);
-  } catch {
-    throw unreadable();
+  } catch (error) {
+    // The rest of the parser's message quotes the body.
+    const [where = ''] = / at position \d+/.exec(messageOf(error)) ?? [];
+    throw badRequest(`the body is not JSON${where}: texts need double quotes, and comments, trailing commas, NaN and Infinity are not allowed`);
   }
 }
 
@@ -61,6 +63,3 @@ function inspectNumber(text: string, begin: number): number {
   throw badRequest(`the number ${shown} cannot be kept exactly; send it as text`);
 }
 
-function unreadable() {
-  return badRequest('the body is not JSON in UTF-8');
-}

@@ -1,13 +1,13 @@
 /** Converts every error of a management call to the documented format. */
-import { Catch, Logger, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
-import { asError } from '@nest-cluster/core/internal';
+import { Catch, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
+import { asError, TextLogger, stackOf } from '@nest-cluster/core/internal';
 import { answer, isAnswered, incomingOf, type HttpRequest, type HttpResponse } from './http.js';
 import { INTERNAL, Problem, problemOf } from './problem.js';
 import { mustClose } from './deferred-body.js';
 
 @Catch()
 export class ProblemFilter implements ExceptionFilter {
-  private readonly logger = new Logger('ClusterManagement');
+  private readonly logger = new TextLogger('ClusterManagement');
 
   catch(error: unknown, host: ArgumentsHost): void {
     const http = host.switchToHttp();
@@ -16,8 +16,8 @@ export class ProblemFilter implements ExceptionFilter {
     if (isAnswered(response)) return;
     const problem = problemOf(error);
     if (problem === undefined) {
-      const { message, stack } = asError(error);
-      this.logger.error(`a management call failed: ${message}`, stack);
+      const { message } = asError(error);
+      this.logger.error(`a management call failed: ${message}`, stackOf(error));
     }
     if (mustClose(incomingOf(http.getRequest<HttpRequest>()))) response.header('Connection', 'close');
     const headers = error instanceof Problem ? error.headers : {};

@@ -59,12 +59,14 @@ export interface ClusterResponse {
   /** One node per name, sorted by name. */
   readonly nodes: readonly NodeResponse[];
   /**
-   * The store of the responding node: entries, replicas, conflicts since the start, and subscriptions. `guarantee` and
+   * The store of the responding node: entries, their memory and its budget, replicas, conflicts since the start, and subscriptions. `guarantee` and
    * `limits` describe the other system that keeps the entries; null and empty without one.
    */
   readonly store: {
     readonly ready: boolean;
     readonly size: number;
+    readonly bytes: number;
+    readonly bytesMax: number;
     readonly replicas: { readonly all: number; readonly inSync: number };
     readonly conflicts: number;
     readonly subscriptions: number;

@@ -2,7 +2,7 @@
  * Commands for one node, which may be this one. A command that closes the node's links is executed after the
  * response.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { Cluster, ClusterDiscovery, ClusterLeadership } from '@nest-cluster/core';
 import {
   asError,
@@ -12,6 +12,7 @@ import {
   parseContactPoint,
   RUNTIME,
   type Runtime,
+  TextLogger,
 } from '@nest-cluster/core/internal';
 import { ADDRESS_CHARS_MAX } from '../limits.js';
 import { Problem, conflict, problemOf, unavailable, type ProblemBody } from '../http/problem.js';
@@ -30,7 +31,7 @@ export type NodeCommand =
 
 @Injectable()
 export class NodeCommands {
-  private readonly logger = new Logger('ClusterManagement');
+  private readonly logger = new TextLogger('ClusterManagement');
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,

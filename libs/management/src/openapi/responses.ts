@@ -111,6 +111,8 @@ export const cluster: Schema = object({
   store: object({
     ready: flag(),
     size: whole(),
+    bytes: whole(),
+    bytesMax: whole(),
     replicas: object({ all: whole(), inSync: whole() }),
     conflicts: whole(),
     subscriptions: whole(),

@@ -9,3 +9,4 @@ export type * from './machine.js';
 export type * from './message.js';
 export type * from './message-parts.js';
 export { storedBytes } from './state/entry.js';
+export { Expiry } from './state/expiry.js';

@@ -1,6 +1,5 @@
 /** The entries of one cluster in Redis. */
 import { randomUUID } from 'node:crypto';
-import { Logger } from '@nestjs/common';
 import type {
   StoreEngine,
   StoreEngineChange,
@@ -16,6 +15,7 @@ import {
   pause,
   withOwnSignal,
   WriteBatches,
+  TextLogger,
 } from '@nest-cluster/core/engine';
 import type { RedisConnection } from '../connection.js';
 import { changesIn, entriesIn, entryFrom, packed, revisionFrom, textsIn } from './responses.js';
@@ -198,6 +198,6 @@ export class RedisStoreEngine implements StoreEngine {
   private warn(text: string): void {
     if (this.warned.has(text)) return;
     this.warned.add(text);
-    new Logger('ClusterRedis').warn(text);
+    new TextLogger('ClusterRedis').warn(text);
   }
 }

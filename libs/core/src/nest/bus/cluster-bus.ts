@@ -2,7 +2,7 @@
  * Messages between the applications of a cluster (B1 to B7). Outgoing messages are sent at the end of the
  * turn. Incoming ones are passed to methods with `@OnClusterMessage()`.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
   EphemeralEntries,
@@ -41,6 +41,7 @@ import { tracedCall } from './traced-message.js';
 import type { AnswerOf, BodyAndOptions, BodyOf, ReturnOf, TopicOf } from './topics.js';
 import { flagOption } from '../options/call-options.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -64,7 +65,7 @@ export interface AskResult<Answer> {
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
   private readonly turn: TurnBudget;
-  private readonly logger = new Logger('ClusterBus');
+  private readonly logger = new TextLogger('ClusterBus');
   private plane: DataPlane | undefined;
   /** @internal */
   readonly handlers: TopicHandlers;

@@ -1,13 +1,13 @@
 /** Calls a decorated method for the bus. A request to `LEADER` runs as leader work, or not at all (B3). */
-import { Logger } from '@nestjs/common';
 import { isStream, RequestRefusal, starGlob, type Received, type TopicHandler } from '../../planes/index.js';
 import { codeOf, isPromiseLike, messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { MessageSubscription } from '../events/handler.decorators.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { ClusterMessage } from './cluster-message.js';
 import { tracedHandler } from './traced-message.js';
+import { TextLogger } from '../text-logger.js';
 
-const logger = new Logger('ClusterBus');
+const logger = new TextLogger('ClusterBus');
 
 export function topicHandler(
   { topic, concurrency }: MessageSubscription,

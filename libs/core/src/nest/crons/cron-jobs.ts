@@ -1,5 +1,5 @@
 /** The jobs of this application. Starts and stops them with the node, and reports what happens to them. */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type JobPlan } from '@nest-cluster/protocol';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
@@ -13,13 +13,14 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { CronInterruptedEvent, CronMissedEvent, type ClusterTick } from './cron-event.js';
 import { CronJob, type JobListener } from './cron-job.js';
 import { CRON_SPACE } from './records.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
 const RECORD_MS = 1_000;
 
 @Injectable()
 export class CronJobs {
-  private readonly logger = new Logger('ClusterCrons');
+  private readonly logger = new TextLogger('ClusterCrons');
   private readonly jobs = new Map<string, CronJob>();
   private isStarted = false;
 

@@ -5,7 +5,7 @@
  * or returns garbage is logged once per change, counted, and retried. D4: the strategy stops before this node
  * leaves.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type Address } from '@nest-cluster/protocol';
 import type { ClusterStrategy, StrategyContext, StrategyRejection } from '../../ports/cluster-strategy.js';
 import { NODE_RUNTIME, TIMER_MAX_MS, type Cancel, type Runtime } from '../../ports/runtime.js';
@@ -15,6 +15,7 @@ import { ClusterWarnings, REJECTED_MS } from '../warnings/warnings.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
+import { TextLogger } from '../text-logger.js';
 
 /** First and longest delay after errors, in milliseconds (D2). */
 const RETRY_MIN_MS = 1_000;
@@ -64,7 +65,7 @@ export interface DiscoveryTask {
 @Injectable()
 export class ClusterDiscovery {
   private readonly turn: TurnBudget;
-  private readonly logger = new Logger('ClusterDiscovery');
+  private readonly logger = new TextLogger('ClusterDiscovery');
   private readonly rejected: Partial<Record<StrategyRejection, number>> = {};
   private task: DiscoveryTask | undefined;
   private runner: StrategyRunner | undefined;

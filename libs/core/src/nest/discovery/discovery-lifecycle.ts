@@ -2,7 +2,7 @@
  * Discovers the other nodes while this node is a member (D2), and warns if there are none, or if their clock or
  * application differs (N7). Discovery starts again when the address of this host changes (T4).
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import type { Address, NodeInfo } from '@nest-cluster/protocol';
 import type { ClusterStrategy } from '../../ports/cluster-strategy.js';
 import { parseContactPoint } from '../../ports/contact-point.js';
@@ -21,6 +21,7 @@ import type { ClusterDiscovery } from './cluster-discovery.js';
 import { NoPeersWarning } from './no-peers-warning.js';
 import { OtherApplications } from './other-applications.js';
 import type { LoadedStrategy } from './strategy-facts.js';
+import { TextLogger } from '../text-logger.js';
 
 interface Attached {
   readonly plane: ControlPlane;
@@ -32,7 +33,7 @@ interface Attached {
 
 @Injectable()
 export class DiscoveryLifecycle {
-  private readonly logger = new Logger('Cluster');
+  private readonly logger = new TextLogger('Cluster');
   private readonly noPeersWarning: NoPeersWarning;
   private attached: Attached | undefined;
   private isRunning = false;

@@ -3,11 +3,12 @@
  * events in order, even if a listener causes the next event. An error in one listener is logged and does not
  * affect the others.
  */
-import { Injectable, Logger } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { Subject, type Observable } from 'rxjs';
 import type { ClusterEvent, ClusterEventMap, ClusterEventType } from './cluster-event.js';
 import { Delivery } from './delivery.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Events by their deprecated names. */
 interface FormerEventMap {
@@ -38,7 +39,7 @@ type AnyListener = (event: never) => unknown;
  */
 @Injectable()
 export class ClusterEvents {
-  private readonly logger = new Logger('ClusterEvents');
+  private readonly logger = new TextLogger('ClusterEvents');
   private readonly subject = new Subject<ClusterEvent>();
   private readonly listeners = new Map<string, Map<AnyListener, Delivery<ClusterEvent>>>();
   private readonly pending: ClusterEvent[] = [];

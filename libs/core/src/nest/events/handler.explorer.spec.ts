@@ -22,6 +22,7 @@ import { ClusterBus } from '../bus/cluster-bus.js';
 import { OnClusterMessage } from '../bus/message.decorators.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
+import { SharedLimits } from '../warnings/shared-limits.js';
 
 const held = { byteLength: 1, copy: () => 1, peek: () => 1 };
 const up = (name = 'b') => new NodeUpEvent(nodeInfo(name), 1);
@@ -36,6 +37,7 @@ async function explore(...providers: Provider[]) {
       ClusterEvents,
       ClusterLeadership,
       EphemeralEntries,
+      { provide: SharedLimits, useValue: {} },
       { provide: OWN_EVENTS, useExisting: ClusterEvents },
       { provide: OWN_LEADERSHIP, useExisting: ClusterLeadership },
       { provide: OWN_BUS, useClass: ClusterBus },

@@ -4,7 +4,7 @@
  * handler must be a method of a singleton. All handlers on request-scoped or transient classes are rejected
  * in one error.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { DiscoveryService, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import type { ClusterEvent } from './cluster-event.js';
@@ -26,6 +26,7 @@ import { topicHandler } from '../bus/topic-handler.js';
 import { OWN_BUS, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TextLogger } from '../text-logger.js';
 
 type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 
@@ -48,7 +49,7 @@ const ENDS_WITH_MODULE: ReadonlySet<string> = new Set([
 
 @Injectable()
 export class HandlerExplorer implements HandlerInstances {
-  private readonly logger = new Logger('ClusterEvents');
+  private readonly logger = new TextLogger('ClusterEvents');
   private readonly seen = new WeakSet<object>();
   /** Prototypes of instances that were already reported as unusable. */
   private readonly useless = new WeakSet<object>();

@@ -1,5 +1,5 @@
 /** Reports changes that the control plane observed: one log line and one typed event per change. */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import {
   ClusterError,
   isObserver,
@@ -25,6 +25,7 @@ import type { Cluster } from '../cluster.js';
 import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings, REJECTED_MS } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Maximum number of listed nodes. */
 const NAMED_MAX = 8;
@@ -56,7 +57,7 @@ const RESTART =
 
 @Injectable()
 export class NodeReporter {
-  private readonly logger = new Logger('Cluster');
+  private readonly logger = new TextLogger('Cluster');
   private reportedState: ClusterState = 'red';
   private view: () => ClusterView = notStarted;
   private isNameChosen = false;

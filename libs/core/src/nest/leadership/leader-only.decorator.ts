@@ -6,7 +6,7 @@
  * classes that it instantiates, and the explorer binds objects from factories. An instance without
  * leadership, or before the start, does not lead.
  */
-import { Inject, Logger, Optional, UseGuards } from '@nestjs/common';
+import { Inject, Optional, UseGuards } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { traced } from '../tracing/traced.js';
 import { ClusterLeadership } from './cluster-leadership.js';
@@ -22,6 +22,7 @@ import {
   type LeaderOnlyOptions,
 } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
+import { TextLogger } from '../text-logger.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
@@ -104,7 +105,7 @@ function guard(method: Method, isAsync: boolean): Method {
     }
     if (leadership === undefined && !hasWarned) {
       hasWarned = true;
-      new Logger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
+      new TextLogger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
     }
     return undefined;
   };

@@ -7,7 +7,6 @@
  * ended.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { Logger } from '@nestjs/common';
 import { ClusterError, type Guarantee, type LossReason } from '@nest-cluster/protocol';
 import { isPromiseLike } from '../../ports/unknown-value.js';
 import type { LeaderView, LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
@@ -17,6 +16,7 @@ import { TurnBudget } from '../turn-budget.js';
 import { workEnded } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type LeaderWork } from './leader-term.js';
+import { TextLogger } from '../text-logger.js';
 
 /** The leader work that the current call belongs to. One storage for all elections: each one slows down every promise. */
 const WORK = new AsyncLocalStorage<ReadonlyMap<Leadership, LeaderWork>>();
@@ -29,7 +29,7 @@ const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'th
 export abstract class Leadership {
   /** @internal */
   readonly turn: TurnBudget;
-  protected readonly logger = new Logger('ClusterLeadership');
+  protected readonly logger = new TextLogger('ClusterLeadership');
   private readonly renewals: RenewalWatch;
   private readonly unsettled = new UnsettledTerms();
   private provider: LeadershipProvider | undefined;

@@ -1,8 +1,8 @@
 /** Steps of the node's lifecycle that may fail. */
-import { Logger } from '@nestjs/common';
 import { messageOf } from '../../ports/unknown-value.js';
+import { TextLogger } from '../text-logger.js';
 
-const logger = new Logger('Cluster');
+const logger = new TextLogger('Cluster');
 
 /** Runs one step. A failure is logged and does not stop the next steps. */
 export async function attempt(what: string, step: () => Promise<void>): Promise<void> {

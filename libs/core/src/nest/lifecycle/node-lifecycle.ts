@@ -2,7 +2,7 @@
  * Membership of this node: joins with store, discovery and leadership, leaves, and rejoins as a new
  * incarnation (T1, D4, L6).
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import type { NodeEvent, NodeInfo } from '@nest-cluster/protocol';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
@@ -15,6 +15,8 @@ import type { Shutdown } from './shutdown.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
+import { TextLogger } from '../text-logger.js';
+import { stackOf } from '../../ports/unknown-value.js';
 
 export interface NodeParts {
   readonly plane: ControlPlane;
@@ -25,7 +27,7 @@ export interface NodeParts {
 
 @Injectable()
 export class NodeLifecycle {
-  private readonly logger = new Logger('Cluster');
+  private readonly logger = new TextLogger('Cluster');
   private parts: NodeParts | undefined;
   private hasEntered = false;
 
@@ -112,7 +114,7 @@ export class NodeLifecycle {
   async restarted(_self: NodeInfo, cause: Error): Promise<void> {
     this.logger.error(
       `the control plane failed and was replaced; this node rejoins: ${cause.message}`,
-      cause.stack,
+      stackOf(cause),
     );
     if (!this.hasEntered) return;
     await this.stopServices();

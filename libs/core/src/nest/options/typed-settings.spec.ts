@@ -131,8 +131,8 @@ describe('a variable', () => {
     expect(() => notesOf({ CLUSTER_LEASE_MS })).toThrow('ambiguous');
   });
 
-  it('may follow a byte order mark', () => {
-    expect(resolveOptions({}, { '\ufeffCLUSTER_SIZE': '3' })).toMatchObject({ size: 3, notes: [] });
+  it.each(['\ufeff', '\n'])('may follow %j', (padding) => {
+    expect(resolveOptions({}, { [`${padding}CLUSTER_SIZE`]: '3' })).toMatchObject({ size: 3, notes: [] });
   });
 
   it.each<[Environment, ClusterOptions, RegExp]>([

@@ -38,7 +38,7 @@ export function unusedVariables(
   return Object.entries(env).flatMap(([name, value = '']) => {
     const isLink = SERVICE_LINK.test(name) || (name.endsWith('_PORT') && /^(tcp|udp|sctp):/.test(value));
     const why =
-      used.has(name.replace('\ufeff', '')) || isLink || value.trim() === ''
+      used.has(name.trim()) || isLink || value.trim() === ''
         ? undefined
         : whyUnused(name, read);
     return why === undefined ? [] : [`${name} has no effect: ${why}`];

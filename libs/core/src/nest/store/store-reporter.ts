@@ -2,7 +2,7 @@
  * Reports the store to the application: changes to their subscribers, everything else as an event and one log
  * line.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import type { Address, MergeReport, NodeInfo, Partition, RecoveryMode } from '@nest-cluster/protocol';
 import type { ApplicationChange, StoreProviderListener, StoreReadiness } from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
@@ -21,8 +21,9 @@ import {
 } from './store-event.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
-import { messageOf } from '../../ports/unknown-value.js';
+import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Duration of the warning after the last error of the resolver, in milliseconds. */
 const THREW_MS = 60_000;
@@ -32,7 +33,7 @@ const MISSED_LOG_MS = 60_000;
 
 @Injectable()
 export class StoreReporter implements StoreProviderListener {
-  private readonly logger = new Logger('ClusterStore');
+  private readonly logger = new TextLogger('ClusterStore');
   private missedLoggedAt = -Infinity;
   private readonly connectedTo = new Set<string>();
 
@@ -205,7 +206,7 @@ export class StoreReporter implements StoreProviderListener {
   failed(error: Error): void {
     const what = `the store of this node stopped; restart the process: ${error.message}`;
     this.warnings.hold('CLUSTER_STORE_FAILED', what);
-    this.logger.error(what, error.stack);
+    this.logger.error(what, stackOf(error));
     this.nodes.reviewState();
   }
 }

@@ -5,7 +5,7 @@
  * Changes for a slow listener are queued up to a limit. Beyond it they are dropped and logged. Once the queue
  * is empty, the listener receives one `StoreMissedEvent` with their number.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { Delivery } from '../events/delivery.js';
 import { keyMatcher } from './key-pattern.js';
@@ -13,6 +13,7 @@ import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Events for listeners of `ClusterStore.subscribe`. */
 export type StoreEvent = StoreWrittenEvent | StoreDeletedEvent | StoreMissedEvent;
@@ -27,7 +28,7 @@ interface Group {
 
 @Injectable()
 export class StoreSubscriptions {
-  private readonly logger = new Logger('ClusterStore');
+  private readonly logger = new TextLogger('ClusterStore');
   /** Subscriptions to a single key, by key. */
   private readonly exact = new Map<string, Group>();
   private readonly patterns = new Map<string, Group>();

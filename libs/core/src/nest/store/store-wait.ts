@@ -1,10 +1,10 @@
 /**
  * Calls that wait until this node has the store. All of them are settled when the application closes (N6).
  */
-import { Logger } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { within } from '../with-timeout.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Delay of the warning about a wait that blocks the start and so can never end, in milliseconds. */
 const SUSPICIOUS_MS = 5_000;
@@ -64,7 +64,7 @@ export function notReady(detail = 'yet'): ClusterError {
 }
 
 function warn(): void {
-  new Logger('ClusterStore').warn(
+  new TextLogger('ClusterStore').warn(
     'a call waits for the store, but the application has not started. The cluster starts in onApplicationBootstrap: ' +
       'if onModuleInit awaits the store, neither ever happens. Wait for it in onApplicationBootstrap or later.',
   );

@@ -2,10 +2,11 @@
  * Current problems of this node (N7). Each is logged once when it begins. `Cluster.warnings`, `GET /cluster`
  * and the management page list it while it lasts.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { printable } from '../../ports/printable.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Codes of all warnings. */
 export type WarningCode =
@@ -69,13 +70,13 @@ const STANDING_MAX = 64;
 
 @Injectable()
 export class ClusterWarnings {
-  private logger: Pick<Logger, 'log' | 'warn'> = new Logger('Cluster');
+  private logger: Pick<TextLogger, 'log' | 'warn'> = new TextLogger('Cluster');
   private readonly standing = new Map<string, Standing>();
 
   constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
   /** For tests: writes to another logger. */
-  static to(logger: Pick<Logger, 'log' | 'warn'>): ClusterWarnings {
+  static to(logger: Pick<TextLogger, 'log' | 'warn'>): ClusterWarnings {
     const warnings = new ClusterWarnings();
     warnings.logger = logger;
     return warnings;

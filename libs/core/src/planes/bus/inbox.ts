@@ -23,6 +23,8 @@ export interface InboxOwner {
   fail(to: Incarnation, id: number, failure: Failure): void;
   dropped(topic: string): void;
   missed(topic: string, from: NodeInfo, count: number): void;
+  /** A message or request did not fit. */
+  busy?(): void;
 }
 
 /** Messages from one sender to one handler. */
@@ -50,7 +52,10 @@ export class Inbox {
       this.waitingBytes += message.bytes;
       queue.waitingBytes += message.bytes;
       queue.waiting.push(message);
-    } else if (message.request === undefined) {
+      return;
+    }
+    this.owner.busy?.();
+    if (message.request === undefined) {
       if (queue.missed++ === 0) handler.overflowed(message.from, queue.waiting.size);
       this.owner.dropped(message.topic);
     } else

@@ -54,6 +54,7 @@ export class MessageBus {
       answer: (to, id, result) => this.answer(to, id, result),
       fail: (to, id, failure) => this.send(to, { type: 'failure', id, failure }),
       dropped,
+      busy: () => handlers.listener.busy?.(),
       missed: handlers.listener.missed,
     });
     handlers.changed = () => this.outbox.changed();
@@ -120,6 +121,7 @@ export class MessageBus {
   /** Rejects with the error codes of B2. */
   request(ask: Ask, body: unknown, route: RequestRoute): Promise<unknown> {
     const { to, topic } = ask;
+    if (this.requests.isFull) this.config.handlers.listener.busy?.();
     return this.requests.add(ask, (id) => {
       if (this.node(to.name)?.incarnation !== to.incarnation)
         throw new ClusterError('CLUSTER_NODE_UNKNOWN', `${to.name} is no longer up; ${topic} did not run`);

@@ -162,6 +162,7 @@ export class Outbox {
     recipient.isFull = true;
     this.full.add(recipient);
     this.changed();
+    this.handlers.listener.busy?.();
     this.handlers.listener.stalled(recipient.node);
   }
 

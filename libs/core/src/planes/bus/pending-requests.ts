@@ -49,9 +49,13 @@ export class PendingRequests {
     this.timer = new DeadlineTimer(() => this.expire(), runtime);
   }
 
+  get isFull(): boolean {
+    return this.waiting.size >= REQUESTS_MAX;
+  }
+
   /** `send` receives the id for the answer. It may throw. */
   add(ask: Ask, send: (id: number) => void): Promise<unknown> {
-    if (this.waiting.size >= REQUESTS_MAX)
+    if (this.isFull)
       return Promise.reject(
         new ClusterError('CLUSTER_BUSY', `${REQUESTS_MAX} requests are pending already; it was not sent`),
       );

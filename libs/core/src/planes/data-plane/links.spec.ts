@@ -104,7 +104,7 @@ it('gives a codec the highest version that both ends of each link speak', () => 
     encode: (_: number, protocol: number) => new Uint8Array(protocol),
     decode: (_: Uint8Array, protocol: number) => read.push(protocol),
   };
-  const channel = new MachineChannel(links, 'store', codec, () => undefined);
+  const channel = new MachineChannel(links, 'store', codec, () => undefined, NODE_RUNTIME);
   const peers = [7, 5, 6].map((protocol) => ({
     ...peer,
     incarnation: `${protocol}` as Incarnation,

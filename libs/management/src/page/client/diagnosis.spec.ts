@@ -45,6 +45,8 @@ function cluster(nodes: readonly NodeResponse[], change: Partial<ClusterResponse
     store: {
       ready: true,
       size: 0,
+      bytes: 0,
+      bytesMax: 1_000,
       replicas: { all: 2, inSync: 2 },
       conflicts: 0,
       subscriptions: 0,

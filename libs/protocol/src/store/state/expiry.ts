@@ -15,6 +15,7 @@ const STALE_MIN = 1_024;
 /** Number of places that each addition moves during a sweep. */
 const SWEPT_PER_ADD = 4;
 
+/** Keys by the time of their expiry. */
 export class Expiry {
   private heap: Due[] = [];
   /** Places that the current sweep has not moved yet. */

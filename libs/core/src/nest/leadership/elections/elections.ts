@@ -1,10 +1,10 @@
 /**
  * The elections by name in which this node is a candidate, from its start to its end. A node that is a candidate in none sends nothing.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ELECTIONS, ownerOf, SESSIONS } from '@nest-cluster/protocol';
 import type { LeadershipProvider, LeadershipSelf, LeaderView } from '../../../ports/leadership-provider.js';
-import { messageOf } from '../../../ports/unknown-value.js';
+import { messageOf, stackOf } from '../../../ports/unknown-value.js';
 import type { Cluster } from '../../cluster.js';
 import { Decisions } from '../../coordination/decisions.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
@@ -16,6 +16,7 @@ import { ElectionDriver } from './election-driver.js';
 import { inputOf } from './election-registers.js';
 import type { NamedLeadership } from './named-leadership.js';
 import { RegisterElection } from './register-election.js';
+import { TextLogger } from '../../text-logger.js';
 
 /** Duration of a session without renewal, as a multiple of `leaseMs`. Sessions must outlast the election of a new leader of the cluster. */
 const LEASES = 3;
@@ -24,7 +25,7 @@ const CLOSE_MS = 1_000;
 
 @Injectable()
 export class Elections {
-  private readonly logger = new Logger('ClusterLeadership');
+  private readonly logger = new TextLogger('ClusterLeadership');
   private current: { readonly driver: ElectionDriver; readonly self: LeadershipSelf } | undefined;
   private hasWarned = false;
 
@@ -56,7 +57,8 @@ export class Elections {
     };
     const driver = new ElectionDriver(config, decisions, {
       handOver: (election) => leadership.entered.get(election)?.stepDown(),
-      failed: (error) => this.logger.error(`elections by name have stopped: ${error.stack ?? error.message}`),
+      failed: (error) =>
+        this.logger.error(`elections by name have stopped: ${error.message}`, stackOf(error)),
     });
     this.current = { driver, self };
     for (const space of [SESSIONS, ELECTIONS])

@@ -2,7 +2,6 @@
  * One candidacy for the lease of a register, from start to stop. Executes the effects of the state machine with
  * one timer, one request at a time and one watch, and closes them at the end.
  */
-import { Logger } from '@nestjs/common';
 import {
   LeaseMachine,
   leaseTiming,
@@ -18,6 +17,7 @@ import type { LeaseRegister } from '../../../ports/lease-register.js';
 import { pause, type BackgroundRuntime, type Cancel } from '../../../ports/runtime.js';
 import { isObject, messageOf, stackOf } from '../../../ports/unknown-value.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
+import { TextLogger } from '../../text-logger.js';
 
 /** Number of conflicts in a row that other nodes cannot have caused. */
 const CONFLICTS_MAX = 5;
@@ -33,7 +33,7 @@ type Action = keyof typeof ACTIONS;
 export class LeaseDriver {
   grant: LeaseGrant = NO_GRANT;
   leader: LeaderView | null = null;
-  private readonly logger = new Logger('ClusterLeadership');
+  private readonly logger = new TextLogger('ClusterLeadership');
   private readonly timing: LeaseTiming;
   private readonly machine: LeaseMachine;
   private readonly closing = new AbortController();

@@ -1,5 +1,5 @@
 /** Logs each limit of a guarantee once. Limits may appear later, for example when a server gets a replica. */
-import { Logger } from '@nestjs/common';
+import { TextLogger } from '../../text-logger.js';
 
 /** A system with a guarantee, such as a `LeaseServer` or a `StoreEngine`. */
 interface Guaranteed {
@@ -9,14 +9,14 @@ interface Guaranteed {
 
 export class LimitLog {
   private readonly logged = new Set<string>();
-  private readonly logger: Logger;
+  private readonly logger: TextLogger;
 
   constructor(
     context: string,
     /** What has the guarantee, such as `redis-lease`. */
     private readonly subject: string,
   ) {
-    this.logger = new Logger(context);
+    this.logger = new TextLogger(context);
   }
 
   note({ guarantee = 'engine', limits = [] }: Guaranteed): void {

@@ -2,7 +2,6 @@
  * Keeps the copy of the entries up to date: lists them once, and then follows the changes. Repeats both after a
  * failure.
  */
-import { Logger } from '@nestjs/common';
 import { answerWithin, untilAborted } from '../../../ports/abort.js';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
@@ -10,6 +9,8 @@ import { LimitLog } from '../../leadership/lease-register/limit-log.js';
 import { RequestLog } from '../../leadership/lease-register/request-log.js';
 import { entryOf, type MirroredEntry } from './entry-record.js';
 import type { Mirror } from './mirror.js';
+import { TextLogger } from '../../text-logger.js';
+import { inTurns, nextTurn } from '../../../ports/in-turns.js';
 
 /** Delay after a failure, in milliseconds. Doubles with each further one. */
 const RETRY_MS = { min: 50, max: 2_000 };
@@ -49,7 +50,7 @@ export class MirrorFeed {
     private readonly runtime: Runtime,
   ) {
     this.log = new RequestLog(
-      new Logger('ClusterStore'),
+      new TextLogger('ClusterStore'),
       `the store in ${system}`,
       {
         read: 'be read',
@@ -104,7 +105,10 @@ export class MirrorFeed {
     const take = (entry: StoreEngineEntry): void => void listed.set(entry.key, entryOf(entry));
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
-    this.mirror.replace(listed, revision, this.runtime.wall());
+    await inTurns(this.mirror.replace(listed, revision, this.runtime.wall()), this.runtime, () =>
+      signal.throwIfAborted(),
+    );
+    if (signal.aborted) return;
     this.isListed = true;
     this.log.succeeded('read');
     this.limitLog.note(this.engine);
@@ -170,11 +174,12 @@ export class MirrorFeed {
   private async expire(): Promise<void> {
     const { signal } = this.closing;
     while (!signal.aborted) {
-      const due = this.mirror.expire(this.runtime.wall()).slice(0, DELETED_AT_ONCE);
+      const due = this.mirror.expire(this.runtime.wall(), DELETED_AT_ONCE);
       const results = await Promise.allSettled(due.map(([key, revision]) => this.delete(key, revision)));
       // Repeated later. `probe` logs that the system does not respond.
       const hasFailed = results.some(({ status }) => status === 'rejected');
-      if (hasFailed || due.length < DELETED_AT_ONCE)
+      if (!hasFailed && this.mirror.hasExpired(this.runtime.wall())) await nextTurn(this.runtime);
+      else if (hasFailed || due.length < DELETED_AT_ONCE)
         await pause(EXPIRY_MS, signal, inBackground(this.runtime));
     }
   }

@@ -2,7 +2,6 @@
  * The store of this node when another system keeps the entries. Reads use the copy of this node. The system decides
  * all writes, so there are no concurrent ones, and every write can have a condition.
  */
-import { Logger } from '@nestjs/common';
 import {
   ClusterError,
   STORE_DEFAULTS,
@@ -29,6 +28,8 @@ import type { Runtime } from '../../../ports/runtime.js';
 import { StoreEngineRequests, type RequestedWrite } from './engine-requests.js';
 import { MirrorFeed } from './mirror-feed.js';
 import { Mirror } from './mirror.js';
+import { TextLogger } from '../../text-logger.js';
+import { inBatches, inTurns } from '../../../ports/in-turns.js';
 
 /** Number of keys that `clear` deletes at the same time. */
 const CLEARED_AT_ONCE = 64;
@@ -117,6 +118,10 @@ export class MirrorStore implements StoreProvider {
     await this.engine.close?.();
   }
 
+  get bytes(): number {
+    return this.running?.mirror.bytes ?? 0;
+  }
+
   get size(): number {
     return this.running?.mirror.size ?? 0;
   }
@@ -146,9 +151,9 @@ export class MirrorStore implements StoreProvider {
   }
 
   async clear(ack: AckLevel): Promise<void> {
-    const keys = Array.from(this.entries(), ([key]) => key);
-    while (keys.length > 0)
-      await Promise.all(keys.splice(0, CLEARED_AT_ONCE).map((key) => this.delete(key, ack)));
+    const keys: string[] = [];
+    await inTurns(this.entries(), this.runtime, ([key]) => keys.push(key));
+    await inBatches(keys, CLEARED_AT_ONCE, this.runtime, (key) => this.delete(key, ack));
   }
 
   /** Every write can have a condition, because the system decides all of them. */
@@ -234,6 +239,7 @@ export class MirrorStore implements StoreProvider {
   /** Resolves with the new revision, when the copy of this node has the change (S1). */
   private change(write: RequestedWrite): Promise<number> {
     checkKey(write.key, STORE_DEFAULTS.keyBytesMax);
+    if (this.requests.pending >= this.settings.writesMax) this.running?.listener.busy?.();
     return this.requests.write(this.engine, write, this.started());
   }
 
@@ -241,7 +247,7 @@ export class MirrorStore implements StoreProvider {
     const now = this.runtime.mono();
     if (now - this.unreadableAt < UNREADABLE_LOG_MS) return;
     this.unreadableAt = now;
-    new Logger('ClusterStore').error(
+    new TextLogger('ClusterStore').error(
       `the store in ${this.name} has entries in an unknown format; ${value.error.message}`,
     );
   }

@@ -49,14 +49,16 @@ describe('the copy of the entries', () => {
       expiresAt: 0,
       revision: value,
     });
-    copy.replace(
-      new Map([
-        ['b', entry(2)],
-        ['c', entry(5)],
-        ['d', entry(4)],
-      ]),
-      5,
-      0,
+    Array.from(
+      copy.replace(
+        new Map([
+          ['b', entry(2)],
+          ['c', entry(5)],
+          ['d', entry(4)],
+        ]),
+        5,
+        0,
+      ),
     );
     expect(changes).toEqual(['a deleted', 'c=5', 'd=4']);
     expect(copy.revision).toBe(5);
@@ -70,11 +72,11 @@ describe('the copy of the entries', () => {
       expiresAt: 0,
       revision: 7,
     });
-    copy.replace(new Map([['a', entry('new')]]), 5, 0);
+    Array.from(copy.replace(new Map([['a', entry('new')]]), 5, 0));
     copy.change({ key: 'a', bytes: record('old'), revision: 6 }, 0);
     copy.change({ key: 'a', bytes: record('new'), revision: 7 }, 0);
     expect(changes).toEqual(['a=new']);
-    copy.replace(new Map([['a', entry('restored')]]), 7, 0);
+    Array.from(copy.replace(new Map([['a', entry('restored')]]), 7, 0));
     expect(changes).toEqual(['a=new', 'a=restored']);
   });
 

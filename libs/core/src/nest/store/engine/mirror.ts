@@ -5,6 +5,7 @@
 import type { ApplicationChange } from '../../../ports/store-provider.js';
 import type { StoreEngineChange } from '../../../ports/store-engine.js';
 import { entryOf, UnreadableValue, type MirroredEntry } from './entry-record.js';
+import { Expiry, storedBytes } from '@nest-cluster/protocol';
 
 /**
  * A deletion this long before the expiry of an entry counts as its expiry, because the node that deleted it may have
@@ -16,14 +17,23 @@ const AHEAD_MS = 5_000;
  * do, in milliseconds.
  */
 const PATIENCE_MS = 10_000;
+const EXPIRED_PER_TURN = 2_048;
+
+interface Overdue {
+  readonly revision: number;
+  readonly from: number;
+}
 
 export class Mirror {
   /** All changes up to this revision are in the copy. */
   revision = 0;
+  /** Estimated memory of the entries. */
+  bytes = 0;
   private readonly entries = new Map<string, MirroredEntry>();
-  private readonly expiring = new Map<string, number>();
+  private readonly expiring = new Expiry((key, at) => this.entries.get(key)?.expiresAt === at);
   /** Expired entries that the system still has, with the time from which this node deletes them. */
-  private readonly overdue = new Map<string, { readonly revision: number; readonly from: number }>();
+  private readonly overdue = new Map<string, Overdue>();
+  private readonly deleting = new Expiry((key, at) => this.overdue.get(key)?.from === at);
 
   constructor(
     /** Name of this node. */
@@ -51,45 +61,70 @@ export class Mirror {
     this.revision = Math.max(this.revision, revision);
     // The list of all entries may already have contained a later change.
     if ((this.entries.get(key)?.revision ?? 0) > revision) return;
-    this.overdue.delete(key);
+    this.deleted(key);
     if (bytes === null) this.remove(key, now);
     else this.put(key, entryOf({ key, bytes, revision }), now);
   }
 
-  /** Takes a complete list of the entries. */
-  replace(listed: ReadonlyMap<string, MirroredEntry>, revision: number, now: number): void {
-    this.overdue.clear();
-    for (const key of this.entries.keys()) if (!listed.has(key)) this.remove(key, now);
-    for (const [key, entry] of listed) this.put(key, entry, now);
+  /** Takes a complete list of the entries, one key in each step. */
+  *replace(
+    listed: ReadonlyMap<string, MirroredEntry>,
+    revision: number,
+    now: number,
+  ): IterableIterator<void> {
+    for (const key of this.overdue.keys()) yield this.deleted(key);
+    for (const key of this.entries.keys()) yield listed.has(key) ? undefined : this.remove(key, now);
+    for (const [key, entry] of listed) yield this.put(key, entry, now);
     this.revision = revision;
   }
 
-  /** Removes the expired entries from the copy (S5). Returns those that this node should delete from the system. */
-  expire(now: number): (readonly [key: string, revision: number])[] {
-    for (const [key, at] of this.expiring) {
-      const entry = this.entries.get(key);
-      if (at <= now && entry !== undefined) this.put(key, entry, now);
+  /** Whether `expire` has more to remove. */
+  hasExpired(now: number): boolean {
+    return this.expiring.next <= now;
+  }
+
+  /** Removes the next expired entries from the copy (S5). Returns up to `limit` that this node should delete from the system. */
+  expire(now: number, limit = Infinity): (readonly [key: string, revision: number])[] {
+    for (let count = 0; count < EXPIRED_PER_TURN; count++) {
+      const key = this.expiring.take(now);
+      if (key === undefined) break;
+      this.put(key, this.entries.get(key) as MirroredEntry, now);
     }
-    return [...this.overdue].flatMap(([key, { revision, from }]) => (from <= now ? [[key, revision]] : []));
+    const due = new Map<string, Overdue>();
+    while (due.size < limit) {
+      const key = this.deleting.take(now);
+      if (key === undefined) break;
+      due.set(key, this.overdue.get(key) as Overdue);
+    }
+    // They stay due until the system has deleted them.
+    for (const [key, overdue] of due) this.deleteLater(key, overdue);
+    return Array.from(due, ([key, { revision }]) => [key, revision]);
   }
 
   /** The system no longer has this expired entry. */
   deleted(key: string): void {
+    this.deleting.change(key, this.overdue.get(key)?.from ?? 0, 0);
     this.overdue.delete(key);
+  }
+
+  private deleteLater(key: string, overdue: Overdue): void {
+    this.deleted(key);
+    this.overdue.set(key, overdue);
+    this.deleting.change(key, 0, overdue.from);
   }
 
   private put(key: string, entry: MirroredEntry, now: number): void {
     const { value, node, expiresAt, revision } = entry;
     if (expiresAt !== 0 && expiresAt <= now) {
-      this.overdue.set(key, { revision, from: now + (node === this.self ? 0 : PATIENCE_MS) });
+      this.deleteLater(key, { revision, from: now + (node === this.self ? 0 : PATIENCE_MS) });
       return this.remove(key, now);
     }
     const known = this.entries.get(key);
     // A restored system may use a revision again.
     if (known?.revision === revision && isSame(known.value, value)) return;
     this.entries.set(key, entry);
-    if (expiresAt === 0) this.expiring.delete(key);
-    else this.expiring.set(key, expiresAt);
+    this.bytes += bytesOf(key, entry) - bytesOf(key, known);
+    this.expiring.change(key, known?.expiresAt ?? 0, expiresAt);
     if (value instanceof UnreadableValue) this.unreadable(value);
     else this.report({ type: 'written', key, value, node, local: node === this.self });
   }
@@ -98,7 +133,8 @@ export class Mirror {
     const entry = this.entries.get(key);
     if (entry === undefined) return;
     this.entries.delete(key);
-    this.expiring.delete(key);
+    this.bytes -= bytesOf(key, entry);
+    this.expiring.change(key, entry.expiresAt, 0);
     const expired = entry.expiresAt !== 0 && entry.expiresAt <= now + AHEAD_MS;
     this.report({ type: 'deleted', key, node: this.system, local: false, expired });
   }
@@ -106,4 +142,8 @@ export class Mirror {
 
 function isSame(one: MirroredEntry['value'], other: MirroredEntry['value']): boolean {
   return !(one instanceof UnreadableValue) && !(other instanceof UnreadableValue) && one.equals(other);
+}
+
+function bytesOf(key: string, entry: MirroredEntry | undefined): number {
+  return entry === undefined ? 0 : storedBytes(key, entry.value.byteLength);
 }

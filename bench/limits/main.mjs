@@ -1,0 +1,77 @@
+// Fills three small nodes until they refuse, and measures how the calls that walk the whole store grow.
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { clusterEnv, inSync, Processes, until } from '../processes.mjs';
+
+const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
+const HEAP_MB = 256;
+/** For each node. All of them are far more than the heap. */
+const FILLS = [
+  { kind: 'strings', count: 5_000, lanes: 4 },
+  { kind: 'small objects', count: 1e7, lanes: 256 },
+  { kind: 'cache entries', count: 2_000, lanes: 4 },
+  { kind: 'conditional entries', count: 1e7, lanes: 64 },
+  { kind: 'throttled clients', count: 1e7, lanes: 64 },
+];
+
+export async function benchLimits({ quick }, row) {
+  for (const fill of FILLS) await Processes.using((processes) => benchFill(processes, fill, row));
+  const calls = await Processes.using(async (processes) =>
+    (await processes.start(NODE, clusterEnv(1))).ask('calls'),
+  );
+  const show = ({ ms, turnMs }) => `${Math.round(ms)} ms, turn ${Math.round(turnMs)} ms`;
+  const count = quick ? 10_000 : 100_000;
+  for (const call of calls) {
+    const [small, large] = [await measure(call, count), await measure(call, 10 * count)];
+    row(`${call}, 10 x keys`, {
+      figure: show(large),
+      baseline: show(small),
+      ratio: large.ms / small.ms,
+      atMost: 15,
+    });
+  }
+}
+
+function measure(call, count) {
+  return Processes.using(async (processes) => {
+    const node = await processes.start(NODE, { ...clusterEnv(1), CLUSTER_STORE_BYTES_MAX: '1Gi' });
+    await inSync([node]);
+    await node.ask('fill', { kind: 'keys', count, lanes: 64 });
+    return node.ask('bulk', call);
+  });
+}
+
+/** Fails if a node dies, if locks or jobs stop, or if a restarted node does not get all entries. */
+async function benchFill(processes, fill, row) {
+  const start = (name) => processes.start(NODE, { CLUSTER_NODE_NAME: name }, HEAP_MB);
+  const nodes = await Promise.all(['a', 'b', 'c'].map(start));
+  const all = (act, argument) => Promise.all(nodes.map((node) => node.ask(act, argument)));
+  const ticks = async () => (await all('state')).reduce((sum, state) => sum + state.ticks, 0);
+  await inSync(nodes);
+  await all('lock');
+  const refusals = new Set((await all('fill', fill)).flat());
+  await inSync(nodes);
+  const states = await all('state');
+  const [{ size, bytes, warnings }] = states;
+  const heap = Math.max(...(await all('heapAfterReads')));
+  await all('lock');
+  await all('resetTurn');
+  nodes[2].child.kill('SIGKILL');
+  await once(nodes[2].child, 'exit');
+  nodes[2] = await start('c');
+  await until(async () => (await all('state')).every((state) => state.ready && state.size === size));
+  await all('lock');
+  const before = await ticks();
+  await until(async () => (await ticks()) > before + 1);
+  const turns = (await all('state')).map(({ turnMs }) => Math.round(turnMs));
+  const everywhere = warnings.filter(
+    (code) => /FULL|LIMIT/.test(code) && states.every((state) => state.warnings.includes(code)),
+  );
+  const mib = (figure) => `${Math.round(figure / 2 ** 20)} MiB`;
+  row(`heap of ${HEAP_MB} MB: ${fill.kind}`, {
+    figure: `${size} keys, ${mib(bytes)}`,
+    baseline: `heap ${mib(heap)}`,
+  });
+  row('  refusal; warnings on all nodes', { figure: `${[...refusals].join()}; ${everywhere.join()}` });
+  row('  longest turns while the third restarts', { figure: `${turns.join(', ')} ms` });
+}
