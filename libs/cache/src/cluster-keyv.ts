@@ -45,6 +45,8 @@ const BUDGET_SHARE = 0.25;
 export class ClusterKeyv {
   /** Keyv 5 offers `iterator()` only for dialects that it knows, so this names one of them. */
   readonly opts: Record<string, unknown> = { dialect: 'redis', url: '' };
+  /** Set by Keyv, which also adds it to the keys. `clear()` deletes only this namespace; without one, the whole cache. */
+  namespace?: string | undefined;
 
   private readonly logger = new TextLogger('ClusterKeyv');
   private readonly warnedAt = new Map<string, number>();
@@ -54,7 +56,7 @@ export class ClusterKeyv {
   private readonly entriesMax: number | undefined;
   /** The namespace of each Keyv that uses this adapter, except that of the latest one. */
   private readonly otherNamespaces = new Set<string | undefined>();
-  private ownNamespace: string | undefined;
+  private hasWarnedOfSharing = false;
   private hasKeyv = false;
   /** Keyv has passed a key without its namespace, as it does with `useKeyPrefix: false`. */
   private hasBareKeys = false;
@@ -70,21 +72,6 @@ export class ClusterKeyv {
     };
     this.bytesMax = this.limitOf('bytesMax', options.bytesMax, 'bytes');
     this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
-  }
-
-  /** Set by Keyv, which also adds it to the keys. `clear()` deletes only this namespace; without one, the whole cache. */
-  get namespace(): string | undefined {
-    return this.ownNamespace;
-  }
-
-  /** Warns if another Keyv uses this adapter with another namespace. */
-  set namespace(namespace: string | undefined) {
-    this.ownNamespace = namespace;
-    this.otherNamespaces.delete(namespace);
-    if (this.otherNamespaces.size === 1)
-      this.logger.warn(
-        'several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv',
-      );
   }
 
   /** The value; undefined if it is not cached or this node does not have the store. */
@@ -123,7 +110,7 @@ export class ClusterKeyv {
   async clear(): Promise<void> {
     await this.attempt('The cache was not cleared', async () => {
       // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
-      const isWhole = this.hasBareKeys && this.prefix !== '';
+      const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
       const keys = await this.keysOf(isWhole ? [undefined] : [this.namespace, ...this.otherNamespaces]);
       await inBatches(keys, DELETED_AT_ONCE, runtimeOf(this.store), (key) =>
         this.store.delete(key, this.writing),
@@ -184,12 +171,21 @@ export class ClusterKeyv {
    */
   private evictionFor(key: string): Eviction | undefined {
     const { prefix, namespace } = this;
-    const isShared = this.otherNamespaces.size > 0;
+    const isShared = this.noteSharing();
     const isInNamespace = !namespace || key.startsWith(`${namespace}:`);
     this.hasBareKeys ||= !isInNamespace && !isShared;
     const isApart = prefix === '' || (this.bytesMax ?? this.entriesMax) !== undefined;
     const start = isApart && isInNamespace && !isShared ? this.startOf(namespace) : prefix;
     return start === '' ? undefined : Eviction.of(this.store, start);
+  }
+
+  /** Returns true if instances of Keyv with different namespaces use this adapter, and warns once. */
+  private noteSharing(): boolean {
+    const isShared = this.otherNamespaces.size > Number(this.otherNamespaces.has(this.namespace));
+    if (isShared && !this.hasWarnedOfSharing)
+      this.logger.warn('several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv');
+    this.hasWarnedOfSharing ||= isShared;
+    return isShared;
   }
 
   /** All entries of the store count. */

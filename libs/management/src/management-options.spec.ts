@@ -34,7 +34,14 @@ describe('the token in the options', () => {
   });
 });
 
-it.each(['hush\r\n', ' hush', '"hush"'])('reads the token %j, and a flag that is text', (CLUSTER_MANAGEMENT_TOKEN) => {
-  const { token, halt } = resolveManagement({ allowHalt: 'false' } as object, {}, { CLUSTER_MANAGEMENT_TOKEN });
-  expect([token?.isSameAs('hush'), halt]).toEqual([true, undefined]);
-});
+it.each(['hush\r\n', ' hush', '"hush"'])(
+  'reads the token %j, and a flag that is text',
+  (CLUSTER_MANAGEMENT_TOKEN) => {
+    const { token, halt } = resolveManagement(
+      { allowHalt: 'false' } as object,
+      {},
+      { CLUSTER_MANAGEMENT_TOKEN },
+    );
+    expect([token?.isSameAs('hush'), halt]).toEqual([true, undefined]);
+  },
+);

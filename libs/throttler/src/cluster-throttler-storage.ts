@@ -1,7 +1,14 @@
 /** The storage of `@nestjs/throttler` on the store of the cluster. */
 import { createHash } from 'node:crypto';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
-import { messageOf, runtimeOf, flagOption, noteUnknown, numberOf, TextLogger } from '@nest-cluster/core/internal';
+import {
+  messageOf,
+  runtimeOf,
+  flagOption,
+  noteUnknown,
+  numberOf,
+  TextLogger,
+} from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
 import { CountingNodes, keyOf } from './counting-nodes.js';

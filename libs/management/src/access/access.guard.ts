@@ -24,7 +24,7 @@ import { FailedLogins } from './failed-logins.js';
 import { OPEN_TO, type OpenTo } from './open-to.decorator.js';
 import { bearerOf } from './token.js';
 import { GuessLimit, WAIT_MS_MAX } from './guess-limit.js';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME } from '@nest-cluster/core/internal';
 
 @Injectable()
 export class AccessGuard implements CanActivate, OnModuleInit {
@@ -37,7 +37,6 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
     @Inject(Reflector) private readonly reflector: Reflector,
     @Inject(FailedLogins) private readonly failedLogins: FailedLogins,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
   async onModuleInit(): Promise<void> {
@@ -74,7 +73,8 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     }
     const isWrong = !token.isSameAs(given);
     if (isWrong) this.failedLogins.note('wrong', remoteAddress);
-    const waitMs = this.guesses.waitMs(remoteAddress ?? '', isWrong, this.runtime.mono());
+    // HTTP clients live in real time, also if the node runs in virtual time.
+    const waitMs = this.guesses.waitMs(remoteAddress ?? '', isWrong ? given : undefined, NODE_RUNTIME.mono());
     if (waitMs > WAIT_MS_MAX)
       throw new Problem(
         429,
@@ -84,7 +84,7 @@ export class AccessGuard implements CanActivate, OnModuleInit {
           'Retry-After': String(Math.ceil(waitMs / 1_000)),
         },
       );
-    if (waitMs > 0) await new Promise<void>((resolve) => this.runtime.background(waitMs, resolve));
+    if (waitMs > 0) await new Promise<void>((resolve) => NODE_RUNTIME.background(waitMs, resolve));
     if (isWrong) throw unauthorized();
   }
 }

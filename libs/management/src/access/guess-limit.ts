@@ -16,22 +16,27 @@ const ADDRESSES_MAX = 1_024;
 
 export class GuessLimit {
   /** In the order of their last wrong token. `until`: monotonic time of the next answer. */
-  private readonly records = new Map<string, { readonly count: number; readonly until: number }>();
+  private readonly records = new Map<
+    string,
+    { readonly count: number; readonly until: number; readonly last: string }
+  >();
 
-  /** Returns how long the answer to this call must wait, in milliseconds. It does not depend on `isWrong`. */
-  waitMs(from: string, isWrong: boolean, now: number): number {
+  /** Returns how long the answer to this call must wait, in milliseconds. `wrong`: its token, unless that is the right one. */
+  waitMs(from: string, wrong: string | undefined, now: number): number {
     const { records } = this;
     for (const [address, { until }] of records) {
       if (until + FORGET_MS > now) break;
       records.delete(address);
     }
     const address = records.has(from) || records.size < ADDRESSES_MAX ? from : '';
-    const { count, until } = records.get(address) ?? { count: 0, until: now };
+    const { count, until, last } = records.get(address) ?? { count: 0, until: now, last: undefined };
     const waitMs = Math.max(0, until - now);
-    if (isWrong && waitMs <= WAIT_MS_MAX) {
-      records.delete(address);
-      records.set(address, { count: count + 1, until: now + waitMs + (count < FREE ? 0 : GUESS_MS) });
-    }
-    return waitMs;
+    if (wrong === undefined || waitMs > WAIT_MS_MAX) return waitMs;
+    const costMs = count < FREE ? 0 : GUESS_MS;
+    // A client that repeats an outdated token guesses nothing. It waits, but does not delay others behind the same proxy.
+    const isRepeated = wrong === last;
+    records.delete(address);
+    records.set(address, { count: count + 1, until: now + waitMs + (isRepeated ? 0 : costMs), last: wrong });
+    return isRepeated ? waitMs + costMs : waitMs;
   }
 }

@@ -27,7 +27,9 @@ export function parseJson(bytes: Uint8Array): unknown {
   } catch (error) {
     // The rest of the parser's message quotes the body.
     const [where = ''] = / at position \d+/.exec(messageOf(error)) ?? [];
-    throw badRequest(`the body is not JSON${where}: texts need double quotes, and comments, trailing commas, NaN and Infinity are not allowed`);
+    throw badRequest(
+      `the body is not JSON${where}: texts need double quotes, and comments, trailing commas, NaN and Infinity are not allowed`,
+    );
   }
 }
 
@@ -62,4 +64,3 @@ function inspectNumber(text: string, begin: number): number {
   const shown = literal.length > SHOWN_CHARS ? `${literal.slice(0, SHOWN_CHARS)}…` : literal;
   throw badRequest(`the number ${shown} cannot be kept exactly; send it as text`);
 }
-

@@ -37,10 +37,7 @@ export function unusedVariables(
   const used = new Set([...read, ...OTHERS, ...parts.flatMap(variablesOf)]);
   return Object.entries(env).flatMap(([name, value = '']) => {
     const isLink = SERVICE_LINK.test(name) || (name.endsWith('_PORT') && /^(tcp|udp|sctp):/.test(value));
-    const why =
-      used.has(name.trim()) || isLink || value.trim() === ''
-        ? undefined
-        : whyUnused(name, read);
+    const why = used.has(name.trim()) || isLink || value.trim() === '' ? undefined : whyUnused(name, read);
     return why === undefined ? [] : [`${name} has no effect: ${why}`];
   });
 }
