@@ -183,7 +183,9 @@ export class ClusterKeyv {
   private noteSharing(): boolean {
     const isShared = this.otherNamespaces.size > Number(this.otherNamespaces.has(this.namespace));
     if (isShared && !this.hasWarnedOfSharing)
-      this.logger.warn('several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv');
+      this.logger.warn(
+        'several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv',
+      );
     this.hasWarnedOfSharing ||= isShared;
     return isShared;
   }
