@@ -19,7 +19,10 @@ const runner = {
   beforeEach,
   afterEach,
   it: (title: string, run: (context: object) => unknown) =>
-    it(title, async () => void (await run({ expect }))),
+    it(`${title}`, async () => {
+      expect.hasAssertions();
+      await run({ expect });
+    }),
 };
 
 describe.each(Object.entries({ keyvApiTests, keyvValueTests, keyvNamespaceTest, keyvIteratorTests }))(

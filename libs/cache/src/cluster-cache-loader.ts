@@ -53,10 +53,11 @@ export class ClusterCacheLoader {
       const value = await load();
       await cache.set(key, value, ttl);
       // Deleting a missing key writes nothing, and resolves when all nodes have the earlier writes of this one.
-      if (lock && !hasEngine) spread = store.delete(name, { ack: 'all' });
+      if (lock && !hasEngine)
+        spread = store.delete(name, { ack: 'all' }).catch((error: unknown) => this.failed(error));
       return value;
     } finally {
-      spread.finally(() => lock?.release()).catch((error: unknown) => this.failed(error));
+      void spread.then(() => lock?.release()).catch((error: unknown) => this.failed(error));
     }
   }
 
