@@ -7,7 +7,7 @@ import { isClient, type PostgresClient } from './client/client.js';
 export interface PostgresOptions {
   /**
    * The application's client: a `Pool` of `pg`, a client of `postgres`, or any object with `query(sql, values)`.
-   * The application closes it. Default: a pool of its own, which connects to `url`.
+   * The application closes it. Of the first two, only the configuration is used. Default: connections to `url`.
    */
   readonly client?: PostgresClient;
   /**

@@ -218,7 +218,7 @@ describePostgres('PostgreSQL', () => {
     ] as const) {
       const leases = await connect(access, cluster);
       const register = leases.register();
-      expect([register.watch !== undefined, leases.close]).toEqual([canWatch, undefined]);
+      expect(register.watch !== undefined).toBe(canWatch);
       const watching = new AbortController();
       let changes = 0;
       const watched = register.watch?.(() => void changes++, watching.signal);
@@ -228,7 +228,9 @@ describePostgres('PostgreSQL', () => {
       });
       watching.abort();
       await watched;
+      await leases.close?.();
     }
+    await Promise.all([pool.query('select'), client.query('select'), sql`select`]);
   });
 
   it('needs only the environment', async () => {

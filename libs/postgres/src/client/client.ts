@@ -1,4 +1,5 @@
 /** The clients that applications use, and what this package needs of them. */
+import { EventEmitter } from 'node:events';
 import { isRecord } from '@nest-cluster/core/engine';
 
 /** A `Pool` or `Client` of `pg`, or a wrapper around another client. */
@@ -36,39 +37,52 @@ export function isPostgresJs(client: PostgresClient): client is PostgresJsClient
 }
 
 /** A connection of `pg`. `processID` is that of the server's process, or a made-up one behind a pooler. */
-export interface PgConnection extends QueryClient {
+export interface PgConnection {
   readonly processID?: unknown;
+  /** Missing with `pg-native`. */
+  readonly connection?: { readonly stream: { destroy(): unknown } };
   connect(): Promise<unknown>;
+  query(query: {
+    readonly text: string;
+    readonly values: readonly string[];
+    readonly name?: string;
+  }): Promise<unknown>;
   end(): Promise<void>;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'end', listener: () => void): unknown;
   on(event: 'notification', listener: (message: { readonly payload?: string }) => void): unknown;
 }
 
-/** A `Pool` of `pg`, which can open connections that do not count as its own. */
+/** How a `Pool` of `pg` opens a connection. */
 export interface PgPool {
   readonly Client: new (options: object) => PgConnection;
-  readonly options: object;
-  connect(): Promise<PgPoolConnection>;
-}
-
-/** A connection that a pool has lent. */
-export interface PgPoolConnection {
-  query(query: {
-    readonly text: string;
-    readonly values: readonly string[];
-    readonly name?: string;
-  }): Promise<unknown>;
-  on(event: 'error', listener: () => void): unknown;
-  off(event: 'error', listener: () => void): unknown;
-  /** Gives it back, or closes it. */
-  release(isBroken?: boolean): void;
+  readonly options: Readonly<Record<string, unknown>> & { onConnect?(connection: PgConnection): unknown };
+  emit?(event: 'connect', connection: PgConnection): unknown;
 }
 
 export function isPgPool(client: object): client is PgPool {
   return (
     hasMethod(client, 'query') && hasMethod(client, 'Client') && isRecord(Reflect.get(client, 'options'))
   );
+}
+
+/** Opens connections like this `Client` of `pg`. Undefined for other clients. */
+export function poolLike(client: object): PgPool | undefined {
+  const parameters: unknown = Reflect.get(client, 'connectionParameters');
+  if (!isRecord(parameters)) return undefined;
+  // The password is not enumerable.
+  return {
+    Client: client.constructor as PgPool['Client'],
+    options: { ...parameters, password: parameters['password'] },
+  };
+}
+
+const ignore = (): void => undefined;
+
+/** `pg` emits `error` when a connection is lost, which ends the process unless there is a listener. Statements report it too. */
+export function surviveLostConnections(client: object): void {
+  if (client instanceof EventEmitter && !client.listeners('error').includes(ignore))
+    client.on('error', ignore);
 }
 
 function hasMethod(value: unknown, name: string): boolean {

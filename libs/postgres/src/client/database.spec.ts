@@ -30,7 +30,7 @@ describe('a client of the application', () => {
     ],
     [
       { message: 'wrong password', code: '28P01' },
-      { message: 'wrong password', code: '28P01' },
+      { message: expect.stringMatching(/^wrong password: check user/), code: '28P01' },
     ],
   ])('may fail with %p', async (error, expected) => {
     const database = await openDatabase({ query: () => Promise.reject(Object.assign(new Error(), error)) });

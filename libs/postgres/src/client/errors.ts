@@ -1,8 +1,26 @@
 /** Errors of the clients, whose classes differ. */
-import { codeOf, messageOf } from '@nest-cluster/core/engine';
+import { answerWithin, codeOf, isRecord, messageOf } from '@nest-cluster/core/engine';
+
+/** Maximum time for a connection, and for a statement, in milliseconds. */
+export const TIMEOUT_MS = 5_000;
+export const READ_ONLY = '25006';
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  [READ_ONLY]: 'connect to the primary; managed servers also refuse writes when their disk is full',
+  '28P01': 'check user and password; for a password that changes, pass a client whose password is a function',
+  '40001': 'set default_transaction_isolation to read committed for this role',
+  '53100': 'free or add disk space on the server',
+  '53300': 'raise max_connections or the connection limit of the role, or use a pooler',
+};
+
+export function inTime<Answer>(request: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
+  return answerWithin(TIMEOUT_MS, 'PostgreSQL', request);
+}
 
 /** False if the server refused the statement or the login. */
 export function isConnectionError(error: unknown): boolean {
+  // The server crashes, perhaps after it has stored the commit.
+  if (isRecord(error) && error['severity'] === 'PANIC') return true;
   const code = String(codeOf(error));
   const isFromServer = /^(?=.*\d)[0-9A-Z]{5}$/.test(code);
   // The server starts, stops, or ended the connection.
@@ -10,16 +28,14 @@ export function isConnectionError(error: unknown): boolean {
 }
 
 /**
- * Gives all connection errors the same code, so that an outage is logged once. Node's error has no message if all
+ * Adds the remedy. Gives all connection errors the same code, so that an outage is logged once. Node's error has no message if all
  * addresses of a host refuse the connection.
  */
-export async function explained<Answer>(answer: PromiseLike<Answer>): Promise<Answer> {
-  try {
-    return await answer;
-  } catch (cause) {
-    if (!isConnectionError(cause)) throw cause;
-    throw Object.assign(new Error(messageOf(cause) || codeOf(cause), { cause }), { code: 'CONNECTION' });
-  }
+export function explained(cause: unknown): Error {
+  const text = messageOf(cause) || codeOf(cause);
+  const remedy = REMEDIES[codeOf(cause) ?? ''];
+  const code = isConnectionError(cause) ? 'CONNECTION' : codeOf(cause);
+  return Object.assign(new Error(remedy === undefined ? text : `${text}: ${remedy}`, { cause }), { code });
 }
 
 export class StandbyError extends Error {

@@ -11,7 +11,7 @@ const INTERVAL_MS = 60_000;
  */
 const FACTS = `select (current_setting('synchronous_standby_names') = '' and exists (
     select from pg_stat_replication as receiver
-    where coalesce(application_name, '') not in ('pg_basebackup', 'pg_receivewal') and not exists (
+    where coalesce(application_name, '') !~ '^(pg_basebackup$|pg_receivewal$|barman_)' and not exists (
       select from pg_replication_slots where active_pid = receiver.pid and slot_type = 'logical')))::text as standby,
   current_setting('fsync') as fsync`;
 

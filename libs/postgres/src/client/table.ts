@@ -1,6 +1,7 @@
 /** A table that is created on first use, if the role may do that. */
 import { codeOf, messageOf } from '@nest-cluster/core/engine';
 import type { Database } from './database.js';
+import { StandbyError } from './errors.js';
 import type { Row } from './rows.js';
 
 /** Codes of PostgreSQL. */
@@ -8,6 +9,10 @@ const UNDEFINED_TABLE = '42P01';
 const INSUFFICIENT_PRIVILEGE = '42501';
 /** Another node creates the table at the same time. */
 const DUPLICATE: readonly unknown[] = ['23505', '42P07', '42710'];
+
+/** A column that makes the commit wait for the disk and for synchronous standbys. It keeps the one setting that waits longer. */
+export const DURABILITY = `set_config('synchronous_commit',
+  case current_setting('synchronous_commit') when 'remote_apply' then 'remote_apply' else 'on' end, true) as durability`;
 
 export class Table {
   /** With its schema, because the search path may differ between connections. */
@@ -36,6 +41,12 @@ export class Table {
     return await this.database.query(sql, values);
   }
 
+  /** A standby has answered. The address may lead to the primary by now. */
+  leaveStandby(): StandbyError {
+    this.database.reconnect?.();
+    return new StandbyError();
+  }
+
   private get creation(): string {
     return `create table if not exists ${this.name} (${this.columns})${this.storage}`;
   }
@@ -44,7 +55,8 @@ export class Table {
     try {
       await this.database.query(this.creation);
     } catch (error) {
-      if (!DUPLICATE.includes(codeOf(error))) throw await this.refused(error);
+      if (codeOf(error) === INSUFFICIENT_PRIVILEGE) throw await this.refused(error);
+      if (!DUPLICATE.includes(codeOf(error))) throw error;
     }
   }
 

@@ -1,9 +1,8 @@
 /** The lease of an election as a row with compare-and-swap (L1). The text of the record is its version. */
 import { leaseFromText, leaseToText, type LeaseChange, type LeaseRegister } from '@nest-cluster/core';
 import { eraOf } from '../client/era.js';
-import { StandbyError } from '../client/errors.js';
 import type { ServerFacts } from '../client/server-facts.js';
-import type { Table } from '../client/table.js';
+import { DURABILITY, type Table } from '../client/table.js';
 import { LEASE_CHANNEL, type LeaseChanges } from './lease-changes.js';
 
 export const LEASE_COLUMNS =
@@ -12,18 +11,19 @@ export const LEASE_COLUMNS =
 /** The record of this election; `''` is that of the cluster's leader. */
 export function leaseRegister(
   table: Table,
-  [cluster, election]: readonly [cluster: string, election: string],
+  [cluster, name]: readonly [cluster: string, election: string],
   changes: LeaseChanges | undefined,
   facts: Pick<ServerFacts, 'refresh'>,
 ): LeaseRegister {
+  const election = storable(name);
   const sql = statements(table.name);
   const payload = JSON.stringify([cluster, election]);
   return {
-    subject: `the lease ${election === '' ? '' : `of election ${election} `}in PostgreSQL`,
+    subject: `the lease ${name === '' ? '' : `of election ${name} `}in PostgreSQL`,
     tokenPlace: `row in ${table.name}`,
     async read() {
       const [[era, record] = []] = await table.query(sql.read, [cluster, election]);
-      if (typeof era !== 'string') throw new StandbyError();
+      if (typeof era !== 'string') throw table.leaveStandby();
       // Not awaited, because the lease is more urgent.
       void facts.refresh();
       return { era, lease: typeof record === 'string' ? leaseFromText(record) : null };
@@ -42,6 +42,11 @@ export function leaseRegister(
   };
 }
 
+/** A text of PostgreSQL cannot contain NUL. The substitute is longer than any name may be, so no other election has it. */
+function storable(name: string): string {
+  return name.includes('\0') ? Buffer.from(name).toString('hex').padEnd(1_024, '-') : name;
+}
+
 function isRenewal({ base, holder }: LeaseChange): boolean {
   return holder !== null && base?.holder?.incarnation === holder.incarnation;
 }
@@ -52,7 +57,7 @@ function isRenewal({ base, holder }: LeaseChange): boolean {
  */
 function statements(table: string) {
   const era = eraOf(table);
-  const durably = `select count(*)::text as written, set_config('synchronous_commit', 'on', true) as durability,
+  const durably = `select count(*)::text as written, ${DURABILITY},
       (select pg_notify('${LEASE_CHANNEL}', $5::text)::text from written where $5::text <> '') as notified
     from written`;
   return {

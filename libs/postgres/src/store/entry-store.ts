@@ -179,9 +179,7 @@ class EntryStore implements StoreEngine {
     const { channel } = this.database;
     while (channel !== undefined && !signal.aborted) {
       try {
-        const isPooled = await channel.isPooled(signal);
-        this.table.isPrepared = isPooled === false;
-        if (isPooled === true) break;
+        if ((await channel.isPooled(signal)) === true) break;
         await channel.listen(STORE_CHANNEL, (payload) => this.heard(payload, follower), signal);
       } catch {
         // The connection was lost or refused.

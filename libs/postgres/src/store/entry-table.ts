@@ -8,10 +8,9 @@
  */
 import type { StoreEngineChange, StoreEngineEntry, StoreEngineWrite } from '@nest-cluster/core';
 import type { Database } from '../client/database.js';
-import { StandbyError } from '../client/errors.js';
 import type { Row } from '../client/rows.js';
 import { eraOf } from '../client/era.js';
-import { Table } from '../client/table.js';
+import { DURABILITY, Table } from '../client/table.js';
 
 export const STORE_CHANNEL = 'nest_cluster_store';
 
@@ -49,8 +48,6 @@ export interface Written extends Pick<TablePage, 'identity' | 'latest'> {
 }
 
 export class EntryTable {
-  /** Whether connections may keep the plan of writes. That of reads depends on the revision. */
-  isPrepared = false;
   private readonly table: Table;
   private readonly sql: ReturnType<typeof statements>;
 
@@ -65,7 +62,7 @@ export class EntryTable {
 
   async changes(after: number): Promise<TablePage> {
     const rows = await this.table.query(this.sql.changes, [this.cluster, String(after)]);
-    const [identity, latest, trimmed] = headOf(rows);
+    const [identity, latest, trimmed] = this.headOf(rows);
     const changes = rows.flatMap(([, , , key, revision, bytes]) =>
       typeof key === 'string'
         ? [
@@ -85,7 +82,7 @@ export class EntryTable {
       this.cluster,
       encoded(Buffer.from(key)),
     ]);
-    if (isStandby !== 'false') throw new StandbyError();
+    if (isStandby !== 'false') throw this.table.leaveStandby();
     return typeof bytes === 'string' ? { key, revision: Number(revision), bytes: bytesOf(bytes) } : undefined;
   }
 
@@ -100,8 +97,9 @@ export class EntryTable {
       writer + this.cluster,
       String(Math.min(...writes.map(({ known }) => known ?? Number.MAX_SAFE_INTEGER))),
     ];
-    const rows = await this.table.query(this.sql.write, values, this.isPrepared);
-    const [identity, latest, previous] = headOf(rows);
+    // Connections keep the plan of writes. That of reads depends on the revision.
+    const rows = await this.table.query(this.sql.write, values, true);
+    const [identity, latest, previous] = this.headOf(rows);
     const revisions = new Map(
       rows.flatMap(([, , , key, revision]) =>
         typeof key === 'string' ? [[textOf(key), Number(revision)] as const] : [],
@@ -114,12 +112,12 @@ export class EntryTable {
   async trim(deletedMs: number): Promise<void> {
     await this.table.query(this.sql.trim, [this.cluster, String(deletedMs)]);
   }
-}
 
-function headOf([row]: readonly Row[]): readonly [identity: string, latest: number, other: number] {
-  const [identity, latest, other] = row ?? [];
-  if (typeof identity !== 'string') throw new StandbyError();
-  return [identity, Number(latest), Number(other)];
+  private headOf([row]: readonly Row[]): readonly [identity: string, latest: number, other: number] {
+    const [identity, latest, other] = row ?? [];
+    if (typeof identity !== 'string') throw this.table.leaveStandby();
+    return [identity, Number(latest), Number(other)];
+  }
 }
 
 /**
@@ -189,7 +187,7 @@ function statements(table: string) {
         returning key, revision, xmax <> 0 or ${item('$4', 'entry')} = 'absent' as is_written)
       select ${identity} as identity, latest::text as latest, previous::text as previous,
         encode(key, 'base64') as key, revision::text as revision,
-        set_config('synchronous_commit', 'on', true) as durability,
+        ${DURABILITY},
         (select pg_notify('${STORE_CHANNEL}', $6::text)::text where exists (select from written where is_written)) as notified
       from head left join written on is_written`,
     trim: `with head as (select from ${table} where cluster = $1::text and key = '' for update),

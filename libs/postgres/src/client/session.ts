@@ -1,0 +1,68 @@
+/** One connection, until its first failure. */
+import { createHash, randomBytes } from 'node:crypto';
+import { orAborted } from '@nest-cluster/core/engine';
+import type { Connection, OpenConnection } from './connection.js';
+import { explained, inTime, isConnectionError } from './errors.js';
+import { rowsOf, type Row } from './rows.js';
+
+/** Each statement begins with this and the id of its session, so that it can be found on the server. */
+export const TAG = '/* nest-cluster ';
+
+export class Session {
+  readonly id = randomBytes(8).toString('hex');
+  /** True behind a pooler such as PgBouncer, which does not deliver notifications. */
+  isPooled = true;
+  notified: (payload: string) => void = () => undefined;
+  private readonly ending = new AbortController();
+  private readonly connection: Connection;
+
+  constructor(open: OpenConnection, attempt: number) {
+    this.connection = open(
+      { lost: (error) => this.end(error), notified: (payload) => this.notified(payload) },
+      attempt,
+    );
+  }
+
+  get ended(): AbortSignal {
+    return this.ending.signal;
+  }
+
+  async connect(): Promise<void> {
+    const announced = await this.answer(() => this.connection.connect());
+    const [[pid] = []] = await this.query('select pg_backend_pid() as pid');
+    this.isPooled = String(pid) !== String(announced);
+  }
+
+  async query(sql: string, values: readonly string[] = [], isPrepared = false): Promise<readonly Row[]> {
+    const name = isPrepared && !this.isPooled ? nameOf(sql) : undefined;
+    return rowsOf(await this.answer(() => this.connection.query(`${TAG}${this.id} */ ${sql}`, values, name)));
+  }
+
+  end(reason: unknown = new Error('the connection was closed')): void {
+    if (this.ended.aborted) return;
+    this.ending.abort(reason);
+    this.connection.destroy();
+  }
+
+  private async answer<Answer>(request: () => PromiseLike<Answer>): Promise<Answer> {
+    try {
+      this.ended.throwIfAborted();
+      return await inTime(() => orAborted(request(), this.ended));
+    } catch (error) {
+      if (!isConnectionError(error)) throw explained(error);
+      this.end(error);
+      throw explained(this.ended.reason);
+    }
+  }
+}
+
+/** Names of prepared statements by their text. There is one for each table of a store. */
+const names = new Map<string, string>();
+
+/** The same name must always have the same text. */
+function nameOf(sql: string): string {
+  const name =
+    names.get(sql) ?? `nest_cluster_${createHash('sha256').update(sql).digest('hex').slice(0, 32)}`;
+  names.set(sql, name);
+  return name;
+}
