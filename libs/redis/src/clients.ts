@@ -1,4 +1,5 @@
 /** The two clients for Redis, `ioredis` and `redis` (node-redis), behind one interface. */
+import { setMaxListeners } from 'node:events';
 import { ClusterError } from '@nest-cluster/core';
 import { asError, isRecord } from '@nest-cluster/core/engine';
 
@@ -23,11 +24,16 @@ export interface OwnClient {
   close(): void;
 }
 
-/** Opens a connection. Calls `failed` if it is lost or cannot be established, perhaps several times. */
-export type OpenClient = (failed: (error: Error) => void) => OwnClient;
+/**
+ * Opens a connection. Calls `failed` if it is lost or cannot be established, perhaps several times. `attempt` selects the
+ * sentinel that is asked first: both clients wait for a silent one without end.
+ */
+export type OpenClient = (failed: (error: Error) => void, attempt: number) => OwnClient;
 
 /** Type of texts in the protocol of Redis (`$`), by which node-redis finds out how to return them. */
 const BULK_STRING = 36;
+/** Time for the answer of a sentinel, in milliseconds. */
+const SENTINEL_MS = 2_000;
 
 interface Emitter {
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
@@ -36,6 +42,7 @@ interface Emitter {
 
 interface Ioredis extends Emitter {
   readonly isCluster: boolean;
+  readonly options?: { readonly sentinels?: unknown };
   duplicate(...options: readonly unknown[]): Ioredis;
   evalBuffer(script: string, keyCount: number, ...args: readonly (string | Buffer)[]): Promise<unknown>;
   subscribe(channel: string): Promise<unknown>;
@@ -56,8 +63,8 @@ interface NodeRedis extends Emitter {
 
 /** Undefined if the value is not a client of `ioredis` or `redis`. */
 export function openerOf(client: unknown): OpenClient | undefined {
-  if (isIoredis(client)) return (failed) => openIoredis(client, failed);
-  if (isNodeRedis(client)) return (failed) => openNodeRedis(client, failed);
+  if (isIoredis(client)) return (failed, attempt) => openIoredis(client, failed, attempt);
+  if (isNodeRedis(client)) return (failed, attempt) => openNodeRedis(client, failed, attempt);
   return undefined;
 }
 
@@ -67,14 +74,22 @@ export async function openerFor(url: string): Promise<OpenClient> {
   if (opener !== undefined) return opener;
   throw new ClusterError(
     'CLUSTER_OPTIONS_INVALID',
-    'neither ioredis nor redis can be loaded: npm install ioredis',
+    'neither ioredis nor redis 5 or later can be loaded: npm install ioredis',
   );
 }
 
-function openIoredis(template: Ioredis, failed: (error: Error) => void): OwnClient {
+function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt: number): OwnClient {
   // The connection is replaced when it is lost. A request that is sent again could undo a later write.
   const options = { lazyConnect: false, retryStrategy: null, retryDelayOnFailover: 0 };
-  const client = template.isCluster ? template.duplicate([], options) : template.duplicate(options);
+  const { sentinels } = template.options ?? {};
+  const ofSentinel = Array.isArray(sentinels) && {
+    sentinels: rotated(sentinels, attempt),
+    // Otherwise the connection to a silent sentinel stays open after `disconnect`.
+    sentinelCommandTimeout: SENTINEL_MS,
+  };
+  const client = template.isCluster
+    ? template.duplicate([], options)
+    : template.duplicate({ ...options, ...ofSentinel });
   client.setMaxListeners(0);
   client.on('error', (error) => failed(errorOf(error)));
   client.on('end', () => failed(new Error('the connection was closed')));
@@ -95,11 +110,12 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void): OwnClie
   };
 }
 
-function openNodeRedis(template: NodeRedis, failed: (error: Error) => void): OwnClient {
-  // Clients for Sentinel would send requests again, which could undo a later write.
-  const client = template.duplicate({ maxCommandRediscovers: 0 });
+function openNodeRedis(template: NodeRedis, failed: (error: Error) => void, attempt: number): OwnClient {
+  const closing = new AbortController();
+  setMaxListeners(Infinity, closing.signal);
+  const isSingle = hasMethods(template, ['monitor']);
+  const client = template.duplicate(isSingle ? {} : topologyOptions(template, attempt, closing.signal));
   // Clients for Sentinel and Redis Cluster also report errors of single nodes that they do not need.
-  const isSingle = hasMethods(client, ['monitor']);
   client.on('error', (error) => isSingle && failed(errorOf(error)));
   const binary = client.withTypeMapping({ [BULK_STRING]: Buffer });
   const connected = client.connect();
@@ -112,9 +128,48 @@ function openNodeRedis(template: NodeRedis, failed: (error: Error) => void): Own
       await client.subscribe(channel, listener);
       return () => client.unsubscribe(channel, listener);
     },
-    // Rejects or throws if the connection is already closed.
-    close: () => void (async () => client.destroy())().catch(() => undefined),
+    close: () => {
+      // Rejects or throws if the connection is already closed.
+      (async () => client.destroy())().catch(() => undefined);
+      closing.abort();
+    },
   };
+}
+
+/** For Sentinel and Redis Cluster. `destroy` does not reach connections that are being established, so the signal closes them. */
+function topologyOptions(template: NodeRedis, attempt: number, signal: AbortSignal): object {
+  const options = optionsOf(template);
+  const closable = (given: unknown): object => {
+    const client = isRecord(given) ? given : {};
+    return {
+      ...client,
+      socket: { ...(isRecord(client['socket']) && client['socket']), signal, reconnectStrategy: false },
+    };
+  };
+  const { sentinelRootNodes, rootNodes } = options;
+  return {
+    // Clients for Sentinel would send requests again, which could undo a later write.
+    maxCommandRediscovers: 0,
+    // Otherwise one silent node would delay every connection.
+    ...(Array.isArray(rootNodes) && { defaults: closable(options['defaults']), minimizeConnections: true }),
+    ...(Array.isArray(sentinelRootNodes) && {
+      sentinelRootNodes: rotated(sentinelRootNodes, attempt),
+      sentinelClientOptions: closable(options['sentinelClientOptions']),
+      nodeClientOptions: closable(options['nodeClientOptions']),
+      replicaPoolSize: 0,
+    }),
+  };
+}
+
+/** The options are private, but `duplicate` passes them to the constructor of its receiver. `Object` returns its argument. */
+function optionsOf(template: NodeRedis): Readonly<Record<string, unknown>> {
+  const receiver: unknown = Object.create(Object.create(template, { constructor: { value: Object } }));
+  const options: unknown = template.duplicate.call(receiver, {});
+  return isRecord(options) ? options : {};
+}
+
+function rotated(list: readonly unknown[], by: number): readonly unknown[] {
+  return list.map((_, index) => list[(index + by) % list.length]);
 }
 
 /** Both clients accept buffers, but not all arrays of bytes. */
@@ -124,12 +179,15 @@ function argumentOf(value: string | Uint8Array): string | Buffer {
 
 async function ioredisFor(url: string): Promise<unknown> {
   const loaded = await import('ioredis').catch(() => undefined);
-  return loaded && new loaded.Redis(url, { lazyConnect: true });
+  // Older versions have no export by name.
+  const Redis: unknown = loaded?.default;
+  return typeof Redis === 'function' ? Reflect.construct(Redis, [url, { lazyConnect: true }]) : undefined;
 }
 
 async function nodeRedisFor(url: string): Promise<unknown> {
   const loaded = await import('redis').catch(() => undefined);
-  return loaded?.createClient({ url });
+  // The application may have an older version for something else. Version 3 would connect at once.
+  return loaded?.RESP_TYPES === undefined ? undefined : loaded.createClient({ url });
 }
 
 function isIoredis(client: unknown): client is Ioredis {

@@ -2,12 +2,22 @@
  * A connection to Redis that is opened when it is needed, and replaced after a failure. The server may be gone
  * without closing it, and a fail-over may have made the server a replica.
  */
-import { messageOf } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, monotonicMs, pause, type Cancel } from '@nest-cluster/core/engine';
 import type { OpenClient, OwnClient } from './clients.js';
+import { explained, isLost } from './errors.js';
+
+/** Maximum time for connecting, in milliseconds. The clients only limit the time until the socket is open. */
+const CONNECT_MS = 5_000;
+/** Minimum time between two connections for requests, in milliseconds. */
+const RECONNECT_MS = 100;
 
 export class RedisConnection {
   private requests: Session | undefined;
   private subscriptions: Session | undefined;
+  private openedAt = -Infinity;
+  /** Grows when connecting fails, so that another sentinel is asked first. */
+  private attempt = 0;
+  private isClosed = false;
 
   constructor(private readonly open: OpenClient) {}
 
@@ -18,13 +28,18 @@ export class RedisConnection {
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,
   ): Promise<unknown> {
-    // An aborted call must not open the connection again after `close`.
+    const waitMs = this.requests?.isUsable ? 0 : this.openedAt + RECONNECT_MS - monotonicMs();
+    if (waitMs > 0) await pause(waitMs, signal, BACKGROUND_RUNTIME);
     signal.throwIfAborted();
-    if (!this.requests?.isUsable) this.requests = new Session(this.open);
+    if (!this.requests?.isUsable) {
+      this.requests = this.replace(this.requests);
+      this.openedAt = monotonicMs();
+    }
     const session = this.requests;
     try {
       return await session.use((client) => client.eval(script, keys, args), signal);
-    } catch (error) {
+    } catch (cause) {
+      const error = explained(cause);
       if (signal.aborted ? session.isConnected : isLost(error)) {
         session.end(error);
         this.subscriptions?.end(error);
@@ -43,7 +58,8 @@ export class RedisConnection {
     signal: AbortSignal,
     began?: () => void,
   ): Promise<void> {
-    if (!this.subscriptions?.isUsable) this.subscriptions = new Session(this.open);
+    if (this.isClosed) return;
+    if (!this.subscriptions?.isUsable) this.subscriptions = this.replace(this.subscriptions);
     const session = this.subscriptions;
     try {
       const stop = await session.use((client) => client.subscribe(channel, heard), signal);
@@ -52,14 +68,21 @@ export class RedisConnection {
       if (session.isUsable) await session.use(stop, AbortSignal.timeout(STOP_TIMEOUT_MS));
     } catch (error) {
       // Requests report that the server cannot be reached.
-      if (session.isUsable && !signal.aborted) throw error;
+      if (session.isUsable && !signal.aborted) throw explained(error);
     }
   }
 
   close(): void {
+    this.isClosed = true;
     const closed = new Error('the connection was closed');
     this.requests?.end(closed);
     this.subscriptions?.end(closed);
+  }
+
+  private replace(former: Session | undefined): Session {
+    if (this.isClosed) throw new Error('the connection was closed');
+    if (former?.isConnected === false) this.attempt = Math.max(this.attempt, former.attempt + 1);
+    return new Session(this.open, this.attempt);
   }
 }
 
@@ -75,9 +98,17 @@ class Session {
   /** Reject the calls that wait for a response. */
   private readonly waiting = new Set<(reason: unknown) => void>();
   private readonly client: OwnClient;
+  private readonly cancelDeadline: Cancel;
 
-  constructor(open: OpenClient) {
-    this.client = open((error) => this.end(error));
+  constructor(
+    open: OpenClient,
+    readonly attempt: number,
+  ) {
+    this.client = open((error) => this.end(error), attempt);
+    this.cancelDeadline = BACKGROUND_RUNTIME.after(CONNECT_MS, () =>
+      this.end(new Error(`Redis did not accept a connection within ${CONNECT_MS} ms`)),
+    );
+    this.client.connected.then(this.cancelDeadline, () => undefined);
   }
 
   get isUsable(): boolean {
@@ -114,16 +145,8 @@ class Session {
   end(reason: unknown): void {
     if (!this.isUsable) return;
     this.failure = { reason };
+    this.cancelDeadline();
     for (const reject of this.waiting) reject(reason);
     this.client.close();
   }
-}
-
-/**
- * Errors that the server returns begin with a code, such as `NOPERM`. The connection stays usable, unless it leads
- * to a replica: the next one may lead to the primary.
- */
-function isLost(error: unknown): boolean {
-  const text = messageOf(error);
-  return !/^[A-Z]+ /.test(text) || /^(?:READONLY|MASTERDOWN) /.test(text);
 }

@@ -11,7 +11,7 @@ import {
   type LeaseState,
 } from '@nest-cluster/core';
 import type { RedisConnection } from './connection.js';
-import { PRIMARY } from './primary.js';
+import { PRIMARY, REPLICAS } from './primary.js';
 
 /** Facts about the server that affect the lease. */
 export interface ServerFacts {
@@ -22,7 +22,7 @@ export interface ServerFacts {
 }
 
 /** Other programs may have written long texts, so only the first 10,000 characters are read. */
-const HEAD = `${PRIMARY}
+const HEAD = `${PRIMARY}${REPLICAS}
 local text = redis.call('GETRANGE', KEYS[1], 0, 9999)
 `;
 const READ = `${HEAD}
@@ -34,12 +34,18 @@ return {
   string.match(memory, 'maxmemory:(%d+)') or '',
   string.match(memory, 'maxmemory_policy:([%w-]+)') or ''
 }`;
-/** A refused `PUBLISH` must not look like a refused write. */
+/**
+ * A refused `PUBLISH` must not look like a refused write. If the memory is full, Redis only checks the first write of a
+ * script. It allows `PEXPIRE`, and `SET` removes the expiry again.
+ */
 const WRITE = `${HEAD}
 if era ~= ARGV[1] or text ~= ARGV[2] then return 0 end
-redis.call('SET', KEYS[1], ARGV[3])
+if redis.pcall('SET', KEYS[1], ARGV[3]).err then
+  redis.call('PEXPIRE', KEYS[1], '3000000000000')
+  redis.call('SET', KEYS[1], ARGV[3])
+end
 redis.pcall('PUBLISH', ARGV[4], '')
-return 1`;
+return { replicas }`;
 
 export class RedisRegister implements LeaseRegister {
   readonly subject: string;
@@ -67,7 +73,10 @@ export class RedisRegister implements LeaseRegister {
     const text = leaseToText(change);
     const args = [change.era ?? '', change.base?.version ?? '', text, this.key];
     const written = await this.connection.run(WRITE, [this.key], args, signal);
-    return Number(written) === 1 ? leaseFromText(text) : 'conflict';
+    if (!Array.isArray(written)) return 'conflict';
+    // A leader does not read.
+    this.learned({ hasReplicas: String(written[0]) === '1', eviction: undefined });
+    return leaseFromText(text);
   }
 
   /**
@@ -83,11 +92,11 @@ export class RedisRegister implements LeaseRegister {
 
 /** Reads the response of `READ`. Throws if it is not complete. */
 export function stateOf(response: unknown): { era: string; text: string; facts: ServerFacts } {
-  const [era = '', text = '', backlog, memory, policy] = Array.isArray(response) ? response.map(String) : [];
+  const [era = '', text = '', replicas, memory, policy] = Array.isArray(response) ? response.map(String) : [];
   if (era === '') throw new Error('the server does not report its replication id (master_replid)');
   return {
     era,
     text,
-    facts: { hasReplicas: backlog === '1', eviction: Number(memory) > 0 ? policy : undefined },
+    facts: { hasReplicas: replicas === '1', eviction: Number(memory) > 0 ? policy : undefined },
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { ContactRegistry } from '@nest-cluster/core';
 import type { RedisConnection } from './connection.js';
+import { DESPITE_FULL_MEMORY } from './primary.js';
 
 const NOW = `
 local time = redis.call('TIME')
@@ -11,6 +12,7 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 `;
 /** The hash expires together with its last field. */
 const PUT = `${NOW}
+${DESPITE_FULL_MEMORY}
 local ttl = tonumber(ARGV[3])
 local isNew = redis.call('HSET', KEYS[1], ARGV[1], string.format('%.0f ', now + ttl) .. ARGV[2])
 if redis.call('PTTL', KEYS[1]) < ttl then redis.call('PEXPIRE', KEYS[1], ttl) end

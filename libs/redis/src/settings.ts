@@ -66,7 +66,10 @@ export function readRedisSettings(reader: SettingReader, name: string, options: 
   if (client !== undefined && open === undefined) {
     // The client itself may contain a password.
     const given = typeof client === 'object' ? 'an unknown object' : typeof client;
-    reader.problem({ option: `${name}.client`, given }, 'a client of ioredis or redis (node-redis)');
+    reader.problem(
+      { option: `${name}.client`, given },
+      'a client of ioredis or redis (node-redis) in version 5 or later',
+    );
   }
   const url = client === undefined ? readUrl(reader, `${name}.url`, options.url) : '';
   return { open, url, prefix };

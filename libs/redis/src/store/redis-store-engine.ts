@@ -42,16 +42,16 @@ const LIMITS = {
  */
 export class RedisStoreEngine implements StoreEngine {
   private readonly keys: readonly string[];
-  private readonly batches = new WriteBatches<StoreEngineResult>((writes, signal) =>
-    this.execute(writes, signal),
-  );
+  /** Apart, because the first write of a script decides whether a full server accepts all of them. */
+  private readonly sets = new WriteBatches((writes, signal) => this.execute(writes, signal));
+  private readonly deletes = new WriteBatches((writes, signal) => this.execute(writes, signal));
   /** Marks notifications of this node. */
   private readonly writer = randomUUID();
   /** Identifies the server whose entries were listed, until it may have lost some. */
   private era = '';
   private follower: ChangeFollower | undefined;
   /**
-   * Also true if they are disconnected now, because they may still take over. The first replica changes the era, so the
+   * Also true if they are disconnected now, because they may still take over. The scripts add this to the era, so the
    * entries are listed again.
    */
   private hasReplicas = false;
@@ -119,7 +119,7 @@ export class RedisStoreEngine implements StoreEngine {
   }
 
   write(write: StoreEngineWrite, signal: AbortSignal): Promise<StoreEngineResult> {
-    return this.batches.write(write, signal);
+    return (write.bytes === null ? this.deletes : this.sets).write(write, signal);
   }
 
   /** Redis checks rights, memory and its role before a script writes. Errors within a script begin with `ERR`. */

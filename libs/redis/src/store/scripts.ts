@@ -5,7 +5,7 @@
  * contains the latest revision. `KEYS[2]` is a stream with the keys that changed, by revision. Without the field `''`,
  * another program has deleted the entries. The next change or list then begins a new stream, so all nodes notice it.
  */
-import { PRIMARY } from '../primary.js';
+import { DESPITE_FULL_MEMORY, PRIMARY, REPLICAS } from '../primary.js';
 
 /** Number of changes that are kept for nodes that were disconnected. */
 const CHANGES_MAX = 10_000;
@@ -103,14 +103,15 @@ return redis.call('HGET', KEYS[1], ARGV[1])`;
  * key and value of each entry. The latest revision must be in
  * the stream, because `CHANGES` begins there.
  */
-export const LIST = `${PRIMARY}${CHANGE}
+export const LIST = `${PRIMARY}${REPLICAS}${CHANGE}
 if not latest or #redis.call('XRANGE', KEYS[2], latest, latest) == 0 then
+  ${DESPITE_FULL_MEMORY}
   change('', function (revision) redis.call('HSET', KEYS[1], '', revision) end)
 end
 local memory = redis.call('INFO', 'memory')
 local eviction = not string.find(memory, 'maxmemory:0%s') and string.match(memory, 'maxmemory_policy:(allkeys[%w-]+)')
 local appends = string.match(redis.call('INFO', 'persistence'), 'aof_enabled:(%d)')
-local page, size, cursor = { era, latest, eviction or '', '', replicas, appends or '' }, 0, ARGV[1]
+local page, size, cursor = { era .. replicas, latest, eviction or '', '', replicas, appends or '' }, 0, ARGV[1]
 repeat
   local found = redis.call('HSCAN', KEYS[1], cursor, 'COUNT', 10)
   cursor = found[1]
@@ -127,13 +128,13 @@ return page`;
  * and then key, revision and value of each change. The value is `''` if the entry was deleted. The result is only the
  * era if changes are missing. Changes that a later one has replaced are left out.
  */
-export const CHANGES = `${PRIMARY}${REVISION_OF}
+export const CHANGES = `${PRIMARY}${REPLICAS}${REVISION_OF}
 local latest = redis.call('HGET', KEYS[1], '')
 local changes = redis.call('XRANGE', KEYS[2], ARGV[1], '+', 'COUNT', 1000)
 if not latest or not changes[1] or changes[1][1] ~= ARGV[1] .. '-0' then return { era } end
 local last = {}
 for index, change in ipairs(changes) do last[change[2][2]] = index end
-local page, size = { era, latest, ARGV[1] }, 0
+local page, size = { era .. replicas, latest, ARGV[1] }, 0
 for index = 2, #changes do
   local revision, key = string.match(changes[index][1], '%d+'), changes[index][2][2]
   page[3] = revision

@@ -1,0 +1,30 @@
+/** Errors that Redis returns. They begin with a code, such as `NOPERM`. */
+import { messageOf } from '@nest-cluster/core/engine';
+
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/^OOM /, 'raise maxmemory, or delete entries'],
+  [/^NOPERM |ACL failure|user executing the script/, 'grant the user the rights in docs/engines.md'],
+  [/^WRONGPASS |^NOAUTH /, 'check user and password'],
+  [/^MOVED /, 'this server is part of Redis Cluster, so pass a client for Redis Cluster'],
+  [/^READONLY /, 'connect to the primary, or pass a client for Sentinel'],
+  [/^NOREPLICAS /, 'start the replicas, or lower min-replicas-to-write'],
+  [/^MISCONF /, 'check the disk of the server'],
+  [/max number of clients/, 'raise maxclients'],
+];
+
+/** Adds the remedy. Redis 6 puts the place in the script before the code. */
+export function explained(cause: unknown): unknown {
+  const text = messageOf(cause)
+    .replace(/^ERR Error running script .*?: -(?=[A-Z]+ )/, '')
+    .trim();
+  const [, remedy] = REMEDIES.find(([pattern]) => pattern.test(text)) ?? [];
+  if (remedy === undefined) return cause;
+  // The log shows each text once, and the place differs between scripts.
+  return new Error(`${text.replace(/\.? script: .*$|\.$/, '')}: ${remedy}`, { cause });
+}
+
+/** After an error of the server, the connection stays usable, unless another one may lead to a server that works. */
+export function isLost(error: unknown): boolean {
+  const text = messageOf(error);
+  return !/^[A-Z]+ /.test(text) || /^(?:READONLY|MASTERDOWN|CLUSTERDOWN|MOVED|NOREPLICAS|NOAUTH) /.test(text);
+}
