@@ -26,6 +26,13 @@ export interface NatsOptions {
    * `CLUSTER_NATS_REPLICAS`, default 3 in a cluster of servers, and 1 for a single server.
    */
   readonly replicas?: number;
+  /** JetStream domain of the streams, such as that of the hub behind a leaf node. `CLUSTER_NATS_DOMAIN`, no default. */
+  readonly domain?: string;
+  /**
+   * Maximum size of the stream of `natsStore()`, in bytes. Some accounts require one. Used by the node that creates the stream.
+   * `CLUSTER_NATS_MAX_BYTES`, no limit by default.
+   */
+  readonly maxBytes?: number;
 }
 
 /** Options of `natsLease()`. An option overrides its variable, and a variable overrides the default. */
@@ -69,12 +76,21 @@ export function readNatsSettings(reader: SettingReader, factory: string, options
   reader.expect(factory, options, 'connection');
   const at = (name: Exclude<keyof NatsOptions, 'connection'>): Setting => ({
     option: `${factory}.${name}`,
-    variable: `CLUSTER_NATS_${name.toUpperCase()}`,
+    variable: `CLUSTER_NATS_${name.replace(/[A-Z]/, '_$&').toUpperCase()}`,
     given: options[name],
   });
-  const replicas = reader.integer(at('replicas'), 1, 5, undefined);
+  const streams = {
+    replicas: reader.integer(at('replicas'), 1, 5, undefined),
+    domain: reader.text(
+      at('domain'),
+      'a name without dots, spaces, * and >',
+      (text) => /^[^\s.*>]+$/.test(text),
+      undefined,
+    ),
+    maxBytes: reader.integer(at('maxBytes'), 65_536, Number.MAX_SAFE_INTEGER, undefined),
+  };
   const { connection } = options;
-  if (connection !== undefined) return { connection, servers: [], replicas };
+  if (connection !== undefined) return { connection, servers: [], ...streams };
   const [user, password] = [textOf(reader, at('user')), textOf(reader, at('password'))];
   if (user !== undefined) reader.require(at('password'), 'set, because there is a user');
   return {
@@ -82,7 +98,7 @@ export function readNatsSettings(reader: SettingReader, factory: string, options
     token: textOf(reader, at('token')),
     user,
     password,
-    replicas,
+    ...streams,
   };
 }
 

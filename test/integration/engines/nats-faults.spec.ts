@@ -83,7 +83,7 @@ describeNats('NATS with faults', () => {
     await renews(candidate);
     expect([candidate.terms.length, candidate.guarantee]).toEqual([1, 'engine']);
     expect(candidate.limits).toEqual([
-      'If the power of most NATS servers fails at the same time, two nodes may lead for up to one lease, unless sync_interval is always.',
+      'If the power of one NATS server fails, two nodes may lead for up to one lease, unless sync_interval is always.',
     ]);
   });
 

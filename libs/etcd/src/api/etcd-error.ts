@@ -17,9 +17,19 @@ export class EtcdError extends Error {
     super(message, options);
   }
 
-  /** Another server of the same cluster would respond in the same way. */
+  /** The server has refused the request. */
   get isRefusal(): boolean {
     return this.status >= 400 && this.status < 500 && this.status !== CANCELLED;
+  }
+
+  /** The refusal is about this server, so another one may accept the request. */
+  get isOfOneServer(): boolean {
+    return this.isRefusal && OF_ONE_SERVER.test(this.message);
+  }
+
+  /** etcd may store the write that uses up its quota, and still answer with this error. */
+  get isOverQuota(): boolean {
+    return OVER_QUOTA.test(this.message);
   }
 
   /** The request needs a new token: there was none, it has expired, or users were changed. */
@@ -32,6 +42,11 @@ export class EtcdError extends Error {
 const NEEDS_TOKEN =
   /invalid auth token|user name is empty|revision of auth store is old|revision in header is old/;
 
+/** A learner, a member that lags or was removed, and an address without the gateway. */
+const OF_ONE_SERVER =
+  /for learner|too many requests|not capable|permanently removed|answered (?:404(?!: etcdserver)|405|421)/;
+const OVER_QUOTA = /database space exceeded/;
+
 const TEXT_LENGTH_MAX = 300;
 
 const ADVICE: readonly (readonly [RegExp, string])[] = [
@@ -39,10 +54,16 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/authentication failed/, 'check username and password'],
   [/permission denied/, "grant the user's role the right to read and write keys with this prefix"],
   [
-    /database space exceeded/,
+    OVER_QUOTA,
     'the quota is used up: compact and defragment the database, disarm the alarm, and enable auto-compaction',
   ],
-  [/^Not Found/, 'there is no JSON gateway at this address; etcd 3.4 or later has one'],
+  [/for learner/, 'add the voting members to the endpoints'],
+  [
+    /CommonName of client/,
+    'with authentication, the JSON gateway needs a client certificate without a common name (CN), and username and password',
+  ],
+  [/request is too large|larger than max/, 'write smaller values, or raise --max-request-bytes'],
+  [/^Not Found|^404 page not found/, 'there is no JSON gateway at this address; etcd 3.4 or later has one'],
 ];
 
 /** The error for a response with a status other than 200. `body` is JSON, or the text of a proxy. */

@@ -49,7 +49,12 @@ export async function* exchange(request: Exchange): AsyncGenerator<Message, void
   try {
     const response = await fetch(endpoint.replace(/\/$/, '') + path, {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json', ...(token !== undefined && { Authorization: token }) },
+      headers: {
+        // Without it, etcd takes the certificate of its own gateway for the user, and asks for no token.
+        Accept: 'application/json',
+        'Content-Type': 'application/json',
+        ...(token !== undefined && { Authorization: token }),
+      },
       body: JSON.stringify(body),
       signal: closing.signal,
     });

@@ -35,30 +35,36 @@ export class Gateway {
 
   /** Resolves with the response. Rejects with `EtcdError`. */
   call(path: string, body: object, signal: AbortSignal): Promise<Message> {
-    return this.callSome(this.connection.endpoints.length, path, body, signal);
+    return this.callSome(true, path, body, signal);
   }
 
   /**
-   * Sends the request to one server only. For writes that must not be executed twice: a server that did not
+   * Asks the next server only after a refusal. For writes that must not be executed twice: a server that did not
    * answer may still execute the request later.
    */
   callOnce(path: string, body: object, signal: AbortSignal): Promise<Message> {
-    return this.callSome(1, path, body, signal);
+    return this.callSome(false, path, body, signal);
   }
 
-  private async callSome(servers: number, path: string, body: object, signal: AbortSignal): Promise<Message> {
+  private async callSome(
+    mayRepeat: boolean,
+    path: string,
+    body: object,
+    signal: AbortSignal,
+  ): Promise<Message> {
     const { endpoints } = this.connection;
     const end = monotonicMs() + this.timeoutMs;
-    for (let left = servers; ; left--) {
+    for (let left = endpoints.length; ; left--) {
       const tried = this.current;
       const leftMs = end - monotonicMs();
       try {
         // The next server needs time as well.
-        return await this.authorized(path, body, left > 1 ? leftMs / 2 : leftMs, signal);
+        return await this.authorized(path, body, mayRepeat && left > 1 ? leftMs / 2 : leftMs, signal);
       } catch (error) {
-        if (!(error instanceof EtcdError) || error.isRefusal || signal.aborted) throw error;
+        if (!(error instanceof EtcdError) || signal.aborted) throw error;
+        if (error.isRefusal && !error.isOfOneServer) throw error;
         if (this.current === tried) this.current = (tried + 1) % endpoints.length;
-        if (left <= 1 || monotonicMs() >= end) throw error;
+        if (!(mayRepeat || error.isRefusal) || left <= 1 || monotonicMs() >= end) throw error;
       }
     }
   }
@@ -112,7 +118,7 @@ export class Gateway {
       const login = { path, body: user, token: undefined, silenceMs: LOGIN_TIMEOUT_MS, signal };
       this.token = String((await only(this.send(login)))['token']);
     } catch (error) {
-      if (error instanceof EtcdError && error.isRefusal) retryMs = LOGIN_RETRY_MS;
+      if (error instanceof EtcdError && error.isRefusal && !error.isOfOneServer) retryMs = LOGIN_RETRY_MS;
       throw error;
     } finally {
       this.nextLoginAt = monotonicMs() + retryMs;

@@ -144,7 +144,7 @@ export class EtcdStoreEngine implements StoreEngine {
   }
 
   isRefusal(error: unknown): boolean {
-    return error instanceof EtcdError && error.isRefusal;
+    return error instanceof EtcdError && error.isRefusal && !error.isOverQuota;
   }
 
   private async mark(signal: AbortSignal): Promise<StoredValue> {

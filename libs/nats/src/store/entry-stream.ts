@@ -6,6 +6,7 @@
  */
 import { createInbox, type NatsConnection } from '@nats-io/transport-node';
 import { isRecord } from '@nest-cluster/core/engine';
+import type { NatsSettings } from '../settings.js';
 import type { Answer, NatsClient } from '../stream/nats-client.js';
 import { ANSWERS, hasCode } from '../stream/nats-error.js';
 import { ReadyStream } from '../stream/ready-stream.js';
@@ -14,7 +15,7 @@ import type { StreamStorage } from '../stream/stream-storage.js';
 import { EntryConsumer } from './entry-consumer.js';
 
 const STREAM = 'nest-cluster-store';
-const CONFIG: StreamConfig = {
+const CONFIG: Omit<StreamConfig, 'initial'> = {
   name: STREAM,
   required: {
     subjects: [`${STORED}store.>`],
@@ -25,10 +26,11 @@ const CONFIG: StreamConfig = {
     max_age: 0,
     allow_msg_ttl: true,
   },
-  initial: {},
 };
 /** Only deletions have this header. */
 const TTL = 'Nats-TTL';
+/** Room for the subject, the headers and the other fields of an answer, in bytes. */
+const ENVELOPE_BYTES = 4_096;
 /** Maximum number of attempts to get a consumer on the right server. */
 const ATTEMPTS_MAX = 32;
 
@@ -46,13 +48,36 @@ export class EntryStream {
     private readonly client: NatsClient,
     /** Time for which NATS keeps a deletion, in milliseconds. */
     readonly deletionsKeptMs: number,
-    replicas?: number,
+    { replicas, maxBytes }: Pick<NatsSettings, 'replicas' | 'maxBytes'>,
   ) {
-    this.stream = new ReadyStream(client, CONFIG, replicas);
+    this.stream = new ReadyStream(client, { ...CONFIG, initial: { max_bytes: maxBytes } }, replicas);
   }
 
   get storage(): StreamStorage | undefined {
     return this.stream.storage;
+  }
+
+  /**
+   * Maximum length of an entry that `read` can return. Its answer is in base64, and a leaf node closes its link to the hub, for
+   * all clients, if that exceeds `max_payload`.
+   */
+  get readBytesMax(): number | undefined {
+    const bytes = this.client.payloadBytesMax;
+    return bytes !== undefined && this.storage?.isRemote
+      ? Math.floor(((bytes - ENVELOPE_BYTES) * 3) / 4)
+      : bytes;
+  }
+
+  isRemote(): Promise<boolean> {
+    return this.stream.use(async () => this.storage?.isRemote === true);
+  }
+
+  /** Like `read`, for an entry of any length. Takes a consumer, which NATS keeps for some seconds. */
+  async readLarge(subject: string, signal: AbortSignal): Promise<CurrentMessage | undefined> {
+    const consumer = await this.consume(subject, 1);
+    const message = consumer.pending === 0 ? undefined : await consumer.read((first) => first, signal);
+    signal.throwIfAborted();
+    return message;
   }
 
   /** From the server that decides about writes. */
@@ -106,7 +131,7 @@ export class EntryStream {
   }
 
   private api(action: string, body: string, rest = ''): Promise<Answer> {
-    return this.stream.use(() => this.client.request(`$JS.API.${action}.${STREAM}${rest}`, body));
+    return this.stream.use(() => this.client.request(`${this.client.api}.${action}.${STREAM}${rest}`, body));
   }
 }
 

@@ -20,7 +20,7 @@ import { STORED } from '../stream/stream-setup.js';
 import { guaranteeOf, limitsOf } from '../stream/stream-storage.js';
 import { entrySubject, markSubject, textOf } from '../stream/subjects.js';
 import type { EntryConsumer, StoredMessage } from './entry-consumer.js';
-import type { EntryStream } from './entry-stream.js';
+import type { CurrentMessage, EntryStream } from './entry-stream.js';
 
 const MARK_INTERVAL_MS = 5_000;
 /** No entry has this key. */
@@ -35,6 +35,11 @@ export class NatsStoreEngine implements StoreEngine {
   private isMarkLost = false;
   /** The last message that was read. */
   private last: StoredMessage | undefined;
+  /** Keys of longer entries than this node may write. Nodes that are connected to the hub can write them. */
+  private readonly large = new Set<string>();
+  private resolveListed = (): void => undefined;
+  /** Resolves when `large` is known. */
+  private readonly listed = new Promise<void>((resolve) => (this.resolveListed = resolve));
 
   constructor(
     private readonly client: NatsClient,
@@ -46,7 +51,7 @@ export class NatsStoreEngine implements StoreEngine {
   }
 
   get entryBytesMax(): number | undefined {
-    return this.client.payloadBytesMax;
+    return this.stream.readBytesMax;
   }
 
   get guarantee(): 'engine' | 'best-effort' {
@@ -77,6 +82,7 @@ export class NatsStoreEngine implements StoreEngine {
       if (message === undefined) return this.last;
       const { subject, bytes, sequence } = message;
       const key = this.keyOf(message);
+      if (key !== undefined) this.noteSize(key, bytes);
       if (key !== undefined && bytes !== null) listed({ key, bytes, revision: sequence });
       if (sequence === mark) {
         this.take(message);
@@ -85,6 +91,7 @@ export class NatsStoreEngine implements StoreEngine {
       return subject === STORED + end ? this.last : undefined;
     }, signal);
     if (read === undefined) throw new Error('the list was aborted');
+    this.resolveListed();
     return read.sequence;
   }
 
@@ -117,7 +124,7 @@ export class NatsStoreEngine implements StoreEngine {
   }
 
   async read(key: string, signal: AbortSignal): Promise<StoreEngineEntry | undefined> {
-    const current = await orAborted(this.stream.read(entrySubject(this.cluster, key)), signal);
+    const current = await this.current(key, signal);
     if (current === undefined || current.bytes === null) return undefined;
     return { key, bytes: current.bytes, revision: current.sequence };
   }
@@ -129,7 +136,7 @@ export class NatsStoreEngine implements StoreEngine {
     for (;;) {
       const sequence = await orAborted(this.stream.write(subject, bytes, last), signal);
       if (sequence !== 'conflict') return { type: 'written', revision: sequence };
-      const current = await orAborted(this.stream.read(subject), signal);
+      const current = await this.current(key, signal);
       const revision = current?.bytes ? current.sequence : undefined;
       if ((revision ?? 'absent') !== expected) return { type: 'conflict', revision };
       last = current?.sequence ?? 0;
@@ -142,6 +149,21 @@ export class NatsStoreEngine implements StoreEngine {
 
   async close(): Promise<void> {
     await this.client.close();
+  }
+
+  private async current(key: string, signal: AbortSignal): Promise<CurrentMessage | undefined> {
+    if (key !== NO_KEY && (await orAborted(this.stream.isRemote(), signal)))
+      await orAborted(this.listed, signal);
+    const subject = entrySubject(this.cluster, key);
+    return orAborted(
+      this.large.has(key) ? this.stream.readLarge(subject, signal) : this.stream.read(subject),
+      signal,
+    );
+  }
+
+  private noteSize(key: string, bytes: Uint8Array | null): void {
+    if (bytes !== null && bytes.length > (this.entryBytesMax ?? Infinity)) this.large.add(key);
+    else this.large.delete(key);
   }
 
   private consume(from: number): Promise<EntryConsumer> {
@@ -163,6 +185,7 @@ export class NatsStoreEngine implements StoreEngine {
     if (key === undefined) return;
     if (isMark) [this.marked, this.isMarkLost] = [revision, false];
     this.last = message;
+    this.noteSize(key, bytes);
     changed?.({ key, bytes, revision });
   }
 

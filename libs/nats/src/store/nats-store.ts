@@ -32,6 +32,6 @@ export function natsStoreEngine(
   deletionsKeptMs = 600_000,
 ): StoreEngine {
   const client = new NatsClient(settings, REQUEST_TIMEOUT_MS);
-  const stream = new EntryStream(client, deletionsKeptMs, settings.replicas);
+  const stream = new EntryStream(client, deletionsKeptMs, settings);
   return new NatsStoreEngine(client, stream, cluster);
 }

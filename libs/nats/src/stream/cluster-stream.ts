@@ -37,7 +37,7 @@ export class ClusterStream {
     const query = JSON.stringify({ last_by_subj: STORED + subject });
     try {
       const { message } = await this.stream.use(() =>
-        this.client.request(`$JS.API.STREAM.MSG.GET.${STREAM}`, query),
+        this.client.request(`${this.client.api}.STREAM.MSG.GET.${STREAM}`, query),
       );
       const { data = '', seq } = isRecord(message) ? message : {};
       return { text: Buffer.from(String(data), 'base64').toString(), version: versionOf(seq) };
@@ -72,7 +72,7 @@ export class ClusterStream {
   async list(subjects: string): Promise<readonly string[]> {
     const query = { next_by_subj: STORED + subjects, batch: LIST_MAX, max_bytes: LIST_BYTES_MAX };
     return await this.stream.use(() =>
-      this.client.requestList(`$JS.API.DIRECT.GET.${STREAM}`, JSON.stringify(query)),
+      this.client.requestList(`${this.client.api}.DIRECT.GET.${STREAM}`, JSON.stringify(query)),
     );
   }
 

@@ -3,9 +3,17 @@
  * itself.
  */
 import { connect, headers, type Msg, type MsgHdrs, type NatsConnection } from '@nats-io/transport-node';
-import { isRecord, messageOf } from '@nest-cluster/core/engine';
+import {
+  answerWithin,
+  BACKGROUND_RUNTIME,
+  isRecord,
+  messageOf,
+  monotonicMs,
+  pause,
+} from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
-import { FAILURES, NatsError } from './nats-error.js';
+import { FAILURES, NatsError, withRemedy } from './nats-error.js';
+import { endAttempt, firstToGreet } from './silent-servers.js';
 
 /** Maximum time for connecting to one server, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -22,7 +30,8 @@ export type Answer = Readonly<Record<string, unknown>>;
 export class NatsClient {
   private opening: Promise<NatsConnection> | undefined;
   private opened: NatsConnection | undefined;
-  private isClosing = false;
+  private readonly closing = new AbortController();
+  private retryAt = 0;
 
   constructor(
     private readonly settings: NatsSettings,
@@ -33,10 +42,23 @@ export class NatsClient {
   /** Rejects if no server accepts a connection. The next call tries again. */
   async connection(): Promise<NatsConnection> {
     const { settings, opened } = this;
+    if (settings.connection?.isClosed()) {
+      const reason = await settings.connection.closed();
+      throw new NatsError(
+        FAILURES.unconnected,
+        `the connection of the application is closed${reason ? ` (${reason.message})` : ''}: create it with maxReconnectAttempts: -1 and ignoreAuthErrorAbort: true`,
+      );
+    }
     if (settings.connection !== undefined) return settings.connection;
     // The client gives up when the servers have rejected the credentials twice.
-    if (opened?.isClosed() && !this.isClosing) this.opening = this.opened = undefined;
+    if (opened?.isClosed() && !this.closing.signal.aborted) this.opening = this.opened = undefined;
     return await (this.opening ??= this.open());
+  }
+
+  /** First part of the subjects of JetStream's API. */
+  get api(): string {
+    const { domain } = this.settings;
+    return domain === undefined ? '$JS.API' : `$JS.${domain}.API`;
   }
 
   /** Maximum length of a message without its headers. Undefined until the first connection. */
@@ -80,13 +102,20 @@ export class NatsClient {
 
   /** Closes the connection, unless the application owns it. */
   async close(): Promise<void> {
-    this.isClosing = true;
-    await this.opened?.close();
+    this.closing.abort();
+    if (this.opened === undefined) return;
+    await this.opened.close();
+    endAttempt(this.opened);
   }
 
   private explained(error: unknown, subject: string): unknown {
     const problem = messageOf(error);
     if (problem === 'timeout') return this.late();
+    if (/permissions violation/i.test(problem))
+      // Without the right to subscribe to the answer, the request is executed all the same.
+      return /for publish/i.test(problem)
+        ? new NatsError(FAILURES.denied, withRemedy(problem))
+        : new Error(withRemedy(problem));
     if (!problem.startsWith('no responders')) return error;
     return new NatsError(FAILURES.unanswered, `no stream responds to ${subject}`);
   }
@@ -97,9 +126,16 @@ export class NatsClient {
 
   private async open(): Promise<NatsConnection> {
     const { servers, token, user, password } = this.settings;
+    const { signal } = this.closing;
     try {
+      await pause(this.retryAt - monotonicMs(), signal, BACKGROUND_RUNTIME);
+      signal.throwIfAborted();
+      const first = await answerWithin(CONNECT_TIMEOUT_MS, 'NATS', (each) => firstToGreet(servers, each), [
+        signal,
+      ]);
       const connection = await connect({
-        servers: [...servers],
+        servers: [...new Set([first, ...servers])],
+        noRandomize: true,
         ...(token !== undefined && { token }),
         ...(user !== undefined && { user, pass: password ?? '' }),
         name: 'nest-cluster',
@@ -109,12 +145,13 @@ export class NatsClient {
         pingInterval: PING_MS,
         noAsyncTraces: true,
       });
-      if (this.isClosing) await connection.close();
+      if (signal.aborted) await connection.close();
       return (this.opened = connection);
     } catch (error) {
       this.opening = undefined;
+      this.retryAt = monotonicMs() + RECONNECT_MS;
       const to = servers.join(', ');
-      throw new NatsError(FAILURES.unconnected, `cannot connect to ${to}: ${messageOf(error)}`);
+      throw new NatsError(FAILURES.unconnected, `cannot connect to ${to}: ${withRemedy(messageOf(error))}`);
     }
   }
 }
@@ -129,6 +166,7 @@ function answerOf(text: string): Answer {
   const answer: unknown = JSON.parse(text);
   if (!isRecord(answer)) throw new Error(`NATS has answered ${text.slice(0, 100)}`);
   const { error } = answer;
-  if (isRecord(error)) throw new NatsError(String(error['err_code']), String(error['description']));
+  if (isRecord(error))
+    throw new NatsError(String(error['err_code']), withRemedy(String(error['description'])));
   return answer;
 }

@@ -8,7 +8,7 @@
  * is read separately could have changed by then, so leases have no era.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord } from '@nest-cluster/core/engine';
+import { isRecord, messageOf } from '@nest-cluster/core/engine';
 import type { Answer, NatsClient } from './nats-client.js';
 import { ANSWERS, FAILURES, hasCode, NatsError } from './nats-error.js';
 import type { StreamStorage } from './stream-storage.js';
@@ -25,6 +25,8 @@ export interface StreamConfig {
   readonly required: Answer;
   /** Further settings for the node that creates it. */
   readonly initial: Answer;
+  /** Its size if the account requires one, in bytes. Undefined if only the application can know it. */
+  readonly sufficientBytes?: number;
 }
 
 export const CLUSTER_STREAM: StreamConfig = {
@@ -39,10 +41,12 @@ export const CLUSTER_STREAM: StreamConfig = {
     republish: { src: `${STORED}>`, dest: `${CHANGED}>` },
   },
   initial: { max_msg_size: 16_384 },
+  // About 10,000 leases and addresses.
+  sufficientBytes: 4 * 1_024 * 1_024,
 };
 
-/** First version in which single messages can expire. */
-const VERSION_MIN = [2, 11] as const;
+/** Single messages can expire since 2.11.0. Before 2.11.2, a restart may empty a stream that has a `first_seq`. */
+const VERSION_MIN = '2.11.2';
 
 /** Creates the stream if there is none. Returns how it is stored. */
 export async function setUpStream(
@@ -51,12 +55,11 @@ export async function setUpStream(
   replicas?: number,
 ): Promise<StreamStorage> {
   const { info } = await client.connection();
-  if (info !== undefined && !isSupported(info.version))
-    throw new NatsError(
-      FAILURES.unusable,
-      `the NATS server has version ${info.version}, but must have ${VERSION_MIN.join('.')} or later`,
-    );
-  const config = await findOrCreate(client, stream, replicas ?? (info?.cluster === undefined ? 1 : 3));
+  checkVersion(info?.version);
+  const found = await findOrCreate(client, stream, replicas ?? (info?.cluster === undefined ? 1 : 3));
+  const config = fieldsOf(found['config']);
+  // Behind a leaf node, another server has the stream.
+  checkVersion(fieldsOf(config['metadata'])['_nats.ver']);
   const wrong = Object.entries(stream.required).filter(
     ([name, value]) => !isDeepStrictEqual(config[name], value),
   );
@@ -67,42 +70,61 @@ export async function setUpStream(
     const problem = `the stream ${stream.name} must have ${list.join(', ')}`;
     throw new NatsError(FAILURES.unusable, `${problem}: correct its configuration, or delete it`);
   }
-  return { isOnDisk: config['storage'] === 'file', replicas: Number(config['num_replicas']) };
+  const { name, leader } = fieldsOf(found['cluster']);
+  const isNear = leader === undefined ? info?.jetstream === true : leader === info?.server_name;
+  return {
+    isOnDisk: config['storage'] === 'file',
+    replicas: Number(config['num_replicas']),
+    isRemote: !isNear && (name === undefined || name !== info?.cluster),
+  };
 }
 
 async function findOrCreate(
   client: NatsClient,
-  { name, required, initial }: StreamConfig,
+  { name, required, initial, sufficientBytes }: StreamConfig,
   replicas: number,
 ): Promise<Answer> {
-  const call = async (action: string, body: object): Promise<Answer> => {
-    const { config } = await client.request(`$JS.API.STREAM.${action}.${name}`, JSON.stringify(body));
-    return isRecord(config) ? config : {};
-  };
+  const call = (action: string, body: object): Promise<Answer> =>
+    client.request(`${client.api}.STREAM.${action}.${name}`, JSON.stringify(body));
   try {
     return await call('INFO', {});
   } catch (error) {
     if (hasCode(error, FAILURES.unanswered, ANSWERS.noJetStreamForAccount))
-      throw new NatsError(FAILURES.unusable, 'JetStream is disabled: enable it in the configuration of NATS');
+      throw new NatsError(
+        FAILURES.unusable,
+        'JetStream is disabled: enable it in the configuration of NATS, or check the option domain (CLUSTER_NATS_DOMAIN)',
+      );
     if (!hasCode(error, ANSWERS.noStream)) throw error;
   }
+  const config = {
+    ...required,
+    ...initial,
+    name,
+    storage: 'file',
+    num_replicas: replicas,
+    first_seq: Date.now() * 1_000,
+  };
   try {
-    return await call('CREATE', {
-      ...required,
-      ...initial,
-      name,
-      storage: 'file',
-      num_replicas: replicas,
-      first_seq: Date.now() * 1_000,
+    return await call('CREATE', config).catch((error: unknown) => {
+      if (sufficientBytes === undefined || !hasCode(error, ANSWERS.maxBytesRequired)) throw error;
+      return call('CREATE', { ...config, max_bytes: sufficientBytes });
     });
   } catch (error) {
-    if (!hasCode(error, ANSWERS.nameInUse)) throw error;
     // Another node has created it at the same time.
-    return await call('INFO', {});
+    if (hasCode(error, ANSWERS.nameInUse)) return await call('INFO', {});
+    const code = error instanceof NatsError ? error.code : FAILURES.unusable;
+    throw new NatsError(code, `the stream ${name} cannot be created: ${messageOf(error)}`);
   }
 }
 
-function isSupported(version: string): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major > VERSION_MIN[0] || (major === VERSION_MIN[0] && minor >= VERSION_MIN[1]);
+function checkVersion(version: unknown): void {
+  if (typeof version === 'string' && version.localeCompare(VERSION_MIN, 'en', { numeric: true }) < 0)
+    throw new NatsError(
+      FAILURES.unusable,
+      `the NATS server has version ${version}, but must have ${VERSION_MIN} or later`,
+    );
+}
+
+function fieldsOf(value: unknown): Answer {
+  return isRecord(value) ? value : {};
 }

@@ -8,7 +8,7 @@ describe('what NATS may lose', () => {
       'engine',
       /^If the power of the NATS server fails, two may lead, unless sync_interval is always.$/,
     ],
-    [true, 3, 'engine', /^If the power of most NATS servers fails at the same time, two may lead, unless/],
+    [true, 3, 'engine', /^If the power of one NATS server fails, two may lead, unless/],
     [false, 1, 'best-effort', /^If the NATS server restarts, the leases are deleted, because/],
     [false, 3, 'engine', /^If most NATS servers restart at the same time, the leases are deleted, because/],
   ])('depends on the storage: on disk %s, replicas %d', (isOnDisk, replicas, guarantee, limit) => {

@@ -5,6 +5,8 @@ export interface StreamStorage {
   readonly isOnDisk: boolean;
   /** Number of servers that store the stream. */
   readonly replicas: number;
+  /** The stream is outside the cluster of the connected server, as behind a leaf node. */
+  readonly isRemote?: boolean;
 }
 
 /** `best-effort` if a restart of one server deletes the stream. */
@@ -26,7 +28,8 @@ export function limitsOf(
   if (storage === undefined) return [];
   const isCluster = storage.replicas >= 3;
   if (storage.isOnDisk) {
-    const failure = isCluster ? 'most NATS servers fails at the same time' : 'the NATS server fails';
+    // A server that has forgotten a write can form a majority with those that never had it.
+    const failure = isCluster ? 'one NATS server fails' : 'the NATS server fails';
     return [`If the power of ${failure}, ${lost}, unless sync_interval is always.`];
   }
   const restart = isCluster ? 'most NATS servers restart at the same time' : 'the NATS server restarts';

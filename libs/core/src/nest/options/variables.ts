@@ -17,7 +17,10 @@ const OF_PARTS: Readonly<Record<string, string>> = {
   ec2: 'EC2_TAG EC2_VALUE',
   ecs: 'ECS_CLUSTER ECS_SERVICE',
   ...ofSystem('etcd', 'ETCD_ENDPOINTS ETCD_USERNAME ETCD_PASSWORD ETCD_PREFIX'),
-  ...ofSystem('nats', 'NATS_SERVERS NATS_TOKEN NATS_USER NATS_PASSWORD NATS_REPLICAS'),
+  ...ofSystem(
+    'nats',
+    'NATS_SERVERS NATS_TOKEN NATS_USER NATS_PASSWORD NATS_REPLICAS NATS_DOMAIN NATS_MAX_BYTES',
+  ),
   ...ofSystem('postgres', 'POSTGRES_URL POSTGRES_SCHEMA'),
   ...ofSystem('redis', 'REDIS_URL REDIS_PREFIX'),
 };

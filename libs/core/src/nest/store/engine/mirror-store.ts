@@ -159,6 +159,8 @@ export class MirrorStore implements StoreProvider {
   /** Every write can have a condition, because the system decides all of them. */
   readonly conditions: ConditionalStore = {
     current: async <Value>(key: string) => {
+      // Another key, or the marker of a system, could answer for an invalid one.
+      checkKey(key, STORE_DEFAULTS.keyBytesMax);
       const entry = await this.requests.read((signal) => this.engine.read(key, signal));
       if (entry === undefined) return { value: undefined, revision: 'absent' };
       const record = entryOf(entry);
