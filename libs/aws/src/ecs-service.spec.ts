@@ -43,6 +43,16 @@ describe('ecsService', () => {
     expect(found).toEqual(['10.0.0.1:45893', '[fd00::2]:45893']);
   });
 
+  it.each([
+    { service: 'arn:aws:ecs:eu-west-1:123456789012:service/live/shop' },
+    { service: 'arn:aws:ecs:eu-west-1:123456789012:service/shop', cluster: 'live' },
+  ])('asks for the name in $service', async (options) => {
+    aws.tasks = [task('1')];
+    const asked = jest.spyOn(client, 'listTasks');
+    expect(await discover(options)).toEqual(['10.0.0.1:45893']);
+    expect(asked.mock.calls[0]?.[0]).toMatchObject({ cluster: 'live', serviceName: 'shop' });
+  });
+
   it('finds the other tasks of the service that this task belongs to, without options', async () => {
     aws.tasks = [task('1'), task('2'), task('5', { group: 'service:mail' })];
     expect(await discover({}, aws.metadataOf('1'))).toEqual(['10.0.0.1:45893', '10.0.0.2:45893']);

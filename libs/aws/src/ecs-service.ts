@@ -66,12 +66,15 @@ export function ecsService(options: EcsServiceOptions = {}): StrategyDefinition 
     'ecs',
     (reader, env) => readSettings(reader, options, env),
     ({ cluster, service }, env) => {
-      let serviceName = service;
+      // `ListTasks` takes the name, which is the last part of an ARN. The long form has the cluster before it.
+      const parts = service?.split('/') ?? [];
+      let serviceName = parts.at(-1);
+      const named = cluster ?? (parts.length === 3 ? parts[1] : undefined);
       return new PolledStrategy('ecs', async (signal) => {
         const own = await readOwnTask(env, signal);
         const use = async (client: EcsApi) => {
           serviceName ??= await serviceOf(client, own, signal);
-          return readHosts(client, cluster ?? own?.cluster, serviceName, signal);
+          return readHosts(client, named ?? own?.cluster, serviceName, signal);
         };
         return withClient(options.client, () => createClient(options.region ?? own?.region), use);
       });
