@@ -1,9 +1,14 @@
 /** The four systems that can keep the cluster's data, for tests that run with each of them. */
-import type { ClusterOptions, StoreEngineSource } from '@nest-cluster/core';
-import { etcd, etcdLease, etcdStore } from '@nest-cluster/etcd';
-import { nats, natsLease, natsStore } from '@nest-cluster/nats';
-import { postgres, postgresLease, postgresStore } from '@nest-cluster/postgres';
-import { redis, redisLease, redisStore } from '@nest-cluster/redis';
+import type {
+  ClusterOptions,
+  LeadershipProvider,
+  StoreEngineSource,
+  StrategyDefinition,
+} from '@nest-cluster/core';
+import { etcd, etcdLease, etcdStore, type EtcdOptions } from '@nest-cluster/etcd';
+import { nats, natsLease, natsStore, type NatsOptions } from '@nest-cluster/nats';
+import { postgres, postgresLease, postgresStore, type PostgresOptions } from '@nest-cluster/postgres';
+import { redis, redisLease, redisStore, type RedisOptions } from '@nest-cluster/redis';
 import { describeEtcd, startEtcd, startEtcdCluster, urlOf as etcdUrl } from './etcd-server.js';
 import { describeNats, startNats, startNatsCluster } from './nats-server.js';
 import { describePostgres, PostgresServer, urlOf as postgresUrl } from './postgres-server.js';
@@ -27,60 +32,51 @@ export interface Engine {
   ): ClusterOptions & { readonly store: StoreEngineSource };
 }
 
+/** Makes options that use one system for everything. */
+function by<Access>(
+  strategy: (access: Access) => StrategyDefinition,
+  leadership: (access: Access) => LeadershipProvider,
+  store: (access: Access) => StoreEngineSource,
+) {
+  return (access: Access, lease?: { readonly leaseMs: number }): ReturnType<Engine['optionsAt']> => ({
+    strategy: strategy(access),
+    leadership: leadership({ ...access, ...lease }),
+    store: store(access),
+  });
+}
+
+export const SHORT_LEASE = { leaseMs: 3_000 };
+export const byRedis = by<RedisOptions>(redis, redisLease, redisStore);
+export const byPostgres = by<PostgresOptions>(postgres, postgresLease, postgresStore);
+export const byEtcd = by<EtcdOptions>(etcd, etcdLease, etcdStore);
+export const byNats = by<NatsOptions>(nats, natsLease, natsStore);
+
 const ENGINES: readonly Engine[] = [
   {
     name: 'Redis',
     describe: describeRedis,
     start: () => startRedis('--appendonly', 'yes', '--appendfsync', 'always'),
-    optionsAt: ([port], lease) => {
-      const options = { url: `redis://127.0.0.1:${port}` };
-      return {
-        strategy: redis(options),
-        leadership: redisLease({ ...options, ...lease }),
-        store: redisStore(options),
-      };
-    },
+    optionsAt: ([port], lease) => byRedis({ url: `redis://127.0.0.1:${port}` }, lease),
   },
   {
     name: 'PostgreSQL',
     describe: describePostgres,
     start: () => PostgresServer.start(),
-    optionsAt: ([port = 0], lease) => {
-      const options = { url: postgresUrl(port) };
-      return {
-        strategy: postgres(options),
-        leadership: postgresLease({ ...options, ...lease }),
-        store: postgresStore(options),
-      };
-    },
+    optionsAt: ([port = 0], lease) => byPostgres({ url: postgresUrl(port) }, lease),
   },
   {
     name: 'etcd',
     describe: describeEtcd,
     start: startEtcd,
     startCluster: () => startEtcdCluster(3),
-    optionsAt: (ports, lease) => {
-      const options = { endpoints: ports.map((port) => etcdUrl({ port })) };
-      return {
-        strategy: etcd(options),
-        leadership: etcdLease({ ...options, ...lease }),
-        store: etcdStore(options),
-      };
-    },
+    optionsAt: (ports, lease) => byEtcd({ endpoints: ports.map((port) => etcdUrl({ port })) }, lease),
   },
   {
     name: 'NATS',
     describe: describeNats,
     start: startNats,
     startCluster: () => startNatsCluster(3),
-    optionsAt: (ports, lease) => {
-      const options = { servers: ports.map((port) => `127.0.0.1:${port}`) };
-      return {
-        strategy: nats(options),
-        leadership: natsLease({ ...options, ...lease }),
-        store: natsStore(options),
-      };
-    },
+    optionsAt: (ports, lease) => byNats({ servers: ports.map((port) => `127.0.0.1:${port}`) }, lease),
   },
 ];
 

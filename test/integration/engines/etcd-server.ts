@@ -1,5 +1,6 @@
 /** Real etcd servers: a single one, or a cluster. */
 import { freePorts } from '../../support/free-port.js';
+import { until } from '../../support/until.js';
 import { describeWith, installedProgram, ServerProcess } from './server-process.js';
 
 /** Undefined if etcd is not installed. */
@@ -22,6 +23,18 @@ export async function startEtcdCluster(size: number): Promise<readonly ServerPro
   }));
   const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
   return await Promise.all(members.map(({ name, peer }) => startMember(name, peer, cluster)));
+}
+
+/** A learner, and the server that it follows. */
+export async function startEtcdWithLearner(): Promise<readonly ServerProcess[]> {
+  const port = await freePorts(2, '127.0.0.1');
+  const [one, other] = [urlOf({ port }), urlOf({ port: port + 1 })];
+  const voter = await startMember('voter', one, `voter=${one}`);
+  await until('the learner is added', () =>
+    ask(urlOf(voter), '/v3/cluster/member/add', { peerURLs: [other], isLearner: true }),
+  );
+  const flags = ['--initial-cluster-state=existing'];
+  return [await startMember('learner', other, `voter=${one},learner=${other}`, flags), voter];
 }
 
 /** Sends a request of an operator. Rejects with the text of an answer other than 200. */
@@ -67,6 +80,8 @@ async function startMember(
       `--initial-advertise-peer-urls=${peer}`,
       ...flags,
     ],
-    isReady: async (port) => (await ask(urlOf({ port }), '/v3/kv/range', { key: base64('a') })) !== undefined,
+    isReady: async (port) =>
+      (await ask(urlOf({ port }), '/v3/kv/range', { key: base64('a'), serializable: name === 'learner' })) !==
+      undefined,
   });
 }

@@ -1,5 +1,7 @@
 /** Real NATS servers with JetStream: a single one, or a cluster. */
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createConnection } from 'node:net';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { freePorts } from '../../support/free-port.js';
@@ -16,12 +18,27 @@ export async function startNats(...flags: readonly string[]): Promise<ServerProc
   return await startServer(isListening, ['-js', ...flags]);
 }
 
+/** One server with this configuration file. Relative paths are in its folder. */
+export function startNatsWith(configuration: string): Promise<ServerProcess> {
+  return ServerProcess.start(
+    {
+      program: NATS ?? '',
+      args: (port) => ['-a', '127.0.0.1', '-p', `${port}`, '-c', 'nats.conf'],
+      isReady: isListening,
+    },
+    async (folder) => writeFileSync(join(folder, 'nats.conf'), configuration),
+  );
+}
+
 export async function startNatsWithoutJetStream(): Promise<ServerProcess> {
   return await startServer(isListening, []);
 }
 
 /** Servers that elect a leader for each stream. Resolves once they can create streams. */
-export async function startNatsCluster(size: number): Promise<readonly ServerProcess[]> {
+export async function startNatsCluster(
+  size: number,
+  ...flags: readonly string[]
+): Promise<readonly ServerProcess[]> {
   const first = await freePorts(size, '127.0.0.1');
   const routes = Array.from({ length: size }, (_, index) => `nats://127.0.0.1:${first + index}`);
   const isReady = async (port: number): Promise<boolean> => {
@@ -40,6 +57,7 @@ export async function startNatsCluster(size: number): Promise<readonly ServerPro
         '--cluster_name=test',
         `--cluster=${route}`,
         `--routes=${routes.join(',')}`,
+        ...flags,
       ]),
     ),
   );

@@ -70,3 +70,31 @@ export async function works(node: TestNode): Promise<void> {
   await until('the node writes', () => node.store.set('works', 1).then(() => node.store.peek('works')));
   await until('the node leads', () => node.isLeader);
 }
+
+/** Uses each request that a node has for its system, with names that mean something in SQL, Lua, subjects and paths. */
+export async function useEverything(node: TestNode): Promise<void> {
+  const names = [
+    `'; drop table x; --`,
+    '$1 "\\ ]] %s',
+    'a.* >',
+    '../{b}:c/',
+    'ä\r\n😀',
+    'a\0b',
+    '%00',
+    '__proto__',
+  ];
+  const elections = names.map((name) => node.leadership.election(name));
+  await works(node);
+  for (const key of names) {
+    await node.store.set(key, 'first');
+    await node.store.delete(key);
+    await node.store.update(key, () => key);
+  }
+  for (const key of names)
+    expect([(await node.store.read(key)).value, node.store.peek(key)]).toEqual([key, key]);
+  await until('it leads all elections', () => {
+    const missing = names.filter((_, index) => !elections[index]?.isLeader());
+    if (missing.length > 0) throw new Error(JSON.stringify(missing));
+    return true;
+  });
+}

@@ -107,6 +107,10 @@ export class PostgresServer {
     return this.server.port;
   }
 
+  get folder(): string {
+    return this.server.folder;
+  }
+
   async stop(): Promise<void> {
     await this.server.kill('SIGINT');
   }

@@ -9,20 +9,8 @@ import { contactRegistry, leaseServer } from '@nest-cluster/redis/internal';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { CLIENTS, join, LEASE_MS } from './redis-rig.js';
-import {
-  ask,
-  laggingReplica,
-  promote,
-  describeRedis,
-  ServiceAddress,
-  startRedis,
-  startSentinel,
-} from './redis-server.js';
-
-/** The statement in the documentation. */
-const RIGHTS =
-  'ACL SETUSER shop on >secret resetchannels ~nest-cluster:* &nest-cluster:* +eval +info +time +getrange +set ' +
-  '+hset +hgetall +hdel +pttl +pexpire +publish +subscribe +unsubscribe';
+import { ask, laggingReplica, promote, describeRedis, startRedis, startSentinel } from './redis-server.js';
+import { ServiceAddress } from './service-address.js';
 
 describeRedis('Redis with faults', () => {
   let lines: string[];
@@ -148,25 +136,6 @@ describeRedis('Redis with faults', () => {
     expect(lines.filter((line) => line.includes('WRONGPASS'))).toEqual(
       Array(2).fill(expect.stringContaining(`${lease} cannot be read, which is retried: WRONGPASS`)),
     );
-  });
-
-  it('needs only the documented rights', async () => {
-    const server = await start();
-    const [command = '', ...rights] = RIGHTS.split(' ');
-    expect(await ask(server.port, command, ...rights)).toBe('OK');
-    await ask(server.port, 'ACL', 'SETUSER', 'default', 'off');
-    const env = { CLUSTER_REDIS_URL: `redis://shop:secret@127.0.0.1:${server.port}` };
-    const registry = own(await contactRegistry({}, env, 'shop'));
-    await registry.put('a', 'entry', 10_000, signal());
-    expect(await registry.list(signal())).toEqual(['entry']);
-    await registry.delete('a', signal());
-    const register = own(await leaseServer({}, env, 'shop')).register();
-    const closing = new AbortController();
-    let changes = 0;
-    const watching = register.watch?.(() => void changes++, closing.signal);
-    await until('a change is reported', async () => (await create(register)) !== 'conflict' && changes > 0);
-    closing.abort();
-    await watching;
   });
 
   it('works although the client of the application is blocked, or has given up', async () => {

@@ -4,7 +4,8 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import type { LeadershipProvider } from '@nest-cluster/core';
 import { redisLease, type RedisClient } from '@nest-cluster/redis';
-import { laggingReplica, promote, ServiceAddress } from './redis-server.js';
+import { laggingReplica, promote } from './redis-server.js';
+import { ServiceAddress } from './service-address.js';
 import type { ServerProcess } from './server-process.js';
 
 export const LEASE_MS = 2_000;

@@ -1,6 +1,5 @@
-/** Real Redis servers, and an address that leads to one of them. */
+/** Real Redis servers. */
 import { writeFile } from 'node:fs/promises';
-import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { until } from '../../support/until.js';
@@ -47,61 +46,6 @@ export async function ask(port: number, command: string, ...args: readonly strin
     return String(error);
   } finally {
     client.disconnect();
-  }
-}
-
-/** An address that stays the same when the server changes, like that of a managed service. */
-export class ServiceAddress {
-  private readonly sockets = new Set<Socket>();
-
-  private constructor(
-    private readonly server: Server,
-    private target: number | undefined,
-  ) {}
-
-  static async start(target: number): Promise<ServiceAddress> {
-    const server = createServer((near) => address.join(near));
-    const address = new ServiceAddress(server, target);
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    return address;
-  }
-
-  get port(): number {
-    return (this.server.address() as AddressInfo).port;
-  }
-
-  /** Breaks all connections. New ones lead to this port, or are refused if there is none. */
-  leadTo(target: number | undefined): void {
-    this.target = target;
-    for (const socket of this.sockets) socket.resetAndDestroy();
-  }
-
-  /** New connections lead to this port. Existing ones stay open, but carry no data any more. */
-  abandon(target: number): void {
-    this.target = target;
-    for (const socket of this.sockets) socket.removeAllListeners('data').resume();
-  }
-
-  async close(): Promise<void> {
-    this.leadTo(undefined);
-    await new Promise((resolve) => this.server.close(resolve));
-  }
-
-  private join(near: Socket): void {
-    if (this.target === undefined) return void near.resetAndDestroy();
-    const far = connect(this.target, '127.0.0.1');
-    for (const [from, to] of [
-      [near, far],
-      [far, near],
-    ] as const) {
-      this.sockets.add(from);
-      from.on('data', (bytes) => to.write(bytes));
-      from.on('error', () => undefined);
-      from.once('close', () => {
-        this.sockets.delete(from);
-        to.destroy();
-      });
-    }
   }
 }
 

@@ -6,15 +6,12 @@ import { redisStore } from '@nest-cluster/redis';
 import { ClusterTestingModule, storeConformance, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { CLIENTS } from './redis-rig.js';
-import { ask, laggingReplica, promote, describeRedis, ServiceAddress, startRedis } from './redis-server.js';
+import { ask, laggingReplica, promote, describeRedis, startRedis } from './redis-server.js';
+import { ServiceAddress } from './service-address.js';
 import { replace } from './replace.js';
 import type { ServerProcess } from './server-process.js';
 
 const PREFIX = 'nest-cluster';
-/** The rights in the documentation, without those that only the lease and discovery need. */
-const RIGHTS =
-  'ACL SETUSER shop on >secret resetchannels ~nest-cluster:* &nest-cluster:* +eval +info +time +hget +hset +hdel ' +
-  '+hscan +del +xadd +xrange +publish +subscribe +unsubscribe';
 
 describeRedis('the store in Redis', () => {
   let server: ServerProcess;
@@ -191,13 +188,6 @@ describeRedis('the store in Redis', () => {
     expect(store.size).toBe(2);
   });
 
-  it('says that Redis has refused a write, because its memory is full', async () => {
-    const store = await start();
-    await ask(server.port, 'CONFIG', 'SET', 'maxmemory', '1');
-    closing.push(() => ask(server.port, 'CONFIG', 'SET', 'maxmemory', '0'));
-    await expect(store.set('a', 1)).rejects.toThrow(/a was not written: OOM/);
-  });
-
   it('forgets writes that a fail-over has lost (S7)', async () => {
     const address = await addressOf();
     const store = await start(address.port);
@@ -235,25 +225,6 @@ describeRedis('the store in Redis', () => {
     const since = performance.now();
     expect((await listOf(engine)).size).toBe(100_000);
     process.stdout.write(`Redis lists 100,000 entries in ${Math.round(performance.now() - since)} ms\n`);
-  });
-
-  it('needs only the documented rights', async () => {
-    const [command = '', ...rights] = RIGHTS.split(' ');
-    expect(await ask(server.port, command, ...rights)).toBe('OK');
-    closing.push(() => ask(server.port, 'ACL', 'DELUSER', 'shop'));
-    const url = `redis://shop:secret@127.0.0.1:${server.port}`;
-    const engine = await redisStore({ url }).connectStore(cluster);
-    closing.push(() => engine.close?.());
-    const changes: unknown[] = [];
-    const end = new AbortController();
-    const after = await engine.list(() => undefined, signal());
-    const following = engine.follow(after, ({ bytes }) => void changes.push(bytes), end.signal);
-    const other = await connect();
-    await until('a change is reported', async () => (await put(other, 'a', ''), changes.length > 0));
-    await put(engine, 'a', null);
-    expect(await engine.read('a', signal())).toBeUndefined();
-    end.abort();
-    await following;
   });
 
   it('delivers changes without the right to subscribe', async () => {

@@ -1,0 +1,165 @@
+/** Redis as people run it: few rights, backups, full memory, Sentinel and Redis Cluster. */
+import { execFile } from 'node:child_process';
+import { Socket } from 'node:net';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { Cluster, Redis } from 'ioredis';
+import { createClient, createCluster, createSentinel } from 'redis';
+import type { RedisClient } from '@nest-cluster/redis';
+import { freePort } from '../../support/free-port.js';
+import { until } from '../../support/until.js';
+import { documented } from './documented.js';
+import { byRedis, SHORT_LEASE } from './engines.js';
+import { Scope, useEverything, works } from './nodes.js';
+import { CLIENTS } from './redis-rig.js';
+import {
+  ask,
+  describeRedis,
+  laggingReplica,
+  REDIS_PROGRAM,
+  startRedis,
+  startSentinel,
+} from './redis-server.js';
+import type { ServerProcess } from './server-process.js';
+import { ServiceAddress } from './service-address.js';
+
+const LOGIN = { username: 'shop', password: 'secret' };
+const at = ({ port }: { readonly port: number }) => ({ host: '127.0.0.1', port });
+
+describeRedis('Redis in operation', () => {
+  const scope = Scope.ofEachTest();
+  const start = (client: RedisClient, index = 0) =>
+    scope.node({ ...byRedis({ client }, SHORT_LEASE), cluster: `shop-${index}` });
+  /** A server with the documented user. */
+  const serve = async (...options: readonly string[]): Promise<ServerProcess> => {
+    const server = scope.own(await startRedis(...options));
+    for (const line of documented('ACL SETUSER').flatMap((block) => block.split('\n')))
+      expect(await ask(server.port, 'ACL', ...line.split(' ').slice(1))).toBe('OK');
+    return server;
+  };
+  const says = ({ port }: ServerProcess, text: string, command: string, ...args: readonly string[]) =>
+    until(text, async () => (await ask(port, command, ...args)).includes(text));
+
+  afterEach(() => jest.restoreAllMocks());
+
+  it('needs only the documented rights, also in another database, and names a missing one', async () => {
+    const { port } = await serve();
+    const url = `redis://shop:secret@127.0.0.1:${port}/1`;
+    const nodes = await Promise.all(
+      [new Redis(url, { lazyConnect: true }), createClient({ url })].map(start),
+    );
+    await Promise.all(nodes.map(useEverything));
+    expect(await ask(port, 'ACL', 'LOG')).not.toMatch(/object,(?!client)/);
+    await ask(port, 'ACL', 'SETUSER', 'shop', '-hset');
+    await expect(nodes[0]?.store.set('a', 1)).rejects.toThrow('grant the user the rights');
+  });
+
+  it('takes a new password from the client', async () => {
+    const server = await serve();
+    const login = { ...LOGIN };
+    const ioredis = new Redis({ ...at(server), ...login, lazyConnect: true });
+    const credentialsProvider = {
+      type: 'async-credentials-provider',
+      credentials: async () => login,
+    } as const;
+    const nodes = await Promise.all(
+      [ioredis, createClient({ socket: at(server), credentialsProvider })].map(start),
+    );
+    await Promise.all(nodes.map(works));
+    await ask(server.port, 'ACL', 'SETUSER', 'shop', 'resetpass', '>next');
+    await ask(server.port, 'CLIENT', 'KILL', 'USER', 'shop');
+    await scope.logged(/WRONGPASS.*check user and password/);
+    ioredis.options.password = login.password = 'next';
+    await Promise.all(nodes.map(works));
+  });
+
+  it('distinguishes a backup from a replica, also from one that is away', async () => {
+    const server = await serve('--appendonly', 'yes');
+    const cli = join(dirname(REDIS_PROGRAM ?? ''), 'redis-cli');
+    await promisify(execFile)(cli, ['-p', String(server.port), '--rdb', join(server.folder, 'backup')]);
+    const node = await start(CLIENTS.ioredis(server.port));
+    await works(node);
+    const guarantees = ({ leadership, store } = node) => `${leadership.guarantee} ${store.status.guarantee}`;
+    expect(guarantees()).toBe('engine engine');
+    scope.own(await laggingReplica(server));
+    for (const each of [node, await start(CLIENTS.redis(server.port), 1)])
+      await until('it knows of the replica', () => guarantees(each) === 'best-effort best-effort');
+  });
+
+  it('refuses only sets while the memory is full', async () => {
+    const server = await serve();
+    const client = new Redis({ ...at(server), ...LOGIN, lazyConnect: true });
+    const { store } = await start(client);
+    for (const key of ['a', 'b']) await store.set(key, 1);
+    await ask(server.port, 'CONFIG', 'SET', 'maxmemory', '1');
+    const refused = (key: string) =>
+      expect(store.set(key, 1)).rejects.toThrow(/was not written: OOM.*raise maxmemory/);
+    await Promise.all([refused('x'), store.delete('a')]);
+    await Promise.all([store.delete('b'), refused('y')]);
+    expect(store.size).toBe(0);
+    const next = await start(client, 1);
+    await until('a new cluster has a leader and the store', () => next.isLeader && next.store.ready);
+    expect(await ask(server.port, 'PTTL', 'nest-cluster:{shop-1}:lease')).toBe('-1');
+    expect(await ask(server.port, 'HLEN', 'nest-cluster:{shop-1}:nodes')).toBe('1');
+  });
+
+  /** The primary freezes, and never answers again. Resolves with a function that counts the sockets that are left. */
+  const failOver = async (
+    clients: readonly RedisClient[],
+    primary: ServerProcess,
+    takeOver: () => Promise<unknown>,
+  ) => {
+    const connects = jest.spyOn(Socket.prototype, 'connect');
+    const nodes = await Promise.all(clients.map(start));
+    await Promise.all(nodes.map(works));
+    primary.signal('SIGSTOP');
+    await until('no node leads', () => nodes.every((node) => !node.isLeader));
+    await takeOver();
+    await Promise.all(nodes.map(works));
+    await Promise.all(nodes.map((node) => node.stop()));
+    return () => (connects.mock.contexts as Socket[]).filter(({ destroyed }) => !destroyed).length;
+  };
+
+  it('follows a fail-over by Sentinel, although the first sentinel is silent', async () => {
+    const primary = await serve();
+    const replica = await serve('--replicaof', '127.0.0.1', String(primary.port));
+    await says(replica, 'master_link_status:up', 'INFO');
+    const sentinel = scope.own(await startSentinel(primary));
+    const sentinels = [scope.own(await ServiceAddress.start('silence')), sentinel].map(at);
+    const clients = [
+      new Redis({ sentinels, name: 'main', ...LOGIN, lazyConnect: true }),
+      createSentinel({ name: 'main', sentinelRootNodes: sentinels, nodeClientOptions: LOGIN }),
+    ];
+    const left = await failOver(clients, primary, () =>
+      ask(sentinel.port, 'SENTINEL', 'SET', 'main', 'down-after-milliseconds', '3000'),
+    );
+    await until('all connections are closed', () => left() === 0);
+  });
+
+  it('follows a fail-over of Redis Cluster', async () => {
+    const member = async () => {
+      const bus = String(await freePort());
+      const server = await serve(
+        '--cluster-enabled',
+        'yes',
+        '--cluster-announce-ip',
+        '127.0.0.1',
+        '--cluster-port',
+        bus,
+      );
+      return Object.assign(server, { bus });
+    };
+    const [primary, replica] = [await member(), await member()];
+    await ask(primary.port, 'CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+    await ask(replica.port, 'CLUSTER', 'MEET', '127.0.0.1', String(primary.port), primary.bus);
+    await says(replica, 'OK', 'CLUSTER', 'REPLICATE', await ask(primary.port, 'CLUSTER', 'MYID'));
+    await says(replica, 'master_link_status:up', 'INFO');
+    const roots = [primary, replica].map(at);
+    const clients = [
+      new Cluster(roots, { lazyConnect: true, redisOptions: LOGIN }),
+      createCluster({ rootNodes: roots.map((socket) => ({ socket })), defaults: LOGIN }),
+    ];
+    const left = await failOver(clients, primary, () => ask(replica.port, 'CLUSTER', 'FAILOVER', 'TAKEOVER'));
+    await until('all connections are closed', () => left() === 0);
+  });
+});
