@@ -28,7 +28,9 @@ export function workerHosts(spare?: SpareThread): OpenLoopHost {
     const thread = spare?.take() ?? new ControlThread(threadFile());
     const { port1, port2 } = new MessageChannel();
     const host = new WorkerHost(thread, { config, memory: cell.memory, port: port2 }, died);
-    return { port: port1.once('messageerror', died), end: () => host.end() };
+    // In Deno, this does not return the port.
+    port1.once('messageerror', died);
+    return { port: port1, end: () => host.end() };
   };
 }
 

@@ -87,7 +87,7 @@ export class Dial {
     const reason = error && securer.fault(error);
     if (!error || !reason) return this.end('unreachable');
     if (reason === 'unknownKey' && key + 1 < securer.attempts) return this.attempt(key + 1);
-    this.reject(reason, EXPLANATIONS[securer.kind][reason] ?? error.message);
+    this.reject(reason, securer.obstacle ?? EXPLANATIONS[securer.kind][reason] ?? error.message);
   }
 
   private handshake(socket: Socket): void {

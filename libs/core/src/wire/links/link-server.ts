@@ -126,7 +126,8 @@ export class LinkServer {
     const reason = this.securer.shown(socket) ?? this.securer.fault(error);
     if (reason) {
       this.forget(this.pending.get(pathOf(socket)));
-      const explanation = EXPLANATIONS[reason] ?? String(socket.authorizationError || error.message);
+      const explanation =
+        this.securer.obstacle ?? EXPLANATIONS[reason] ?? String(socket.authorizationError || error.message);
       this.reject(reason, `${remote} ${explanation}`);
     }
     socket.destroy();

@@ -31,6 +31,8 @@ export interface Securer {
   readonly attempts: number;
   /** Authenticates accepted connections. Never listens itself. Undefined when links are plain. */
   readonly server: Server | undefined;
+  /** Why all handshakes fail in this runtime, with the remedy. */
+  readonly obstacle?: string | undefined;
   /** Starts TLS on an open connection. Undefined when links are plain. */
   connect(socket: Socket, attempt: number): TLSSocket | undefined;
   /** Why an established TLS connection is not authenticated; undefined when it is. */
@@ -69,6 +71,15 @@ const PLAIN: Securer = {
   fault: () => undefined,
 };
 
+/** Such a node still starts, because a single one needs no link. */
+function pskObstacle(): string | undefined {
+  const runtime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in process.versions);
+  return (
+    runtime &&
+    `cannot be linked, because TLS in ${runtime} has no pre-shared keys, which a secret needs: set certificates (CLUSTER_TLS_*), or use Node`
+  );
+}
+
 interface NamedKey {
   readonly identity: string;
   readonly psk: Buffer;
@@ -76,6 +87,7 @@ interface NamedKey {
 
 class SecretSecurer implements Securer {
   readonly kind = 'psk';
+  readonly obstacle = pskObstacle();
   readonly server: Server;
   private readonly keys: readonly NamedKey[];
   private readonly tag: string;
@@ -130,7 +142,8 @@ class SecretSecurer implements Securer {
   }
 
   fault(error: Error): RejectReason | undefined {
-    return tlsFault(error, 'psk');
+    const reason = tlsFault(error, 'psk');
+    return reason && this.obstacle !== undefined ? 'tls' : reason;
   }
 
   private find(socket: TLSSocket, identity: string): Buffer | null {
