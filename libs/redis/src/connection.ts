@@ -28,6 +28,9 @@ export class RedisConnection {
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,
   ): Promise<unknown> {
+    // An attempt from before this request may hang although the server is back. The request then gets one of its own.
+    if (this.requests?.isUsable && !this.requests.isConnected)
+      await this.requests.use(async () => undefined, signal).catch(() => undefined);
     const waitMs = this.requests?.isUsable ? 0 : this.openedAt + RECONNECT_MS - monotonicMs();
     if (waitMs > 0) await pause(waitMs, signal, BACKGROUND_RUNTIME);
     signal.throwIfAborted();

@@ -68,7 +68,7 @@ export function readRedisSettings(reader: SettingReader, name: string, options: 
     const given = typeof client === 'object' ? 'an unknown object' : typeof client;
     reader.problem(
       { option: `${name}.client`, given },
-      'a client of ioredis or redis (node-redis) in version 5 or later',
+      'a client of ioredis or redis (node-redis) in version 5 or later; for Sentinel, redis needs version 6',
     );
   }
   const url = client === undefined ? readUrl(reader, `${name}.url`, options.url) : '';

@@ -141,7 +141,11 @@ export class NatsClient {
         name: 'nest-cluster',
         timeout: CONNECT_TIMEOUT_MS,
         maxReconnectAttempts: -1,
-        reconnectTimeWait: RECONNECT_MS,
+        // Called between attempts.
+        reconnectDelayHandler: () => {
+          if (this.opened !== undefined) endAttempt(this.opened);
+          return RECONNECT_MS * (1 + BACKGROUND_RUNTIME.random() / 2);
+        },
         pingInterval: PING_MS,
         noAsyncTraces: true,
       });
