@@ -196,10 +196,13 @@ function main(root) {
   const known = new Map();
   const declared = (home) => {
     if (!known.has(home)) {
-      const { dependencies, peerDependencies } = JSON.parse(
+      const { dependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
         readFileSync(join(root, home, 'package.json'), 'utf8'),
       );
-      known.set(home, new Set(Object.keys({ ...dependencies, ...peerDependencies })));
+      known.set(
+        home,
+        new Set(Object.keys({ ...dependencies, ...peerDependencies, ...peerDependenciesMeta })),
+      );
     }
     return known.get(home);
   };

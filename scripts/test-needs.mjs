@@ -53,7 +53,9 @@ const NEEDS = {
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
   'test/long/fuzz': ['Linux'],
+  'test/long/runtimes': ['a package registry', 'openssl'],
   'test/package/': ['a package registry'],
+  'test/package/peers': ['etcd', 'initdb', 'nats-server', 'redis-server'],
 };
 
 /** @type {Map<string, boolean>} */

@@ -1,8 +1,8 @@
 import { ClusterModule } from '@nest-cluster/core';
 import { postgres, postgresLease, postgresStore } from '@nest-cluster/postgres';
-import { Pool } from 'pg';
+import pg from 'pg';
 
-const client = new Pool({ connectionString: process.env['DATABASE_URL'] });
+const client = new pg.Pool({ connectionString: process.env['DATABASE_URL'] });
 
 export const cluster = ClusterModule.forRoot(postgres({ client }), {
   leadership: postgresLease({ client }),

@@ -33,7 +33,7 @@ export class RequestHook {
     @Inject(ApplicationConfig) private readonly application: ApplicationConfig,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {
-    host.init$.subscribe(() => this.install(host));
+    withAdapter(host, () => this.install(host));
   }
 
   /**
@@ -76,6 +76,20 @@ export class RequestHook {
       .map((base) => base.toLowerCase())
       .some((base) => path === base || path.startsWith(`${base}/`));
   }
+}
+
+/** Nest has `init$` since 11.1.4. A testing module gets its adapter after the providers were created. */
+function withAdapter(host: HttpAdapterHost, act: () => void): void {
+  if (host.init$ !== undefined) return void host.init$.subscribe(act);
+  if (host.httpAdapter !== undefined) return act();
+  Object.defineProperty(host, 'httpAdapter', {
+    configurable: true,
+    set(adapter: AbstractHttpAdapter) {
+      Reflect.deleteProperty(host, 'httpAdapter');
+      host.httpAdapter = adapter;
+      act();
+    },
+  });
 }
 
 /** The reason to reject a call, independent of the caller. */

@@ -12,11 +12,12 @@ const QUARTER_MS = 900_000;
 
 /** Throws `CLUSTER_OPTIONS_INVALID`. */
 export function scheduleOf(expression: string, timeZone: string): Schedule {
-  const found = exportOf('cron', 'CronTime') ?? exportOf('cron', 'CronTime', '@nestjs/schedule');
+  const own = exportOf('cron', 'CronTime');
+  const found = isSupported(own) ? own : exportOf('cron', 'CronTime', '@nestjs/schedule');
   if (typeof found !== 'function')
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
-      '@ClusterCron() needs the package cron; install it with: npm install @nestjs/schedule',
+      '@ClusterCron() needs the package cron 3 or later; install it with: npm install @nestjs/schedule',
     );
   try {
     const times = new MatchingTimes(fieldsOf(Reflect.construct(found, [expression, 'UTC'])));
@@ -31,6 +32,13 @@ export function scheduleOf(expression: string, timeZone: string): Schedule {
       `the schedule '${expression}' with time zone ${timeZone} is invalid: ${reason}`,
     );
   }
+}
+
+/** The application may have an older version for something else. Before version 3, January was 0. */
+function isSupported(parser: unknown): boolean {
+  return (
+    typeof parser === 'function' && fieldsOf(Reflect.construct(parser, ['0 0 0 1 jan *'])).months[0] === 1
+  );
 }
 
 /** `toJSON()` of a `CronTime` is not exact: it returns `*` for the hours `0-22`. */
