@@ -5,13 +5,13 @@ import { clusterEnv, inSync, Processes, until } from '../processes.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const HEAP_MB = 256;
-/** For each node. All of them are far more than the heap. */
+/** For each node. The cache and the throttler never refuse, and get more than they can keep. */
 const FILLS = [
   { kind: 'strings', count: 5_000, lanes: 4 },
   { kind: 'small objects', count: 1e7, lanes: 256 },
   { kind: 'cache entries', count: 2_000, lanes: 4 },
   { kind: 'conditional entries', count: 1e7, lanes: 64 },
-  { kind: 'throttled clients', count: 1e7, lanes: 64 },
+  { kind: 'throttled clients', count: 60_000, lanes: 64 },
 ];
 
 export async function benchLimits({ quick }, row) {

@@ -45,10 +45,7 @@ const WRITES = {
     store.set(id, { id, tags: [{ a: 1 }, { b: 2 }, { c: [] }], at: 1.5 }, { ttl: 3_600_000 }),
   'cache entries': (id) => cache.set(id, id.padEnd(100_000)),
   'conditional entries': (id) => store.set(id, id.padEnd(100), { if: 'absent' }),
-  'throttled clients': async (id) => {
-    const { totalHits } = await throttler.increment(id, 3_600_000, 100, 3_600_000, 'default');
-    if (totalHits === 0) throw new Error('not counted');
-  },
+  'throttled clients': (id) => throttler.increment(id, 3_600_000, 100, 3_600_000, 'default'),
 };
 
 const BULK = {

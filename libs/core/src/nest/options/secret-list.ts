@@ -36,9 +36,11 @@ export function secretsIn(text: string, raw?: string): SecretList {
   const bytesMin = Math.min(parts.some(isKey) ? BESIDE_KEY_BYTES_MIN : PART_BYTES_MIN, Math.max(...sizes));
   const secrets = parts.filter((part) => Buffer.byteLength(part) >= bytesMin);
   const accepted = [...new Set([...spellingsOf(secrets, raw ?? text), ...secrets])];
-  // Secrets in a list are generated as hex or base64. Punctuation and spaces are signs of a password.
-  const isList = Math.min(...sizes) >= SECRET_BYTES_MIN && parts.every((part) => /^[\w+/=-]+$/.test(part));
-  if (parts.length < 2 || isList) return { secrets, accepted };
+  if (parts.length < 2 || isGenerated(parts)) {
+    const hasComment = raw === undefined && withoutComment(text.trim()) !== text.trim();
+    const doubt = 'the end of the secret looks like a comment, and is ignored. Write ["the # secret"] if it belongs to it';
+    return hasComment ? { secrets, accepted: [...new Set([...accepted, text.trim()])], doubt } : { secrets, accepted };
+  }
   const found =
     `commas or line breaks split the secret into ${parts.length} parts. ` +
     `Parts that admit a node by themselves: ${secrets.length}; ignored as too short: ${parts.length - secrets.length}`;
@@ -48,6 +50,12 @@ export function secretsIn(text: string, raw?: string): SecretList {
   // With the whole text, one rollout leads to the exact form.
   const doubt = `${found}. Write ["one,secret"] if it is one secret, or ["new","old"] if it is a list`;
   return { secrets, accepted: [...accepted, whole], doubt };
+}
+
+/** One generator makes hex or base64 of one length. Other parts may be those of a password, or of base64 that was wrapped. */
+function isGenerated(parts: readonly string[]): boolean {
+  const others = parts.filter((part) => !isKey(part));
+  return others.every((part) => part.length >= SECRET_BYTES_MIN && part.length === others[0]?.length && /^[\w+/=-]+$/.test(part));
 }
 
 /** The lines without comments. */

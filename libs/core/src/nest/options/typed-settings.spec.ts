@@ -77,6 +77,8 @@ describe('secrets', () => {
     ['my # long passphrase', ['my # long passphrase'], false],
     [`-----BEGIN PRIVATE KEY-----\n${NEW}\n-----END PRIVATE KEY-----`, [NEW], false],
     [`${NEW},7`, [NEW], true],
+    [`${NEW} #7`, [NEW], true],
+    [`${NEW}${NEW}\n${OLD}`, [NEW + NEW, OLD], true],
     [`7,${KEY}`, [KEY], true],
     [`${NEW}\nQ==`, [NEW], true],
     [`hunter2,${KEY}`, ['hunter2', KEY], true],
