@@ -98,6 +98,10 @@ export class Processes {
       child.once('message', resolve);
       child.once('exit', (code) => reject(new Error(`${file} ended with ${code}`)));
     });
+    child.once('exit', (code, signal) => {
+      if (!child.killed)
+        for (const { reject } of waiting.values()) reject(new Error(`${file} ended with ${signal ?? code}`));
+    });
     child.on('message', ({ id, result, error }) => {
       const { resolve, reject } = waiting.get(id);
       waiting.delete(id);

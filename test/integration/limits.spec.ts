@@ -151,6 +151,13 @@ describe('the cache', () => {
     },
   );
 
+  it('gives way to entries of the application without a further write', async () => {
+    for (let index = 0; index < 11; index++) await cluster.finish(cacheOf('a').set(`${index}`, PAGE));
+    await fill('b', 30);
+    await cluster.advance(2_000);
+    expect(sizes()).toEqual([33, 33, 33]);
+  });
+
   it('counts the entries from before a node returned', async () => {
     const cache = cacheOf('a', { entriesMax: 2 });
     await cluster.finish(cache.set('first', 1));

@@ -3,12 +3,14 @@
  * node that writes also deletes. Reads are local, so a node reports the keys that are hot on it to the others.
  */
 import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
-import { nextTurn, runtimeOf, storedBytes, type KeyIndex } from '@nest-cluster/core/internal';
+import { nextTurn, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
 import { Recency } from './recency.js';
 
 /** No cache takes the store beyond this part of its budget. That is below the store's warning. */
 const STORE_SHARE = 0.75;
 const EVICTED_AT_ONCE = 256;
+/** Time from a change of the store to the next check of the limits, in milliseconds. */
+const REVIEW_MS = 1_000;
 const TOPIC = 'nest-cluster:cache';
 /** Maximum number of keys in one report. */
 const REPORTED_MAX = 256;
@@ -31,6 +33,9 @@ export class Eviction implements KeyIndex {
   private loading: Promise<void> | undefined;
   /** Bytes of the other entries that the first walk has seen so far. */
   private othersSeen = 0;
+  /** Those of this node's last write. */
+  private limits: CacheLimits | undefined;
+  private cancelReview: Cancel | undefined;
   private hasEnded = false;
   private hot: string[] = [];
 
@@ -57,6 +62,8 @@ export class Eviction implements KeyIndex {
   set(key: string, valueBytes: number): void {
     if (key.startsWith(this.prefix)) this.recency.set(key, storedBytes(key, valueBytes));
     else this.othersSeen += storedBytes(key, valueBytes);
+    if (this.limits !== undefined)
+      this.cancelReview ??= runtimeOf(this.store).background(REVIEW_MS, () => this.review());
   }
 
   delete(key: string): void {
@@ -66,6 +73,7 @@ export class Eviction implements KeyIndex {
 
   ended(): void {
     this.hasEnded = true;
+    this.cancelReview?.();
     this.stopHandling();
     running.get(this.store)?.delete(this.prefix);
   }
@@ -88,6 +96,7 @@ export class Eviction implements KeyIndex {
   /** Deletes cold entries until the rest is within the limits. */
   async trim(limits: CacheLimits): Promise<void> {
     const { recency } = this;
+    this.limits = limits;
     // A burst of writes must not outrun the index, so what is known is trimmed at once.
     for (;;) {
       const { loading } = this;
@@ -101,6 +110,12 @@ export class Eviction implements KeyIndex {
       if (loading === undefined && deletes.length < EVICTED_AT_ONCE) return;
       await (loading ?? nextTurn(runtimeOf(this.store)));
     }
+  }
+
+  /** A merge or the application can take the room of the cache while no node writes to it. The next write logs a lasting failure. */
+  private review(): void {
+    this.cancelReview = undefined;
+    if (this.limits !== undefined) this.trim(this.limits).catch(() => undefined);
   }
 
   private async evict(key: string, bytes: number): Promise<void> {

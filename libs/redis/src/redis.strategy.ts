@@ -10,7 +10,7 @@ import { openerFor } from './clients.js';
 import { RedisConnection } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisRegistry } from './redis-registry.js';
-import { readRedisSettings, type RedisOptions } from './settings.js';
+import { readRedisSettings, type RedisOptions, type RedisSettings } from './settings.js';
 
 /**
  * Finds the other nodes in Redis. Each node publishes its address there, encrypted with the cluster's secret. The
@@ -21,7 +21,7 @@ export function redis(options: RedisOptions = {}): StrategyDefinition {
   return defineStrategy(
     'redis',
     (reader) => readRedisSettings(reader, 'redis', options),
-    (_, env) => registryStrategy('redis', (cluster) => contactRegistry(options, env, cluster)),
+    (settings) => registryStrategy('redis', (cluster) => registryOf(settings, cluster)),
   );
 }
 
@@ -31,7 +31,13 @@ export async function contactRegistry(
   env: Environment,
   cluster: string,
 ): Promise<ContactRegistry> {
-  const { open, url, prefix } = readSettings(env, (reader) => readRedisSettings(reader, 'redis', options));
+  return registryOf(
+    readSettings(env, (reader) => readRedisSettings(reader, 'redis', options)),
+    cluster,
+  );
+}
+
+async function registryOf({ open, url, prefix }: RedisSettings, cluster: string): Promise<ContactRegistry> {
   return new RedisRegistry(
     new RedisConnection(open ?? (await openerFor(url))),
     keyOf(prefix, cluster, 'nodes'),

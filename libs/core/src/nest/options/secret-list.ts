@@ -38,8 +38,11 @@ export function secretsIn(text: string, raw?: string): SecretList {
   const accepted = [...new Set([...spellingsOf(secrets, raw ?? text), ...secrets])];
   if (parts.length < 2 || isGenerated(parts)) {
     const hasComment = raw === undefined && withoutComment(text.trim()) !== text.trim();
-    const doubt = 'the end of the secret looks like a comment, and is ignored. Write ["the # secret"] if it belongs to it';
-    return hasComment ? { secrets, accepted: [...new Set([...accepted, text.trim()])], doubt } : { secrets, accepted };
+    const doubt =
+      'the end of the secret looks like a comment, and is ignored. Write ["the # secret"] if it belongs to it';
+    return hasComment
+      ? { secrets, accepted: [...new Set([...accepted, text.trim()])], doubt }
+      : { secrets, accepted };
   }
   const found =
     `commas or line breaks split the secret into ${parts.length} parts. ` +
@@ -55,7 +58,10 @@ export function secretsIn(text: string, raw?: string): SecretList {
 /** One generator makes hex or base64 of one length. Other parts may be those of a password, or of base64 that was wrapped. */
 function isGenerated(parts: readonly string[]): boolean {
   const others = parts.filter((part) => !isKey(part));
-  return others.every((part) => part.length >= SECRET_BYTES_MIN && part.length === others[0]?.length && /^[\w+/=-]+$/.test(part));
+  return others.every(
+    (part) =>
+      part.length >= SECRET_BYTES_MIN && part.length === others[0]?.length && /^[\w+/=-]+$/.test(part),
+  );
 }
 
 /** The lines without comments. */

@@ -3,6 +3,7 @@
  * therefore has no gaps. Above the limit of waiting writes the stream is lost, and a transfer fetches the missing writes.
  */
 import type { MessageOf } from '../message.js';
+import { textOf } from '../state/entry.js';
 
 export type Deltas = MessageOf<'deltas'>;
 
@@ -17,6 +18,15 @@ export function sizeOf({ message }: Waiting): number {
   return Math.max(1, message.deltas.length);
 }
 
+/** Maximum size of the waiting values. The budget of the store does not count them, and a cache can write them without end. */
+const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+
+function bytesOf({ message }: Waiting): number {
+  let bytes = 0;
+  for (const { value } of message.deltas) if (value !== undefined) bytes += textOf(value).length;
+  return bytes;
+}
+
 /** `next`: the expected message. `old`: a repeated one. `gap`: an earlier message is missing. */
 export type StreamPlace = 'next' | 'old' | 'gap';
 
@@ -27,6 +37,7 @@ export class StreamInbox {
   readonly context: number[] = [];
   private readonly queue: Waiting[] = [];
   private size = 0;
+  private bytes = 0;
   /** Monotonic time at which the first message started to wait. */
   blockedSince: number | undefined;
 
@@ -50,19 +61,23 @@ export class StreamInbox {
     this.stream = stream;
   }
 
-  /** Returns false if more than `max` writes wait. The stream is then lost. */
+  /** Returns false if more than `max` writes wait, or too many bytes. The stream is then lost. */
   push(waiting: Waiting, max: number): boolean {
     this.stream = waiting.message.stream;
     this.queue.push(waiting);
     this.size += sizeOf(waiting);
-    if (this.size <= max) return true;
+    this.bytes += bytesOf(waiting);
+    if (this.size <= max && (this.bytes <= WAITING_BYTES_MAX || this.queue.length === 1)) return true;
     this.reset();
     return false;
   }
 
   shift(): void {
     const taken = this.queue.shift();
-    if (taken !== undefined) this.size -= sizeOf(taken);
+    if (taken !== undefined) {
+      this.size -= sizeOf(taken);
+      this.bytes -= bytesOf(taken);
+    }
     this.blockedSince = undefined;
   }
 
@@ -76,6 +91,7 @@ export class StreamInbox {
     this.context.length = 0;
     this.queue.length = 0;
     this.size = 0;
+    this.bytes = 0;
     this.blockedSince = undefined;
   }
 }

@@ -12,6 +12,22 @@ function deltasOf(stream: number, count = 1): Deltas {
 const waiting = (stream: number, count = 1) => ({ message: deltasOf(stream, count), numbers: [] });
 
 describe('an inbox', () => {
+  it('loses its stream when a few large values wait', () => {
+    const inbox = new StreamInbox();
+    const value = 'x'.repeat(6e6);
+    const push = (stream: number): boolean => {
+      const { message, numbers } = waiting(stream, 1);
+      return inbox.push(
+        { numbers, message: { ...message, deltas: message.deltas.map((delta) => ({ ...delta, value })) } },
+        10,
+      );
+    };
+    inbox.start(0);
+    push(1);
+    inbox.shift();
+    expect([2, 3, 4].map(push)).toEqual([true, true, false]);
+  });
+
   it('distinguishes old messages, the next one, and those after a gap', () => {
     const inbox = new StreamInbox();
     expect([inbox.isLost, inbox.place(deltasOf(1))]).toEqual([true, 'gap']);

@@ -2,6 +2,7 @@
  * Keeps the copy of the entries up to date: lists them once, and then follows the changes. Repeats both after a
  * failure.
  */
+import { setMaxListeners } from 'node:events';
 import { answerWithin, untilAborted } from '../../../ports/abort.js';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
@@ -49,6 +50,8 @@ export class MirrorFeed {
     private readonly listener: FeedListener,
     private readonly runtime: Runtime,
   ) {
+    // Each deletion of an expired entry listens to it.
+    setMaxListeners(Infinity, this.closing.signal);
     this.log = new RequestLog(
       new TextLogger('ClusterStore'),
       `the store in ${system}`,
