@@ -260,3 +260,33 @@ tests:
               summary: discovery by dns fails on a
               description: >-
                 Linked members stay connected. New members may not be found. The log contains the error.
+
+  - name: a cluster that shrinks within sizeMin has a quorum and no margin, and a loss alerts at once
+    interval: 1m
+    input_series:
+      - series: 'cluster_size{job="app", instance="a"}'
+        values: '3x2 1x20'
+      - series: 'cluster_expected_size{job="app", instance="a"}'
+        values: '3x23'
+      - series: 'cluster_voter_margin{job="app", instance="a"}'
+        values: '1x2 0x20'
+      - series: 'cluster_decisions_lost{job="app", instance="a"}'
+        values: '0x14 1x8'
+    alert_rule_test:
+      - { eval_time: 8m, alertname: ClusterNoQuorum, exp_alerts: [] }
+      - { eval_time: 8m, alertname: ClusterNoMargin, exp_alerts: [] }
+      - { eval_time: 8m, alertname: ClusterDecisionsLost, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: ClusterNoMargin
+        exp_alerts:
+          - exp_labels: { job: app, severity: warning }
+            exp_annotations:
+              summary: 'no further voter may fail in app'
+              description: 'The next failure costs the quorum. Start the missing nodes.'
+      - eval_time: 15m
+        alertname: ClusterDecisionsLost
+        exp_alerts:
+          - exp_labels: { job: app, severity: critical }
+            exp_annotations:
+              summary: 'app may have lost acknowledged writes'
+              description: 'GET /cluster/losses has the cause, and the dropped values.'

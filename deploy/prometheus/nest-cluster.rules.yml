@@ -4,7 +4,8 @@ groups:
   - name: nest-cluster
     rules:
       - alert: ClusterNoQuorum
-        expr: cluster_size * 2 <= cluster_expected_size
+        # Nodes of earlier versions report no margin.
+        expr: cluster_voter_margin < 0 or (cluster_size * 2 <= cluster_expected_size unless cluster_voter_margin)
         for: 30s
         labels:
           severity: critical
@@ -13,6 +14,23 @@ groups:
           description: >-
             This node sees half of the expected nodes or fewer. No node on its side can lead, and writes that need a
             quorum are rejected. Look for nodes that are down or cut off.
+
+      - alert: ClusterNoMargin
+        expr: max by (job) (cluster_voter_margin) == 0 and max by (job) (max_over_time(cluster_voter_margin[1h])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'no further voter may fail in {{ $labels.job }}'
+          description: 'The next failure costs the quorum. Start the missing nodes.'
+
+      - alert: ClusterDecisionsLost
+        expr: max by (job) (cluster_decisions_lost) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.job }} may have lost acknowledged writes'
+          description: 'GET /cluster/losses has the cause, and the dropped values.'
 
       - alert: ClusterNoLeader
         expr: max by (job) (cluster_leader) == 0

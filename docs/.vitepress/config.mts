@@ -34,6 +34,7 @@ const OPERATIONS: readonly Page[] = [
   ['Troubleshooting', 'troubleshooting'],
   ['Kubernetes', 'kubernetes'],
   ['Other platforms', 'deployment'],
+  ['Voters', 'voters'],
   ['etcd, NATS, PostgreSQL, Redis', 'engines'],
   ['Security', 'security'],
 ];

@@ -196,3 +196,26 @@ describe.each(INPUT_DEVICES)('a partition on the page, by $name', (hand) => {
     await cluster.settled();
   });
 });
+
+describe('a lost majority', () => {
+  const stage = PageHarness.prepare();
+
+  it('ends with the button Recover (V8)', async () => {
+    const cluster = await DemoCluster.start(3, {
+      CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN,
+      CLUSTER_SIZE_MIN: '1',
+    });
+    try {
+      const [survivor] = cluster.others(await cluster.settled()) as [DemoNode];
+      const opened = await stage.open(survivor);
+      await opened.says('#voter-words', '3 voters, 1 more may fail');
+      await Promise.all(cluster.others(survivor).map((node) => node.end('SIGKILL')));
+      await opened.page.getByRole('button', { name: 'Recover…' }).click();
+      await answer(opened, 'Recover').click();
+      await opened.says('#voter-words', '1 voter, none may fail');
+      await opened.says('#findings', /may be lost/);
+    } finally {
+      await cluster.stop();
+    }
+  });
+});

@@ -38,6 +38,8 @@ it('has only valid examples', async () => {
   for (const { method, body, path } of examples.filter((example) => example.path !== '/cluster/events')) {
     const options = body === undefined ? {} : { json: JSON.parse(body) as unknown };
     const { status, text } = await send(node.origin, method, path, options);
+    // This node has a quorum.
+    if (path === '/cluster/recover' && text.includes('nothing to recover')) continue;
     // The named items do not exist here, and this node does not lead after a call that makes it step down.
     if (![404, 503].includes(status) && status >= 400) refusals.push(`${method} ${path}: ${text}`);
   }

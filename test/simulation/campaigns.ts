@@ -60,4 +60,10 @@ export const CAMPAIGNS: readonly Campaign[] = [
     options: '--registers --minutes 2',
     seeds: 30,
   },
+  { title: 'V1 to V8: deploys and scaling lose nothing in silence', options: '--deploys', seeds: 140 },
+  {
+    title: 'V1, V7: the list of voters changes under faults',
+    options: '--deploys --scenarios turmoil',
+    seeds: 140,
+  },
 ];

@@ -17,6 +17,7 @@ export const REUSE_MS = 10_000;
 export type ReadHosts = (signal: AbortSignal) => Promise<readonly unknown[]>;
 
 export class PolledStrategy implements ClusterStrategy {
+  readonly listsAll = true;
   private last: { readonly contacts: readonly ContactPoint[]; readonly at: number } | undefined;
   private port = CONTROL_PORT;
 

@@ -54,6 +54,7 @@ export {
   type ReplicaNews,
   type TcpTransportOptions,
   type TransportFactory,
+  type VoterNews,
 } from './planes/index.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
 export { StoreValue } from './wire/codecs/store-value.js';

@@ -40,6 +40,7 @@ import { PageController } from './page/page.controller.js';
 import { KeysController } from './store/keys.controller.js';
 import { PartitionReports } from './store/partition-reports.js';
 import { PartitionsController } from './store/partitions.controller.js';
+import { VotersController } from './nodes/voters.controller.js';
 
 /** Options from a factory. `path` and other settings of routes must be given directly. */
 export interface ManagementAsyncOptions extends ManagementRoutes {
@@ -54,6 +55,7 @@ const CONTROLLERS = [
   ClusterController,
   NodesController,
   LeaderController,
+  VotersController,
   KeysController,
   GroupsController,
   ElectionsController,

@@ -24,6 +24,21 @@ export function nodeMetrics(meters: Meters, { cluster, leadership, tally, readin
     read: () => cluster.size.current,
   });
   meters.gauge({
+    name: 'cluster_voters',
+    help: 'Voters that are up.',
+    read: () => cluster.voters.list.filter(({ up }) => up).length,
+  });
+  meters.gauge({
+    name: 'cluster_voter_margin',
+    help: 'Further voters that may fail while a quorum remains; negative without a quorum.',
+    read: () => cluster.voters.margin,
+  });
+  meters.gauge({
+    name: 'cluster_decisions_lost',
+    help: 'Whether a loss of conditional writes, locks or job records was reported in the last hour: 1 or 0.',
+    read: () => Number(cluster.warnings.some(({ code }) => code === 'CLUSTER_DECISIONS_LOST')),
+  });
+  meters.gauge({
     name: 'cluster_green',
     help: 'Whether all expected nodes are up and the store is in sync: 1 or 0.',
     read: () => Number(cluster.state === 'green'),

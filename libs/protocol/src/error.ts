@@ -37,6 +37,7 @@ export type ClusterErrorCode =
   | 'CLUSTER_VALUE_TOO_LARGE'
   | 'CLUSTER_PARTITION_UNKNOWN'
   | 'CLUSTER_PARTITION_DECIDED'
+  | 'CLUSTER_RECOVERY_REFUSED'
   | 'CLUSTER_INVARIANT_BROKEN';
 
 /** An error with a literal `code`. The message explains the remedy. */

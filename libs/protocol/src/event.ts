@@ -1,5 +1,6 @@
 /** Events for the application: one per change, in the order in which this node observed them. */
-import type { DownReason, NodeInfo, NodeStatus } from './node.js';
+import type { Address, DownReason, NodeInfo, NodeName, NodeStatus } from './node.js';
+import type { KeptList, VoterList } from './voter-list.js';
 
 /**
  * `green`: all expected nodes are up and all voters vote. `yellow`: fewer, but a quorum. `red`: no quorum
@@ -42,6 +43,22 @@ export interface Member {
   readonly upSince: number;
   /** This node receives messages from it directly. */
   readonly seen: boolean;
+}
+
+/** What a node knows about the voters. */
+export interface Voting {
+  /** Undefined while the nodes are counted, or named by the deployment (V1). */
+  readonly list: VoterList | undefined;
+  /** The list of the last term of this node, as the voters have accepted it. */
+  readonly kept: KeptList | undefined;
+  /** Number of live members that count for the quorum. */
+  readonly votersUp: number;
+  /** The voters that a recovery must name; empty if none is needed or possible (V8). */
+  readonly missing: readonly NodeName[];
+  /** Number of recoveries without a list. */
+  readonly recoveries: number;
+  /** Silent addresses, while this node looks for a running cluster; undefined afterwards (V4). */
+  readonly awaited: readonly Address[] | undefined;
 }
 
 /** Events of the control plane. */

@@ -10,6 +10,7 @@ export * from './options.js';
 export * from './random.js';
 export * from './rendezvous.js';
 export * from './transient-map.js';
+export * from './voter-list.js';
 export * from './node-machine.js';
 export * from './elections/index.js';
 export * from './ephemeral/index.js';

@@ -6,12 +6,25 @@ import type { NodeEvent } from './event.js';
 import type { Instant } from './instant.js';
 import type { Message } from './message.js';
 import type { Address, Incarnation, NodeInfo } from './node.js';
+import type { VoterList } from './voter-list.js';
+
+/** What the main thread sends to the control plane about the voters. */
+export type VoterCommand =
+  /** The leader of this term wants the voters to accept this list (V1). */
+  | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
+  /** Another system keeps this list (V7). */
+  | { readonly type: 'useList'; readonly list: VoterList | undefined }
+  /** An operator says that the missing voters with these names have ended (V8). */
+  | { readonly type: 'recover'; readonly ended: readonly string[] };
 
 /** Inputs of the control plane. */
 export type NodeInput =
   | { readonly type: 'start' }
-  /** Contact points from discovery (D1). */
-  | { readonly type: 'contacts'; readonly addresses: readonly Address[] }
+  /** Contact points from discovery (D1). `isAnswer`: these are all that it knows now (V4). */
+  | { readonly type: 'contacts'; readonly addresses: readonly Address[]; readonly isAnswer?: boolean }
+  /** A dial was answered: by this node, or by a process of another cluster. */
+  | { readonly type: 'dialAnswered'; readonly address: Address; readonly by: Incarnation | undefined }
+  | VoterCommand
   /**
    * The handshake with this peer is complete. A second link to the same incarnation is not reported again.
    */

@@ -2,7 +2,8 @@
  * Messages of the control plane. Each one is small, self-contained, and harmless if it is lost, duplicated or
  * reordered. Durations are relative, because nodes do not share a clock.
  */
-import type { Incarnation, NodeInfo } from './node.js';
+import type { Incarnation, NodeInfo, NodeName } from './node.js';
+import type { VoterList } from './voter-list.js';
 
 /** A claim about a member. The higher `version` wins; at equal versions down wins over suspect over alive. */
 export type Claim = AliveClaim | SuspectClaim | GoneClaim;
@@ -108,6 +109,24 @@ export interface VoterConfiguration {
   readonly unanimous: boolean;
 }
 
+/** A list of voters as the voters keep it (V1). `voter-record.ts` has the order of records. */
+export interface VoterRecord {
+  /** Token of the term that wrote the first list. */
+  readonly founding: number;
+  /** Number of recoveries since then (V8). */
+  readonly generation: number;
+  /** The node that began this generation. */
+  readonly founder: Incarnation;
+  /** The ballot with which it was last proposed. */
+  readonly ballot: Ballot;
+  /** Number of changes with that ballot. */
+  readonly step: number;
+  /** The nodes may still elect without a list, so a lease needs their quorum as well. */
+  readonly isFirst: boolean;
+  /** The voters. */
+  readonly list: VoterList;
+}
+
 /**
  * The voters that an abstaining voter has contact with, including itself. Equal for voters with the same
  * contacts.
@@ -132,7 +151,12 @@ export type LeadershipMessage =
       readonly contacts: SetDigest;
       readonly tokenMax: number;
     }
-  | { readonly type: 'prepare'; readonly ballot: Ballot; readonly configuration?: VoterConfiguration }
+  | {
+      readonly type: 'prepare';
+      readonly ballot: Ballot;
+      readonly configuration?: VoterConfiguration;
+      readonly record?: VoterRecord;
+    }
   | { readonly type: 'promise'; readonly ballot: Ballot; readonly tokenMax: number }
   | {
       readonly type: 'accept';
@@ -143,6 +167,7 @@ export type LeadershipMessage =
       readonly leaseMs: number;
       /** True if the sender already leads and renews its term. */
       readonly leading: boolean;
+      readonly record?: VoterRecord;
       readonly configuration?: VoterConfiguration;
     }
   | { readonly type: 'accepted'; readonly ballot: Ballot; readonly round: number }
@@ -163,7 +188,11 @@ export type LeadershipMessage =
   /** Hint for all nodes: the sender leads for about this time. */
   | { readonly type: 'leading'; readonly token: number; readonly leaseMs: number }
   /** Hint for all nodes: the sender no longer leads. */
-  | { readonly type: 'resigned'; readonly token: number };
+  | { readonly type: 'resigned'; readonly token: number }
+  /** The receiver may have an older record, or none. */
+  | { readonly type: 'voters'; readonly record: VoterRecord }
+  /** A recovery without a list: the processes that are down under these names have ended (V8). */
+  | { readonly type: 'ended'; readonly names: readonly NodeName[] };
 
 /** All messages of the control plane. */
 export type Message = MembershipMessage | LeadershipMessage;
@@ -178,6 +207,8 @@ const LEADERSHIP_TYPES: ReadonlySet<string> = new Set<LeadershipMessage['type']>
   'release',
   'leading',
   'resigned',
+  'voters',
+  'ended',
 ]);
 
 /** True for messages of leadership, false for messages of membership. */

@@ -2,14 +2,14 @@
  * The control plane of one node: combines membership and leadership in one `step` (T2), and derives the state
  * of the cluster (M7). The two parts communicate only through this class.
  */
-import type { ClusterState, Guarantee, Leader, Member } from './event.js';
+import type { ClusterState, Guarantee, Leader, Member, Voting } from './event.js';
 import type { Instant } from './instant.js';
 import { Leadership } from './leadership/index.js';
 import type { NodeEffect, NodeInput, ControlMachine } from './machine.js';
 import { Membership } from './membership/index.js';
 import { isLeadershipMessage } from './message.js';
 import type { Incarnation, NodeInfo } from './node.js';
-import type { LeadershipOptions, MembershipOptions } from './options.js';
+import type { LeadershipOptions, LostMajority, MembershipOptions, SearchOptions } from './options.js';
 import type { Random } from './random.js';
 
 /** Configuration of a control plane. */
@@ -28,6 +28,12 @@ export interface NodeMachineConfig {
    * False with another leadership provider. This node then has no vote, and does not abstain after its start.
    */
   readonly votes?: boolean;
+  /** The smallest quorum. With it, the voters are a list (V1). Default: the nodes are counted. */
+  readonly sizeMin?: number;
+  /** How this node looks for a running cluster (V4). Default: it does not. */
+  readonly search?: SearchOptions;
+  /** Default: `operator`. */
+  readonly lostMajority?: LostMajority;
   /** Random numbers in [0, 1). */
   readonly random: Random;
 }
@@ -51,6 +57,8 @@ export interface NodeView {
   readonly members: readonly Member[];
   /** Voters that are up and do not vote yet after a restart (L4). */
   readonly abstainingVoters: readonly Incarnation[];
+  /** The voters; undefined for a node that is not in the cluster. */
+  readonly voting?: Voting | undefined;
 }
 
 /** The control plane of one node as a state machine: membership and leadership. */
@@ -91,9 +99,9 @@ export class NodeMachine implements ControlMachine {
 
   /** The cluster as this node sees it now. */
   view(): NodeView {
-    const { expected, quorum, guarantee, leader, abstainingVoters } = this.leadership;
+    const { expected, quorum, guarantee, leader, abstainingVoters, voting } = this.leadership;
     const members = this.membership.members();
-    return { state: this.state, expected, quorum, guarantee, leader, members, abstainingVoters };
+    return { state: this.state, expected, quorum, guarantee, leader, members, abstainingVoters, voting };
   }
 
   private addStateChange(effects: NodeEffect[]): NodeEffect[] {

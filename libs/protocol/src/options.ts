@@ -83,3 +83,16 @@ export const LEADERSHIP_DEFAULTS: LeadershipOptions = {
   candidate: true,
   stableViewMs: 3_000,
 };
+
+/** How a new node looks for a running cluster (V4). */
+export interface SearchOptions {
+  /** Time after the first answer of discovery in which further nodes may announce themselves, in milliseconds. */
+  readonly listenMs: number;
+  /** Only discovery can tell whether a cluster runs, so none is founded without its answer (V6). */
+  readonly needsAnswer: boolean;
+  /** Fewer nodes found no cluster, because the others could be a running one. */
+  readonly nodesMin: number;
+}
+
+/** Who declares that a lost majority of the voters has ended (V8). */
+export type LostMajority = 'operator' | 'discovery';

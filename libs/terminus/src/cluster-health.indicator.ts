@@ -56,7 +56,7 @@ export class ClusterHealthIndicator {
     return this.answer(key, reading, assessHealth(reading, expectationsOf(expected)));
   }
 
-  /** `up` while this node has a quorum and the store, votes, and is not leaving. */
+  /** `up` while this node has a quorum, the store and the conditional entries, votes, and is not leaving. */
   async isReady<const Key extends string>(key: Key): Promise<ClusterHealthResult<Key>> {
     const reading = await this.read();
     return this.answer(key, reading, assessReadiness(reading));
@@ -80,12 +80,15 @@ export class ClusterHealthIndicator {
         limits: leadership.limits,
         lag,
         storeReady: this.store.ready,
+        margin: cluster.voters.margin,
       },
       // A mock of the cluster may have no warnings.
       refusal: cluster.warnings?.find(
         ({ code }) => code === 'CLUSTER_STORE_FULL' || code === 'CLUSTER_LIMIT_REACHED',
       )?.message,
       isMember: cluster.isMember,
+      hasJoined: cluster.hasJoined,
+      loss: cluster.warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,
       abstainingVoters: cluster.nodes.filter(({ abstaining }) => abstaining).map(({ name }) => name),
       isAbstaining: cluster.isStarted && cluster.self.abstaining,
       isDegraded: cluster.isStarted && cluster.self.status === 'degraded',

@@ -12,6 +12,8 @@ interface Scene {
   readonly leader?: typeof LEADER | null;
   readonly storeReady?: boolean;
   readonly isMember?: boolean;
+  readonly hasJoined?: boolean;
+  readonly loss?: string;
   readonly isStarted?: boolean;
   readonly isDegraded?: boolean;
   /** The node that does not vote yet: this one, or another. */
@@ -24,6 +26,9 @@ function indicator(scene: Scene, service = new HealthIndicatorService()): Cluste
     state: scene.state ?? 'green',
     size: { expected: 3, current: scene.current ?? 3 },
     isMember: scene.isMember ?? true,
+    hasJoined: scene.hasJoined ?? true,
+    voters: { margin: 1 },
+    warnings: scene.loss === undefined ? [] : [{ code: 'CLUSTER_DECISIONS_LOST', message: scene.loss }],
     isStarted: scene.isStarted ?? true,
     self: { status: scene.isDegraded === true ? 'degraded' : 'up', abstaining: scene.silent === 'a@test' },
     nodes: ['a@test', 'b@test'].map((name) => ({ name, abstaining: scene.silent === name })),
@@ -51,6 +56,7 @@ describe('ClusterHealthIndicator', () => {
         guarantee: 'engine',
         limits: ['Two nodes may lead.'],
         lag: 12,
+        margin: 1,
         storeReady: true,
       },
     });
@@ -90,6 +96,7 @@ describe('ClusterHealthIndicator', () => {
       'down',
       /store/,
     ],
+    ['a reported loss is degraded (V5)', { loss: 'two clusters' }, {}, 'degraded', /two clusters/],
     ['an application that lags is degraded', { isDegraded: true }, {}, 'degraded', /no progress/],
     ['a node that is not in the cluster is down', { isMember: false }, {}, 'down', /not in the cluster/],
   ])('%s', async (_, scene, expected, status, message) => {
@@ -103,6 +110,7 @@ describe('ClusterHealthIndicator', () => {
     ['yellow', { state: 'yellow' }, 'up'],
     ['red', { state: 'red' }, 'down'],
     ['without the store', { storeReady: false }, 'down'],
+    ['without the conditional entries (V3)', { hasJoined: false }, 'down'],
     ['leaving', { isMember: false }, 'down'],
     ['while it does not vote yet (L4)', { state: 'yellow', silent: 'a@test' }, 'down'],
     ['while another node does not vote yet', { state: 'yellow', silent: 'b@test' }, 'up'],

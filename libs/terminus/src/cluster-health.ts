@@ -26,6 +26,8 @@ export type ClusterHealthDetails = {
   /** Time without progress of the main thread, in milliseconds; null if the control plane does not answer. */
   readonly lag: number | null;
   readonly storeReady: boolean;
+  /** Number of further voters that may fail; negative without a quorum. */
+  readonly margin?: number;
   /** The reason if the status is not `up`. */
   readonly message?: string;
 };
@@ -39,6 +41,10 @@ export interface ClusterReading {
   readonly abstainingVoters: readonly string[];
   /** This node is one of them. */
   readonly isAbstaining: boolean;
+  /** This node has the conditional entries, and its seat if one was free (V3). */
+  readonly hasJoined: boolean;
+  /** The current warning about lost decisions (V5). */
+  readonly loss: string | undefined;
   /** The application of this node lags, and other nodes see it as degraded (M4). */
   readonly isDegraded: boolean;
   /** The warning about a limit that refuses work on any node. */
@@ -62,10 +68,12 @@ export function assessHealth(reading: ClusterReading, expected: ClusterHealthExp
   if (state === 'yellow') {
     const missing = `${size.current} of ${size.expected} nodes are up`;
     const inSight = size.current < size.expected ? missing : undefined;
-    const message = inSight ?? abstention(reading) ?? 'the store is not in sync';
+    const message =
+      inSight ?? abstention(reading) ?? (leader === null ? 'there is no leader' : 'the store is not in sync');
     return expected.state === 'green' ? down(message) : degraded(message);
   }
   if (reading.refusal !== undefined) return degraded(reading.refusal);
+  if (reading.loss !== undefined) return degraded(reading.loss);
   return reading.isDegraded ? degraded('the application makes no progress') : UP;
 }
 
@@ -76,7 +84,10 @@ export function assessReadiness(reading: ClusterReading): Verdict {
   // Until this node votes, the next restart could leave too few votes.
   if (reading.isAbstaining)
     return down('this node does not vote yet: it waits for one lease after its start');
-  return reading.details.storeReady ? UP : down('the store is not ready');
+  if (!reading.details.storeReady) return down('the store is not ready');
+  return reading.hasJoined
+    ? UP
+    : down('this node waits for the conditional entries and its seat, which need a leader');
 }
 
 /**

@@ -40,12 +40,14 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/leader/readiness',
       '/cluster/load',
       '/cluster/locks',
+      '/cluster/losses',
       '/cluster/nodes',
       '/cluster/nodes/{name}',
       '/cluster/nodes/{name}/join',
       '/cluster/partitions',
       '/cluster/partitions/{id}/diff',
       '/cluster/partitions/{id}/resolve',
+      '/cluster/recover',
       '/cluster/ui',
     ]);
   });

@@ -8,6 +8,7 @@ import type { Mutant } from './mutant.js';
 import { REGISTER_MUTANTS } from './registers.js';
 import { REPAIR_MUTANTS } from './repair.js';
 import { STORE_MUTANTS } from './store.js';
+import { VOTER_MUTANTS } from './voters.js';
 
 export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
@@ -19,4 +20,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...REGISTER_MUTANTS,
   ...ELECTION_MUTANTS,
   ...JOB_MUTANTS,
+  ...VOTER_MUTANTS,
 ];

@@ -66,7 +66,7 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     fault: 'a new leader measures a time to live from the first write',
     breaks: ['X1'],
     file: 'registers/operations.js',
-    find: 'this.expiries.add(key, register, context.now.mono)',
+    find: 'this.expiries.add(key, register, context.now.mono - context.table.ageOf(key))',
     replace: 'this.expiries.add(key, { ...register, ttlMs: register.ttlMs / 4 }, context.now.mono)',
     scenarios: ['handover', 'crashLeader'],
   },

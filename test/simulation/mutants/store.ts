@@ -6,7 +6,7 @@ export const STORE_MUTANTS = [
     fault: 'a write is acknowledged before another node has it',
     breaks: ['S2'],
     file: 'store/replication/acknowledgements.js',
-    find: "(level === 'quorum' && this.others <= 0)",
+    find: "(level === 'quorum' && this.others <= 0 && this.ackedByListed() === Infinity)",
     replace: "level === 'quorum'",
     scenarios: ['oneByOne'],
   },

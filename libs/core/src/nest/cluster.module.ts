@@ -60,6 +60,8 @@ import {
 import { logNotes } from './options/option-reader.js';
 import { SharedLimits } from './warnings/shared-limits.js';
 import { StoreBudget } from './store/store-budget.js';
+import { LossReporter } from './voters/loss-reporter.js';
+import { VoterLifecycle } from './voters/voter-lifecycle.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -181,6 +183,8 @@ function clusterModule(
       ClusterClock,
       DiscoveryLifecycle,
       LeadershipLifecycle,
+      VoterLifecycle,
+      LossReporter,
       NodeLifecycle,
       ClusterRuntime,
       ...PARTS.flatMap(([own, part]) => [

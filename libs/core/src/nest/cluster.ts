@@ -25,6 +25,10 @@ import type { ClusterLeadership } from './leadership/cluster-leadership.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from './tokens.js';
 import { ClusterWarnings, type ClusterWarning } from './warnings/warnings.js';
+import type { DecisionsLostEvent } from './voters/decisions-lost-event.js';
+import type { VoterLifecycle } from './voters/voter-lifecycle.js';
+import { NO_VOTERS, type ClusterVoters } from './voters/voter-status.js';
+import { isRecord } from '../ports/unknown-value.js';
 
 /** A node as this one sees it. Times are wall clock in milliseconds. */
 export interface ClusterNode {
@@ -70,6 +74,7 @@ export interface ClusterSize {
 /** @internal Connects `Cluster` with the runtime while this node has a control plane. */
 export interface RunningNode {
   readonly plane: ControlPlane;
+  readonly voting: Pick<VoterLifecycle, 'status' | 'voters' | 'losses' | 'recover'>;
   /** This node has the store, and replicates it with all live members (M7). */
   isStoreInSync(): boolean;
   /** False after `leave`, and once a shutdown has begun. */
@@ -139,13 +144,36 @@ export class Cluster {
   }
 
   /**
-   * `green` when all expected nodes are up and vote, and the store is in sync with all of them (M7). `red`
-   * before the start.
+   * `green` when all expected nodes are up and vote, the store is in sync with all of them, and a leader
+   * decides (M7). `red` before the start.
    */
   get state(): ClusterState {
     if (this.running === undefined || this.running.isKeptOut()) return 'red';
     const { state } = this.view();
-    return state === 'green' && !this.running.isStoreInSync() ? 'yellow' : state;
+    return state === 'green' && !(this.running.isStoreInSync() && this.isLed) ? 'yellow' : state;
+  }
+
+  /**
+   * True once this node has the conditional entries, the locks and the job records, and its seat among the voters if one
+   * was free (V3). A deploy must wait for this and for `ClusterStore.ready` before it stops the next node.
+   */
+  get hasJoined(): boolean {
+    return this.running?.voting.status.isReady ?? false;
+  }
+
+  /** @internal This node has joined, and was not without a leader that decides for several seconds. */
+  get isLed(): boolean {
+    return this.hasJoined && this.running?.voting.status.isStalled === false;
+  }
+
+  /** The voters, and how many more of them may fail. */
+  get voters(): ClusterVoters {
+    return this.running?.voting.voters ?? NO_VOTERS;
+  }
+
+  /** The last 32 reports of lost decisions that this node got, oldest first (V5). */
+  get losses(): readonly DecisionsLostEvent[] {
+    return this.running?.voting.losses.reports ?? [];
   }
 
   /** Number of expected and of live nodes. Zeros before the start. */
@@ -228,6 +256,22 @@ export class Cluster {
   answer(topic: string, answer: ClusterAnswer): void {
     if (this.calls === undefined) throw notStarted();
     this.calls.answer(topic, answer);
+  }
+
+  /**
+   * Continues without a lost majority of the voters (V8). `ended` must name all of `voters.missing`. Call it on one node, and only
+   * if these processes have ended: otherwise two nodes may lead. Resolves when this node has a quorum. Rejects with
+   * `CLUSTER_RECOVERY_REFUSED` if the names do not fit, or if no recovery is needed or possible.
+   */
+  async recover(recovery: { readonly ended: readonly string[] }): Promise<void> {
+    if (this.running === undefined) throw notStarted();
+    const ended: unknown = isRecord(recovery) ? recovery.ended : undefined;
+    if (!Array.isArray(ended) || !ended.every((name) => typeof name === 'string'))
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        'recover() needs { ended: [names of the voters that have ended] }',
+      );
+    await this.running.voting.recover(ended);
   }
 
   /** @internal */

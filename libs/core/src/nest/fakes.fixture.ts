@@ -8,6 +8,7 @@ import type {
   NodeEvent,
   NodeInfo,
   NodeName,
+  VoterCommand,
 } from '@nest-cluster/protocol';
 import type { ControlPlaneConfig } from '../planes/index.js';
 import type {
@@ -148,6 +149,7 @@ export class FakePlane implements ControlPlane {
     this.show({ leader: null }, { type: 'leadershipLost', token: this.term, reason: 'steppedDown' });
   }
 
+  voters = ({ type }: VoterCommand) => void this.log.push(type);
   move = (host: string) => void this.log.push(`move to ${host}`);
 
   leave(): Promise<void> {

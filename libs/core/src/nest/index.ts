@@ -71,9 +71,12 @@ export type { LeaderOnlyOptions } from './leadership/leader-only.rules.js';
 export * from './events/cluster-event.js';
 export * from './leadership/leadership-event.js';
 export * from './store/store-event.js';
+export * from './voters/decisions-lost-event.js';
+export type { ClusterVoter, ClusterVoters } from './voters/voter-status.js';
 export {
   OnClusterEvent,
   OnClusterStateChanged,
+  OnDecisionsLost,
   OnElectionAcquired,
   OnElectionLost,
   OnLeaderChanged,

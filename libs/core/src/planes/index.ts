@@ -37,3 +37,5 @@ export { decodeMessage } from '../wire/index.js';
 export { MemoryNetwork } from './memory-network.js';
 export { createTcpTransport, type TcpTransportOptions } from '../wire/index.js';
 export { usableBytes } from '../wire/index.js';
+
+export type { VoterNews } from './registers/register-driver.js';

@@ -31,6 +31,13 @@ export interface ClusterStrategy {
   identity?(): Identity | Promise<Identity>;
   /** True when the strategy publishes this node's port, so any free port will do. Default false. */
   readonly carriesPort?: boolean;
+  /**
+   * True when `discover` lists every running node, also those that are not ready or cannot be reached from here. The
+   * cluster then needs no `size` (V6). Default false.
+   */
+  readonly listsAll?: boolean;
+  /** Time after the first `discover` in which `found` reports the running nodes, in milliseconds (V4). Default 0. */
+  readonly listenMs?: number;
   /** Called once the node listens, before the first `discover`. Retried if it throws. */
   start?(context: StrategyContext): Promise<void> | void;
   /** The node is leaving or stopping. Stop answering and announcing (D4). */

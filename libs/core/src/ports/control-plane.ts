@@ -2,7 +2,7 @@
  * The control plane as the application's main thread sees it. Membership and leadership run in a worker
  * thread or inline. Everything here is a snapshot or a message; only the lease is shared memory.
  */
-import type { Address, NodeEvent, NodeInfo, NodeView } from '@nest-cluster/protocol';
+import type { Address, NodeEvent, NodeInfo, NodeView, VoterCommand } from '@nest-cluster/protocol';
 import type { DialFailure, RejectReason, TransportCounters } from './transport.js';
 
 /** Controls membership and leadership of one node. */
@@ -13,8 +13,10 @@ export interface ControlPlane {
   start(...listeners: readonly ControlPlaneListener[]): void;
   /** The latest view. Replaced as a whole on change. */
   view(): ClusterView;
-  /** Dials the addresses that discovery found. */
-  contacts(addresses: readonly Address[]): void;
+  /** Dials the addresses that discovery found. `isAnswer`: these are all that it knows now (V4). */
+  contacts(addresses: readonly Address[], isAnswer?: boolean): void;
+  /** Changes the voters. */
+  voters(command: VoterCommand): void;
   /** Changes the advertised host of this node. IPv6 in brackets. */
   move(host: string): void;
   /** Ends this node's term, if it leads. */

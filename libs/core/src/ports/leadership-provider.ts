@@ -5,7 +5,7 @@
  * Within the limits of `guarantee`: at most one node's `leadsUntil()` lies in the future (L1); tokens grow
  * strictly over terms (L3); the lease is released only after `workEnded` (L4).
  */
-import type { Guarantee, LeadershipOptions, LossReason } from '@nest-cluster/protocol';
+import type { Guarantee, KeptList, LeadershipOptions, LossReason, VoterList } from '@nest-cluster/protocol';
 
 /** Leadership options of the application, by name. */
 export type LeadershipOption = 'priority' | keyof LeadershipOptions;
@@ -41,6 +41,8 @@ export interface LeadershipProvider {
    * nodes hold elections by name themselves, which needs a quorum.
    */
   forElection?(name: string): LeadershipProvider;
+  /** @internal Set by `registerLease()`. Without it, the nodes are counted. */
+  readonly listKeeper?: ListKeeper;
   /** Joins the election. May be called again after `stop`. */
   start(self: LeadershipSelf, listener: LeadershipListener): Promise<void>;
   /**
@@ -85,4 +87,14 @@ export interface LeadershipListener {
   lost(token: number, reason: LossReason): void;
   /** The leader changed, as far as this node knows. */
   leaderChanged(leader: LeaderView | null): void;
+}
+
+/** @internal Keeps the list of voters with a lease in another system (V7). */
+export interface ListKeeper {
+  /** Receives the list. Must be set before the start. */
+  listed?: (kept: KeptList) => void;
+  /** Stores the list with the lease of this term. */
+  keep(token: number, list: VoterList): void;
+  /** Duration of the lease, in milliseconds. */
+  readonly leaseMs: () => number;
 }

@@ -36,6 +36,7 @@ export function kubernetes(options: KubernetesOptions = {}): StrategyDefinition 
 }
 
 export class KubernetesStrategy implements ClusterStrategy {
+  readonly listsAll = true;
   readonly name = 'kubernetes';
   private watching: Watching | undefined;
   private nodeName: string | undefined;

@@ -16,6 +16,11 @@ export const TOKEN_ANNOTATION = 'nest-cluster/fencing-token';
  * annotations agree (L1).
  */
 const RELEASED_ANNOTATION = 'nest-cluster/released-token';
+/**
+ * Annotation with the token and the list of voters (V7). Earlier versions keep annotations that they do not know, so the
+ * list is valid only with the current token.
+ */
+const VOTERS_ANNOTATION = 'nest-cluster/voters';
 /** A Lease without this annotation has format 1. */
 export const FORMAT_ANNOTATION = 'nest-cluster/format';
 const FORMAT = '1';
@@ -46,6 +51,7 @@ export function readLease(object: ApiObject): LeaseRecord {
   const holder = readHolder(spec?.holderIdentity);
   const seconds = spec?.leaseDurationSeconds ?? 0;
   const renewTime = spec?.renewTime ?? undefined;
+  const voters = annotations[VOTERS_ANNOTATION];
   return {
     version: metadata?.resourceVersion ?? '',
     holder,
@@ -54,6 +60,7 @@ export function readLease(object: ApiObject): LeaseRecord {
     durationMs: Number.isSafeInteger(seconds) && seconds > 0 ? seconds * 1000 : 0,
     renewal: renewTime && JSON.stringify([renewTime, spec?.holderIdentity, text]),
     source: object,
+    ...(voters?.startsWith(`${text} `) && { voters: voters.slice(`${text} `.length) }),
   };
 }
 
@@ -63,11 +70,15 @@ export function readLease(object: ApiObject): LeaseRecord {
  */
 export function writeLease(
   name: string,
-  { base, holder, token, durationMs }: LeaseChange,
+  { base, holder, token, durationMs, voters }: LeaseChange,
   wallMs: number,
 ): object {
   const read = (base?.source ?? {}) as LeaseObject;
-  const { [RELEASED_ANNOTATION]: _, ...annotations } = read.metadata?.annotations ?? {};
+  const {
+    [RELEASED_ANNOTATION]: _,
+    [VOTERS_ANNOTATION]: _voters,
+    ...annotations
+  } = read.metadata?.annotations ?? {};
   const isNewTerm = holder !== null && base?.token !== token;
   const time = microTime(wallMs, read.spec?.renewTime);
   return {
@@ -81,6 +92,7 @@ export function writeLease(
         ...annotations,
         [FORMAT_ANNOTATION]: FORMAT,
         [TOKEN_ANNOTATION]: String(token),
+        ...(voters !== undefined && { [VOTERS_ANNOTATION]: `${token} ${voters}` }),
         ...(holder === null && { [RELEASED_ANNOTATION]: String(token) }),
       },
     },

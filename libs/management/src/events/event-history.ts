@@ -21,6 +21,7 @@ const KEPT: readonly ClusterEventType[] = [
   'nameTaken',
   'nameFreed',
   'quorumRaised',
+  'decisionsLost',
   'cronMissed',
   'cronInterrupted',
 ];

@@ -60,6 +60,8 @@ export function eventData(event: ClusterEvent, reporter: string): EventData {
       return head;
     case 'quorumRaised':
       return { ...head, quorum: event.quorum, nodes: event.nodes, size: event.size };
+    case 'decisionsLost':
+      return { ...head, cause: event.cause, conflicts: event.conflicts.length };
     case 'groupJoined':
     case 'groupLeft':
       return { ...head, group: event.group, member: event.member, node: event.node };

@@ -7,6 +7,7 @@ import {
   type ClusterNode,
   type ClusterState,
   type ClusterStoreStatus,
+  type ClusterVoters,
   type ClusterWarning,
 } from '@nest-cluster/core';
 import {
@@ -49,6 +50,8 @@ export interface ClusterResponse {
   readonly size: { readonly expected: number; readonly current: number };
   /** Number of votes that make a quorum. */
   readonly quorum: number;
+  /** The voters, and how many more of them may fail. Nodes of earlier versions leave it out. */
+  readonly voters?: ClusterVoters;
   /** The leader with its fencing token and guarantee; null if there is none. */
   readonly leader: NodeReport['leader'];
   /**
@@ -110,6 +113,7 @@ export class ClusterReport {
       member: cluster.isMember,
       size: cluster.size,
       quorum: cluster.quorum,
+      voters: cluster.voters,
       leader: this.own.leader(),
       since: { ...this.since },
       nodes,

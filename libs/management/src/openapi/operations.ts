@@ -3,7 +3,7 @@ import { ADDRESS_CHARS_MAX, GROUP_CHARS_MAX, KEY_CHARS_MAX, NODE_NAME_CHARS_MAX 
 import * as answers from './responses.js';
 import type { Operations } from './operation.js';
 import { page } from './page-parameters.js';
-import { between, bounded, byDefault, choice, formed, object, partial, text } from './schema.js';
+import { between, bounded, byDefault, choice, formed, list, object, partial, text } from './schema.js';
 
 const HOST = /[A-Za-z0-9_.-]{1,253}|\[[0-9A-Fa-f]{0,4}:[0-9A-Fa-f:.]{1,45}\]/.source;
 const PORT = /[1-9]\d{0,3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d{2}|655[0-2]\d|6553[0-5]/.source;
@@ -24,6 +24,19 @@ export const clusterOperations: Operations<'show' | 'change'> = {
     body: { schema: object({ recovery: choice('automatic', 'manual') }), required: true },
     answer: { description: 'the cluster', schema: answers.cluster },
     errors: [503],
+  },
+};
+
+export const voterOperations: Operations<'recover' | 'losses'> = {
+  recover: {
+    summary: 'Continue without a lost majority of the voters, whose processes have ended',
+    body: { schema: object({ ended: list(text('name of a missing voter')) }), required: true },
+    answer: { description: 'the voters, once the responding node has a quorum', schema: answers.voters },
+    errors: [409, 503],
+  },
+  losses: {
+    summary: 'List the last reports of lost conditional writes, locks and job records',
+    answer: { description: 'oldest first', schema: answers.losses },
   },
 };
 

@@ -97,6 +97,29 @@ export const partition: Schema = object({
   ),
 });
 
+export const voters: Schema = object({
+  list: list(object({ name: text(), incarnation: text(), up: flag() })),
+  margin: whole('number of further voters that may fail; negative without a quorum'),
+  missing: list(text('name of a voter that a recovery must name')),
+});
+
+export const losses: Schema = object({
+  losses: list(
+    object({
+      cause: choice('merged', 'votersLost', 'restarted'),
+      at: milliseconds,
+      conflicts: list(
+        object({
+          kind: choice('entry', 'lock', 'job', 'election'),
+          key: text(),
+          kept: anything('the value that stays'),
+          dropped: anything('the value that is gone'),
+        }),
+      ),
+    }),
+  ),
+});
+
 export const cluster: Schema = object({
   cluster: text('name of the cluster'),
   self: text('name of the responding node'),
@@ -105,6 +128,7 @@ export const cluster: Schema = object({
   member: flag('the responding node is a member of the cluster'),
   size,
   quorum: whole('number of nodes that make a quorum'),
+  voters,
   leader: orNull(leader),
   since: object({ state: milliseconds, leader: milliseconds }),
   nodes: list(node),

@@ -33,6 +33,8 @@ export const MARKUP = `
       <h2>Nodes up</h2>
       <p class="big" id="size">…</p>
       <p id="size-words" class="small"></p>
+      <p id="voter-words" class="small"></p>
+      <button type="button" id="recover" class="danger" hidden>Recover…</button>
     </div>
     <div class="card">
       <h2>Store</h2>

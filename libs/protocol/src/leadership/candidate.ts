@@ -82,6 +82,9 @@ export class Candidate {
     if (leader && !this.toRelease) this.yieldsUntil = 0;
     if (this.term) {
       if (now.mono >= this.term.renewAt && this.mayRenew()) this.proposer.renew(now);
+
+      // A single voter accepts each change at once.
+      while (this.mayChange()) this.proposer.renew(now);
     } else if (leader || !this.mayRun(now)) {
       this.electionTimer.stop();
     } else if (!this.proposer.isPolling && this.electionTimer.isDue(now.mono)) {
@@ -131,6 +134,18 @@ export class Candidate {
       term ? Math.min(term.lease.until, this.mayRenew() ? term.renewAt : Infinity) : Infinity,
       this.yieldsUntil > now ? this.yieldsUntil : Infinity,
       this.electionTimer.nextDeadline(),
+    );
+  }
+
+  /** After a rejection, a change of the list waits for the next regular renewal. */
+  private mayChange(): boolean {
+    const { isPolling, isContested } = this.proposer;
+    return (
+      this.electorate.hasChange === true &&
+      this.term !== undefined &&
+      !isPolling &&
+      !isContested &&
+      this.mayRenew()
     );
   }
 

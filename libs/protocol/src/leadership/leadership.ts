@@ -2,12 +2,12 @@
  * Leadership (L1 to L8): this node as a voter and as a candidate, and what it knows about the current leader.
  * The caller provides members and clock readings.
  */
-import type { Guarantee, Leader, Member } from '../event.js';
+import type { Guarantee, Leader, Member, Voting } from '../event.js';
 import { isClockJump, type Instant } from '../instant.js';
 import type { NodeEffect, NodeInput } from '../machine.js';
 import { isLeadershipMessage, type LeadershipMessage, type VoterConfiguration } from '../message.js';
-import type { Incarnation, NodeInfo } from '../node.js';
-import type { LeadershipOptions } from '../options.js';
+import { bySeniority, isObserver, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
+import type { LeadershipOptions, LostMajority, SearchOptions } from '../options.js';
 import type { Random } from '../random.js';
 import { arrivals, LiveMembers, departures, withoutObservers } from './live-members.js';
 import { isImplausible } from './lease/ballot.js';
@@ -19,6 +19,11 @@ import { LeaderHint } from './leader-hint.js';
 import { LeadershipEffects } from './effects.js';
 import { LiveVoters } from './live-voters.js';
 import { Voter } from './lease/voter.js';
+import { Contacts } from './contacts.js';
+import { ListedElectorate } from './electorate/listed-electorate.js';
+import { LostMajorityWatch } from './lost-majority.js';
+import { Search } from './search.js';
+import { VoterChanges } from './voter-changes.js';
 
 /** Number of leases without a leader that count as a long time. */
 const LEADERLESS_LEASES = 3;
@@ -27,6 +32,9 @@ export interface LeadershipConfig extends ElectorateConfig {
   readonly self: NodeInfo;
   readonly options: LeadershipOptions;
   readonly votes?: boolean;
+  readonly sizeMin?: number;
+  readonly search?: SearchOptions;
+  readonly lostMajority?: LostMajority;
   readonly random: Random;
   /** All known members, up or not, sorted by name. */
   readonly members: () => readonly Member[];
@@ -34,6 +42,11 @@ export interface LeadershipConfig extends ElectorateConfig {
 
 export class Leadership {
   private readonly electorate: Electorate;
+  private readonly listed: ListedElectorate | undefined;
+  private readonly contacts: Contacts;
+  private readonly search: Search | undefined;
+  private readonly lostMajority: LostMajorityWatch;
+  private readonly changes: VoterChanges;
   private readonly voter: Voter;
   private readonly changeEvents: ChangeEvents;
   private readonly candidate: Candidate;
@@ -57,7 +70,10 @@ export class Leadership {
     this.last = now;
     this.ledAt = now.mono;
     this.members = new LiveMembers(config.members);
-    this.electorate = chooseElectorate(config, now.mono);
+    const counted = chooseElectorate(config, now.mono);
+    if (config.sizeMin !== undefined)
+      this.listed = new ListedElectorate(counted, this.members, config.sizeMin, config.size);
+    this.electorate = this.listed ?? counted;
     this.effects = new LeadershipEffects(self.incarnation, this.members, this.electorate);
     const voterId = config.votes === false ? undefined : this.electorate.voterId(self);
     this.voter = new Voter(self, voterId, options.leaseMs, now.mono);
@@ -73,6 +89,17 @@ export class Leadership {
       this.effects,
     );
     this.changeEvents = new ChangeEvents(this.electorate, config.size);
+    const { electorate, members, voters, voter, candidate, effects } = this;
+    const listed = config.votes === false ? undefined : this.listed;
+    this.changes = new VoterChanges({ self, electorate, listed, members, voters, voter, candidate, effects });
+    this.contacts = new Contacts(members);
+    this.search = config.search && new Search(config.search, this.contacts, now.mono);
+    this.lostMajority = new LostMajorityWatch(
+      self.incarnation,
+      this.contacts,
+      config.lostMajority ?? 'operator',
+      options.leaseMs,
+    );
   }
 
   get guarantee(): Guarantee {
@@ -96,7 +123,19 @@ export class Leadership {
 
   /** Number of live members with a vote. */
   get votersUp(): number {
-    return this.voters.size;
+    return this.listed?.votersUp ?? this.voters.size;
+  }
+
+  get voting(): Voting {
+    const { listed, votersUp, missing } = this;
+    return {
+      list: listed?.list,
+      kept: listed?.kept,
+      votersUp,
+      missing,
+      recoveries: this.changes.recoveries,
+      awaited: this.search?.awaited,
+    };
   }
 
   /** Live voters that do not vote yet. Starts with this node, if it is one of them (M7). */
@@ -124,7 +163,27 @@ export class Leadership {
       case 'message':
         if (isLeadershipMessage(input.message)) this.onMessage(input.from, input.message, now);
         break;
+      case 'contacts':
+        this.contacts.found(input.addresses, input.isAnswer === true, now.mono);
+        if (input.isAnswer) this.reviewMajority(now);
+        break;
+      case 'dialAnswered':
+        this.contacts.dialled(input.address, input.by ?? 'vacant');
+        break;
+      case 'keepList':
+        this.listed?.want(input.token, input.list);
+        break;
+      case 'useList':
+        if (this.listed) this.listed.external = input.list;
+        break;
+      case 'recover': {
+        const { missing } = this;
+        if (missing.length > 0 && missing.every((name) => input.ended.includes(name)))
+          this.changes.recover(missing, now.mono);
+        break;
+      }
       case 'dialFailed':
+        this.contacts.dialled(input.address, input.refused ? 'vacant' : 'silent');
         if (!input.refused) break;
         for (const node of this.members.endedAt(input.address, this.self))
           this.electorate.processEnded(node, now.mono);
@@ -159,8 +218,27 @@ export class Leadership {
       this.electorate.nextDeadline(),
       this.voters.abstaining.nextDeadline(),
       this.hint.nextDeadline(),
+      this.search?.nextDeadline(now) ?? Infinity,
       this.leaderlessAt > now ? this.leaderlessAt : Infinity,
     );
+  }
+
+  /** The voters that prevent a quorum. A list in another system needs no recovery (V7). */
+  private get missing(): readonly NodeName[] {
+    const isLost = this.votersUp < this.quorum && !this.leader && this.listed?.external === undefined;
+    return isLost && this.members.has(this.self.incarnation) && !isObserver(this.self)
+      ? this.electorate.missing()
+      : [];
+  }
+
+  /** Only the oldest node recovers, so that all get the same list. */
+  private reviewMajority(now: Instant): void {
+    const { missing, members, self } = this;
+    if (missing.length === 0) return this.lostMajority.reset();
+    const isReplaced = members.view.upCount >= (this.listed?.record?.list.voters.length ?? Infinity);
+    if (!this.lostMajority.answered(isReplaced, now.mono)) return;
+    if (members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
+      this.changes.recover(missing, now.mono);
   }
 
   /** Time from which there has been no leader for long. */
@@ -172,7 +250,13 @@ export class Leadership {
     if (isImplausible(message, now.wall)) return;
     const member = this.members.get(from);
     const voterId = member && this.electorate.voterId(member.node);
+    // The sender has ended its own search.
+    if (member && (message.type !== 'abstention' || message.leftMs === 0)) this.search?.end();
     switch (message.type) {
+      case 'voters':
+        return void this.changes.compare(from, message.record, now.mono);
+      case 'ended':
+        return this.changes.ended(message.names, now.mono);
       case 'abstention':
         // It often arrives before this node knows the sender as a member (L3).
         this.voter.acceptor.learnToken(message.tokenMax);
@@ -183,6 +267,7 @@ export class Leadership {
       case 'accept':
         if (message.ballot.proposer !== from) return;
         this.candidate.proposer.learnBallot(message.ballot);
+        if (!this.changes.compare(from, message.record, now.mono)) return;
         if (message.type === 'accept' && message.leading && member) {
           this.hint.receive(member.node, message.token, message.leaseMs, now.mono);
         }
@@ -221,7 +306,10 @@ export class Leadership {
     this.hint.expire(now.mono);
     if (now.mono >= this.electorate.nextDeadline()) this.electorate.observe(this.members.view, now.mono);
     if (this.leader) this.electionTimer.setResigned(undefined);
-    if (this.leader) this.ledAt = now.mono;
+    if (this.leader) {
+      this.ledAt = now.mono;
+      this.lostMajority.reset();
+    }
     this.electorate.leaderless(now.mono >= this.leaderlessAt);
     this.voters.recount(this.members);
     this.settleVoters(now);
@@ -230,6 +318,8 @@ export class Leadership {
   }
 
   private settleVoters(now: Instant): void {
+    this.search?.review(this.members.view.upCount, now.mono);
+    this.voter.isSearching = this.search?.awaited !== undefined;
     this.voters.abstaining.expire(now.mono);
     const self = this.self.incarnation;
     if (this.voters.has(self))
@@ -244,6 +334,7 @@ export class Leadership {
     if (this.voters.has(incarnation) && this.config.votes !== false)
       this.voters.abstaining.cameUp(incarnation, now.mono);
     if (incarnation !== this.self.incarnation) this.voter.contact(now.mono);
+    this.changes.inform(incarnation);
     this.candidate.announceTo(incarnation);
     if (this.voter.voterId !== undefined) this.effects.send(incarnation, this.voter.statement(now.mono));
   }

@@ -23,6 +23,8 @@ import {
   type LeaseLeader,
 } from './lease-step.js';
 import { pauseMs, type LeaseTiming } from './lease-timing.js';
+import { StoredList } from './stored-list.js';
+import type { KeptList } from '../voter-list.js';
 
 interface LeaseRequest {
   readonly type: 'read' | 'acquire' | 'renew' | 'release';
@@ -51,6 +53,7 @@ export class LeaseMachine {
   private isStopping = false;
   private hasStopped = false;
   private readonly reports = new LeaseReports();
+  private readonly list: StoredList | undefined;
   private effects: LeaseEffect[] = [];
   private readonly self: LeaseHolder;
 
@@ -61,6 +64,7 @@ export class LeaseMachine {
   ) {
     const { name, incarnation } = candidacy;
     this.self = { name, incarnation };
+    if (candidacy.keepsList) this.list = new StoredList();
     this.observed = new ObservedLease(candidacy, timing, random);
   }
 
@@ -70,6 +74,7 @@ export class LeaseMachine {
     this.expire(now);
     this.take(input, now);
     this.act(now);
+    if (!this.term) this.report(this.list?.observed(this.observed.lease));
     this.effects.push(...this.reports.changes(this.leaderNow(now), this.observed.isStuck));
     return this.effects.splice(0);
   }
@@ -94,6 +99,9 @@ export class LeaseMachine {
         return;
       case 'noticed':
         return this.notice(input.lease, now);
+      case 'keepList':
+        if (this.term?.token === input.token) this.list?.want(input.list);
+        return;
       case 'stepDown':
         if (this.term) this.end('steppedDown', now);
         return;
@@ -146,7 +154,14 @@ export class LeaseMachine {
     if (!isGood) return;
     this.term = { ...grant, renewed: sent };
     this.effects.push({ type: 'grant', grant });
+    this.report(
+      type === 'acquire' ? this.list?.acquired(token) : this.list?.renewed(token, this.observed.lease),
+    );
     if (type === 'acquire') this.effects.push({ type: 'acquired', token });
+  }
+
+  private report(kept: KeptList | undefined): void {
+    if (kept) this.effects.push({ type: 'listed', kept });
   }
 
   /** Others go first, so that a leader that steps down does not lead again at once. */
@@ -222,7 +237,11 @@ export class LeaseMachine {
     const durationMs = this.timing.leaseMs;
     this.observed.sent(token);
     this.request = { type, token, sent };
-    this.effects.push({ type: 'write', change: { base, era, holder, token, durationMs } });
+    const voters = this.list?.write(type, base, base !== null && !this.observed.isUncertain(base));
+    this.effects.push({
+      type: 'write',
+      change: { base, era, holder, token, durationMs, ...(voters !== undefined && { voters }) },
+    });
   }
 
   /** T3: checked on every input, because timers may fire in any order. */
@@ -249,6 +268,7 @@ export class LeaseMachine {
   }
 
   private renewAt(term: { readonly renewed: Instant }): number {
+    if (this.list?.isPending) return 0;
     // A missing record is created again at once. Other nodes wait for a full lease if they find none.
     return this.observed.lease ? term.renewed.mono + this.timing.renewMs : 0;
   }

@@ -30,6 +30,8 @@ export interface LeaseRecord {
    * needed if they do.
    */
   readonly renewal?: string | undefined;
+  /** The text of `LeaseChange.voters`. Undefined if the last change had none. */
+  readonly voters?: string | undefined;
   /** For the register: what it needs to replace this record. */
   readonly source?: unknown;
 }
@@ -46,4 +48,6 @@ export interface LeaseChange {
   readonly token: number;
   /** Time for which others must wait after this change, in milliseconds. */
   readonly durationMs: number;
+  /** The list of voters (V7): about 60 bytes for each. With a register that does not store it, the nodes are counted. */
+  readonly voters?: string | undefined;
 }

@@ -1,6 +1,7 @@
 /** Inputs and effects of the state machine for a lease on a register. */
 import type { LossReason } from '../event.js';
 import type { LeaseChange, LeaseHolder, LeaseRecord } from './lease-record.js';
+import type { KeptList, VoterList } from '../voter-list.js';
 
 /** Inputs of a `LeaseMachine`. */
 export type LeaseInput =
@@ -15,6 +16,8 @@ export type LeaseInput =
   | { readonly type: 'conflict' }
   /** A failed `read` or `write`. A write may have been executed nevertheless. */
   | { readonly type: 'failed'; readonly retryAfterMs?: number }
+  /** The leader of this term stores this list with its lease. Ends with `listed`, unless the term ends first. */
+  | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
   | { readonly type: 'stepDown' }
   | { readonly type: 'workEnded'; readonly token: number }
   | { readonly type: 'stop' };
@@ -28,6 +31,8 @@ export type LeaseEffect =
   | { readonly type: 'write'; readonly change: LeaseChange }
   /** The time until which this node leads; `until` is 0 if it does not. */
   | { readonly type: 'grant'; readonly grant: LeaseGrant }
+  /** The record has another list. Also precedes each `acquired`, if the candidate keeps lists. */
+  | { readonly type: 'listed'; readonly kept: KeptList }
   | { readonly type: 'acquired'; readonly token: number }
   | { readonly type: 'lost'; readonly token: number; readonly reason: LossReason }
   | { readonly type: 'leader'; readonly leader: LeaseLeader | null }

@@ -13,11 +13,15 @@ import type { Instant } from '../instant.js';
 import { TOKEN_LIMIT, type LeaseHolder, type LeaseRecord } from './lease-record.js';
 import type { LeaseLeader } from './lease-step.js';
 import type { LeaseTiming } from './lease-timing.js';
+import { hasSeat } from '../voter-list.js';
+import { listFromText } from './stored-list.js';
 
 /** A node that wants to lead, or only follows the leader. */
 export interface Candidacy extends LeaseHolder {
   /** False if it must not lead. */
   readonly candidate: boolean;
+  /** This node wants to know the list of voters in the record (V7). Default: false. */
+  readonly keepsList?: boolean;
   /** Number of live nodes that should lead rather than this one, without `but`. */
   rank(but?: string): number;
 }
@@ -77,7 +81,10 @@ export class ObservedLease {
     }
     // Candidates with a higher priority go first, except the last leader (L7).
     const rank = Math.min(this.candidacy.rank(this.seen?.lease?.holder?.incarnation), RANK_MAX);
-    const spread = rank * this.timing.rankMs + this.random() * this.timing.spreadMs;
+    // A node without a seat may not reach the voters, and then cannot decide (V7).
+    const voters = listFromText(lease?.voters)?.voters ?? [];
+    const behind = voters.length === 0 || hasSeat(voters, this.candidacy.incarnation) ? 0 : 1 / 2;
+    const spread = (rank + behind) * this.timing.rankMs + this.random() * this.timing.spreadMs;
     this.seen = { lease, era, at: now.mono, spread };
   }
 

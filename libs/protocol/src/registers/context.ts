@@ -2,10 +2,12 @@
  * What the parts of the registers share.
  */
 import type { Instant } from '../instant.js';
-import { hasVote, type Incarnation, type NodeInfo } from '../node.js';
+import { hasVote, speaks, type Incarnation, type NodeInfo } from '../node.js';
 import type { RegisterConfig, RegisterEffect } from './machine.js';
-import type { RegisterMessage } from './message.js';
-import { RegisterTable } from './register-table.js';
+import type { Conflict, Loss, RegisterMessage } from './message.js';
+import { RegisterTable, sizeOf } from './register-table.js';
+import { VOTERS_PROTOCOL } from '../voter-list.js';
+import { Seats } from './seats.js';
 
 export class RegisterContext {
   now: Instant = { mono: 0, wall: 0 };
@@ -20,7 +22,15 @@ export class RegisterContext {
   /** The last term of which this replica knows a leader. It ignores those of earlier terms. */
   promised = 0;
   private promisedTo: Incarnation | undefined;
-  readonly table = new RegisterTable((effect) => this.effects.push(effect));
+  readonly table = new RegisterTable(
+    (effect) => this.effects.push(effect),
+    () => this.now.mono,
+  );
+  readonly seats: Seats;
+  /** This node looks for a running cluster (V4). */
+  isSearching = false;
+  /** What has happened since this node last began to follow or to decide. Without a list, it shows whether changes may be lost. */
+  since: 'nothing' | 'peerLost' | 'recovery' = 'nothing';
   /** This node counts for a quorum (L5). */
   readonly votes: boolean;
   private readonly voters: ReadonlySet<string> | undefined;
@@ -29,6 +39,7 @@ export class RegisterContext {
   constructor(readonly config: RegisterConfig) {
     this.voters = config.voters === undefined ? undefined : new Set(config.voters);
     this.votes = hasVote(this.voters, config.self);
+    this.seats = new Seats(this);
   }
 
   isVoter(incarnation: Incarnation): boolean {
@@ -64,6 +75,34 @@ export class RegisterContext {
 
   send(to: readonly Incarnation[], message: RegisterMessage): void {
     if (to.length > 0) this.effects.push({ type: 'send', to, message });
+  }
+
+  /** Sends a message that nodes of protocol 5 do not know to the others. */
+  sendNew(to: readonly Incarnation[], message: RegisterMessage): void {
+    const knows = (peer: Incarnation): boolean => {
+      const node = this.peers.get(peer);
+      return node !== undefined && speaks(node, VOTERS_PROTOCOL);
+    };
+    this.send(to.filter(knows), message);
+  }
+
+  /** Reports a loss on all nodes, before they get the state that has it (V5). */
+  report({ cause, conflicts }: Loss): void {
+    const parts: Conflict[][] = [[]];
+    let bytes = 0;
+    for (const conflict of conflicts) {
+      if (bytes >= this.config.options.partBytes) {
+        parts.push([]);
+        bytes = 0;
+      }
+      parts.at(-1)?.push(conflict);
+      bytes += sizeOf(conflict.key, conflict.kept) + sizeOf(conflict.key, conflict.dropped);
+    }
+    for (const part of parts) {
+      const loss = { cause, conflicts: part };
+      this.sendNew([...this.peers.keys()], { type: 'lost', loss });
+      this.emit({ type: 'lost', loss });
+    }
   }
 
   take(): RegisterEffect[] {

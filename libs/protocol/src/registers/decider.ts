@@ -9,6 +9,8 @@ import type { Position, RegisterChange, RegisterMessageOf, RegisterOutcome } fro
 import { Operations } from './operations.js';
 import { startOf } from './replica.js';
 import type { Asked } from './waiters.js';
+import { Seating } from './seating.js';
+import { isLock } from './keys.js';
 
 /** `needsCopy`: the quorum includes the caller, which has not acknowledged the version of the outcome yet. */
 export type AnswerCall = (to: Incarnation, id: number, outcome: RegisterOutcome, needsCopy?: boolean) => void;
@@ -19,6 +21,7 @@ export const REPEAT_MS = 50;
 export class Decider {
   private readonly followers: Followers;
   private readonly operations: Operations;
+  private readonly seating: Seating | undefined;
   /** The state that the followers copy, unless they have it. */
   private base: Position | null;
   /** Changes of this turn. */
@@ -28,13 +31,14 @@ export class Decider {
   /** Monotonic time of the next message to peers that have not followed yet. */
   private repeatAt = Infinity;
 
-  /** `late`: the lease is late, and an answer is due. */
+  /** `late`: the lease is late, and an answer is due. `barMs`: time for which unknown locks may be held. */
   constructor(
     private readonly context: RegisterContext,
     private readonly token: number,
     private term: number,
     answer: AnswerCall,
     private readonly late: () => void,
+    barMs: number,
   ) {
     const { table } = context;
     this.base = table.position ?? null;
@@ -50,6 +54,9 @@ export class Decider {
         answer(to, id, outcome, 'version' in outcome && followers.needs(to, outcome.version)),
     );
     this.lead([...context.peers.keys()]);
+    if (barMs > 0) this.operations.barLocks(barMs);
+    this.seating = context.config.list && new Seating(context, context.config.list, token, followers);
+    this.seating?.review();
   }
 
   get waits(): boolean {
@@ -57,7 +64,7 @@ export class Decider {
   }
 
   get nextDeadline(): number {
-    return Math.min(this.operations.nextDeadline, this.repeatAt);
+    return Math.min(this.operations.nextDeadline, this.repeatAt, this.seating?.nextDeadline ?? Infinity);
   }
 
   /** Number of waiting operations by key. */
@@ -66,6 +73,8 @@ export class Decider {
   }
 
   execute(asked: Asked): void {
+    const { operation } = asked;
+    if (operation.type === 'write' && isLock(operation.key)) this.seating?.lockAsked(operation.ttlMs);
     this.operations.execute(asked);
     this.release();
   }
@@ -80,7 +89,13 @@ export class Decider {
     this.flush();
     this.repeatAt = context.now.mono + REPEAT_MS;
     if (context.config.leads(this.token))
-      return context.send(to, { type: 'lead', term, base, version: this.version });
+      return context.send(to, {
+        type: 'lead',
+        term,
+        base,
+        version: this.version,
+        lineage: context.table.lineage,
+      });
     // The lease may only be late. Until then, these peers get no answer.
     for (const peer of to) this.followers.unfollow(peer);
   }
@@ -109,6 +124,7 @@ export class Decider {
   closed(peer: Incarnation): void {
     this.followers.forget(peer);
     this.operations.waiters.removeFrom(peer);
+    this.review();
   }
 
   congested(peer: Incarnation): void {
@@ -123,7 +139,16 @@ export class Decider {
   }
 
   acked(from: Incarnation, { version }: RegisterMessageOf<'ack'>): void {
+    const isNew = this.followers.versionOf(from) < 0;
     this.followers.ack(from, Math.min(version, this.version));
+    if (isNew) this.context.seats.tellList([from]);
+    if (isNew || this.seating?.isSettled === false) this.seating?.review();
+    this.release();
+  }
+
+  /** The quorum, the list or the wish of a node has changed. */
+  review(): void {
+    this.seating?.review();
     this.release();
   }
 
@@ -135,7 +160,7 @@ export class Decider {
       operations.tick();
     }
     if (this.repeatAt <= context.now.mono) this.repeat();
-    this.release();
+    this.review();
   }
 
   /** Sends the changes of this turn. */
@@ -150,6 +175,7 @@ export class Decider {
 
   /** Answers operations whose changes a quorum has. */
   release(): void {
+    if (this.seating?.isSettled === false) return;
     const { operations, followers } = this;
     const { first } = operations;
     const acknowledged = (caller: Incarnation): number => followers.acknowledged(caller, this.sent);

@@ -1,6 +1,7 @@
 /** What the followers of the leader have in its term. */
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
+import { reachedByMajority } from '../voter-list.js';
 
 export class Followers {
   /** The version that each follower has acknowledged. */
@@ -12,6 +13,11 @@ export class Followers {
 
   ack(peer: Incarnation, version: number): void {
     this.acked.set(peer, version);
+  }
+
+  /** The version that this node has; -1 if it does not follow. */
+  versionOf(node: Incarnation): number {
+    return node === this.context.self ? Infinity : (this.acked.get(node) ?? -1);
   }
 
   /** This peer does not count until it acknowledges again. */
@@ -54,8 +60,19 @@ export class Followers {
    * the version `sent`.
    */
   acknowledged(caller: Incarnation | undefined, sent: number): number {
+    const { seats, config, needed } = this.context;
+    const { list } = seats;
+    if (list === undefined) return this.reachedBy(needed, caller, sent);
+    const hasAll = caller !== undefined && this.acked.has(caller) && !this.congested.has(caller);
+    const listed = reachedByMajority(list.voters, (voter) =>
+      hasAll && voter === caller ? sent : this.versionOf(voter),
+    );
+    return Math.min(listed, this.reachedBy(config.list?.sizeMin ?? 1, caller, sent));
+  }
+
+  private reachedBy(nodes: number, caller: Incarnation | undefined, sent: number): number {
     const { context, acked, congested } = this;
-    const others = context.needed - Number(context.votes);
+    const others = nodes - Number(context.votes);
     if (others <= 0) return Infinity;
     const versions: number[] = [];
     for (const [peer, version] of acked)

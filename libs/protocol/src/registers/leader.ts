@@ -7,7 +7,8 @@
  *   fetching   surveying                                deciding        surveying     surveying                      idle
  *   deciding   surveying                                                              deciding       surveying       idle
  *
- * `outdated`: a replica has promised a later term. The next term of this leader is above it.
+ * `outdated`: a replica has promised a later term. The next term of this leader is above it. A leader fetches several states if
+ * they are of different branches, and surveys again when it meets such a state later (V5).
  */
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
@@ -17,16 +18,23 @@ import { NO_LEADER } from './operations.js';
 import type { RegisterReplica } from './replica.js';
 import { Survey } from './survey.js';
 import type { Asked } from './waiters.js';
+import { forked, founded, isForeign, ORIGINAL } from './lineage.js';
 
 interface Term {
   readonly token: number;
   readonly term: number;
 }
 
+/** A complete survey. */
+interface Surveyed extends Term {
+  readonly survey: Survey;
+  readonly isDoubtful: boolean;
+}
+
 type LeaderState =
   | { readonly type: 'idle' }
   | (Term & { readonly type: 'surveying'; readonly survey: Survey; readonly repeatAt: number })
-  | (Term & { readonly type: 'fetching'; readonly source: Incarnation })
+  | (Surveyed & { readonly type: 'fetching'; readonly source: Incarnation })
   | (Term & { readonly type: 'deciding'; readonly decider: Decider });
 
 const IDLE: LeaderState = { type: 'idle' };
@@ -44,6 +52,10 @@ export class RegisterLeader {
     return this.decider?.waits === true;
   }
 
+  get isDeciding(): boolean {
+    return this.state.type === 'deciding';
+  }
+
   /** It leads, and cannot decide anything. */
   get isBlocked(): boolean {
     return this.state.type === 'surveying' && this.state.survey.isBlocked;
@@ -59,11 +71,11 @@ export class RegisterLeader {
     return this.decider?.waiting() ?? new Map<string, number>();
   }
 
-  start(token: number, promised = 0): void {
+  start(token: number, promised = 0, expectsForeign = false): void {
     this.end();
     this.replica.end();
     const term = this.context.claim(token, promised);
-    const survey = new Survey(this.context, term);
+    const survey = new Survey(this.context, term, expectsForeign);
     const repeatAt = this.context.now.mono + REPEAT_MS;
     this.state = { type: 'surveying', token, term, survey, repeatAt };
     this.ask(token, survey);
@@ -118,6 +130,7 @@ export class RegisterLeader {
     const { state } = this;
     if (state.type === 'surveying') state.survey.closed(peer);
     else if (state.type === 'fetching' && state.source === peer) this.start(state.token);
+    else if (state.type === 'fetching') state.survey.closed(peer);
     else if (state.type === 'deciding') state.decider.closed(peer);
   }
 
@@ -132,6 +145,8 @@ export class RegisterLeader {
   surveyed(from: Incarnation, answer: RegisterMessageOf<'surveyed'>): void {
     const { state } = this;
     if (state.type === 'idle' || state.term !== answer.term) return;
+    if (state.type === 'deciding' && isForeign(answer, this.context.table.lineage))
+      return this.start(state.token, 0, true);
     // The survey is over, and this node does not follow, or not any more.
     if (state.type === 'deciding') return state.decider.lead([from]);
     if (state.type !== 'surveying') return;
@@ -143,7 +158,8 @@ export class RegisterLeader {
   fetched(from: Incarnation, hasState: boolean): void {
     const { state } = this;
     if (state.type !== 'fetching' || state.source !== from) return;
-    if (hasState) this.decide(state);
+    state.survey.closed(from);
+    if (hasState) this.collect(state);
     else this.start(state.token);
   }
 
@@ -167,13 +183,23 @@ export class RegisterLeader {
   /** Continues if enough replicas have answered. */
   review(): void {
     const { state, context } = this;
-    if (state.type === 'deciding') return state.decider.release();
-    if (state.type !== 'surveying' || !state.survey.isComplete) return;
-    if (!context.config.leads(state.token)) return;
+    if (state.type === 'deciding') return state.decider.review();
+    if (state.type !== 'surveying' || !context.config.leads(state.token)) return;
     const { token, term, survey } = state;
-    const { source } = survey;
-    if (source === undefined) return this.decide(state);
-    this.state = { type: 'fetching', token, term, source };
+    const { finding } = survey;
+    if (finding !== 'open') return this.collect({ token, term, survey, isDoubtful: finding === 'doubtful' });
+    // Another system gives its lease to any node, also to one that is cut off from the voters (V7).
+    if (survey.isBlocked && context.seats.list && context.config.list?.engineLeaseMs)
+      context.emit({ type: 'stepDown' });
+  }
+
+  private collect(surveyed: Surveyed): void {
+    const {
+      term,
+      survey: { source },
+    } = surveyed;
+    if (source === undefined) return this.decide(surveyed);
+    this.state = { ...surveyed, type: 'fetching', source };
     this.replica.fetch(source, term);
   }
 
@@ -195,9 +221,19 @@ export class RegisterLeader {
       this.replica.fetch(survey.source, term);
   }
 
-  private decide({ token, term }: Term): void {
+  private decide({ token, term, survey, isDoubtful }: Surveyed): void {
+    const { context } = this;
+    const { table, seats, self } = context;
+    const { position, lineage = survey.lineage ?? ORIGINAL } = table;
+    if (position === undefined) table.lineage = founded(self, term);
+    else table.lineage = isDoubtful || seats.mayBeOld ? forked({ position, lineage }, self, term) : lineage;
+    // Without a state and a list, a restart of all nodes looks like the first start.
+    if (position === undefined && seats.version > 0) context.report({ cause: 'restarted', conflicts: [] });
+    else if (position !== undefined && isDoubtful) context.report({ cause: 'votersLost', conflicts: [] });
+    context.since = 'nothing';
+    const barMs = isDoubtful ? (seats.list?.lockMs ?? 0) : 0;
     // The lease may only be late. Otherwise, membership reports the next leader.
-    const decider = new Decider(this.context, token, term, this.answer, () => this.start(token));
+    const decider = new Decider(this.context, token, term, this.answer, () => this.start(token), barMs);
     this.state = { type: 'deciding', token, term, decider };
   }
 }

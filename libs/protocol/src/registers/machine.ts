@@ -8,13 +8,16 @@
 import type { Instant } from '../instant.js';
 import type { Incarnation, NodeInfo } from '../node.js';
 import type {
+  Loss,
   Position,
   Register,
   RegisterChange,
   RegisterMessage,
   RegisterOperation,
   RegisterOutcome,
+  SeatWish,
 } from './message.js';
+import type { KeptList, VoterList } from '../voter-list.js';
 
 /** Limits and intervals of the registers. */
 export interface RegisterOptions {
@@ -42,6 +45,26 @@ export const REGISTER_DEFAULTS: RegisterOptions = {
   partBytes: 128 * 1024,
 };
 
+/** Settings of the list of voters (V1). */
+export interface ListOptions {
+  /** The smallest quorum. */
+  readonly sizeMin: number;
+  /** Most voters. */
+  readonly votersMax: number;
+  /** Duration of the lease if another system keeps it, in milliseconds (V7). Unset with the nodes' own votes. */
+  readonly engineLeaseMs?: (() => number) | undefined;
+}
+
+/** What the registers contribute to the state of their node. */
+export interface RegisterStatus {
+  /** This node has had the registers, and a seat if one was free (V3). */
+  readonly isReady: boolean;
+  /** No leader has decided for several seconds. */
+  readonly isStalled: boolean;
+  /** This node shuts down, and is still a voter (V2). */
+  readonly isNeeded: boolean;
+}
+
 /** Configuration of the registers of a node. */
 export interface RegisterConfig {
   /** This node. */
@@ -50,6 +73,8 @@ export interface RegisterConfig {
   readonly voters?: readonly string[];
   /** Limits and intervals. */
   readonly options: RegisterOptions;
+  /** Default: there is no list, and the voters are counted. */
+  readonly list?: ListOptions | undefined;
   /** Whether this node leads with this token now. Must read the lease at each call (L1). */
   readonly leads: (token: number) => boolean;
 }
@@ -63,6 +88,13 @@ export type RegisterInput =
   | { readonly type: 'drained'; readonly incarnation: Incarnation }
   /** `needed`: the size of a quorum, including this node. `voters`: the number of all voters, also of those that are down. */
   | { readonly type: 'quorum'; readonly needed: number; readonly voters: number }
+  /** The list that is kept with the lease. For a term of this node, it precedes `leader`. */
+  | { readonly type: 'listed'; readonly kept: KeptList }
+  | { readonly type: 'seat'; readonly wish: SeatWish }
+  /** While this node looks for a running cluster, it does not begin without a state (V4). */
+  | { readonly type: 'searching'; readonly isSearching: boolean }
+  /** The quorum falls, because missing voters were declared as ended (V8). */
+  | { readonly type: 'recovered' }
   /** The leader and its fencing token. Undefined without a known leader. */
   | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: RegisterMessage }
@@ -86,6 +118,14 @@ export type RegisterEffect =
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
   /** This node leads, but cannot decide anything: a voter that may have the last state does not respond (K3). */
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
+  /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */
+  | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
+  /** The list in another system has changed. The quorum of the store follows it. */
+  | { readonly type: 'useList'; readonly list: VoterList | undefined }
+  /** This node reaches too few voters. Another one should lead. */
+  | { readonly type: 'stepDown' }
+  | { readonly type: 'lost'; readonly loss: Loss }
+  | { readonly type: 'status'; readonly status: RegisterStatus }
   /** A register changed on this node. `previous` is undefined if it was absent. */
   | { readonly type: 'changed'; readonly change: RegisterChange; readonly previous: Register | undefined };
 

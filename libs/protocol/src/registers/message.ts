@@ -3,6 +3,7 @@
  *
  * Every list has a limit (W5). The codec drops messages that exceed one.
  */
+import type { VoterList } from '../voter-list.js';
 
 /** A value as the driver encoded it, with one byte per character. */
 export type RegisterValue = string;
@@ -72,7 +73,55 @@ export interface RegisterChange {
   readonly key: string;
   /** Its new content. */
   readonly register: Register | undefined;
+  /** In a copy of the state: the part of its time to live that has passed, in milliseconds. */
+  readonly ageMs?: number;
 }
+
+/** A part of the history of a state. */
+export interface Branch {
+  /** Identifies it. */
+  readonly id: string;
+  /** The state has its changes up to this version. */
+  readonly until: number;
+  /** It lost a merge. */
+  readonly isMerged: boolean;
+}
+
+/** Where a state comes from (V5). */
+export interface Lineage {
+  /** Its current branch. */
+  readonly id: string;
+  /** The term that began with no state. Terms follow the wall clock. */
+  readonly founding: number;
+  /** Number of leaders since then that may have lacked acknowledged changes. */
+  readonly generation: number;
+  /** The branches before the current one, latest first. */
+  readonly earlier: readonly Branch[];
+}
+
+/** A register that two states have changed independently. */
+export interface Conflict {
+  /** Name of the register. */
+  readonly key: string;
+  /** What it contains now; undefined if there was no room for it. */
+  readonly kept: Register | undefined;
+  /** What the other state contained. */
+  readonly dropped: Register;
+}
+
+/** Acknowledged changes are lost, or may be. */
+export interface Loss {
+  /**
+   * `merged`: two states have met (V5). `votersLost`: a leader began without voters that may have had later changes (V7, V8).
+   * `restarted`: the lease shows that a cluster ran before, and no node has its state.
+   */
+  readonly cause: 'merged' | 'votersLost' | 'restarted';
+  /** What a merge has dropped. Many conflicts are reported in parts. */
+  readonly conflicts: readonly Conflict[];
+}
+
+/** Whether a node wants to vote. `later`: it does not have the store yet. `never`: it shuts down, or is an observer. */
+export type SeatWish = 'now' | 'later' | 'never';
 
 /** Messages between the replicas of the registers. */
 export type RegisterMessage =
@@ -85,6 +134,7 @@ export type RegisterMessage =
       readonly position: Position | null;
       /** The sender has copied its state since it started, but has not followed a leader yet. */
       readonly isSpare: boolean;
+      readonly lineage?: Lineage | undefined;
     }
   /** The sender has promised this term, or a later one than that of the receiver, to another leader. */
   | { readonly type: 'outdated'; readonly term: number }
@@ -94,6 +144,7 @@ export type RegisterMessage =
       readonly term: number;
       /** The state that the leader began with; null for an empty one. */
       readonly base: Position | null;
+      readonly lineage?: Lineage | undefined;
       readonly version: number;
     }
   /** Requests the whole state. */
@@ -103,6 +154,7 @@ export type RegisterMessage =
       readonly type: 'state';
       readonly term: number;
       readonly position: Position;
+      readonly lineage?: Lineage | undefined;
       /** The sender leads in this term. The receiver follows it from this state on. */
       readonly isLeader: boolean;
       readonly isFirst: boolean;
@@ -128,6 +180,11 @@ export type RegisterMessage =
       /** The quorum includes the receiver, so the outcome is unknown unless it follows the sender and has this version. */
       readonly needsCopy: boolean;
     }
+  /** Sent to all peers by nodes that use a list of voters. */
+  | { readonly type: 'seat'; readonly wish: SeatWish }
+  /** The list of the leader; null if its lease cannot keep one. */
+  | { readonly type: 'voters'; readonly list: VoterList | null }
+  | { readonly type: 'lost'; readonly loss: Loss }
   /** The caller does not wait for the answer any more. */
   | { readonly type: 'cancel'; readonly id: number };
 

@@ -9,6 +9,7 @@ import type { Condition, Register, RegisterChange, RegisterOutcome } from './mes
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
 import { FILL_MAX, isCrowded, kindOf } from './room.js';
+import { ALL_LOCKS_BAR, BAR_VALUE, barOf, isBar, isLock } from './keys.js';
 
 interface Answer {
   readonly from: Incarnation;
@@ -32,7 +33,8 @@ export class Operations {
     private readonly append: (change: RegisterChange) => void,
     private readonly answer: (to: Incarnation, id: number, outcome: RegisterOutcome) => void,
   ) {
-    for (const [key, register] of context.table.all) this.expiries.add(key, register, context.now.mono);
+    for (const [key, register] of context.table.all)
+      this.expiries.add(key, register, context.now.mono - context.table.ageOf(key));
   }
 
   get nextDeadline(): number {
@@ -65,7 +67,8 @@ export class Operations {
       case 'write': {
         const isRepeated = operation.isUnique && register?.value === operation.value;
         if (isRepeated) return this.conclude(asked, 'done', register);
-        if (isMet(operation.condition, register)) return this.write(asked as Asked<WriteOperation>);
+        if (isMet(operation.condition, register) && !this.isBarred(operation.key))
+          return this.write(asked as Asked<WriteOperation>);
         const waits = operation.condition.type === 'absent' && operation.waitMs > 0;
         if (!waits) return this.conclude(asked, 'conflict', register);
         if (isCrowded(operation.key, this.waiters.size, config.options.callsMax))
@@ -74,6 +77,14 @@ export class Operations {
         this.waiters.add({ from, id, operation, at: now.mono + operation.waitMs });
       }
     }
+  }
+
+  /** Grants no lock for this time, because unknown ones may be held (V7). */
+  barLocks(ttlMs: number): void {
+    const { table, now } = this.context;
+    const register: Register = { value: BAR_VALUE, ttlMs, revision: (table.position?.version ?? 0) + 1 };
+    this.append({ key: ALL_LOCKS_BAR, register });
+    this.expiries.add(ALL_LOCKS_BAR, register, now.mono);
   }
 
   /** Sends answers in order while `acknowledged` has their version: the version that a quorum has, for this caller. */
@@ -126,8 +137,16 @@ export class Operations {
   private delete(key: string): void {
     this.append({ key, register: undefined });
     this.expiries.deleted(key);
-    const next = this.waiters.shift(key);
-    if (next !== undefined) this.write(next);
+    for (const freed of isBar(key) ? this.waiters.counts().keys() : [key]) {
+      if (this.context.table.all.has(freed) || this.isBarred(freed)) continue;
+      const next = this.waiters.shift(freed);
+      if (next !== undefined) this.write(next);
+    }
+  }
+
+  private isBarred(key: string): boolean {
+    const { all } = this.context.table;
+    return isLock(key) && (all.has(ALL_LOCKS_BAR) || all.has(barOf(key)));
   }
 
   private conclude({ from, id }: Asked, type: 'done' | 'conflict', register: Register | undefined): void {

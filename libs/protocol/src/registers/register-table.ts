@@ -1,16 +1,24 @@
 /**
  * The registers of one replica, and the position of this state.
  */
-import type { Position, Register, RegisterChange } from './message.js';
+import type { Lineage, Position, Register, RegisterChange } from './message.js';
 import type { RegisterEffect } from './machine.js';
 import { kindOf, type RegisterKind } from './room.js';
+import { isRenewable } from './keys.js';
 
 /** Memory of an entry in addition to its key and value, in bytes. */
 const ENTRY_BYTES = 128;
 
+/** A register in a copy of the state. */
+export interface Copied extends RegisterChange {
+  readonly register: Register;
+}
+
 export class RegisterTable {
   /** Undefined: this replica has no state since it started. */
   position: Position | undefined;
+  /** Undefined without a state, and for one from a node of protocol 5. */
+  lineage: Lineage | undefined;
   /**
    * This replica has restarted, and has copied the state of a node that did not lead. The last changes may be missing, so it does not
    * count for a quorum. It prevents that everything is lost if the other nodes restart as well (K3).
@@ -19,11 +27,29 @@ export class RegisterTable {
   bytes = 0;
   readonly counts: Record<RegisterKind, number> = { rateLimits: 0, entries: 0, locks: 0, records: 0 };
   private registers = new Map<string, Register>();
+  /** Monotonic times since which registers have existed that expire and are never renewed. Not earlier than their writes. */
+  private readonly writtenAt = new Map<string, number>();
 
-  constructor(private readonly emit: (effect: RegisterEffect) => void) {}
+  constructor(
+    private readonly emit: (effect: RegisterEffect) => void,
+    private readonly mono: () => number,
+  ) {}
 
   get all(): ReadonlyMap<string, Register> {
     return this.registers;
+  }
+
+  /** The part of the time to live that has certainly passed, in milliseconds. */
+  ageOf(key: string): number {
+    const at = this.writtenAt.get(key);
+    return at === undefined ? 0 : Math.floor(this.mono() - at);
+  }
+
+  *copies(): IterableIterator<Copied> {
+    for (const [key, register] of this.registers) {
+      const ageMs = this.ageOf(key);
+      yield ageMs > 0 ? { key, register, ageMs } : { key, register };
+    }
   }
 
   apply(change: RegisterChange): void {
@@ -34,17 +60,21 @@ export class RegisterTable {
     this.counts[kindOf(key)] += Number(previous === undefined) - Number(register === undefined);
     if (register === undefined) this.registers.delete(key);
     else this.registers.set(key, register);
+    if (register !== undefined && register.ttlMs > 0 && !isRenewable(key, register))
+      this.writtenAt.set(key, this.mono() - (change.ageMs ?? 0));
+    else this.writtenAt.delete(key);
     this.emit({ type: 'changed', change, previous });
   }
 
   /** Takes over the state of another replica. Reports the differences. */
-  replaceBy(registers: ReadonlyMap<string, Register>, position: Position): void {
+  replaceBy(registers: ReadonlyMap<string, Copied>, position: Position, lineage = this.lineage): void {
+    this.lineage = lineage;
     this.isSpare ||= this.position === undefined;
     this.position = position;
     for (const key of this.registers.keys())
       if (!registers.has(key)) this.apply({ key, register: undefined });
-    for (const [key, register] of registers)
-      if (!isEqual(this.registers.get(key), register)) this.apply({ key, register });
+    for (const [key, copy] of registers)
+      if (!isEqual(this.registers.get(key), copy.register)) this.apply(copy);
   }
 }
 

@@ -9,6 +9,7 @@ import { RegisterLeader } from './leader.js';
 import type { RegisterConfig, RegisterEffect, RegisterInput, RegisterMachine } from './machine.js';
 import type { Position, Register, RegisterMessage, RegisterMessageOf, RegisterOutcome } from './message.js';
 import { RegisterReplica } from './replica.js';
+import { StatusReports } from './status-reports.js';
 
 /** Creates the registers of one node, without any state. */
 export function createRegisters(config: RegisterConfig): RegisterMachine {
@@ -20,6 +21,7 @@ class Registers implements RegisterMachine {
   private readonly replica: RegisterReplica;
   private readonly leader: RegisterLeader;
   private readonly calls: Calls;
+  private readonly reports: StatusReports;
   private wasBlocked = false;
 
   constructor(config: RegisterConfig) {
@@ -29,6 +31,7 @@ class Registers implements RegisterMachine {
       this.answer(to, id, outcome, needsCopy),
     );
     this.calls = new Calls(this.context, this.leader);
+    this.reports = new StatusReports(this.context);
   }
 
   get registers(): ReadonlyMap<string, Register> {
@@ -50,12 +53,14 @@ class Registers implements RegisterMachine {
     const { isBlocked } = this.leader;
     if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
     this.wasBlocked = isBlocked;
+    const { leader } = this.context;
+    this.reports.review(leader !== undefined && (this.leader.isDeciding || this.replica.has(0, leader)));
     return this.context.take();
   }
 
   nextDeadline(): number {
     if (this.leader.waits || this.replica.waits) return -Infinity;
-    return Math.min(this.leader.nextDeadline, this.calls.nextDeadline);
+    return Math.min(this.leader.nextDeadline, this.calls.nextDeadline, this.reports.nextDeadline);
   }
 
   private handle(input: RegisterInput): void {
@@ -63,10 +68,13 @@ class Registers implements RegisterMachine {
     switch (input.type) {
       case 'linkOpened':
         context.peers.set(input.peer.incarnation, input.peer);
+        context.seats.tellWish([input.peer.incarnation]);
         leader.opened(input.peer.incarnation);
         return calls.opened(input.peer.incarnation);
       case 'linkClosed':
         context.peers.delete(input.incarnation);
+        context.seats.wishes.delete(input.incarnation);
+        if (context.since === 'nothing') context.since = 'peerLost';
         replica.closed(input.incarnation);
         leader.closed(input.incarnation);
         return calls.closed(input.incarnation);
@@ -78,6 +86,18 @@ class Registers implements RegisterMachine {
         context.needed = input.needed;
         context.voterCount = input.voters;
         return leader.review();
+      case 'listed':
+        context.seats.kept(input.kept);
+        return leader.review();
+      case 'seat':
+        context.seats.setWish(input.wish);
+        return leader.review();
+      case 'searching':
+        context.isSearching = input.isSearching;
+        return leader.review();
+      case 'recovered':
+        context.since = 'recovery';
+        return;
       case 'leader':
         context.leader = input.leader;
         if (input.leader === context.self) leader.start(input.token);
@@ -125,6 +145,14 @@ class Registers implements RegisterMachine {
         return replica.changed(from, message);
       case 'ack':
         return leader.acked(from, message);
+      case 'seat':
+        context.seats.wishes.set(from, message.wish);
+        return leader.review();
+      case 'voters':
+        if (from === context.leader) context.seats.told(message.list);
+        return;
+      case 'lost':
+        return context.emit(message);
       case 'ask':
         return leader.execute({ from, id: message.id, operation: message.operation });
       case 'answer':
@@ -150,10 +178,12 @@ class Registers implements RegisterMachine {
 /** A false term or version could make all later ones too large (W7). */
 function hasPlausibleNumbers(message: RegisterMessage, wall: number): boolean {
   if ('term' in message && !isPlausible(message.term, wall)) return false;
+  if ('lineage' in message && !isPlausible(message.lineage?.generation ?? 0, wall)) return false;
   return versionIn(message) <= plausibleMax(wall);
 }
 
 function versionIn(message: RegisterMessage): number {
+  if (message.type === 'voters') return message.list?.version ?? 0;
   if (message.type === 'surveyed' || message.type === 'state') return message.position?.version ?? 0;
   return message.type === 'lead' || message.type === 'changes' ? message.version : 0;
 }

@@ -12,8 +12,10 @@
  */
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
-import type { Register, RegisterChange, RegisterMessageOf } from './message.js';
-import { isSame, sizeOf } from './register-table.js';
+import type { RegisterChange, RegisterMessageOf } from './message.js';
+import { isSame, sizeOf, type Copied } from './register-table.js';
+import { isForeign } from './lineage.js';
+import { merged } from './merge.js';
 
 type Following =
   | { readonly type: 'idle' }
@@ -21,7 +23,7 @@ type Following =
       readonly type: 'fetching';
       readonly from: Incarnation;
       readonly term: number;
-      readonly parts: Map<string, Register>;
+      readonly parts: Map<string, Copied>;
       bytes: number;
     }
   | { readonly type: 'following'; readonly leader: Incarnation };
@@ -47,8 +49,8 @@ export class RegisterReplica {
   survey(from: Incarnation, term: number): void {
     if (!this.promise(from, term)) return;
     const { context } = this;
-    const { position = null, isSpare } = context.table;
-    context.send([from], { type: 'surveyed', term, position, isSpare });
+    const { position = null, isSpare, lineage } = context.table;
+    context.send([from], { type: 'surveyed', term, position, isSpare, lineage });
     // The leader may have to wait for another node, and its own state may be the only one that is reachable.
     if (position === null) this.fetch(from, term);
   }
@@ -66,9 +68,11 @@ export class RegisterReplica {
     return true;
   }
 
-  lead(from: Incarnation, { term, base, version }: RegisterMessageOf<'lead'>): void {
+  lead(from: Incarnation, { term, base, version, lineage }: RegisterMessageOf<'lead'>): void {
     if (!this.promise(from, term)) return;
     const { context, state } = this;
+    // The leader must merge this state before it replaces it (V5).
+    if (isForeign(context.table, lineage)) return this.survey(from, term);
     // The state that is under way contains this version.
     if (state.type === 'fetching' && state.from === from && state.term === term) return;
     const { position } = context.table;
@@ -76,6 +80,7 @@ export class RegisterReplica {
     const isBase = isSame(position, base) && version === startOf(term, base?.version);
     if (!isCurrent && !isBase) return this.fetch(from, term);
     context.table.position = { term, version };
+    context.table.lineage = lineage ?? context.table.lineage;
     this.follow(from);
   }
 
@@ -90,17 +95,26 @@ export class RegisterReplica {
   /** Sends the whole state in parts. */
   serve(to: Incarnation, term: number, isLeader: boolean): void {
     const { table, config } = this.context;
-    const { position = { term: 0, version: 0 } } = table;
+    const { position = { term: 0, version: 0 }, lineage } = table;
     let part: RegisterChange[] = [];
     let bytes = 0;
     let isFirst = true;
     const send = (isLast: boolean): void => {
-      this.context.send([to], { type: 'state', term, position, isLeader, isFirst, isLast, changes: part });
+      this.context.send([to], {
+        type: 'state',
+        term,
+        position,
+        lineage,
+        isLeader,
+        isFirst,
+        isLast,
+        changes: part,
+      });
       [part, bytes, isFirst] = [[], 0, false];
     };
-    for (const [key, register] of table.all) {
-      part.push({ key, register });
-      bytes += sizeOf(key, register);
+    for (const copy of table.copies()) {
+      part.push(copy);
+      bytes += sizeOf(copy.key, copy.register);
       if (bytes >= config.options.partBytes) send(false);
     }
     send(true);
@@ -113,9 +127,9 @@ export class RegisterReplica {
       state.parts.clear();
       state.bytes = 0;
     }
-    for (const { key, register } of message.changes) {
+    for (const { key, register, ageMs } of message.changes) {
       if (register === undefined) continue;
-      state.parts.set(key, register);
+      state.parts.set(key, ageMs === undefined ? { key, register } : { key, register, ageMs });
       state.bytes += sizeOf(key, register);
     }
     // A real leader never has more (W5).
@@ -125,7 +139,10 @@ export class RegisterReplica {
     if (message.position.term > message.term) return void (this.state = IDLE);
     this.state = IDLE;
     const hasState = message.position.version > 0;
-    if (hasState) context.table.replaceBy(state.parts, message.position);
+    if (isForeign(context.table, message.lineage)) {
+      if (context.leader !== context.self) return;
+      this.merge(state.parts, message);
+    } else if (hasState) context.table.replaceBy(state.parts, message.position, message.lineage);
     if (hasState && message.isLeader) this.follow(from);
     this.fetched(from, hasState);
   }
@@ -169,7 +186,31 @@ export class RegisterReplica {
     this.owesAck = false;
   }
 
+  private merge(
+    copies: ReadonlyMap<string, Copied>,
+    { term, position, lineage }: RegisterMessageOf<'state'>,
+  ): void {
+    const { table, self: leader, config } = this.context;
+    if (!table.position || !table.lineage || !lineage) return;
+    const own = {
+      position: table.position,
+      lineage: table.lineage,
+      copies: new Map(Array.from(table.copies(), (copy) => [copy.key, copy])),
+    };
+    const version = startOf(term, Math.max(position.version, own.position.version));
+    const result = merged(
+      own,
+      { position, lineage, copies },
+      { leader, term, version, options: config.options },
+    );
+    if (copies.size > 0 && own.copies.size > 0)
+      this.context.report({ cause: 'merged', conflicts: result.conflicts });
+    table.replaceBy(result.copies, result.position, result.lineage);
+  }
+
   private follow(leader: Incarnation): void {
+    this.context.since = 'nothing';
+    this.context.seats.followed(leader);
     this.state = { type: 'following', leader };
     this.context.table.isSpare = false;
     this.owesAck = true;

@@ -5,24 +5,39 @@
  * A voter that restarted has lost its state. If a quorum with a state cannot be found, a voter that does not answer may be the only
  * one with the last change. The leader waits until it answers, or until another process has taken its place. Meanwhile, restarted
  * nodes copy a state. These copies do not count, but are used if a majority has lost its state.
+ *
+ * With a list of voters, half of them are enough, because each majority includes one of these. So is the last leader alone (V7).
  */
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
-import type { RegisterMessageOf } from './message.js';
+import type { Lineage, Position, RegisterMessageOf } from './message.js';
 import { isBefore } from './register-table.js';
+import { includes, isForeign } from './lineage.js';
+import type { VoterList } from '../voter-list.js';
 
-type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare'>;
+type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'>;
+
+/** `certain`: an answer has all acknowledged changes. `doubtful`: the leader begins, although some may be missing. */
+export type Finding = 'open' | 'certain' | 'doubtful';
+
+/** Number of leases in another system without a complete survey, after which the missing voters count as lost (V7). */
+const LOST_LEASES = 3;
 
 export class Survey {
   /** Monotonic time until which the leader waits for all voters, although a majority has lost its state. */
   private readonly until: number;
+  private readonly lostAt: number;
   private readonly answers = new Map<Incarnation, Answer>();
 
   constructor(
     private readonly context: RegisterContext,
     readonly term: number,
+    /** A peer has a state of another branch. */
+    private readonly expectsForeign: boolean,
   ) {
     this.until = context.now.mono + context.config.options.surveyMs;
+    this.lostAt =
+      context.seats.surveyedSince() + LOST_LEASES * (context.config.list?.engineLeaseMs?.() ?? Infinity);
   }
 
   get nextDeadline(): number {
@@ -36,40 +51,92 @@ export class Survey {
     this.context.send(to, { type: 'survey', term: this.term });
   }
 
-  answered(from: Incarnation, { position, isSpare }: Answer): void {
+  answered(from: Incarnation, { position, isSpare, lineage }: Answer): void {
     // The sender has promised this term, so its state cannot be from a later one (W7).
-    if ((position?.term ?? 0) <= this.term) this.answers.set(from, { position, isSpare });
+    if ((position?.term ?? 0) <= this.term) this.answers.set(from, { position, isSpare, lineage });
   }
 
   closed(peer: Incarnation): void {
     this.answers.delete(peer);
   }
 
-  get isComplete(): boolean {
-    const { needed, voterCount, votes, table, now } = this.context;
-    const own = votes ? [{ position: table.position ?? null, isSpare: table.isSpare }] : [];
-    const voters = [...this.answers].filter(([peer]) => this.context.isVoter(peer));
-    const answers = [...voters.map(([, answer]) => answer), ...own];
-    const withState = answers.filter(({ position, isSpare }) => position !== null && !isSpare).length;
-    if (withState >= needed) return true;
-    if (answers.length >= voterCount) return true;
-    return answers.length - withState >= needed && now.mono >= this.until;
+  get finding(): Finding {
+    const { seats, peers, now } = this.context;
+    const finding = seats.list ? this.amongListed(seats.list) : this.amongCounted();
+    if (finding === 'open' || this.answers.size >= peers.size || now.mono >= this.until) return finding;
+    // Any other node may have more.
+    return ((finding === 'doubtful' || seats.mayBeOld) && seats.list) ||
+      this.expectsForeign ||
+      this.hasBranches
+      ? 'open'
+      : finding;
   }
 
   /** A voter that does not answer may have the last change. */
   get isBlocked(): boolean {
-    return this.context.now.mono >= this.until && !this.isComplete;
+    return this.context.now.mono >= this.until && !this.awaitsSearch && this.finding === 'open';
   }
 
-  /** The replica with the last state; undefined if that is this node. */
+  /** The next replica whose state this node needs: the latest one that includes its own, then those of other branches. */
   get source(): Incarnation | undefined {
-    let last = this.context.table.position;
+    const { table } = this.context;
+    const lacking = [...this.answers].filter(([, answer]) => !includes(table, answer));
+    const later = lacking.filter(([, answer]) => includes(answer, table));
+    let last: Position | undefined;
     let source: Incarnation | undefined;
-    for (const [peer, { position }] of this.answers) {
+    for (const [peer, { position }] of later.length > 0 ? later : lacking) {
       if (position === null || !isBefore(last, position)) continue;
       last = position;
       source = peer;
     }
     return source;
+  }
+
+  /** The lineage of any answer. A state from a node of protocol 5 has none. */
+  get lineage(): Lineage | undefined {
+    return [...this.answers.values()].find(({ lineage }) => lineage !== undefined)?.lineage;
+  }
+
+  private get hasBranches(): boolean {
+    const lineage = this.context.table.lineage ?? this.lineage;
+    return [...this.answers.values()].some((answer) => isForeign(answer, lineage));
+  }
+
+  private get awaitsSearch(): boolean {
+    const { isSearching, seats, table } = this.context;
+    return isSearching && !seats.list && table.position === undefined && this.source === undefined;
+  }
+
+  private amongCounted(): Finding {
+    const { needed, voterCount, votes, table, now, since } = this.context;
+    if (this.awaitsSearch) return 'open';
+    const own = votes ? [{ position: table.position ?? null, isSpare: table.isSpare }] : [];
+    const voters = [...this.answers].filter(([peer]) => this.context.isVoter(peer));
+    const answers = [...voters.map(([, answer]) => answer), ...own];
+    const withState = answers.filter(({ position, isSpare }) => position !== null && !isSpare).length;
+    // If this node has lost no peer, those without a state are additional ones.
+    const hasAll =
+      withState > voterCount - needed ||
+      (since === 'nothing' && table.position !== undefined && !table.isSpare);
+    const finding = hasAll && since !== 'recovery' ? 'certain' : 'doubtful';
+    if (withState >= needed) return finding;
+    if (answers.length >= voterCount) return finding;
+    return answers.length - withState >= needed && now.mono >= this.until ? finding : 'open';
+  }
+
+  private amongListed({ voters, author }: VoterList): Finding {
+    const { self, peers, config, now } = this.context;
+    const hasAnswered = (node: Incarnation): boolean => node === self || this.answers.has(node);
+    const missing = voters.filter(({ incarnation }) => !hasAnswered(incarnation));
+    if (2 * missing.length <= voters.length) return author === null ? 'doubtful' : 'certain';
+    if (author !== null && hasAnswered(author)) return 'certain';
+    if (this.lostAt === Infinity) return 'open';
+    // A name has one process at a time (T1), so these voters will never answer.
+    const present = [config.self, ...peers.values()];
+    const areReplaced = missing.every(({ name, incarnation }) =>
+      present.some((node) => node.name === name && node.incarnation !== incarnation),
+    );
+    const isOverdue = now.mono >= this.lostAt && !this.context.isSearching;
+    return areReplaced || isOverdue ? 'doubtful' : 'open';
   }
 }

@@ -48,7 +48,13 @@ export class Core {
     this.votes = hasVote(named, self);
     this.peers = new Peers(named);
     this.time = new HybridTime(options.skewMaxMs);
-    this.acks = new Acknowledgements(this.peers, this.effects, options.writeTimeoutMs, this.votes);
+    this.acks = new Acknowledgements(
+      this.peers,
+      this.effects,
+      options.writeTimeoutMs,
+      this.votes,
+      self.incarnation,
+    );
     this.pauses = new Pauses(options.clockIntervalMs);
     this.state = this.newState(0, (effect) => this.effects.push(effect));
   }

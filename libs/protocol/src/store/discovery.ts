@@ -4,7 +4,7 @@
  * likely than a new cluster. With a configured number of nodes, completed discovery alone does not start a store. It only ends
  * the wait for unreachable members.
  */
-import type { ClusterState, Guarantee, Member } from '../event.js';
+import type { ClusterState, Guarantee, Member, Voting } from '../event.js';
 import { isUp, type Incarnation } from '../node.js';
 
 /** New nodes may find each other before they find the old ones. */
@@ -20,6 +20,8 @@ export interface ClusterSnapshot {
   readonly guarantee: Guarantee;
   /** This node included. */
   readonly members: readonly Member[];
+  /** Shows whether this node still looks for a running cluster (V4). */
+  readonly voting?: Voting | undefined;
 }
 
 /**
@@ -27,10 +29,11 @@ export interface ClusterSnapshot {
  * Before that, the store would consider its own node to be alone.
  */
 export function isDiscoveryComplete(
-  { state, guarantee, members }: ClusterSnapshot,
+  { state, guarantee, members, voting }: ClusterSnapshot,
   answeredMs: number,
   knows: (incarnation: Incarnation) => boolean,
 ): boolean {
+  if (voting?.awaited !== undefined) return false;
   const present = members.filter(isUp);
   // A rejected node sees no node up, not even itself.
   if (present.length === 0 || !present.every(({ node }) => knows(node.incarnation))) return false;

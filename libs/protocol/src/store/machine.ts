@@ -13,6 +13,7 @@ import type { Random } from '../random.js';
 import type { EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
 import type { Choice, RecoveryMode, StoreMessage } from './message.js';
 import type { StoreOptions } from './options.js';
+import type { Seat } from '../voter-list.js';
 
 /** Which nodes must hold a write before it resolves (S1): this node, a quorum of voters, or all nodes that are up. */
 export type AckLevel = 'local' | 'quorum' | 'all';
@@ -69,7 +70,14 @@ export type StoreInput =
   | { readonly type: 'congested'; readonly incarnation: Incarnation }
   | { readonly type: 'drained'; readonly incarnation: Incarnation }
   /** `needed`: the size of a quorum. `voters`: their number. `up`: voters that are up. All include this node. */
-  | { readonly type: 'quorum'; readonly needed: number; readonly voters: number; readonly up: number }
+  | {
+      readonly type: 'quorum';
+      readonly needed: number;
+      readonly voters: number;
+      readonly up: number;
+      /** A quorum includes a majority of these (V1). */
+      readonly listed?: readonly Seat[] | undefined;
+    }
   /** The leader and its fencing token. Undefined without a known leader (P4). */
   | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: StoreMessage }

@@ -134,6 +134,7 @@ class StoreReplica implements StoreMachine {
         return this.parts.restartStream(this.parts.lifecycle.drained(input.incarnation));
       case 'quorum':
         core.acks.needed = input.needed;
+        core.acks.listed = input.listed ?? [];
         core.voterCount = input.voters;
         this.parts.writing.up = input.up;
         core.acks.review();

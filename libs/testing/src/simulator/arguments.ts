@@ -27,6 +27,8 @@ export interface Arguments {
   readonly ephemeral: boolean;
   /** Adds registers and clients to every node. */
   readonly registers: boolean;
+  /** Plays deploys and changes of the number of nodes. */
+  readonly deploys: boolean;
   /** Folder of another build of the protocol, which replaces the current one. */
   readonly protocol: string | undefined;
 }
@@ -40,6 +42,7 @@ export const USAGE = `npm run sim -- [options]
   --strict       ... with scenarios that combine faults, and checkers without exceptions
   --ephemeral    with ephemeral entries on every node, in place of a store
   --registers    with registers, locks, elections and a job on every node, in place of a store
+  --deploys      deploys and scaling, with a store and registers, by own votes or a lease in an engine
   --minutes M    virtual minutes per seed (default 10, with entries 3)
   --scenarios A,B     run only these scenarios
   --nodes N      this many nodes
@@ -82,6 +85,7 @@ export function readArguments(args: readonly string[]): Arguments {
       strict: flag,
       ephemeral: flag,
       registers: flag,
+      deploys: flag,
     },
   });
   const maybe = (name: keyof typeof values): number | undefined => {
@@ -95,7 +99,8 @@ export function readArguments(args: readonly string[]): Arguments {
     seed: maybe('seed'),
     from: maybe('from') ?? 1,
     seeds: maybe('seeds') ?? 200,
-    minutes: maybe('minutes') ?? minutesOf(values.store || values.ephemeral || values.registers),
+    minutes:
+      maybe('minutes') ?? minutesOf(values.store || values.ephemeral || values.registers || values.deploys),
     nodes: maybe('nodes'),
     size: maybe('size'),
     leaseMs: maybe('lease'),
@@ -109,5 +114,6 @@ export function readArguments(args: readonly string[]): Arguments {
     strict: values.strict,
     ephemeral: values.ephemeral,
     registers: values.registers,
+    deploys: values.deploys,
   };
 }

@@ -12,11 +12,22 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function describeViolation(
   { seed, violation }: Report,
-  { minutes, nodes, size, leaseMs: lease, scenarios, store, strict, ephemeral, registers }: Arguments,
+  {
+    minutes,
+    nodes,
+    size,
+    leaseMs: lease,
+    scenarios,
+    store,
+    strict,
+    ephemeral,
+    registers,
+    deploys,
+  }: Arguments,
 ): string | undefined {
   if (!violation) return undefined;
   const also = Object.entries({
-    minutes: minutes === minutesOf(store || ephemeral || registers) ? undefined : minutes,
+    minutes: minutes === minutesOf(store || ephemeral || registers || deploys) ? undefined : minutes,
     nodes,
     size,
     lease,
@@ -25,7 +36,7 @@ function describeViolation(
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`))
     .join('');
   const { rule, what, at } = violation;
-  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}--seed ${seed}${also}`;
+  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}--seed ${seed}${also}`;
 }
 
 /** Loaded on demand, because it includes everything that an application loads. */

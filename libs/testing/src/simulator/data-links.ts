@@ -44,6 +44,10 @@ export class DataLinks {
     else this.transport.drain(incarnation);
   }
 
+  reset(incarnation: Incarnation): void {
+    this.transport.closeLink(incarnation, 'abort');
+  }
+
   drainAll(): void {
     this.transport.drainAll();
   }

@@ -4,6 +4,7 @@ import { implementationFrom } from './product.js';
 import type { FullImplementation } from './product.js';
 import { runSeed } from './run.js';
 import type { Report, RunOptions } from './run.js';
+import { runDeploys } from './deploys/deploy-run.js';
 
 /** Runs one seed. `output` has the options that decide what is printed. */
 export type Run = (seed: number, output?: Pick<RunOptions, 'print' | 'showsMessages'>) => Report;
@@ -13,6 +14,7 @@ export async function prepareRuns(asked: Arguments): Promise<Run> {
   const implementation = await implementationFrom(asked.protocol);
   const { minutes, nodes, size, leaseMs, scenarios } = asked;
   const options = { minutes, nodes, size, leaseMs, scenarios, ...entriesOf(asked, implementation) };
+  if (asked.deploys) return (seed, output) => runDeploys(seed, implementation, { ...options, ...output });
   return (seed, output) => runSeed(seed, implementation, { ...options, ...output });
 }
 

@@ -76,6 +76,8 @@ export class Process {
   private readonly driver: NodeDriver;
   private readonly timer: DeadlineTimer;
   hasLeft = false;
+  /** Called after each input. The view may have changed without an event. */
+  stepped: (() => void) | undefined;
 
   constructor(
     readonly info: NodeInfo,
@@ -198,6 +200,7 @@ export class Process {
     this.driver.feed(input);
     if (input.type === 'leave') this.closeLinks();
     this.timer.move(this.driver.nextDeadline());
+    this.stepped?.();
   }
 
   /** All pending messages about the leave were sent (M5). */

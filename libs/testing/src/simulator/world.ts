@@ -1,5 +1,5 @@
 /** The state of a run: hosts, processes, network and true time. Checkers use it as the truth. */
-import { seededRandom } from '@nest-cluster/protocol';
+import { seededRandom, VOTERS_PROTOCOL } from '@nest-cluster/protocol';
 import type { Address, Incarnation, NodeEvent, NodeInfo, NodeName, Random } from '@nest-cluster/protocol';
 import type { LeadershipOptions, NodeMachineConfig } from '@nest-cluster/protocol';
 import type { Instant } from '@nest-cluster/protocol';
@@ -41,6 +41,7 @@ export class World {
   workMsMax = 1_000;
   /** Leadership options of a new process. */
   leadership: LeadershipOptions;
+
   /** Contact points from discovery (D1). */
   contactPoints: readonly Address[];
   violation: Violation | undefined;
@@ -95,6 +96,7 @@ export class World {
       dataPort: DATA_PORT,
       startedAt: host.wall(),
       priority: 0,
+      protocol: VOTERS_PROTOCOL,
     };
     const random = seededRandom(this.random() * 2 ** 32);
     const { leadership } = this;

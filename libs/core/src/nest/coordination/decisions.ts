@@ -33,7 +33,7 @@ export class Decisions {
         warnings.raise(
           'CLUSTER_DECISIONS_BLOCKED',
           'conditional writes, locks, elections by name and scheduled jobs wait: a node that may have their latest state does not ' +
-            'respond, and another one has restarted. Start the missing node again, or another one in its place',
+            'respond. Start the missing node again, or another one in its place',
         );
       else
         warnings.clear(

@@ -53,7 +53,8 @@ export interface DiscoveryTask {
   readonly context: Omit<StrategyContext, 'found' | 'wake' | 'rejected' | 'note' | 'timeoutMs'>;
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  found(contacts: readonly Address[]): void;
+  /** `isAnswer`: these are all that the strategy knows now. */
+  found(contacts: readonly Address[], isAnswer?: boolean): void;
   /** All expected members are up. */
   readonly isComplete: () => boolean;
 }
@@ -158,7 +159,7 @@ export class ClusterDiscovery {
       this.answersSinceStart++;
       this.failuresInARow = 0;
       this.report(task, problem);
-      task.found(contacts);
+      task.found(contacts, problem === undefined || contacts.length > 0);
       return contacts;
     } catch (error) {
       this.failuresInARow++;

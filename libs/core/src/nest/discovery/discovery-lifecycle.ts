@@ -130,11 +130,11 @@ export class DiscoveryLifecycle {
       context: { cluster, secrets, loopbackOnly, self: { name, incarnation, host, port } },
       intervalMs: options.discoveryIntervalMs,
       timeoutMs: options.discoveryTimeoutMs,
-      found: (contacts) => {
-        plane.contacts(contacts);
+      found: (contacts, isAnswer) => {
+        plane.contacts(contacts, isAnswer);
         this.store.discoveryAnswered();
       },
-      isComplete: () => plane.view().state === 'green',
+      isComplete: () => plane.view().state === 'green' && plane.view().voting?.awaited === undefined,
     });
   }
 }

@@ -24,6 +24,8 @@ export interface StrategyFacts {
   readonly loopback?: string;
   readonly voters?: readonly string[];
   readonly carriesPort: boolean;
+  readonly listsAll?: boolean;
+  readonly listenMs?: number;
   /** Problems with the facts. */
   readonly problems: readonly string[];
 }
@@ -62,6 +64,8 @@ export async function readFacts(
     ...identity,
     ...(voters === undefined ? {} : { voters }),
     carriesPort: strategy.carriesPort === true,
+    ...(strategy.listsAll === true && { listsAll: true }),
+    ...(Number.isFinite(strategy.listenMs) && { listenMs: Number(strategy.listenMs) }),
     problems,
   };
 }

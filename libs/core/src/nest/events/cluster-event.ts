@@ -19,6 +19,7 @@ import type {
 import type { MessagesMissedEvent } from '../bus/cluster-message.js';
 import type { GroupJoinedEvent, GroupLeftEvent } from '../bus/group-event.js';
 import type { StoreEventMap } from '../store/store-event.js';
+import type { DecisionsLostEvent } from '../voters/decisions-lost-event.js';
 
 /** Another node is up. */
 export class NodeUpEvent {
@@ -194,6 +195,8 @@ export interface ClusterEventMap extends StoreEventMap {
   readonly nameFreed: NameFreedEvent;
   /** More nodes are up than expected, so the quorum grew. */
   readonly quorumRaised: QuorumRaisedEvent;
+  /** Conditional writes, locks or job records are lost, or may be. */
+  readonly decisionsLost: DecisionsLostEvent;
   /** A member joined a group. */
   readonly groupJoined: GroupJoinedEvent;
   /** A member left its group, or its node is down. */

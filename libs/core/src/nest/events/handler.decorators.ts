@@ -76,6 +76,9 @@ export const OnPartitionDetected = (): MethodDecorator => handles({ type: 'parti
 /** The stores of the sides are merged: `PartitionHealedEvent`. */
 export const OnPartitionHealed = (): MethodDecorator => handles({ type: 'partitionHealed' });
 
+/** Conditional writes, locks or job records are lost, or may be: `DecisionsLostEvent`. */
+export const OnDecisionsLost = (): MethodDecorator => handles({ type: 'decisionsLost' });
+
 /**
  * An entry was written: `StoreWrittenEvent`. `*` in the pattern matches any characters. Default: every key.
  */

@@ -45,8 +45,7 @@ describe('the log line about a lost quorum', () => {
   it('contains the remedy if most of the nodes beyond the size have crashed (L1)', () => {
     for (const expected of [7, 3])
       expect(lost({ expected, quorum: 4 }, true)).toBe(
-        `no quorum: 3 of ${expected} nodes, 4 are needed, because more than 3 nodes were up. If the others have crashed ` +
-          'on other hosts, and are not only cut off, restart the remaining nodes one after the other',
+        `no quorum: 3 of ${expected} nodes, 4 are needed, because more than 3 nodes were up. If it lasts, CLUSTER_MAJORITY_LOST names the remedy`,
       );
   });
 

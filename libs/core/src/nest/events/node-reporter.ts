@@ -52,9 +52,6 @@ const WHY: Readonly<Record<RejectReason, string>> = {
   registryInvalid: 'an address in the registry was not written by a node of this cluster',
 };
 
-const RESTART =
-  'If the others have crashed on other hosts, and are not only cut off, restart the remaining nodes one after the other';
-
 @Injectable()
 export class NodeReporter {
   private readonly logger = new TextLogger('Cluster');
@@ -185,7 +182,10 @@ export class NodeReporter {
     const size = this.exceededSize;
     if (size === undefined || quorum <= Math.floor(size / 2) + 1) return '';
     const hasCrashed = this.view().members.some(({ status }) => status === 'down');
-    return `, because more than ${size} nodes were up. ${hasCrashed ? RESTART : 'Those that left stop counting within seconds'}`;
+    const outlook = hasCrashed
+      ? 'If it lasts, CLUSTER_MAJORITY_LOST names the remedy'
+      : 'Those that left stop counting within seconds';
+    return `, because more than ${size} nodes were up. ${outlook}`;
   }
 
   private nameTaken(holder: NodeInfo): void {
@@ -200,7 +200,10 @@ export class NodeReporter {
   private lag(state: ClusterState): string {
     if (state !== 'yellow') return '';
     const { state: ofNodes, members, abstainingVoters } = this.view();
-    if (ofNodes === 'green') return ', the store is not in sync yet';
+    if (ofNodes === 'green')
+      return this.cluster.isLed
+        ? ', the store is not in sync yet'
+        : ', this node waits for a leader and its state';
     const abstaining = members.filter(({ node }) => abstainingVoters.includes(node.incarnation));
     if (abstaining.length === 0) return this.missing();
     return `; ${abstaining.map(({ node }) => node.name).join(', ')} will vote one lease after starting`;

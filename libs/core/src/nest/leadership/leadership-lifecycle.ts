@@ -13,6 +13,7 @@ import { isCounted } from '../past-incarnations.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import type { ClusterLeadership } from './cluster-leadership.js';
+import { VoterLifecycle } from '../voters/voter-lifecycle.js';
 
 @Injectable()
 export class LeadershipLifecycle {
@@ -24,6 +25,7 @@ export class LeadershipLifecycle {
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(Coordination) private readonly coordination: Coordination,
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
+    @Inject(VoterLifecycle) private readonly voting: VoterLifecycle,
   ) {}
 
   get leader(): LeaderView | null {
@@ -58,6 +60,9 @@ export class LeadershipLifecycle {
   /** Waits for the next leader before this node leaves, because its vote may be needed (L6). */
   async handOver(): Promise<void> {
     const { shutdownTimeoutMs } = this.options;
+    // This node stays a candidate meanwhile: if all nodes shut down, one of them must lead to change the list (V2).
+    const unseated = this.voting.giveUpSeat();
+    if (unseated) await unseated;
     await Promise.all([
       this.coordination.release(shutdownTimeoutMs),
       this.leadership.endLeaderWork(shutdownTimeoutMs),

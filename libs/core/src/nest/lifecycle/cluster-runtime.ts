@@ -31,6 +31,8 @@ import { Shutdown } from './shutdown.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { CREATE_CONTROL_PLANE, OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import { runtimeOf } from '../../ports/runtime.js';
+import { VoterLifecycle } from '../voters/voter-lifecycle.js';
+import { assumptionsOf } from '../options/voting-options.js';
 
 @Injectable()
 export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
@@ -50,6 +52,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(VoterLifecycle) private readonly voting: VoterLifecycle,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
@@ -86,7 +89,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
   }
 
   private async start(): Promise<void> {
-    const { options, shutdown, application, cluster, node, store, reporter } = this;
+    const { options, shutdown, application, cluster, node, store, reporter, voting } = this;
     shutdown.check();
     const loaded = await shutdown.orStop(application.strategy());
     const resolver = await shutdown.orStop(application.resolver());
@@ -94,16 +97,18 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     shutdown.check();
     const plane = this.createPlane(planeConfig(options, loaded.facts, dataPort));
     this.plane = plane;
-    const quorum = createQuorumLeadership(plane);
+    const quorum = createQuorumLeadership(plane, assumptionsOf(options, loaded.facts));
     const self = await shutdown.orStop(namePort('control', plane.listen()));
     const keepsName = isNameChosen(options, loaded.facts);
     reporter.attach(plane, keepsName);
     store.attach(plane);
+    voting.attach(plane, loaded.facts, () => reporter.reviewState());
     node.attach({ plane, shutdown, keepsName }, loaded, application.leadership(quorum));
     const gate = this.gateOf(plane);
     this.gate = gate;
     cluster.attach({
       plane,
+      voting,
       isStoreInSync: () => store.isInSync(),
       isMember: () => node.isMember && !shutdown.hasBegun && !store.isNameTaken && !gate.isClosed,
       isKeptOut: () => gate.isClosed,
@@ -111,7 +116,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
       rejoin: () => node.rejoin(),
     });
     const entered = node.enter(self);
-    plane.start(gate, store, node, reporter, quorum);
+    plane.start(gate, store, node, reporter, quorum, voting);
     reporter.reviewState();
     await shutdown.orStop(entered);
     await quorumReached(cluster, options.waitForQuorum, () => store.isReady, shutdown, runtimeOf(options));
@@ -153,6 +158,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
     await attempt('close the links', async () => plane?.close());
     this.gate?.stop();
     cluster.attach(undefined);
+    this.voting.detach();
     store.detach();
     reporter.close();
   }

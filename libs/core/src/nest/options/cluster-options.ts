@@ -3,7 +3,7 @@
  * override variables, and variables override defaults.
  */
 import type { ModuleMetadata, Type } from '@nestjs/common';
-import type { LeadershipOptions, MembershipOptions, NodeRole } from '@nest-cluster/protocol';
+import type { LeadershipOptions, LostMajority, MembershipOptions, NodeRole } from '@nest-cluster/protocol';
 import type { TransportFactory } from '../../planes/index.js';
 import type { ClusterStrategy, StrategyDefinition } from '../../ports/cluster-strategy.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
@@ -57,11 +57,26 @@ export interface ClusterOptions {
    */
   readonly role?: NodeRole;
   /**
-   * Number of nodes in the deployment. Leadership needs the votes of more than half of them. If `size` is
-   * unset and the strategy does not know the names of the nodes, the guarantee of leadership is
+   * Expected number of nodes. Leadership needs the votes of more than half of them. It can be left out if the
+   * strategy lists the nodes, or if another system holds the lease. Otherwise the guarantee of leadership is then
    * `best-effort`. `CLUSTER_SIZE`, unset by default.
    */
   readonly size?: number;
+  /**
+   * The smallest quorum. The cluster continues when nodes shut down until this many are left. `CLUSTER_SIZE_MIN`,
+   * by default a majority of `size`, or 1 without it.
+   */
+  readonly sizeMin?: number;
+  /**
+   * Most nodes in the list of voters. Further nodes hold all data, and do not count for a quorum.
+   * `CLUSTER_VOTERS_MAX`, default 7, or `size` or `sizeMin` if that is larger.
+   */
+  readonly votersMax?: number;
+  /**
+   * Who declares that a lost majority of the voters has ended. `operator`: a call of `Cluster.recover()`. `discovery`:
+   * the survivors, once discovery has listed exactly them for 30 s. `CLUSTER_LOST_MAJORITY`, default `operator`.
+   */
+  readonly lostMajority?: LostMajority;
   /**
    * Secret shared by all nodes. It authenticates and encrypts links. With several secrets, the first one
    * encrypts and all decrypt, so a rolling restart can replace it. `CLUSTER_SECRET`, comma-separated, or a

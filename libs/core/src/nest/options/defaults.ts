@@ -11,6 +11,7 @@ export const DEFAULTS = {
   priority: 0,
   recovery: 'automatic',
   minority: 'available',
+  lostMajority: 'operator',
   waitForQuorum: false,
   discoveryIntervalMs: 5_000,
   discoveryTimeoutMs: 10_000,

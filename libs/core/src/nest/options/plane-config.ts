@@ -18,6 +18,7 @@ import type { StrategyFacts } from '../discovery/strategy-facts.js';
 import { traceparent } from '../tracing/traced.js';
 import { isLoopback, PORT_MAX } from '../../ports/contact-point.js';
 import { runtimeOf } from '../../ports/runtime.js';
+import { listOptions, votingConfig } from './voting-options.js';
 
 export function planeConfig(
   options: ResolvedOptions,
@@ -45,6 +46,7 @@ export function planeConfig(
     // With another leadership provider, this node is not a candidate in the election by quorum.
     leadership: options.leadershipProvider === undefined ? leadership : { ...leadership, candidate: false },
     votes: options.leadershipProvider === undefined,
+    voting: votingConfig(options, facts),
     thread,
     ...(options.runtime && { runtime: options.runtime }),
     ...(transport === undefined ? {} : { transport }),
@@ -84,6 +86,7 @@ export function dataPlaneConfig(
     security,
     ...(facts.voters && { voters: facts.voters }),
     isCounted: (options.size ?? facts.voters) !== undefined,
+    list: listOptions(options, facts),
     options: {
       ...STORE_DEFAULTS,
       valueBytesMax: store.maxValueBytes,

@@ -32,6 +32,7 @@ import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
 import { noteRemovedOptions } from './removed-options.js';
 import { unusedVariables } from './variables.js';
 import { flagOf, numberOf, unquoted, choiceOf } from '../../ports/typed-value.js';
+import { checkVoting } from './voting-options.js';
 
 type Decided =
   | 'cluster'
@@ -41,6 +42,7 @@ type Decided =
   | 'priority'
   | 'recovery'
   | 'minority'
+  | 'lostMajority'
   | 'waitForQuorum'
   | 'discoveryIntervalMs'
   | 'discoveryTimeoutMs'
@@ -49,7 +51,17 @@ type Decided =
   | 'thread';
 
 /** May stay undefined here, because the strategy may provide them at start. */
-type Open = 'name' | 'size' | 'port' | 'dataPort' | 'advertise' | 'advertiseData' | 'transport' | 'runtime';
+type Open =
+  | 'name'
+  | 'size'
+  | 'sizeMin'
+  | 'votersMax'
+  | 'port'
+  | 'dataPort'
+  | 'advertise'
+  | 'advertiseData'
+  | 'transport'
+  | 'runtime';
 
 /** All options with variables and defaults applied. Inject it by `RESOLVED_OPTIONS`. */
 export interface ResolvedOptions extends Required<Pick<ClusterOptions, Decided>>, Pick<ClusterOptions, Open> {
@@ -118,6 +130,23 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
     role,
     size: reader.integer(reader.at('size', 'CLUSTER_SIZE'), 1, MEMBERSHIP_DEFAULTS.membersMax, undefined),
+    sizeMin: reader.integer(
+      reader.at('sizeMin', 'CLUSTER_SIZE_MIN'),
+      1,
+      MEMBERSHIP_DEFAULTS.membersMax,
+      undefined,
+    ),
+    votersMax: reader.integer(
+      reader.at('votersMax', 'CLUSTER_VOTERS_MAX'),
+      1,
+      MEMBERSHIP_DEFAULTS.membersMax,
+      undefined,
+    ),
+    lostMajority: reader.choice(
+      reader.at('lostMajority', 'CLUSTER_LOST_MAJORITY'),
+      ['operator', 'discovery'],
+      DEFAULTS.lostMajority,
+    ),
     bind: readBind(reader, security, insecure),
     port: port('port', 'CLUSTER_PORT'),
     advertise: readAdvertise(reader),
@@ -189,6 +218,7 @@ function notesOf(reader: OptionReader, settings: Omit<ResolvedOptions, 'admissio
 function checkRelations(reader: OptionReader, settings: Omit<ResolvedOptions, 'admission'>): void {
   const { thread, transport, leadership, membership } = settings;
   checkStoreEngine(reader, settings);
+  checkVoting(reader, settings);
   if (leadership.renewMs >= leadership.leaseMs / 2) {
     const rule = `less than half of leadership.leaseMs, ${leadership.leaseMs / 2}`;
     reader.problem(reader.at('leadership.renewMs', 'CLUSTER_RENEW_MS'), rule);

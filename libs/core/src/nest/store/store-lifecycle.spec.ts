@@ -4,7 +4,7 @@ import { createDataPlane, type DataPlane } from '../../planes/index.js';
 import { until } from '../../ports/until.fixture.js';
 import { Cluster } from '../cluster.js';
 import { ClusterModule } from '../cluster.module.js';
-import { fakePlanes } from '../fakes.fixture.js';
+import { fakePlanes, type FakePlane } from '../fakes.fixture.js';
 import { CREATE_CONTROL_PLANE, CREATE_DATA_PLANE } from '../tokens.js';
 
 describe('a store that lags behind', () => {
@@ -12,9 +12,10 @@ describe('a store that lags behind', () => {
 
   it('keeps the cluster from being green (N7)', async () => {
     const planes: DataPlane[] = [];
+    const controls: FakePlane[] = [];
     const module = await Test.createTestingModule({ imports: [ClusterModule.forRoot({ size: 1 })] })
       .overrideProvider(CREATE_CONTROL_PLANE)
-      .useValue(fakePlanes([]))
+      .useValue(fakePlanes(controls))
       .overrideProvider(CREATE_DATA_PLANE)
       .useValue((...config: Parameters<typeof createDataPlane>) => {
         const plane = createDataPlane(...config);
@@ -25,6 +26,7 @@ describe('a store that lags behind', () => {
     const app = await module.createNestApplication().init();
     try {
       const cluster = app.get(Cluster);
+      controls[0]?.lead(1, Infinity);
       await until(() => cluster.state === 'green', 'the cluster is green');
       const lag = jest.replaceProperty(planes[0]?.store as { isLagging: boolean }, 'isLagging', true);
       expect(cluster.state).toBe('yellow');

@@ -98,11 +98,12 @@ export class StoreLifecycle {
     this.data?.event(event);
   }
 
-  viewed({ quorum, expected, members }: ClusterView): void {
+  viewed({ quorum, expected, members, voting }: ClusterView): void {
     this.data?.counted(
       quorum,
       expected,
       members.filter(isUp).map(({ node }) => node),
+      voting,
     );
     this.attached?.discoveryWait.check();
   }

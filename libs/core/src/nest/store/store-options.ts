@@ -41,6 +41,6 @@ export interface StoreDeleteOptions extends StoreWriteOptions {
 export interface StoreConditionalOptions {
   /** Writes only if the key does not exist (`absent`), or if its last write has this revision. `read()` returns it. */
   readonly if: StoreRevision;
-  /** Time after which the leader deletes the entry, in milliseconds. A new leader starts it again. Default: never. */
+  /** Time after which the leader deletes the entry, in milliseconds. Default: never. */
   readonly ttl?: number;
 }

@@ -2,7 +2,12 @@
  * Configuration of a control plane. Plain data, so it can be passed to a worker thread. Options are already
  * validated and defaults are filled in.
  */
-import type { LeadershipOptions, MembershipOptions, NodeRole } from '@nest-cluster/protocol';
+import type {
+  LeadershipOptions,
+  MembershipOptions,
+  NodeMachineConfig,
+  NodeRole,
+} from '@nest-cluster/protocol';
 import type { Transport } from '../../ports/transport.js';
 import type { LinkSecurity } from '../../wire/index.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -36,6 +41,8 @@ export interface ControlPlaneConfig {
   readonly voters?: readonly string[];
   /** False when an external provider elects the leader (L4). */
   readonly votes?: boolean;
+  /** How a cluster is founded, and how its voters change. */
+  readonly voting?: Pick<NodeMachineConfig, 'sizeMin' | 'search' | 'lostMajority'>;
   /** How links are authenticated and encrypted. */
   readonly security: LinkSecurity;
   /** Settings of membership. */

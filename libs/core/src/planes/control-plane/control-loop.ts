@@ -148,6 +148,7 @@ export class ControlLoop {
         ...(size && { size }),
         ...(voters && { voters }),
         ...(votes !== undefined && { votes }),
+        ...this.config.voting,
       },
       this.runtime.clocks(),
     );
@@ -224,7 +225,11 @@ export class ControlLoop {
       dialFailed: (address, failure) => {
         this.failedDials.failed(address, failure);
         this.input({ type: 'dialFailed', address, refused: failure === 'refused' });
+        if (failure === 'self')
+          this.input({ type: 'dialAnswered', address, by: this.driver.self.incarnation });
+        if (failure === 'rejected') this.input({ type: 'dialAnswered', address, by: undefined });
       },
+      reached: (address, by) => this.input({ type: 'dialAnswered', address, by }),
       frame: (from, bytes) => this.receive(from, bytes),
       rejected: (reason, detail) => this.reject(reason, detail),
     };

@@ -2,7 +2,13 @@
  * The control plane on the main thread: the latest view, the listener, and a control loop that is replaced when it
  * fails. Without a control loop this node does not lead (L1) and sees no other members.
  */
-import { ClusterError, type Address, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  type Address,
+  type NodeEvent,
+  type NodeInfo,
+  type VoterCommand,
+} from '@nest-cluster/protocol';
 import type {
   ClusterView,
   ControlPlane,
@@ -81,9 +87,13 @@ export class SupervisedPlane implements ControlPlane {
     return this.latest;
   }
 
-  contacts(addresses: readonly Address[]): void {
+  contacts(addresses: readonly Address[], isAnswer = false): void {
     this.lastContacts = addresses.slice(0, CONTACTS_MAX);
-    this.loop?.post({ type: 'contacts', addresses });
+    this.loop?.post({ type: 'contacts', addresses, ...(isAnswer && { isAnswer }) });
+  }
+
+  voters(command: VoterCommand): void {
+    this.loop?.post(command);
   }
 
   move(host: string): void {

@@ -2,7 +2,7 @@
  * Messages between the main thread and the control loop, also when both share a thread. At most one `update` is in
  * flight. The next one waits for `acknowledged`, so no queue grows while the main thread is blocked.
  */
-import type { Address, ClusterErrorCode, NodeEvent } from '@nest-cluster/protocol';
+import type { Address, ClusterErrorCode, NodeEvent, VoterCommand } from '@nest-cluster/protocol';
 import type { ClusterView, ControlPlaneCounters } from '../../ports/control-plane.js';
 import type { Rejection } from '../rejections.js';
 
@@ -33,7 +33,8 @@ export type LoopRequest = {
 export type Command =
   | LoopRequest
   | { readonly type: 'start' }
-  | { readonly type: 'contacts'; readonly addresses: readonly Address[] }
+  | { readonly type: 'contacts'; readonly addresses: readonly Address[]; readonly isAnswer?: boolean }
+  | VoterCommand
   | { readonly type: 'move'; readonly host: string }
   | { readonly type: 'stepDown' }
   | { readonly type: 'standBack'; readonly isOn: boolean }

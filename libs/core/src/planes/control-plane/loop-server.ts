@@ -39,6 +39,9 @@ export class LoopServer {
       case 'move':
         return this.loop?.move(command.host);
       case 'contacts':
+      case 'keepList':
+      case 'useList':
+      case 'recover':
       case 'stepDown':
       case 'standBack':
       case 'workEnded':

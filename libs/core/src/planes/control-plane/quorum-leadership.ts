@@ -14,9 +14,12 @@ export interface QuorumLeadership extends LeadershipProvider {
   event(event: NodeEvent): void;
 }
 
-/** Creates the provider for this control plane. */
-export function createQuorumLeadership(plane: ControlPlane): QuorumLeadership {
-  return new QuorumLease(plane);
+/** Creates the provider for this control plane. `assumptions`: what its guarantee depends on. */
+export function createQuorumLeadership(
+  plane: ControlPlane,
+  assumptions: readonly string[] = [],
+): QuorumLeadership {
+  return new QuorumLease(plane, assumptions);
 }
 
 /** Name of the election by the nodes themselves. */
@@ -34,7 +37,10 @@ class QuorumLease implements QuorumLeadership {
   /** The last term that this node gave up. The control loop may not have ended it yet. */
   private givenUp = 0;
 
-  constructor(private readonly plane: ControlPlane) {}
+  constructor(
+    private readonly plane: ControlPlane,
+    private readonly assumptions: readonly string[],
+  ) {}
 
   /** Without voter names or a size, a partition may lead to two leaders (L5). */
   get guarantee(): Guarantee {
@@ -42,7 +48,7 @@ class QuorumLease implements QuorumLeadership {
   }
 
   get limits(): readonly string[] {
-    return this.guarantee === 'best-effort' ? [UNKNOWN_SIZE] : [];
+    return this.guarantee === 'best-effort' ? [UNKNOWN_SIZE] : this.assumptions;
   }
 
   /**

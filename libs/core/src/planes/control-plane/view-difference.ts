@@ -3,7 +3,14 @@
  * the main thread, a replaced control loop, or a rejoin. M1 still holds: a node that left and returned unseen as
  * the same incarnation causes no event; one that returned as a new incarnation causes both.
  */
-import { isUp, type DownReason, type Incarnation, type Member, type NodeEvent } from '@nest-cluster/protocol';
+import {
+  isUp,
+  type DownReason,
+  type Incarnation,
+  type Member,
+  type NodeEvent,
+  type Voting,
+} from '@nest-cluster/protocol';
 import type { ClusterView } from '../../ports/control-plane.js';
 
 /** `reason` applies to members that are missing in the later view. */
@@ -35,7 +42,7 @@ export function eventsBetween(before: ClusterView, after: ClusterView, reason: D
 export function isolated(view: ClusterView, status: 'left' | 'down'): ClusterView {
   const self = view.members.filter(({ node }) => isSelf(view, node.incarnation));
   const members = self.map((member) => ({ ...member, status }));
-  return { ...view, state: 'red', leader: null, members, abstainingVoters: [] };
+  return { ...view, state: 'red', leader: null, members, abstainingVoters: [], voting: undefined };
 }
 
 /** Compares the member lists by identity, because every change replaces the list. */
@@ -45,11 +52,23 @@ export function isSameView(a: ClusterView, b: ClusterView): boolean {
     a.members === b.members &&
     a.abstainingVoters === b.abstainingVoters &&
     a.state === b.state &&
+    isSameVoting(a.voting, b.voting) &&
     a.expected === b.expected &&
     a.quorum === b.quorum &&
     a.guarantee === b.guarantee &&
     a.leader?.token === b.leader?.token &&
     a.leader?.node.incarnation === b.leader?.node.incarnation
+  );
+}
+
+function isSameVoting(a: Voting | undefined, b: Voting | undefined): boolean {
+  return (
+    a?.list === b?.list &&
+    a?.kept === b?.kept &&
+    a?.votersUp === b?.votersUp &&
+    a?.recoveries === b?.recoveries &&
+    a?.missing.join() === b?.missing.join() &&
+    a?.awaited?.join() === b?.awaited?.join()
   );
 }
 

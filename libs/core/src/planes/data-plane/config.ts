@@ -1,5 +1,5 @@
 /** Configuration of a data plane. Options are already validated. */
-import type { StoreOptions } from '@nest-cluster/protocol';
+import type { ListOptions, StoreOptions } from '@nest-cluster/protocol';
 import type { ResolveConflict } from '../../ports/store-provider.js';
 import type { TopicHandlers } from '../bus/topic-handlers.js';
 import type { LinkSecurity } from '../../wire/index.js';
@@ -24,6 +24,8 @@ export interface DataPlaneConfig {
   readonly voters?: readonly string[];
   /** The deployment sets the number of nodes, by size or by names (S7). */
   readonly isCounted: boolean;
+  /** Undefined if the voters are counted or named (V1). */
+  readonly list?: ListOptions | undefined;
   /** Default: the latest write wins. */
   readonly resolve?: ResolveConflict;
   readonly bus: {

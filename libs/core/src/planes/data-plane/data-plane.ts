@@ -11,6 +11,7 @@ import {
   type Incarnation,
   type NodeEvent,
   type NodeInfo,
+  type Voting,
 } from '@nest-cluster/protocol';
 import type { StoreProviderListener } from '../../ports/store-provider.js';
 import type { RejectReason, Transport } from '../../ports/transport.js';
@@ -73,7 +74,10 @@ export class DataPlane {
       this.config,
       { self, transport, recovery: store.recovery, isObserved: () => listener.isObserved },
       {
-        carryOut: (effect) => store.carryOut(effect),
+        carryOut: (effect) => {
+          store.carryOut(effect);
+          if (effect.type === 'ready') this.config.registers.wishSeat('now');
+        },
         failed: (error) => this.failed(error),
         rejected: (reason, detail) => this.reject(reason, detail),
         unreachable: (node, address, failure) => store.listener?.unreachable(node, address, failure),
@@ -91,9 +95,9 @@ export class DataPlane {
   }
 
   /** Reports the quorum size, the number of all voters, and the live members. */
-  counted(needed: number, voters: number, present: readonly NodeInfo[]): void {
-    this.current?.replica.counted(needed, voters, present);
-    this.config.registers.counted(needed, voters);
+  counted(needed: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
+    this.current?.replica.counted(needed, voters, present, voting);
+    this.config.registers.counted(needed, voters, voting);
   }
 
   /** Reports the leader and its token; undefined when none is known (P4). */

@@ -59,10 +59,10 @@ export class DataPlaneIncarnation {
   start(): void {
     const { self } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
-    const { entries, registers, voters } = this.config;
+    const { entries, registers, voters, list } = this.config;
     const runtime = runtimeOf(this.config);
     entries.start(self, this.links, runtime, failed);
-    registers.start({ self, links: this.links, voters, runtime, failed });
+    registers.start({ self, links: this.links, voters, list, runtime, failed });
     this.links.start(self);
     this.replica.start();
   }

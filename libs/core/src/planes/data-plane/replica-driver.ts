@@ -10,6 +10,7 @@ import {
   type StoreInput,
   type StoreMessage,
   type StoreOptions,
+  type Voting,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import {
@@ -42,6 +43,7 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
   private readonly backpressure: Backpressure;
   private readonly up = new Set<Incarnation>();
   private quorum = { needed: 0, voters: 0, up: 0 };
+  private listVersion: number | undefined;
 
   constructor(
     private readonly config: ReplicaDriverConfig,
@@ -81,12 +83,20 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
   }
 
   /** Reports the quorum size, the number of all voters, and the live members. */
-  counted(needed: number, voters: number, present: readonly NodeInfo[]): void {
-    const up = present.filter((node) => hasVote(this.config.voters, node)).length;
+  counted(needed: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
+    const list = voting?.list;
+    const up = list ? voting.votersUp : present.filter((node) => hasVote(this.config.voters, node)).length;
     const { quorum } = this;
-    if (needed === quorum.needed && voters === quorum.voters && up === quorum.up) return;
+    if (
+      needed === quorum.needed &&
+      voters === quorum.voters &&
+      up === quorum.up &&
+      list?.version === this.listVersion
+    )
+      return;
+    this.listVersion = list?.version;
     this.quorum = { needed, voters, up };
-    this.feed({ type: 'quorum', ...this.quorum });
+    this.feed({ type: 'quorum', ...this.quorum, ...(list && { listed: list.voters }) });
   }
 
   /** Reports the leader and its token; undefined when none is known (P4). */

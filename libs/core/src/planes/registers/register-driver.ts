@@ -1,11 +1,12 @@
 /**
  * Runs the registers of one incarnation (T1): connects their state machine with the links and with the leader.
  */
-import {
-  type Incarnation,
-  type RegisterEffect,
-  type RegisterInput,
-  type RegisterMessage,
+import type {
+  Incarnation,
+  RegisterEffect,
+  RegisterInput,
+  RegisterMessage,
+  Voting,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { decodeRegisters, encodeRegisters } from '../../wire/index.js';
@@ -21,10 +22,16 @@ export type RegisterNews = Exclude<RegisterEffect, { readonly type: 'send' }>;
 const CODEC = {
   encode: encodeRegisters,
   decode: decodeRegisters,
-  isPart: (message: RegisterMessage): boolean => message.type === 'state' && !message.isLast,
+  isPart: (message: RegisterMessage): boolean =>
+    (message.type === 'state' && !message.isLast) || message.type === 'lost',
 };
 
+/** Effects of the registers about the voters and the state as a whole. */
+export type VoterNews = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'blocked' }>;
+
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews> {
+  private voting: Voting | undefined;
+
   /** `links` must not be started yet. */
   constructor(
     machine: DrivenRegisters,
@@ -41,7 +48,18 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
   }
 
   /** Reports the size of a quorum and the number of all voters. */
-  counted(needed: number, voters: number): void {
+  counted(needed: number, voters: number, voting?: Voting): void {
+    if (voting) this.follow(voting);
     this.feed({ type: 'quorum', needed, voters });
+  }
+
+  private follow(voting: Voting): void {
+    const { kept, recoveries, awaited } = voting;
+    const before = this.voting;
+    this.voting = voting;
+    if (recoveries > (before?.recoveries ?? 0)) this.feed({ type: 'recovered' });
+    if (!awaited !== !before?.awaited) this.feed({ type: 'searching', isSearching: awaited !== undefined });
+    if (kept && (kept.token !== before?.kept?.token || kept.list?.version !== before.kept.list?.version))
+      this.feed({ type: 'listed', kept });
   }
 }

@@ -8,15 +8,19 @@ import {
   REGISTER_DEFAULTS,
   TransientMap,
   type Incarnation,
+  type KeptList,
+  type ListOptions,
   type NodeInfo,
   type Register,
   type RegisterMachine,
   type RegisterOperation,
   type RegisterOutcome,
+  type SeatWish,
+  type Voting,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import type { Links } from '../data-plane/links.js';
-import { RegisterDriver, type RegisterNews } from './register-driver.js';
+import { RegisterDriver, type RegisterNews, type VoterNews } from './register-driver.js';
 
 type Changed = Extract<RegisterNews, { readonly type: 'changed' }>;
 
@@ -32,6 +36,7 @@ export interface RegisterLife {
   /** Must not be started yet. */
   readonly links: Links;
   readonly voters: readonly string[] | undefined;
+  readonly list?: ListOptions | undefined;
   readonly runtime: Runtime;
   readonly failed: (error: Error) => void;
 }
@@ -43,6 +48,8 @@ export class Registers {
   readonly listeners = new Map<string, (change: Changed) => void>();
   /** Called when this node leads and cannot decide anything, and when it can again. */
   blocked: (isBlocked: boolean) => void = () => undefined;
+  /** Called when the voters must change, for losses, and when the status changes. */
+  voterNews: (news: VoterNews) => void = () => undefined;
   /** Called before this node leaves. */
   leaving: (timeoutMs: number) => Promise<void> = () => Promise.resolve();
   private readonly calls = new TransientMap<number, Call>();
@@ -52,12 +59,13 @@ export class Registers {
   private hasLeader = false;
   private lastId = 0;
 
-  start({ self, links, voters, runtime, failed }: RegisterLife): void {
+  start({ self, links, voters, list, runtime, failed }: RegisterLife): void {
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
       leads: (token) => this.leads(token),
       ...(voters && { voters }),
+      list,
     });
     const driver = new RegisterDriver(
       machine,
@@ -115,8 +123,17 @@ export class Registers {
     this.life?.driver.leads(leader, token);
   }
 
-  counted(needed: number, voters: number): void {
-    this.life?.driver.counted(needed, voters);
+  counted(needed: number, voters: number, voting?: Voting): void {
+    this.life?.driver.counted(needed, voters, voting);
+  }
+
+  /** Reports the list of voters that another system keeps. */
+  listed(kept: KeptList): void {
+    this.life?.driver.feed({ type: 'listed', kept });
+  }
+
+  wishSeat(wish: SeatWish): void {
+    this.life?.driver.feed({ type: 'seat', wish });
   }
 
   /** Rejects all pending calls with `CLUSTER_STOPPED`. */
@@ -124,6 +141,8 @@ export class Registers {
     const { life } = this;
     this.life = undefined;
     life?.driver.end();
+    if (life)
+      this.voterNews({ type: 'status', status: { isReady: false, isStalled: false, isNeeded: false } });
     for (const [key, previous] of life?.machine.registers ?? [])
       this.carryOut({ type: 'changed', change: { key, register: undefined }, previous });
     const error = new ClusterError('CLUSTER_STOPPED', `${why}; the operation may have been executed`);
@@ -195,6 +214,7 @@ export class Registers {
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
     if (news.type === 'blocked') return this.blocked(news.isBlocked);
+    if (news.type !== 'answered') return this.voterNews(news);
     const call = this.calls.get(news.id);
     this.calls.delete(news.id);
     call?.settle(news.outcome);

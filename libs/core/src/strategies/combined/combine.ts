@@ -42,6 +42,9 @@ class CombinedStrategy implements ClusterStrategy {
   readonly name: string;
   /** A node can use any free port only if each strategy reports it to the others. */
   readonly carriesPort: boolean;
+  /** Each strategy may know only a part of the nodes. */
+  readonly listsAll: boolean;
+  readonly listenMs: number;
   readonly voters?: () => readonly string[];
   private readonly parts: readonly Part[];
   private context: StrategyContext | undefined;
@@ -49,6 +52,8 @@ class CombinedStrategy implements ClusterStrategy {
   constructor(private readonly strategies: readonly ClusterStrategy[]) {
     this.name = nameOf(strategies);
     this.carriesPort = strategies.every(({ carriesPort }) => carriesPort === true);
+    this.listsAll = strategies.every(({ listsAll }) => listsAll === true);
+    this.listenMs = Math.max(0, ...strategies.map(({ listenMs = 0 }) => listenMs));
     this.parts = strategies.map((strategy) => new Part(strategy));
     const informed = strategies.find((strategy) => strategy.voters !== undefined);
     if (informed !== undefined) this.voters = () => informed.voters?.() ?? [];

@@ -79,6 +79,7 @@ export function dns(options: DnsOptions = {}): StrategyDefinition {
 }
 
 class DnsStrategy implements ClusterStrategy {
+  readonly listsAll = true;
   readonly name = 'dns';
   private context: StrategyContext | undefined;
   private refresh: Cancel | undefined;

@@ -42,6 +42,7 @@ export function hostsFile(options: HostsFileOptions = {}): StrategyDefinition {
 }
 
 class HostsFileStrategy implements ClusterStrategy {
+  readonly listsAll = true;
   readonly name = 'file';
   private ownPort = CONTROL_PORT;
 

@@ -32,6 +32,8 @@ export function gossip(options: GossipOptions = {}): StrategyDefinition {
 class GossipStrategy implements ClusterStrategy {
   readonly name = 'gossip';
   readonly carriesPort = true;
+  /** Two repeated queries, and the answers to them. */
+  readonly listenMs = 650;
   private session: GossipSession | undefined;
 
   constructor(private readonly settings: GossipSettings) {}

@@ -41,6 +41,7 @@ export function registryStrategy(
 }
 
 class RegistryStrategy implements ClusterStrategy {
+  readonly listsAll = true;
   readonly carriesPort = true;
   private session: RegistrySession | undefined;
 

@@ -4,7 +4,7 @@
  *
  * The order of types below is the wire format of version 1. New types go to the end, under a new version.
  */
-import type { Ballot, Incarnation, Message, VoterConfiguration } from '@nest-cluster/protocol';
+import type { Ballot, Incarnation, Message, VoterConfiguration, VoterRecord } from '@nest-cluster/protocol';
 import type { ByteReader } from './byte-reader.js';
 import type { ByteWriter } from './byte-writer.js';
 import {
@@ -16,6 +16,7 @@ import {
   writeNode,
 } from './node-codec.js';
 import { INCARNATION_BYTES } from '../limits.js';
+import { readNames, readVoterList, writeNames, writeVoterList } from './voter-codec.js';
 
 type Type = Message['type'];
 
@@ -36,6 +37,8 @@ export const TYPES: readonly Type[] = [
   'release',
   'leading',
   'resigned',
+  'voters',
+  'ended',
 ];
 
 /** Maximum incarnations in one list of a configuration (W5). */
@@ -78,7 +81,8 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       return writer.uint(message.tokenMax);
     case 'prepare':
       writeBallot(writer, message.ballot);
-      return writeConfiguration(writer, message.configuration);
+      writeConfiguration(writer, message.configuration);
+      return writeRecord(writer, message.record);
     case 'release':
       return writeBallot(writer, message.ballot);
     case 'promise':
@@ -90,7 +94,8 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       writer.uint(message.token);
       writer.ms(message.leaseMs);
       writer.flag(message.leading);
-      return writeConfiguration(writer, message.configuration);
+      writeConfiguration(writer, message.configuration);
+      return writeRecord(writer, message.record);
     case 'accepted':
       writeBallot(writer, message.ballot);
       return writer.uint(message.round);
@@ -106,6 +111,10 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       return writer.ms(message.leaseMs);
     case 'resigned':
       return writer.uint(message.token);
+    case 'voters':
+      return writeRecord(writer, message.record);
+    case 'ended':
+      return writeNames(writer, message.names);
   }
 }
 
@@ -149,7 +158,7 @@ export function readMessage(reader: ByteReader): Message | undefined {
         tokenMax: reader.uint(),
       };
     case 'prepare':
-      return { type, ballot: readBallot(reader), ...readConfiguration(reader) };
+      return { type, ballot: readBallot(reader), ...readConfiguration(reader), ...readRecord(reader) };
     case 'release':
       return { type, ballot: readBallot(reader) };
     case 'promise':
@@ -163,6 +172,7 @@ export function readMessage(reader: ByteReader): Message | undefined {
         leaseMs: reader.ms(),
         leading: reader.flag(),
         ...readConfiguration(reader),
+        ...readRecord(reader),
       };
     case 'accepted':
       return { type, ballot: readBallot(reader), round: reader.uint() };
@@ -180,6 +190,12 @@ export function readMessage(reader: ByteReader): Message | undefined {
       return { type, token: reader.uint(), leaseMs: reader.ms() };
     case 'resigned':
       return { type, token: reader.uint() };
+    case 'voters': {
+      const { record } = readRecord(reader);
+      return record && { type, record };
+    }
+    case 'ended':
+      return reader.protocol < 6 ? undefined : { type, names: readNames(reader) };
     case undefined:
       return undefined;
   }
@@ -210,6 +226,34 @@ function readConfiguration(reader: ByteReader): { configuration?: VoterConfigura
   const [token, step, nodes] = [reader.uint(), reader.uint(), reader.uint()];
   const [removed, absent] = [readIncarnations(reader), readIncarnations(reader)];
   return { configuration: { token, step, nodes, removed, absent, unanimous: reader.flag() } };
+}
+
+function writeRecord(writer: ByteWriter, record: VoterRecord | undefined): void {
+  if (writer.protocol < 6) return;
+  writer.flag(record !== undefined);
+  if (!record) return;
+  writer.uint(record.founding);
+  writer.uint(record.generation);
+  writeIncarnation(writer, record.founder);
+  writeBallot(writer, record.ballot);
+  writer.uint(record.step);
+  writer.flag(record.isFirst);
+  writeVoterList(writer, record.list);
+}
+
+function readRecord(reader: ByteReader): { record?: VoterRecord } {
+  if (reader.protocol < 6 || !reader.flag()) return {};
+  return {
+    record: {
+      founding: reader.uint(),
+      generation: reader.uint(),
+      founder: readIncarnation(reader),
+      ballot: readBallot(reader),
+      step: reader.uint(),
+      isFirst: reader.flag(),
+      list: readVoterList(reader),
+    },
+  };
 }
 
 function writeIncarnations(writer: ByteWriter, incarnations: readonly Incarnation[]): void {

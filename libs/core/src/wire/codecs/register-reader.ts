@@ -1,6 +1,8 @@
 /** Decodes messages about registers. Decoded messages always match their type, whatever bytes the peer sent (W5). */
 import type {
   Condition,
+  Conflict,
+  Lineage,
   Position,
   Register,
   RegisterChange,
@@ -11,16 +13,21 @@ import type {
 import { ByteReader } from './byte-reader.js';
 import { CHANNELS } from './channels.js';
 import {
+  BRANCH_ID_BYTES_MAX,
+  BRANCHES_MAX,
+  CAUSES,
+  CHANGES_MAX,
   CONDITIONS,
+  MS_MAX,
   OPERATIONS,
   OUTCOMES,
   REGISTER_KEY_BYTES_MAX,
   TYPES,
-  CHANGES_MAX,
-  MS_MAX,
+  WISHES,
 } from './register-format.js';
 import { isValue } from './value-check.js';
 import { VALUE_BYTES_CAP } from './value-format.js';
+import { readVoterList } from './voter-codec.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
 export function decodeRegisters(bytes: Uint8Array, protocol?: number): RegisterMessage | undefined {
@@ -38,9 +45,9 @@ class RegisterReader extends ByteReader {
       case 'fetch':
         return { type, term: this.uint() };
       case 'surveyed':
-        return { type, term: this.uint(), position: this.place(), isSpare: this.flag() };
+        return { type, term: this.uint(), position: this.place(), isSpare: this.flag(), ...this.lineage() };
       case 'lead':
-        return { type, term: this.uint(), base: this.place(), version: this.uint() };
+        return { type, term: this.uint(), base: this.place(), version: this.uint(), ...this.lineage() };
       case 'state':
         return {
           type,
@@ -49,7 +56,8 @@ class RegisterReader extends ByteReader {
           isLeader: this.flag(),
           isFirst: this.flag(),
           isLast: this.flag(),
-          changes: this.changes(),
+          changes: this.changes(this.protocol >= 6),
+          ...this.lineage(),
         };
       case 'changes':
         return { type, term: this.uint(), after: this.uint(), version: this.uint(), changes: this.changes() };
@@ -61,6 +69,10 @@ class RegisterReader extends ByteReader {
         return { type, id: this.uint(), outcome: this.outcome(), needsCopy: this.flag() };
       case 'cancel':
         return { type, id: this.uint() };
+      case 'seat':
+      case 'voters':
+      case 'lost':
+        return this.protocol < 6 ? undefined : this.aboutVoters(type);
       case undefined:
         this.fail();
         return undefined;
@@ -72,11 +84,41 @@ class RegisterReader extends ByteReader {
     return position.term === 0 && position.version === 0 ? null : position;
   }
 
-  private changes(): RegisterChange[] {
-    return this.list(CHANGES_MAX, 3, () => ({
-      key: this.utf8(REGISTER_KEY_BYTES_MAX),
-      register: this.register(),
+  private aboutVoters(type: 'seat' | 'voters' | 'lost'): RegisterMessage | undefined {
+    if (type === 'voters') return { type, list: this.flag() ? readVoterList(this) : null };
+    if (type === 'seat') {
+      const wish = WISHES[this.byte()];
+      return wish && { type, wish };
+    }
+    const cause = CAUSES[this.byte()];
+    return (
+      cause && { type, loss: { cause, conflicts: this.list(CHANGES_MAX, 3, () => this.conflict()).flat() } }
+    );
+  }
+
+  private conflict(): Conflict[] {
+    const [key, kept, dropped] = [this.utf8(REGISTER_KEY_BYTES_MAX), this.register(), this.register()];
+    if (dropped === undefined) this.fail();
+    return dropped === undefined ? [] : [{ key, kept, dropped }];
+  }
+
+  private lineage(): { lineage?: Lineage } {
+    if (this.protocol < 6 || !this.flag()) return {};
+    const [id, founding, generation] = [this.utf8(BRANCH_ID_BYTES_MAX), this.uint(), this.uint()];
+    const earlier = this.list(BRANCHES_MAX, 3, () => ({
+      id: this.utf8(BRANCH_ID_BYTES_MAX),
+      until: this.uint(),
+      isMerged: this.flag(),
     }));
+    return { lineage: { id, founding, generation, earlier } };
+  }
+
+  private changes(hasAges = false): RegisterChange[] {
+    return this.list(CHANGES_MAX, 3, () => {
+      const change = { key: this.utf8(REGISTER_KEY_BYTES_MAX), register: this.register() };
+      const ageMs = hasAges ? this.uint(MS_MAX) : 0;
+      return ageMs === 0 ? change : { ...change, ageMs };
+    });
   }
 
   private register(): Register | undefined {

@@ -1,6 +1,8 @@
 /** Encodes messages about registers. */
 import type {
   Condition,
+  Lineage,
+  Loss,
   Position,
   Register,
   RegisterChange,
@@ -10,7 +12,18 @@ import type {
 } from '@nest-cluster/protocol';
 import { ByteWriter } from './byte-writer.js';
 import { CHANNELS } from './channels.js';
-import { CONDITIONS, OPERATIONS, OUTCOMES, REGISTER_KEY_BYTES_MAX, TYPES } from './register-format.js';
+import {
+  BRANCH_ID_BYTES_MAX,
+  CAUSES,
+  CONDITIONS,
+  MS_MAX,
+  OPERATIONS,
+  OUTCOMES,
+  REGISTER_KEY_BYTES_MAX,
+  TYPES,
+  WISHES,
+} from './register-format.js';
+import { writeVoterList } from './voter-codec.js';
 
 export function encodeRegisters(message: RegisterMessage, protocol?: number): Uint8Array {
   writer.start(protocol).message(message);
@@ -28,18 +41,21 @@ class RegisterWriter extends ByteWriter {
       case 'surveyed':
         this.uint(message.term);
         this.position(message.position);
-        return this.flag(message.isSpare);
+        this.flag(message.isSpare);
+        return this.lineage(message.lineage);
       case 'lead':
         this.uint(message.term);
         this.position(message.base);
-        return this.uint(message.version);
+        this.uint(message.version);
+        return this.lineage(message.lineage);
       case 'state':
         this.uint(message.term);
         this.position(message.position);
         this.flag(message.isLeader);
         this.flag(message.isFirst);
         this.flag(message.isLast);
-        return this.changes(message.changes);
+        this.changes(message.changes, this.protocol >= 6);
+        return this.lineage(message.lineage);
       case 'changes':
         this.uint(message.term);
         this.uint(message.after);
@@ -57,6 +73,14 @@ class RegisterWriter extends ByteWriter {
         return this.flag(message.needsCopy);
       case 'cancel':
         return this.uint(message.id);
+      case 'seat':
+        return this.byte(WISHES.indexOf(message.wish));
+      case 'voters':
+        this.flag(message.list !== null);
+        if (message.list) writeVoterList(this, message.list);
+        return;
+      case 'lost':
+        return this.loss(message.loss);
     }
   }
 
@@ -65,11 +89,37 @@ class RegisterWriter extends ByteWriter {
     this.uint(position?.version ?? 0);
   }
 
-  private changes(changes: readonly RegisterChange[]): void {
+  private lineage(lineage: Lineage | undefined): void {
+    if (this.protocol < 6) return;
+    this.flag(lineage !== undefined);
+    if (!lineage) return;
+    this.utf8(lineage.id, BRANCH_ID_BYTES_MAX);
+    this.uint(lineage.founding);
+    this.uint(lineage.generation);
+    this.uint(lineage.earlier.length);
+    for (const { id, until, isMerged } of lineage.earlier) {
+      this.utf8(id, BRANCH_ID_BYTES_MAX);
+      this.uint(until);
+      this.flag(isMerged);
+    }
+  }
+
+  private loss({ cause, conflicts }: Loss): void {
+    this.byte(CAUSES.indexOf(cause));
+    this.uint(conflicts.length);
+    for (const { key, kept, dropped } of conflicts) {
+      this.utf8(key, REGISTER_KEY_BYTES_MAX);
+      this.register(kept);
+      this.register(dropped);
+    }
+  }
+
+  private changes(changes: readonly RegisterChange[], hasAges = false): void {
     this.uint(changes.length);
-    for (const { key, register } of changes) {
+    for (const { key, register, ageMs = 0 } of changes) {
       this.utf8(key, REGISTER_KEY_BYTES_MAX);
       this.register(register);
+      if (hasAges) this.uint(Math.min(ageMs, MS_MAX));
     }
   }
 

@@ -138,7 +138,7 @@ class TcpTransport implements Transport {
     const { self } = this.linkContext.handshakeContext;
     const known = this.aliases.leadsTo(address);
     if (known === self.incarnation) return this.failSoon(address, 'self');
-    if (known && this.table.numberWith(known) !== 0) return;
+    if (known && this.table.numberWith(known) !== 0) return this.listener?.reached?.(address, known);
     const target = parseContactPoint(address);
     if (!target || this.dials.size >= DIALS_MAX) return this.failSoon(address, 'unreachable');
     const context = {
@@ -151,6 +151,7 @@ class TcpTransport implements Transport {
       if (result === 'self') this.aliases.learn(address, self, true);
       else if (met) this.aliases.learn(address, met, false);
       if (result !== 'linked') this.listener?.dialFailed(address, result);
+      else if (met) this.listener?.reached?.(address, met.incarnation);
     });
     this.dials.set(address, dial);
   }

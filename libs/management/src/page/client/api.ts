@@ -47,6 +47,7 @@ export class Api {
   cluster = () => this.call<ClusterResponse>('GET', '');
   node = (name: string) => this.call<NodeDetailResponse>('GET', `/nodes/${encodeURIComponent(name)}`);
   recovery = (mode: string) => this.call<ClusterResponse>('PUT', '', { recovery: mode });
+  recover = (ended: readonly string[]) => this.call('POST', '/recover', { ended });
   join = (name: string) => this.call('POST', `/nodes/${encodeURIComponent(name)}/join`);
   end = (name: string, mode: string) =>
     this.call('DELETE', `/nodes/${encodeURIComponent(name)}?mode=${mode}`);

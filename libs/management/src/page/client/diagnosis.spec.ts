@@ -174,9 +174,17 @@ describe('the diagnosis', () => {
   it('contains the remedy if most of the nodes beyond the size have crashed (L1)', () => {
     const textWith = (status: 'down' | 'left'): string | undefined => {
       const nodes = [...ALL.map((name) => node(name, ALL)), node('d', [], { status, view: null })];
-      return diagnose(cluster(nodes, { state: 'red', quorum: 4, leader: null }), NOW)[0]?.text;
+      return diagnose(
+        cluster(nodes, {
+          state: 'red',
+          quorum: 4,
+          leader: null,
+          voters: { list: [], margin: -1, missing: status === 'down' ? ['d'] : [] },
+        }),
+        NOW,
+      )[0]?.text;
     };
-    expect(textWith('down')).toMatch(/4 are needed.* restart the remaining nodes one after/);
+    expect(textWith('down')).toMatch(/4 are needed.* Missing voters: d.* use Recover/);
     expect(textWith('left')).toMatch(/4 are needed. No node can lead.$/);
   });
 });

@@ -7,7 +7,7 @@ import { named } from './format.js';
 /** Age after which a view is ignored, in milliseconds. */
 const STALE_MS = 6_000;
 /** Warnings that this page replaces by its own text. */
-const REPLACED_WARNINGS = ['CLUSTER_NOT_GREEN', 'CLUSTER_PARTITION_WAITS'];
+const REPLACED_WARNINGS = ['CLUSTER_MAJORITY_LOST', 'CLUSTER_NOT_GREEN', 'CLUSTER_PARTITION_WAITS'];
 
 /** Connectivity between two nodes. `oneWay`: `to` receives data from `from`, but not the other way round. */
 export type Connectivity =
@@ -72,10 +72,9 @@ export function cutsBetween(nodes: readonly NodeResponse[], now: number): readon
   return found;
 }
 
-/** More nodes than the size were up, and most of them have crashed. */
-function remedy({ size, quorum, nodes }: ClusterResponse): string {
-  return nodes.some(({ status }) => status === 'down') && quorum > Math.floor(size.expected / 2) + 1
-    ? ' If the others have crashed on other hosts, and are not only cut off, restart the remaining nodes one after the other.'
+function remedy({ voters }: ClusterResponse): string {
+  return voters?.missing.length
+    ? ` Missing voters: ${named(voters.missing)}. If they have ended, and are not only cut off, use Recover.`
     : '';
 }
 
@@ -123,7 +122,12 @@ export function diagnose(cluster: ClusterResponse, now: number): readonly Findin
     );
   if (cluster.member && !cluster.store.ready)
     add('warning', `${cluster.self} does not have the store yet.`, 'store');
-  else if (state === 'yellow' && size.current >= size.expected && abstaining.length === 0)
+  else if (
+    state === 'yellow' &&
+    size.current >= size.expected &&
+    abstaining.length === 0 &&
+    cluster.leader !== null
+  )
     add(
       'warning',
       `${cluster.self} does not exchange entries with every node. Is its data port reached?`,

@@ -117,6 +117,8 @@ export function describeEvent(event: StreamedEvent): string {
       return 'this node is a member now';
     case 'quorumRaised':
       return `${text('nodes')} nodes are up, but size is ${text('size')}; the quorum is ${text('quorum')} votes now`;
+    case 'decisionsLost':
+      return `decisions may be lost (${text('cause')}); ${text('conflicts')} conflicting keys`;
     case 'groupJoined':
       return `a member on ${node} joined ${text('group')}`;
     case 'groupLeft':

@@ -54,6 +54,7 @@ class Page {
     for (const mode of ['automatic', 'manual'])
       part(`recovery-${mode}`).addEventListener('click', () => void this.setRecovery(mode));
     part('step-down').addEventListener('click', () => void this.stepDown());
+    part('recover').addEventListener('click', () => void this.recover());
     document.addEventListener('visibilitychange', () => this.askNow());
     const events = new EventSourceOverFetch(this.api, {
       received: (event) => this.told(event),
@@ -187,6 +188,17 @@ class Page {
     };
     if (mode === 'automatic' && waits && !(await ask(question))) return;
     await attempt(`recovery is ${mode}, on every node`, () => this.api.recovery(mode));
+    this.askNow();
+  }
+
+  private async recover(): Promise<void> {
+    const ended = this.cluster?.voters?.missing ?? [];
+    const text = [
+      `Make sure that these processes have ended: ${ended.join(', ')}.`,
+      'If they are only cut off, two nodes will lead. Writes that only they had are lost.',
+    ];
+    if (!(await ask({ title: 'Continue without the missing voters?', text, confirm: 'Recover' }))) return;
+    await attempt('the cluster has a quorum again', () => this.api.recover(ended));
     this.askNow();
   }
 

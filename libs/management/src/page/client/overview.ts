@@ -44,6 +44,7 @@ export function drawOverview(cluster: ClusterResponse, now: number): void {
     `connected to ${counted(store.replicas.all, 'replica')}, ${counted(store.conflicts, 'conflict')}`,
   );
   show(part('step-down'), leader !== null);
+  drawVoters(cluster);
   for (const mode of ['automatic', 'manual'])
     part(`recovery-${mode}`).setAttribute('aria-pressed', String(cluster.recovery === mode));
   const findings = diagnose(cluster, now);
@@ -53,6 +54,19 @@ export function drawOverview(cluster: ClusterResponse, now: number): void {
     state === 'green' && !isQuiet ? 'Complete, yet look at this' : STATE_WORDS[state],
   );
   drawFindings(findings);
+}
+
+function drawVoters({ voters }: ClusterResponse): void {
+  const { list = [], margin = -1, missing = [] } = voters ?? {};
+  const words = part('voter-words');
+  setText(
+    words,
+    margin < 0
+      ? ''
+      : `${counted(list.length, 'voter')}, ${margin === 0 ? 'none' : `${margin} more`} may fail`,
+  );
+  words.setAttribute('title', list.map(({ name }) => name).join(', '));
+  show(part('recover'), missing.length > 0);
 }
 
 function drawFindings(findings: readonly Finding[]): void {

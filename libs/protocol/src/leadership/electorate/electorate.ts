@@ -3,8 +3,8 @@
  */
 import type { Guarantee } from '../../event.js';
 import { outlasting } from '../../instant.js';
-import type { VoterConfiguration } from '../../message.js';
-import type { Incarnation, NodeInfo } from '../../node.js';
+import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
+import type { Incarnation, NodeInfo, NodeName } from '../../node.js';
 import type { View } from '../live-members.js';
 import { NamedElectorate } from './named-electorate.js';
 import { ObservedElectorate } from './observed-electorate.js';
@@ -34,6 +34,16 @@ export interface Electorate {
   nextDeadline(): number;
   /** The process of a node that is down has ended, so it does not run behind a partition. */
   processEnded(node: NodeInfo, now: number): void;
+  /** The voters that are out of contact, if a quorum were possible without them (V8). */
+  missing(): readonly NodeName[];
+  /** After a recovery, a step that was under way no longer needs the previous quorum. */
+  restartSteps?(): void;
+  /** The list of voters for requests; undefined while the nodes are counted (V1). */
+  readonly record?: VoterRecord | undefined;
+  /** The leader should renew now, to change the list. */
+  readonly hasChange?: boolean;
+  /** Whether these are the right voters. Their number is compared with `quorum`. */
+  isQuorum?(voterIds: ReadonlySet<string>): boolean;
   /** The configuration for requests; undefined if none was ever agreed on. */
   readonly configuration: VoterConfiguration | undefined;
   /** `isLong`: there has been no leader for a long time, so the configuration may be wrong. */
@@ -44,7 +54,7 @@ export interface Electorate {
    * Called by the leader before each accept request. Sets its version to this term, then changes it by one
    * node at a time.
    */
-  amend(token: number, now: number): void;
+  amend(token: number, now: number, ballot: Ballot): void;
   /** A quorum accepted a request with this configuration. */
   granted(configuration: VoterConfiguration | undefined): void;
   /** Adopts a newer configuration. Returns false if this node must not vote for a request with this configuration. */

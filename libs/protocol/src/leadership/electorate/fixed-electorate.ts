@@ -1,10 +1,14 @@
-import type { NodeInfo } from '../../node.js';
+import type { NodeInfo, NodeName } from '../../node.js';
 
 /** An electorate without a configuration. */
 export abstract class FixedElectorate {
   readonly configuration = undefined;
 
   processEnded(_node: NodeInfo, _now: number): void {}
+
+  missing(): readonly NodeName[] {
+    return [];
+  }
 
   leaderless(): void {}
 

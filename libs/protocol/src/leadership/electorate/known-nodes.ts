@@ -59,6 +59,11 @@ export class KnownNodes {
     return new Set([...this.missing.keys(), ...this.absent.all]).size;
   }
 
+  /** Names of the nodes that still count, and may run behind a partition. */
+  get lostNames(): NodeName[] {
+    return [...this.missing].flatMap(([incarnation, name]) => (this.absent.has(incarnation) ? name : []));
+  }
+
   isUp(incarnation: Incarnation): boolean {
     return this.up.has(incarnation);
   }

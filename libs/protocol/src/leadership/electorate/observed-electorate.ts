@@ -4,7 +4,7 @@
  * both have a leader, so the guarantee is only best effort.
  */
 import { isObserver, type NodeInfo, type NodeName } from '../../node.js';
-import { arrivals, leavers, type View } from '../live-members.js';
+import { arrivals, departures, leavers, type View } from '../live-members.js';
 import type { Electorate } from './electorate.js';
 import { FixedElectorate } from './fixed-electorate.js';
 import { majority } from './majority.js';
@@ -17,6 +17,8 @@ export class ObservedElectorate extends FixedElectorate implements Electorate {
   private upCount = 0;
   /** Names of nodes that left or ended since the view was stable and have not returned. */
   private readonly departed = new Set<NodeName>();
+  /** Names of all nodes that went down since then, and have not returned. */
+  private readonly gone = new Set<NodeName>();
   private settlesAt: number;
 
   constructor(
@@ -44,7 +46,11 @@ export class ObservedElectorate extends FixedElectorate implements Electorate {
     for (const { node } of leavers(view)) {
       if (this.departed.size < this.stable) this.departed.add(node.name);
     }
-    for (const { node } of arrivals(view)) this.departed.delete(node.name);
+    for (const { node } of departures(view)) if (this.gone.size < this.stable) this.gone.add(node.name);
+    for (const { node } of arrivals(view)) {
+      this.departed.delete(node.name);
+      this.gone.delete(node.name);
+    }
     if (upCount !== this.upCount) this.settlesAt = now + this.stableViewMs;
     this.upCount = upCount;
     if (this.stable > 0 && upCount > this.stable) this.stable = upCount;
@@ -53,12 +59,17 @@ export class ObservedElectorate extends FixedElectorate implements Electorate {
     if (this.stable > 0 && upCount < majority(this.stable - this.departed.size)) return;
     this.stable = upCount;
     this.departed.clear();
+    this.gone.clear();
   }
 
   override processEnded({ name }: NodeInfo, now: number): void {
     if (this.departed.has(name) || this.departed.size >= this.stable) return;
     this.departed.add(name);
     this.settlesAt = Math.min(this.settlesAt, now + this.stableViewMs);
+  }
+
+  override missing(): readonly NodeName[] {
+    return [...this.gone].filter((name) => !this.departed.has(name));
   }
 
   nextDeadline(): number {

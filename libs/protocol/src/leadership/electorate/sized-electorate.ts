@@ -8,7 +8,7 @@
  * one voter. Each step needs a quorum that accepted the previous one.
  */
 import type { VoterConfiguration } from '../../message.js';
-import { isUp, isObserver, type Incarnation, type NodeInfo } from '../../node.js';
+import { isObserver, isUp, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
 import { arrivals, type View } from '../live-members.js';
 import type { Electorate } from './electorate.js';
 import { KnownNodes } from './known-nodes.js';
@@ -111,6 +111,15 @@ export class SizedElectorate implements Electorate {
 
   processEnded(node: NodeInfo, now: number): void {
     this.nodes.processEnded(node, now);
+  }
+
+  missing(): readonly NodeName[] {
+    return this.nodes.upCount < majority(this.size) ? [] : this.nodes.lostNames;
+  }
+
+  restartSteps(): void {
+    this.reports.clear();
+    this.change('replaced');
   }
 
   leaderless(isLong: boolean): void {

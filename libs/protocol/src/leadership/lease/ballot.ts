@@ -2,8 +2,8 @@
  * Ballots are unique per attempt and ordered by counter first. After a rejection, a proposer can use a higher
  * one (L4).
  */
-import { isPlausible } from '../../instant.js';
-import type { Ballot, LeadershipMessage, VoterConfiguration } from '../../message.js';
+import { isPlausible, plausibleMax } from '../../instant.js';
+import type { Ballot, LeadershipMessage, VoterConfiguration, VoterRecord } from '../../message.js';
 
 export function isHigher(a: Ballot, b: Ballot): boolean {
   return a.counter !== b.counter ? a.counter > b.counter : a.proposer > b.proposer;
@@ -25,11 +25,15 @@ export function isImplausible(message: LeadershipMessage, wall: number): boolean
     isImplausibleConfiguration(message.configuration, wall)
   )
     return true;
+  if ('record' in message && message.record && isImplausibleRecord(message.record, wall)) return true;
   return !numbersOf(message).every((count) => isPlausible(count, wall));
 }
 
 function numbersOf(message: LeadershipMessage): number[] {
   switch (message.type) {
+    case 'voters':
+    case 'ended':
+      return [];
     case 'abstention':
       return [message.tokenMax];
     case 'leading':
@@ -48,4 +52,12 @@ function numbersOf(message: LeadershipMessage): number[] {
 
 function isImplausibleConfiguration({ token: term, step, nodes }: VoterConfiguration, wall: number): boolean {
   return !isPlausible(term, wall) || !isPlausible(step, wall) || nodes > NODES_MAX;
+}
+
+function isImplausibleRecord(
+  { founding, generation, ballot, step, list }: VoterRecord,
+  wall: number,
+): boolean {
+  if (list.voters.length === 0 || list.version > plausibleMax(wall)) return true;
+  return ![founding, generation, ballot.counter, step].every((count) => isPlausible(count, wall));
 }

@@ -60,7 +60,7 @@ export class Proposer {
     private readonly options: ProposerOptions,
     private readonly electorate: Pick<
       Electorate,
-      'quorum' | 'expected' | 'configuration' | 'amend' | 'granted'
+      'quorum' | 'expected' | 'configuration' | 'amend' | 'granted' | 'record' | 'isQuorum'
     >,
     /** Sends a request to every reachable voter, including this node. */
     private readonly ask: (request: VoteRequest, now: Instant) => void,
@@ -78,6 +78,11 @@ export class Proposer {
   get ballots(): Ballot[] {
     const ballots = [this.held?.ballot, this.poll?.ballot];
     return [...new Set(ballots)].filter((ballot) => ballot !== undefined);
+  }
+
+  /** A voter has rejected the last request. */
+  get isContested(): boolean {
+    return this.contested;
   }
 
   get isPolling(): boolean {
@@ -99,8 +104,11 @@ export class Proposer {
     this.contested = false;
     const ballot = { counter: this.counter, proposer: this.self };
     this.open(ballot, 'prepare', this.held?.token ?? 0, now);
-    const { configuration } = this.electorate;
-    this.ask({ type: 'prepare', ballot, ...(configuration && { configuration }) }, now);
+    const { configuration, record } = this.electorate;
+    this.ask(
+      { type: 'prepare', ballot, ...(configuration && { configuration }), ...(record && { record }) },
+      now,
+    );
   }
 
   /** Extends the lease. Starts with prepare if the last renewal met a higher ballot. */
@@ -183,6 +191,7 @@ export class Proposer {
   }
 
   private isEnough(poll: Poll): boolean {
+    if (this.electorate.isQuorum?.(poll.granted) === false) return false;
     return poll.granted.size >= Math.max(poll.quorum, this.electorate.quorum);
   }
 
@@ -190,9 +199,9 @@ export class Proposer {
     const leading = this.held !== undefined;
     const { leaseMs } = this.options;
     this.contested = false;
-    this.electorate.amend(token, now.mono);
+    this.electorate.amend(token, now.mono, ballot);
     this.open(ballot, 'accept', token, now);
-    const { configuration } = this.electorate;
+    const { configuration, record } = this.electorate;
     this.ask(
       {
         type: 'accept',
@@ -202,6 +211,7 @@ export class Proposer {
         leaseMs,
         leading,
         ...(configuration && { configuration }),
+        ...(record && { record }),
       },
       now,
     );

@@ -47,10 +47,10 @@ export class RestartAbstention {
 
   /**
    * Another node is up. Until now, no leader could count this node, so the abstention lasts for one lease
-   * from the first contact.
+   * from the first contact. During the search, each contact may be the first one with a running cluster.
    */
-  contact(until: number): void {
-    if (!this.hasContact) this.until = until;
+  contact(until: number, isSearching = false): void {
+    if (!this.hasContact || isSearching) this.until = until;
     this.hasContact = true;
   }
 
@@ -92,7 +92,8 @@ export class RestartAbstention {
     return true;
   }
 
-  nextDeadline(): number {
+  nextDeadline(isSearching = false): number {
+    if (isSearching) return this.nextStatementAt;
     return Math.min(this.until, this.nextStatementAt, this.mayEndAt);
   }
 }

@@ -34,6 +34,10 @@ const WITHHELD: Vote = { granted: false, promised: 0, blockedMs: 0 };
 
 export class Voter {
   readonly acceptor: Acceptor;
+  /** This node still looks for a running cluster, so its abstention does not end (V4). */
+  isSearching = false;
+  /** Monotonic time until which a lease of other voters may be valid. */
+  private pausedUntil = 0;
   private phase: Phase;
   private readonly self: Incarnation;
 
@@ -61,12 +65,28 @@ export class Voter {
 
   /** Remaining time of the abstention, in milliseconds. */
   abstentionMs(now: number): number {
-    return this.phase.is === 'abstaining' ? Math.max(0, Math.ceil(this.phase.abstention.until - now)) : 0;
+    const { phase } = this;
+    if (phase.is === 'abstaining' && this.isSearching) return outlasting(this.leaseMs);
+    return Math.max(
+      0,
+      Math.ceil((phase.is === 'abstaining' ? phase.abstention.until : this.pausedUntil) - now),
+    );
+  }
+
+  /** The voters are listed. An earlier process had another seat, so its votes do not matter (V1). */
+  listed(): void {
+    this.change('released');
+  }
+
+  /** The list is of another generation now. This node does not vote until all leases of the previous one have ended (V8). */
+  pause(now: number): void {
+    if (this.voterId !== undefined) this.pausedUntil = now + outlasting(this.leaseMs);
   }
 
   /** Another node is up. */
   contact(now: number): void {
-    if (this.phase.is === 'abstaining') this.phase.abstention.contact(now + outlasting(this.leaseMs));
+    if (this.phase.is === 'abstaining')
+      this.phase.abstention.contact(now + outlasting(this.leaseMs), this.isSearching);
   }
 
   receive(from: Incarnation, voterId: string, contacts: SetDigest): void {
@@ -79,8 +99,9 @@ export class Voter {
     if (phase.is !== 'abstaining') return false;
     const { abstention } = phase;
     const wasDue = abstention.isStatementDue(now);
-    if (now >= abstention.until) return this.change('outlasted');
-    if (!abstention.review(voters, isUp, now)) return abstention.isStatementDue(now) || wasDue;
+    if (now >= abstention.until && !this.isSearching) return this.change('outlasted');
+    if (!abstention.review(voters, isUp, now) || this.isSearching)
+      return abstention.isStatementDue(now) || wasDue;
     return this.change('released');
   }
 
@@ -124,9 +145,9 @@ export class Voter {
       case 'none':
         return Infinity;
       case 'abstaining':
-        return Math.min(freed, this.phase.abstention.nextDeadline());
+        return Math.min(freed, this.phase.abstention.nextDeadline(this.isSearching));
       case 'voting':
-        return freed;
+        return Math.min(freed, this.pausedUntil > now ? this.pausedUntil : Infinity);
     }
   }
 

@@ -14,6 +14,7 @@ import { isLinked, type Peer } from '../replication/peers.js';
 import { createDecree } from './create-decree.js';
 import { isSameChoice, type ChoiceRequest, type DecreeRecords } from './decree-records.js';
 import { incarnationsOf, isOnOne, sideOf } from './decrees.js';
+import { reachedByMajority } from '../../voter-list.js';
 
 export interface ChoiceRefusal {
   readonly code: RefusalCode;
@@ -128,7 +129,10 @@ export class Decision {
 
   private isQuorum(peers: ReadonlySet<Peer>): boolean {
     const { core } = this;
-    return [...peers].filter(({ votes }) => votes).length + Number(core.votes) >= core.acks.needed;
+    const voters = [...peers].filter(({ votes }) => votes);
+    const present = new Set([core.self.incarnation, ...voters.map(({ node }) => node.incarnation)]);
+    if (reachedByMajority(core.acks.listed, (voter) => Number(present.has(voter))) === 0) return false;
+    return voters.length + Number(core.votes) >= core.acks.needed;
   }
 
   /** Whether these peers and this node include a node of each side whose entries stay. */

@@ -3,10 +3,11 @@
  * level therefore wait in the order of their dots, and one comparison per acknowledgement resolves any number of them.
  */
 import { Fifo } from '../../fifo.js';
-import { isObserver } from '../../node.js';
+import { isObserver, type Incarnation } from '../../node.js';
 import type { StoreEffects } from '../effects.js';
 import type { AckLevel } from '../machine.js';
 import { isPresent, type Peers } from './peers.js';
+import { reachedByMajority, type Seat } from '../../voter-list.js';
 
 interface Waiting {
   readonly id: number;
@@ -24,6 +25,8 @@ export class Acknowledgements {
   private readonly all = new Fifo<Waiting>();
   /** Size of a quorum, including this node. Unknown until the first `quorum` input. */
   needed = Infinity;
+  /** A quorum includes a majority of these voters; empty without a list (V1). */
+  listed: readonly Seat[] = [];
 
   constructor(
     private readonly peers: Peers,
@@ -31,6 +34,7 @@ export class Acknowledgements {
     private readonly timeoutMs: number,
     /** This node is a voter. */
     private readonly votes: boolean,
+    private readonly self: Incarnation,
   ) {}
 
   get size(): number {
@@ -39,7 +43,7 @@ export class Acknowledgements {
 
   /** Adds a write that was just sent, by its counter. */
   add(id: number, counter: number, level: AckLevel, mono: number): void {
-    if (level === 'local' || (level === 'quorum' && this.others <= 0))
+    if (level === 'local' || (level === 'quorum' && this.others <= 0 && this.ackedByListed() === Infinity))
       this.effects.push({ type: 'acked', id });
     else {
       const line = level === 'quorum' ? this.quorum : this.all;
@@ -50,7 +54,7 @@ export class Acknowledgements {
 
   /** Resolves writes after an acknowledgement, or a change of the peers. */
   review(): void {
-    if (this.quorum.size > 0) this.release(this.quorum, this.ackedByQuorum());
+    if (this.quorum.size > 0) this.release(this.quorum, Math.min(this.ackedByQuorum(), this.ackedByListed()));
     if (this.all.size > 0) this.release(this.all, this.ackedByAll());
   }
 
@@ -100,6 +104,15 @@ export class Acknowledgements {
     if (this.others === 1) return Math.max(NO_ACK, ...acked);
     acked.sort(descending);
     return acked[this.others - 1] ?? NO_ACK;
+  }
+
+  private ackedByListed(): number {
+    if (this.listed.length === 0) return Infinity;
+    return reachedByMajority(this.listed, (voter) => {
+      if (voter === this.self) return Infinity;
+      const peer = this.peers.get(voter);
+      return peer && isPresent(peer) ? peer.ackedCounter : NO_ACK;
+    });
   }
 
   private ackedByAll(): number {

@@ -4,11 +4,13 @@ import type { World } from '../world.js';
 import type { RegisterImplementation } from './register-fleet.js';
 import type { RegisterNode } from './register-node.js';
 
+type Client = Pick<RegisterNode, 'name' | 'process' | 'call' | 'ended' | 'isResponsive'>;
+
 const LOCKS = 2;
 const POLL_MS = 20;
 
 interface Held {
-  readonly node: RegisterNode;
+  readonly node: Client;
   readonly revision: number;
   /** Clock readings of its host from which the holder considers the lock lost. */
   readonly monoUntil: number;
@@ -25,15 +27,16 @@ export class LockClients {
     private readonly world: World,
     private readonly random: Random,
     private readonly implementation: RegisterImplementation,
-    private readonly living: () => readonly RegisterNode[],
+    private readonly living: () => readonly Client[],
   ) {
     this.poll();
   }
 
-  act(node: RegisterNode): void {
+  /** `longMs`: takes another lock, and holds it for this time. */
+  act(node: Client, longMs?: number): void {
     const { random, world } = this;
-    const key = `lock:${Math.floor(random() * LOCKS)}`;
-    const ttlMs = 300 + random() * 4_000;
+    const key = longMs ? 'lock:long' : `lock:${Math.floor(random() * LOCKS)}`;
+    const ttlMs = longMs ?? 300 + random() * 4_000;
     const waitMs = random() < 0.3 ? 0 : random() * 4_000;
     const value = this.implementation.valueOf(`${node.name} ${++this.count}`);
     const condition = { type: 'absent' } as const;
@@ -61,11 +64,13 @@ export class LockClients {
   }
 
   /** `since`: clock readings before the time to live began. */
-  private hold(key: string, node: RegisterNode, revision: number, since: Instant, ttlMs: number): void {
+  private hold(key: string, node: Client, revision: number, since: Instant, ttlMs: number): void {
     const lock: Held = { node, revision, monoUntil: since.mono + ttlMs, wallUntil: since.wall + ttlMs };
     this.held.set(key, [...(this.held.get(key) ?? []), lock]);
     this.check();
-    this.world.scheduler.in(this.random() * 1_500, () => this.release(key, lock));
+    this.world.scheduler.in(key === 'lock:long' ? ttlMs : this.random() * 1_500, () =>
+      this.release(key, lock),
+    );
   }
 
   private release(key: string, lock: Held): void {

@@ -75,7 +75,7 @@ export class RegisterNode {
             for (const changed of this.listeners) changed(key, register);
             return;
           }
-          if (news.type === 'blocked') return;
+          if (news.type !== 'answered') return;
           const settle = this.pending.get(news.id);
           this.pending.delete(news.id);
           settle?.(news.outcome);

@@ -6,6 +6,7 @@ import {
   LeaseMachine,
   leaseTiming,
   NO_GRANT,
+  type KeptList,
   type LeaseChange,
   type LeaseEffect,
   type LeaseGrant,
@@ -55,12 +56,17 @@ export class LeaseDriver {
     private readonly runtime: BackgroundRuntime,
     /** Called after each request that succeeded. */
     private readonly answered: () => void = () => undefined,
+    private readonly listed?: (kept: KeptList) => void,
   ) {
     const timing = leaseTiming(leaseMs);
     // Without a watch, the others notice a release at their next read.
     const holdOffMs = timing.holdOffMs + (register.watch === undefined ? timing.pollMs : 0);
     this.timing = { ...timing, holdOffMs };
-    this.machine = new LeaseMachine(self, this.timing, runtime.random);
+    this.machine = new LeaseMachine(
+      listed ? { ...self, keepsList: true } : self,
+      this.timing,
+      runtime.random,
+    );
     this.requestLog = new RequestLog(this.logger, register.subject, ACTIONS);
     this.stopped = new Promise((resolve) => (this.resolveStopped = resolve));
   }
@@ -109,6 +115,8 @@ export class LeaseDriver {
       case 'grant':
         this.grant = effect.grant;
         return;
+      case 'listed':
+        return this.notify(() => this.listed?.(effect.kept));
       case 'acquired':
         return this.notify(() => this.listener.acquired(effect.token));
       case 'lost':

@@ -10,8 +10,8 @@ const FORMAT = 1;
  * The text to store for this change: JSON, usually shorter than 1 KiB. No two texts are the same, so a text can
  * be its own version.
  */
-export function leaseToText({ holder, token, durationMs, era }: LeaseChange): string {
-  return JSON.stringify({ format: FORMAT, id: randomUUID(), holder, token, durationMs, era });
+export function leaseToText({ holder, token, durationMs, era, voters }: LeaseChange): string {
+  return JSON.stringify({ format: FORMAT, id: randomUUID(), holder, token, durationMs, era, voters });
 }
 
 /**
@@ -19,7 +19,7 @@ export function leaseToText({ holder, token, durationMs, era }: LeaseChange): st
  * written the text, or if it has the format of a later version.
  */
 export function leaseFromText(text: string, version: string = text): LeaseRecord {
-  const { format = FORMAT, holder, token, durationMs, era } = fieldsOf(text);
+  const { format = FORMAT, holder, token, durationMs, era, voters } = fieldsOf(text);
   if (format !== FORMAT)
     throw new Error(
       `this record has format ${JSON.stringify(format).slice(0, 20)}, and this node reads format ${FORMAT}: update nest-cluster on this node`,
@@ -37,6 +37,7 @@ export function leaseFromText(text: string, version: string = text): LeaseRecord
     token: Number(token),
     durationMs: Number(durationMs),
     era,
+    ...(typeof voters === 'string' && { voters }),
   };
 }
 

@@ -10,6 +10,7 @@ import type {
   LeadershipProvider,
   LeadershipSelf,
   LeaderView,
+  ListKeeper,
 } from '../../../ports/leadership-provider.js';
 import type { LeaseServer } from '../../../ports/lease-register.js';
 import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../../ports/runtime.js';
@@ -33,6 +34,10 @@ export function registerLease(
 
 export class RegisterLease implements LeadershipProvider {
   readonly honours = ['priority', 'candidate'] as const;
+  readonly listKeeper: ListKeeper = {
+    keep: (token, list) => this.driver?.take({ type: 'keepList', token, list }),
+    leaseMs: () => this.server?.leaseMs ?? Infinity,
+  };
   private server: LeaseServer | undefined;
   private driver: LeaseDriver | undefined;
 
@@ -69,7 +74,15 @@ export class RegisterLease implements LeadershipProvider {
     // Elections by name have the same limits.
     const limitLog = this.ofElection === undefined ? new LimitLog('ClusterLeadership', this.name) : undefined;
     const answered = (): void => limitLog?.note(server);
-    this.driver = new LeaseDriver(register, server.leaseMs, self, listener, this.runtime, answered);
+    this.driver = new LeaseDriver(
+      register,
+      server.leaseMs,
+      self,
+      listener,
+      this.runtime,
+      answered,
+      this.listKeeper.listed,
+    );
     this.driver.start();
   }
 

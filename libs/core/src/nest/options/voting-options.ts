@@ -1,0 +1,114 @@
+/** Chooses from the options and the strategy how the voters are known: by name, by their number, or as a list (V1, V6). */
+import type { ListOptions } from '@nest-cluster/protocol';
+import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { StrategyFacts } from '../discovery/strategy-facts.js';
+import type { ClusterOptions } from './cluster-options.js';
+import type { OptionReader } from './option-reader.js';
+
+const VOTERS_MAX = 7;
+/** More voters do not fit into the lease of an engine. With a larger `size`, the nodes are counted. */
+const ENGINE_VOTERS_MAX = 64;
+
+const LISTS_ALL =
+  'Discovery must list every running node. Nodes that miss the others in it, or cannot reach them for their first 30 s, found a second cluster.';
+const REPLACED =
+  'If new nodes replace a majority of the voters, and discovery lists no node that does not respond, the missing voters count as ended.';
+const BY_DISCOVERY =
+  'Voters that discovery has not listed for 30 s count as ended. If they still run, two nodes may lead.';
+
+interface VotingOptions extends Pick<ClusterOptions, 'size' | 'sizeMin' | 'votersMax' | 'lostMajority'> {
+  readonly leadershipProvider: LeadershipProvider | undefined;
+}
+
+export function checkVoting(
+  reader: OptionReader,
+  { size, sizeMin = 1, votersMax = Infinity }: VotingOptions,
+): void {
+  if (size !== undefined && sizeMin > size)
+    reader.problem(reader.at('sizeMin', 'CLUSTER_SIZE_MIN'), `at most size, ${size}`);
+  if (votersMax < (size ?? sizeMin))
+    reader.problem(
+      reader.at('votersMax', 'CLUSTER_VOTERS_MAX'),
+      `at least ${size === undefined ? 'sizeMin' : 'size'}, ${size ?? sizeMin}`,
+    );
+}
+
+/** Undefined if the voters are named or counted. */
+export function listOptions(options: VotingOptions, facts: StrategyFacts): ListOptions | undefined {
+  if (!hasList(options, facts)) return undefined;
+  const {
+    size = 0,
+    sizeMin = Math.floor(size / 2) + 1,
+    votersMax = Math.max(VOTERS_MAX, size, sizeMin),
+  } = options;
+  return { sizeMin, votersMax, engineLeaseMs: options.leadershipProvider?.listKeeper?.leaseMs };
+}
+
+export function votingConfig(
+  options: VotingOptions,
+  facts: StrategyFacts,
+): NonNullable<ControlPlaneConfig['voting']> {
+  // A majority of named voters cannot miss a running cluster.
+  if (areNamed(facts)) return {};
+  const { size, leadershipProvider } = options;
+  const sizeMin = listOptions(options, facts)?.sizeMin;
+  const isOwnList = sizeMin !== undefined && leadershipProvider === undefined;
+  return {
+    ...(sizeMin !== undefined && { sizeMin }),
+    lostMajority: recoversByDiscovery(options, facts) ? 'discovery' : 'operator',
+    search: {
+      listenMs: facts.listenMs ?? 0,
+      needsAnswer: isOwnList && size === undefined,
+      nodesMin: isOwnList && size !== undefined ? size - sizeMin + 1 : 0,
+    },
+  };
+}
+
+/** What the guarantee of the nodes' own votes depends on. */
+export function assumptionsOf(options: VotingOptions, facts: StrategyFacts): string[] {
+  const ofList = options.size === undefined ? [LISTS_ALL, REPLACED] : [REPLACED];
+  return [
+    ...(hasList(options, facts) ? ofList : []),
+    ...(recoversByDiscovery(options, facts) ? [BY_DISCOVERY] : []),
+  ];
+}
+
+/** Log lines about given options that have no effect. */
+export function unusedVotingOptions(options: VotingOptions, facts: StrategyFacts): string[] {
+  const needed = options.leadershipProvider
+    ? `a provider from registerLease(), and a size of at most ${ENGINE_VOTERS_MAX}`
+    : 'size, or a strategy that lists all nodes';
+  const why = (need: string): string =>
+    areNamed(facts) ? 'the strategy names the voters' : `it needs ${need}`;
+  const lines: string[] = [];
+  if (!hasList(options, facts)) {
+    if (options.sizeMin !== undefined) lines.push(`sizeMin (CLUSTER_SIZE_MIN) has no effect: ${why(needed)}`);
+    if (options.votersMax !== undefined)
+      lines.push(`votersMax (CLUSTER_VOTERS_MAX) has no effect: ${why(needed)}`);
+  }
+  if (options.lostMajority === 'discovery' && !recoversByDiscovery(options, facts))
+    lines.push(
+      `lostMajority (CLUSTER_LOST_MAJORITY) has no effect: ${why('a strategy that lists all nodes')}`,
+    );
+  return lines;
+}
+
+function hasList(
+  { size, sizeMin, votersMax, leadershipProvider }: VotingOptions,
+  facts: StrategyFacts,
+): boolean {
+  if (areNamed(facts)) return false;
+  if (leadershipProvider !== undefined)
+    return leadershipProvider.listKeeper !== undefined && (size ?? sizeMin ?? 0) <= ENGINE_VOTERS_MAX;
+  return size === undefined ? facts.listsAll === true : (sizeMin ?? votersMax) !== undefined;
+}
+
+/** Gossip lists exactly the nodes of one side of a partition. */
+function recoversByDiscovery({ lostMajority }: VotingOptions, facts: StrategyFacts): boolean {
+  return lostMajority === 'discovery' && facts.listsAll === true && !areNamed(facts);
+}
+
+function areNamed({ voters = [] }: StrategyFacts): boolean {
+  return voters.length > 0;
+}

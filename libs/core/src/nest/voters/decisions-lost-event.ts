@@ -1,0 +1,29 @@
+/** The report that acknowledged conditional writes, locks or job records are lost, or may be (V5). */
+
+/** A key that two clusters have decided independently. */
+export interface LostDecision {
+  /** `entry`: a conditional entry of the store. `job`: the record of a scheduled job. */
+  readonly kind: 'entry' | 'lock' | 'job' | 'election';
+  /** Its key or name. */
+  readonly key: string;
+  /** The value that stays; undefined if there was no room for the key. */
+  readonly kept: unknown;
+  /** The value that was acknowledged as well, and is gone. */
+  readonly dropped: unknown;
+}
+
+/** Decisions of a leader are lost, or may be. Each node that is connected to the leader gets the event. */
+export class DecisionsLostEvent {
+  readonly type = 'decisionsLost';
+  constructor(
+    /**
+     * `merged`: two clusters have met. `votersLost`: the cluster continues without voters that may have had the last changes.
+     * `restarted`: no node has the state of the cluster that held the lease before.
+     */
+    readonly cause: 'merged' | 'votersLost' | 'restarted',
+    /** What a merge has dropped. A long list is divided among several events. */
+    readonly conflicts: readonly LostDecision[],
+    /** Wall clock of this node when it happened, in milliseconds since 1970. */
+    readonly at: number,
+  ) {}
+}

@@ -1,0 +1,164 @@
+/**
+ * This node as a voter. Connects the registers, which decide the list of voters, with the lease, which keeps it (V1). Gives up the
+ * seat before a shutdown (V2), and passes a recovery on (V8).
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError, isUp, type RegisterStatus } from '@nest-cluster/protocol';
+import { Registers, type VoterNews } from '../../planes/index.js';
+import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
+import type { Runtime } from '../../ports/runtime.js';
+import type { StrategyFacts } from '../discovery/strategy-facts.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { listOptions, unusedVotingOptions, votingConfig } from '../options/voting-options.js';
+import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
+import { settlesWithin } from '../with-timeout.js';
+import { LossReporter } from './loss-reporter.js';
+import { NO_VOTERS, votersOf, type ClusterVoters } from './voter-status.js';
+import { VoterWarnings } from './voter-warnings.js';
+
+/** A leader needs no other leader to leave the list, and its work continues meanwhile. Limit of its wait, in milliseconds. */
+const LEADER_LEAVES_MS = 1_000;
+/** Time for a recovery in addition to the leases that it waits for, in milliseconds. */
+const RECOVERY_MS = 10_000;
+
+interface Attached {
+  readonly plane: Pick<ControlPlane, 'view' | 'voters'>;
+  readonly named: ReadonlySet<string> | undefined;
+  readonly nodesMin: number;
+  readonly statusChanged: () => void;
+}
+
+@Injectable()
+export class VoterLifecycle {
+  status: RegisterStatus = { isReady: false, isStalled: false, isNeeded: false };
+  private attached: Attached | undefined;
+  private readonly voterWarnings: VoterWarnings;
+  private readonly waits = new Set<() => void>();
+
+  constructor(
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(Registers) private readonly registers: Registers,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(LossReporter) readonly losses: LossReporter,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    this.voterWarnings = new VoterWarnings(warnings, runtime);
+  }
+
+  get voters(): ClusterVoters {
+    return this.attached ? votersOf(this.attached.plane.view(), this.attached.named) : NO_VOTERS;
+  }
+
+  /** Called when the control plane listens. */
+  attach(plane: Attached['plane'], facts: StrategyFacts, statusChanged: () => void): void {
+    const { options, registers, warnings } = this;
+    const nodesMin = votingConfig(options, facts).search?.nodesMin ?? 0;
+    this.attached = { plane, named: facts.voters && new Set(facts.voters), nodesMin, statusChanged };
+    registers.voterNews = (news) => this.carryOut(news);
+    const keeper = options.leadershipProvider?.listKeeper;
+    if (keeper && listOptions(options, facts)) keeper.listed = (kept) => registers.listed(kept);
+    for (const line of unusedVotingOptions(options, facts))
+      warnings.raise('CLUSTER_OPTION_UNUSED', line, { about: line });
+  }
+
+  detach(): void {
+    this.attached = undefined;
+    this.viewed();
+  }
+
+  viewed(): void {
+    const { attached } = this;
+    this.voterWarnings.review(attached?.plane.view().voting, attached?.nodesMin ?? 0, this.status.isReady);
+    for (const check of this.waits) check();
+  }
+
+  /** Resolves when this node has left the list, or cannot. Undefined if it has no seat. */
+  giveUpSeat(): Promise<unknown> | undefined {
+    this.registers.wishSeat('never');
+    if (!this.status.isNeeded) return undefined;
+    const limitMs = Math.min(
+      this.options.shutdownTimeoutMs,
+      this.leadership.isLeader() ? LEADER_LEAVES_MS : Infinity,
+    );
+    const isLost = ({ state }: ClusterView): boolean => state === 'red' && !this.leadership.isLeader();
+    return this.until(limitMs, (view) => !this.status.isNeeded || this.status.isStalled || isLost(view));
+  }
+
+  async recover(ended: readonly string[]): Promise<void> {
+    const { missing } = this.voters;
+    if (missing.length === 0) throw new ClusterError('CLUSTER_RECOVERY_REFUSED', this.whyNoRecovery());
+    if (
+      !missing.every((name) => ended.includes(name)) ||
+      !ended.every((name) => missing.includes(name) || !this.isUp(name))
+    )
+      throw new ClusterError(
+        'CLUSTER_RECOVERY_REFUSED',
+        `ended must name all missing voters, and no other node that is up. Make sure that these have ended: ${JSON.stringify(missing)}`,
+      );
+    this.attached?.plane.voters({ type: 'recover', ended: missing });
+    const { leaseMs, stableViewMs } = this.options.leadership;
+    const hasQuorum = await this.until(
+      2 * leaseMs + stableViewMs + RECOVERY_MS,
+      ({ state }) => state !== 'red',
+    );
+    if (this.attached === undefined)
+      throw new ClusterError('CLUSTER_STOPPED', 'the application was closed during the recovery');
+    if (!hasQuorum)
+      throw new ClusterError(
+        'CLUSTER_QUORUM_UNAVAILABLE',
+        'there is still no quorum: further voters are missing, or fewer nodes than sizeMin are up',
+      );
+  }
+
+  private isUp(name: string): boolean {
+    return (
+      this.attached?.plane
+        .view()
+        .members.some(({ node, status }) => node.name === name && isUp({ status })) ?? false
+    );
+  }
+
+  private whyNoRecovery(): string {
+    const { role, leadershipProvider } = this.options;
+    if (role === 'observer') return 'an observer cannot recover the cluster; call a member';
+    if (this.attached?.plane.view().state !== 'red')
+      return 'this node has a quorum, so there is nothing to recover';
+    if (leadershipProvider?.listKeeper?.listed)
+      return 'with a lease in another system, the cluster recovers by itself once sizeMin nodes are up';
+    return 'the nodes that are up are too few for any quorum; start more nodes';
+  }
+
+  /** Resolves with false after the limit. */
+  private async until(limitMs: number, holds: (view: ClusterView) => boolean): Promise<boolean> {
+    let check = (): void => undefined;
+    const reached = new Promise<void>((resolve) => {
+      check = (): void => {
+        if (this.attached === undefined || holds(this.attached.plane.view())) resolve();
+      };
+    });
+    this.waits.add(check);
+    check();
+    return settlesWithin(limitMs, reached, this.runtime).finally(() => this.waits.delete(check));
+  }
+
+  private carryOut(news: VoterNews): void {
+    const keeper = this.options.leadershipProvider?.listKeeper;
+    switch (news.type) {
+      case 'keepList':
+        return keeper ? keeper.keep(news.token, news.list) : this.attached?.plane.voters(news);
+      case 'useList':
+        return this.attached?.plane.voters(news);
+      case 'stepDown':
+        return this.leadership.stepDown();
+      case 'lost':
+        return this.losses.report(news.loss);
+      case 'status':
+        this.status = news.status;
+        this.viewed();
+        return this.attached?.statusChanged();
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/** Says why a cluster is not founded (V4), and how to end a lost majority (V8). */
+import type { Voting } from '@nest-cluster/protocol';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { ClusterWarnings, WarningCode } from '../warnings/warnings.js';
+
+/** Both conditions are usual for a moment, while nodes start or fail one after the other, in milliseconds. */
+const USUAL_MS = 2_000;
+const ADDRESSES_MAX = 8;
+
+export class VoterWarnings {
+  private readonly current = new Map<WarningCode, { readonly message: string; readonly cancel: Cancel }>();
+
+  constructor(
+    private readonly warnings: ClusterWarnings,
+    private readonly runtime: Runtime,
+  ) {}
+
+  /** `nodesMin`: the number of nodes that a founding needs. `isReady`: this node has joined a cluster. */
+  review(voting: Voting | undefined, nodesMin: number, isReady: boolean): void {
+    const { awaited, missing = [] } = voting ?? {};
+    this.set('CLUSTER_FOUNDING_WAITS', awaited && !isReady ? waitsFor(awaited, nodesMin) : undefined);
+    this.set(
+      'CLUSTER_MAJORITY_LOST',
+      missing.length > 0 ? remedyFor([...new Set(missing)].sort()) : undefined,
+    );
+  }
+
+  private set(code: WarningCode, message: string | undefined): void {
+    const { current, warnings, runtime } = this;
+    if (current.get(code)?.message === message) return;
+    current.get(code)?.cancel();
+    current.delete(code);
+    warnings.clear(code);
+    if (message !== undefined)
+      current.set(code, {
+        message,
+        cancel: runtime.background(USUAL_MS, () => warnings.raise(code, message)),
+      });
+  }
+}
+
+function waitsFor(silent: readonly string[], nodesMin: number): string {
+  const start = 'this node founds no cluster yet, because one may be running: it waits';
+  if (silent.length === 0)
+    return `${start} until discovery has answered${nodesMin > 1 ? ` and ${nodesMin} nodes are up` : ''}`;
+  const more = silent.length > ADDRESSES_MAX ? ' and more' : '';
+  return `${start} up to 30 s for a response from ${silent.toSorted().slice(0, ADDRESSES_MAX).join(', ')}${more}`;
+}
+
+function remedyFor(ended: readonly string[]): string {
+  return (
+    'too many voters are missing for a quorum. If their processes have ended, and are not only cut off, call cluster.recover() ' +
+    `or POST /cluster/recover ${JSON.stringify({ ended })}`
+  );
+}

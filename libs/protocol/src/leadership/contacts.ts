@@ -1,0 +1,56 @@
+/** The addresses that discovery lists, and what is known about each of them (V4, V8). */
+import { isObserver, type Address, type Incarnation } from '../node.js';
+import type { LiveMembers } from './live-members.js';
+
+/** More than discovery passes on (W5). */
+const LISTED_MAX = 2_048;
+
+/** The result of the last dial. `vacant`: no node of this cluster listens there. */
+type Outcome = Incarnation | 'vacant' | 'silent';
+
+export class Contacts {
+  /** Monotonic time of the last complete answer of discovery. */
+  answeredAt: number | undefined;
+  private listed = new Map<Address, Outcome>();
+
+  constructor(private readonly members: LiveMembers) {}
+
+  /** An answer replaces the list. Contact points that arrive between answers extend it. */
+  found(addresses: readonly Address[], isAnswer: boolean, now: number): void {
+    const before = this.listed;
+    if (isAnswer) {
+      this.listed = new Map();
+      this.answeredAt = now;
+    }
+    for (const address of addresses)
+      if (this.listed.size < LISTED_MAX) this.listed.set(address, before.get(address) ?? 'silent');
+  }
+
+  dialled(address: Address, outcome: Outcome): void {
+    if (this.listed.has(address)) this.listed.set(address, outcome);
+  }
+
+  /** Listed addresses at which a node may run that this one has no contact with. */
+  silent(): Address[] {
+    return [...this.resolved()].flatMap(([address, outcome]) => (outcome === 'silent' ? address : []));
+  }
+
+  /** Discovery lists the live members, and nothing else. It may leave out this node and observers. */
+  listsExactlyMembers(self: Incarnation): boolean {
+    const found = new Set(this.resolved().values());
+    if (found.has('silent') || found.has('vacant')) return false;
+    return this.members
+      .up()
+      .every(({ node }) => node.incarnation === self || isObserver(node) || found.has(node.incarnation));
+  }
+
+  private resolved(): Map<Address, Outcome> {
+    const { members } = this;
+    const up = new Map(members.up().map(({ node }) => [node.address, node.incarnation]));
+    const current = (outcome: Outcome): Outcome =>
+      outcome === 'vacant' || outcome === 'silent' || members.has(outcome) ? outcome : 'silent';
+    return new Map(
+      Array.from(this.listed, ([address, outcome]) => [address, up.get(address) ?? current(outcome)]),
+    );
+  }
+}

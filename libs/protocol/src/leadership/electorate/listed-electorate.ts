@@ -1,0 +1,193 @@
+/**
+ * The electorate as a list of processes (V1; docs/adr/0008). All nodes answer requests for votes, and a lease needs a majority of the
+ * list. A listed process never forgets a vote, because a restarted one is not listed.
+ *
+ * A candidate proposes its record with its own ballot, and no node votes for an older record than it has. The leader changes the list
+ * only after a quorum has accepted the current one with its ballot, and only by one seat. So all lists with which a lease is still
+ * possible differ by one seat at most, and their majorities have a voter in common (L1).
+ *
+ * Until there is a list, the `counted` electorate decides.
+ */
+import type { Guarantee } from '../../event.js';
+import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
+import { isObserver, isUp, speaks, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
+import { VOTERS_PROTOCOL, type KeptList, type Seat, type VoterList } from '../../voter-list.js';
+import { isSame } from '../lease/ballot.js';
+import type { LiveMembers, View } from '../live-members.js';
+import type { Electorate } from './electorate.js';
+import { majority } from './majority.js';
+
+export class ListedElectorate implements Electorate {
+  record: VoterRecord | undefined;
+  /** The list that another system keeps with the lease (V7). */
+  external: VoterList | undefined;
+  /** The list that a quorum has last accepted from this node. */
+  kept: KeptList | undefined;
+  private accepted: VoterRecord | undefined;
+  private wanted: KeptList | undefined;
+  /** Token of the last request of this node. */
+  private token = 0;
+  /** Live members of a version without lists. */
+  private readonly older = new Set<Incarnation>();
+
+  constructor(
+    private readonly counted: Electorate,
+    private readonly members: LiveMembers,
+    private readonly sizeMin: number,
+    private readonly size = 0,
+  ) {}
+
+  /** The list that decides; undefined while the nodes are counted. */
+  get list(): VoterList | undefined {
+    return this.record?.isFirst === false ? this.record.list : this.external;
+  }
+
+  get guarantee(): Guarantee {
+    return this.older.size > 0 ? this.counted.guarantee : 'quorum';
+  }
+
+  get expected(): number {
+    return this.list ? Math.max(this.list.voters.length, this.size, this.sizeMin) : this.counted.expected;
+  }
+
+  get quorum(): number {
+    return Math.max(this.list ? majority(this.list.voters.length) : this.counted.quorum, this.sizeMin);
+  }
+
+  /** Number of live members that count for the quorum; undefined without a list. Any node can make up `sizeMin`. */
+  get votersUp(): number | undefined {
+    const { voters } = this.record?.list ?? this.external ?? {};
+    if (voters === undefined) return undefined;
+    const up = this.upAmong(voters).length;
+    if (up < majority(voters.length)) return Math.min(up, this.quorum - 1);
+    return this.list && Math.max(up, Math.min(this.members.view.upCount, this.sizeMin));
+  }
+
+  get votersMax(): number {
+    return this.counted.votersMax;
+  }
+
+  get contactMs(): number {
+    return this.counted.contactMs;
+  }
+
+  get configuration(): VoterConfiguration | undefined {
+    return this.counting?.configuration;
+  }
+
+  /** The leader has a change that need not wait for its next renewal. */
+  get hasChange(): boolean {
+    return (
+      this.record === this.accepted && (this.record?.isFirst === true || this.wanted?.token === this.token)
+    );
+  }
+
+  voterId(node: NodeInfo): string | undefined {
+    const answers = this.list ? !isObserver(node) : this.counted.voterId(node) !== undefined;
+    return answers ? node.incarnation : undefined;
+  }
+
+  isQuorum(voterIds: ReadonlySet<string>): boolean {
+    if (this.record === undefined) return true;
+    // Older nodes elect by their number, as after a rollback.
+    if (this.older.size > 0 && voterIds.size < majority(this.members.view.upCount)) return false;
+    const { voters } = this.record.list;
+    return voters.filter(({ incarnation }) => voterIds.has(incarnation)).length >= majority(voters.length);
+  }
+
+  missing(): readonly NodeName[] {
+    const voters = this.record?.list.voters;
+    if (voters === undefined) return this.counted.missing();
+    const missing = voters
+      .filter(({ incarnation }) => !this.members.has(incarnation))
+      .map(({ name }) => name);
+    return voters.length - missing.length < majority(voters.length)
+      ? missing
+      : (this.counting?.missing() ?? []);
+  }
+
+  /** The record of the next generation, without the missing voters (V8). */
+  recovered(record: VoterRecord, { name, incarnation }: NodeInfo): VoterRecord {
+    const survivors = this.upAmong(record.list.voters);
+    const voters = survivors.length > 0 ? survivors : [{ name, incarnation }];
+    const list = { ...record.list, version: record.list.version + 1, author: null, voters };
+    return { ...record, generation: record.generation + 1, founder: incarnation, isFirst: false, list };
+  }
+
+  /** The next list of this term. It differs from the current one by one seat at most. */
+  want(token: number, list: VoterList): void {
+    this.wanted = { token, list };
+  }
+
+  amend(token: number, now: number, ballot: Ballot): void {
+    this.counting?.amend(token, now, ballot);
+    this.token = token;
+    const { record } = this;
+    if (record && !isSame(record.ballot, ballot)) return void (this.record = { ...record, ballot, step: 0 });
+    if (!this.hasChange) return;
+    if (record?.isFirst) return void (this.record = { ...record, isFirst: false, step: record.step + 1 });
+    const list = this.wanted?.list;
+    this.wanted = undefined;
+    if (list === undefined) return;
+    this.record = record
+      ? { ...record, list, step: record.step + 1 }
+      : { founding: token, generation: 0, founder: ballot.proposer, ballot, step: 0, isFirst: true, list };
+  }
+
+  granted(configuration: VoterConfiguration | undefined): void {
+    this.counting?.granted(configuration);
+    const { token, record, kept } = this;
+    this.accepted = record;
+    if (kept?.token !== token || kept.list !== record?.list) this.kept = { token, list: record?.list };
+  }
+
+  observe(view: View, now: number): void {
+    for (const { is } of view.changes) {
+      const { node } = is;
+      if (isUp(is) && node.protocol !== undefined && !speaks(node, VOTERS_PROTOCOL))
+        this.older.add(node.incarnation);
+      else this.older.delete(node.incarnation);
+    }
+    this.counting?.observe(view, now);
+  }
+
+  nextDeadline(): number {
+    return this.counting?.nextDeadline() ?? Infinity;
+  }
+
+  processEnded(node: NodeInfo, now: number): void {
+    this.counting?.processEnded(node, now);
+  }
+
+  restartSteps(): void {
+    this.counting?.restartSteps?.();
+  }
+
+  leaderless(isLong: boolean): void {
+    this.counting?.leaderless(isLong);
+  }
+
+  isOutdated(token: number): boolean {
+    return this.counting?.isOutdated(token) ?? false;
+  }
+
+  allows(configuration: VoterConfiguration | undefined): boolean {
+    return this.counting?.allows(configuration) ?? true;
+  }
+
+  rejected(configuration: VoterConfiguration, by: Incarnation, now: number): void {
+    this.counting?.rejected(configuration, by, now);
+  }
+
+  configurationForRejection(): VoterConfiguration | undefined {
+    return this.counting?.configurationForRejection();
+  }
+
+  private get counting(): Electorate | undefined {
+    return this.record?.isFirst === false ? undefined : this.counted;
+  }
+
+  private upAmong(voters: readonly Seat[]): Seat[] {
+    return voters.filter(({ incarnation }) => this.members.has(incarnation));
+  }
+}

@@ -1,0 +1,28 @@
+/** What the first part of its key says about a register. */
+import type { Register } from './message.js';
+
+const BARRED = 'barred:';
+
+/** While this register exists, no lock is granted. */
+export const ALL_LOCKS_BAR = BARRED;
+
+/** The encoding of `null`. A bar has no content. */
+export const BAR_VALUE = 'n';
+
+export function isLock(key: string): boolean {
+  return key.startsWith('lock:');
+}
+
+/** While this register exists, the lock is not granted: a holder from a lost state may still have it (V5). */
+export function barOf(lock: string): string {
+  return BARRED + lock;
+}
+
+export function isBar(key: string): boolean {
+  return key.startsWith(BARRED);
+}
+
+/** Only the leader knows of renewals, so the next one must start the time to live of such a register again. */
+export function isRenewable(key: string, { ttlMs }: Register): boolean {
+  return ttlMs > 0 && !key.startsWith('store:') && !isBar(key);
+}

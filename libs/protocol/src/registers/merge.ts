@@ -1,0 +1,89 @@
+/**
+ * Merges two states of which neither includes the other (V5). The result is the winner's state, with what only the loser has changed.
+ * These registers get new revisions above those of both, so the loser's locks cannot be renewed, and end with their time to live.
+ */
+import type { Incarnation } from '../node.js';
+import { BAR_VALUE, barOf, isBar, isLock, isRenewable } from './keys.js';
+import { joined, outranks, seenUntil, type Traced } from './lineage.js';
+import type { RegisterOptions } from './machine.js';
+import type { Conflict } from './message.js';
+import { sizeOf, type Copied } from './register-table.js';
+import { FILL_MAX, kindOf } from './room.js';
+
+export interface WholeState extends Traced {
+  readonly copies: ReadonlyMap<string, Copied>;
+}
+
+export interface Merging {
+  readonly leader: Incarnation;
+  readonly term: number;
+  /** Higher than the versions of both states. */
+  readonly version: number;
+  readonly options: RegisterOptions;
+}
+
+export function merged(
+  own: WholeState,
+  other: WholeState,
+  merging: Merging,
+): WholeState & { readonly conflicts: readonly Conflict[] } {
+  const [winner, loser] = outranks(other.lineage, own.lineage) ? [other, own] : [own, other];
+  const [winnerSeen, loserSeen] = [seenUntil(winner, loser), seenUntil(loser, winner)];
+  // A renewal changes no revision, so such a register may be in use on either side.
+  const isChanged = ({ key, register }: Copied, seen: number): boolean =>
+    register.revision > seen || isRenewable(key, register);
+  const result = new Result(merging);
+  for (const copy of winner.copies.values())
+    if (isChanged(copy, winnerSeen) || loser.copies.has(copy.key)) result.keep(copy);
+  const conflicts: Conflict[] = [];
+  for (const copy of loser.copies.values()) {
+    const { key, register: dropped } = copy;
+    const rival = winner.copies.get(key);
+    if (isBar(key)) result.bar(key, dropped.ttlMs);
+    if (isBar(key) || !isChanged(copy, loserSeen)) continue;
+    if ((rival === undefined || !isChanged(rival, winnerSeen)) && result.hasRoomFor(copy)) result.add(copy);
+    else if (rival?.register.value !== dropped.value || rival.register.revision !== dropped.revision) {
+      if (dropped.revision > loserSeen) conflicts.push({ key, kept: rival?.register, dropped });
+      if (isLock(key)) result.bar(barOf(key), dropped.ttlMs);
+    }
+  }
+  const { copies, version } = result;
+  return {
+    copies,
+    conflicts,
+    position: { term: merging.term, version },
+    lineage: joined(winner, loser, merging.leader, version),
+  };
+}
+
+class Result {
+  readonly copies = new Map<string, Copied>();
+  version: number;
+  private bytes = 0;
+
+  constructor(private readonly merging: Merging) {
+    this.version = merging.version;
+  }
+
+  keep(copy: Copied): void {
+    this.bytes += this.growthBy(copy);
+    this.copies.set(copy.key, copy);
+  }
+
+  hasRoomFor(copy: Copied): boolean {
+    return this.bytes + this.growthBy(copy) <= this.merging.options.bytesMax * FILL_MAX[kindOf(copy.key)];
+  }
+
+  add(copy: Copied): void {
+    this.keep({ ...copy, register: { ...copy.register, revision: ++this.version } });
+  }
+
+  bar(key: string, forMs: number): void {
+    const ttlMs = Math.max(forMs, this.copies.get(key)?.register.ttlMs ?? 1);
+    this.add({ key, register: { value: BAR_VALUE, ttlMs, revision: 0 } });
+  }
+
+  private growthBy({ key, register }: Copied): number {
+    return sizeOf(key, register) - sizeOf(key, this.copies.get(key)?.register);
+  }
+}

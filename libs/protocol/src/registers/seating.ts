@@ -1,0 +1,117 @@
+/**
+ * The leader changes the list of voters (V1, V2, V7). It holds its answers back, waits until a majority of the new list has all that
+ * it has answered, and then lets its lease keep the list. So the next leader finds the last state, with the old list or the new one.
+ *
+ *   state      the list must change   a majority of the new list has the state   the lease has kept it
+ *   settled    copying
+ *   copying                           pending
+ *   pending                                                                      settled
+ */
+import type { Incarnation } from '../node.js';
+import { hasSeat, reachedByMajority, type Seat } from '../voter-list.js';
+import type { RegisterContext } from './context.js';
+import type { Followers } from './followers.js';
+import { isBar, isLock } from './keys.js';
+import type { ListOptions } from './machine.js';
+import { startOf } from './replica.js';
+
+/** A voter keeps its seat for this time without a link, because links are replaced now and then, in milliseconds. */
+const UNLINKED_MS = 500;
+
+export class Seating {
+  nextDeadline = Infinity;
+  /** While copying: the version that the new list needs. */
+  private goal: number | undefined;
+  /** The longest time to live of a lock in this term, in milliseconds. */
+  private lockMs = 0;
+  private unlinkedSince = new Map<Incarnation, number>();
+
+  constructor(
+    private readonly context: RegisterContext,
+    private readonly options: ListOptions,
+    private readonly token: number,
+    private readonly followers: Followers,
+  ) {
+    for (const [key, { ttlMs }] of context.table.all)
+      if (isLock(key) || isBar(key)) this.lockMs = Math.max(this.lockMs, Math.ceil(ttlMs));
+  }
+
+  get isSettled(): boolean {
+    return this.goal === undefined && this.context.seats.pending === undefined;
+  }
+
+  /** A leader without the state must know how long locks may be held. */
+  lockAsked(ttlMs: number): void {
+    if (ttlMs <= this.lockMs) return;
+    this.lockMs = Math.ceil(ttlMs);
+    this.review();
+  }
+
+  review(): void {
+    const { context, token, lockMs } = this;
+    const { seats, self, table } = context;
+    const current = seats.list?.voters ?? [];
+    const gone = this.goneAmong(current);
+    if (seats.pending !== undefined) return;
+    const voters = seats.isListing ? this.next(current, gone) : current;
+    const isSame = voters.length === current.length && voters.every((seat) => current.includes(seat));
+    const isWritten = seats.list === undefined || (seats.writtenIn === token && seats.list.lockMs >= lockMs);
+    this.goal = isSame && isWritten ? undefined : (this.goal ?? table.position?.version ?? 0);
+    if (!context.config.leads(token)) return;
+    // The others may be a majority behind a partition. If none of them takes the lease, the next term continues without them.
+    const reached = voters.filter((seat) => !gone.includes(seat));
+    const isOutnumbered = 2 * gone.length > current.length && 2 * reached.length < current.length;
+    if (isOutnumbered && seats.writtenIn === token && this.options.engineLeaseMs)
+      return context.emit({ type: 'stepDown' });
+    if (this.goal === undefined) return;
+    if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
+    this.goal = undefined;
+    seats.pending = { version: startOf(token, seats.version), author: self, voters, lockMs };
+    context.emit({ type: 'keepList', token, list: seats.pending });
+  }
+
+  private next(current: readonly Seat[], gone: readonly Seat[]): readonly Seat[] {
+    const { sizeMin, engineLeaseMs } = this.options;
+    const { seats, self } = this.context;
+    const leaving = current.filter(({ incarnation }) => seats.wishes.get(incarnation) === 'never');
+    const staying = current.filter((seat) => !gone.includes(seat) && !leaving.includes(seat));
+    const wanted = [...staying];
+    for (const seat of this.applicants(current)) if (seats.hasRoom(wanted)) wanted.push(seat);
+    const added = wanted.slice(staying.length);
+    const areEnough = wanted.length >= sizeMin || !seats.hasRoom(wanted);
+    if (current.length === 0) return areEnough ? wanted : current;
+    // Too few to decide must not take the seats of those that may be only cut off.
+    const removed = areEnough ? gone : [];
+    // Another system replaces the list in one atomic step.
+    if (engineLeaseMs) return removed.length < gone.length ? current : wanted;
+    const without = (seat: Seat | undefined): Seat[] => current.filter((other) => other !== seat);
+    if (removed.length > 0 && current.length > 1) return without(removed[0]);
+    if (added.length > 0) return [...current, ...added.slice(0, 1)];
+    const rest = without(leaving.find(({ incarnation }) => incarnation !== self) ?? leaving[0]);
+    return rest.length > 2 * gone.length ? rest : current;
+  }
+
+  /** Nodes that have the state and want a seat, this one first. */
+  private applicants(current: readonly Seat[]): Seat[] {
+    const { config, peers, seats } = this.context;
+    return [config.self, ...peers.values()]
+      .filter(
+        ({ incarnation }) =>
+          seats.wishes.get(incarnation) === 'now' &&
+          !hasSeat(current, incarnation) &&
+          this.followers.versionOf(incarnation) > 0,
+      )
+      .map(({ name, incarnation }) => ({ name, incarnation }));
+  }
+
+  private goneAmong(voters: readonly Seat[]): Seat[] {
+    const { peers, self, now } = this.context;
+    const unlinked = voters.filter(({ incarnation }) => incarnation !== self && !peers.has(incarnation));
+    const sinceOf = ({ incarnation }: Seat): number => this.unlinkedSince.get(incarnation) ?? now.mono;
+    this.unlinkedSince = new Map(unlinked.map((seat) => [seat.incarnation, sinceOf(seat)]));
+    this.nextDeadline = Math.min(
+      ...unlinked.map((seat) => sinceOf(seat) + UNLINKED_MS).filter((at) => at > now.mono),
+    );
+    return unlinked.filter((seat) => sinceOf(seat) + UNLINKED_MS <= now.mono);
+  }
+}

@@ -1,0 +1,129 @@
+/** What this node knows about the list of voters, and about the nodes that want a seat (V1 to V3). */
+import { isObserver, speaks, type Incarnation } from '../node.js';
+import { hasSeat, VOTERS_PROTOCOL, type KeptList, type Seat, type VoterList } from '../voter-list.js';
+import type { RegisterContext } from './context.js';
+import type { SeatWish } from './message.js';
+
+/** Engines limit a lease to 10,000 bytes. A list takes no further voter from this size on. */
+const ENGINE_BYTES_MAX = 7_000;
+/** Size of a seat in a lease without its name, in bytes. */
+const SEAT_BYTES = 44;
+
+export class Seats {
+  /** The change that this node has asked its lease to keep. It may take effect at any time, so no answer is sent meanwhile. */
+  pending: VoterList | undefined;
+  /** The term of this node in which it has written the list. */
+  writtenIn = 0;
+  /** The engine may have lost a later list, whose voters have later changes. */
+  mayBeOld = false;
+  /** The wishes of this node, and of linked peers that use a list. */
+  readonly wishes = new Map<Incarnation, SeatWish>();
+  private last: VoterList | undefined;
+  private token = 0;
+  private isUnsupported = false;
+  private blocked: { readonly version: number; readonly since: number } | undefined;
+
+  constructor(private readonly context: RegisterContext) {
+    const { self } = context.config;
+    this.wishes.set(self.incarnation, isObserver(self) ? 'never' : 'later');
+  }
+
+  /** Undefined while the voters are counted. */
+  get list(): VoterList | undefined {
+    return this.last?.voters.length ? this.last : undefined;
+  }
+
+  get version(): number {
+    return this.last?.version ?? 0;
+  }
+
+  get wish(): SeatWish {
+    return this.wishes.get(this.context.self) ?? 'later';
+  }
+
+  /** There is a list, or all nodes could use one. During a rolling update from an earlier version they cannot. */
+  get isListing(): boolean {
+    const { config, peers } = this.context;
+    if (config.list === undefined || this.isUnsupported) return false;
+    return (
+      this.list !== undefined ||
+      [...peers.values()].every((node) => isObserver(node) || this.wishes.has(node.incarnation))
+    );
+  }
+
+  /** This node has a seat, or cannot expect one. */
+  get isSettled(): boolean {
+    const { self } = this.context;
+    const voters = this.list?.voters ?? [];
+    return this.wish === 'never' || !this.isListing || hasSeat(voters, self) || !this.hasRoom(voters);
+  }
+
+  /** With the nodes' own votes, the last voter keeps its seat. */
+  get isNeeded(): boolean {
+    const { list, context } = this;
+    if (list === undefined || !hasSeat(list.voters, context.self)) return false;
+    if (list.voters.length > 1 || context.config.list?.engineLeaseMs) return true;
+    return [...this.wishes.values()].some((wish) => wish !== 'never');
+  }
+
+  hasRoom(voters: readonly Seat[]): boolean {
+    const { votersMax = 0, engineLeaseMs } = this.context.config.list ?? {};
+    if (voters.length >= votersMax) return false;
+    // Other characters may need an escape, or several bytes.
+    const bytesOf = ({ name }: Seat): number => SEAT_BYTES + name.replaceAll(/[^\w@.-]/g, '....').length;
+    return !engineLeaseMs || voters.reduce((sum, seat) => sum + bytesOf(seat), 0) < ENGINE_BYTES_MAX;
+  }
+
+  setWish(wish: SeatWish): void {
+    if (this.wish === 'never' || this.wish === wish) return;
+    this.wishes.set(this.context.self, wish);
+    this.tellWish([...this.context.peers.keys()]);
+  }
+
+  tellWish(to: readonly Incarnation[]): void {
+    if (this.context.config.list) this.context.sendNew(to, { type: 'seat', wish: this.wish });
+  }
+
+  tellList(to: readonly Incarnation[]): void {
+    if (this.last || this.isUnsupported)
+      this.context.sendNew(to, { type: 'voters', list: this.last ?? null });
+  }
+
+  /** The leader has sent its list. */
+  told(list: VoterList | null): void {
+    if (this.context.config.list === undefined) return;
+    this.isUnsupported = list === null;
+    this.last = list ?? undefined;
+  }
+
+  kept({ token, list, mayBeOld }: KeptList): void {
+    const isLater = (list?.version ?? 0) > this.version;
+    if (token === 0) {
+      if (isLater) this.last = list;
+    } else if (token !== this.token) {
+      this.token = token;
+      this.mayBeOld = mayBeOld === true;
+      this.pending = undefined;
+      if (isLater || !mayBeOld) this.last = list;
+    } else if (this.pending !== undefined) {
+      this.pending = undefined;
+      this.writtenIn = token;
+      this.mayBeOld = false;
+      this.told(list ?? null);
+      this.tellList([...this.context.peers.keys()]);
+    }
+  }
+
+  /** A leader of an earlier version counts the voters. */
+  followed(leader: Incarnation): void {
+    const node = this.context.peers.get(leader);
+    if (node && !speaks(node, VOTERS_PROTOCOL)) this.last = undefined;
+  }
+
+  /** Monotonic time of the first survey of this node with the current list. A leader that decides changes the list. */
+  surveyedSince(): number {
+    const { version } = this;
+    if (this.blocked?.version !== version) this.blocked = { version, since: this.context.now.mono };
+    return this.blocked.since;
+  }
+}

@@ -1,0 +1,39 @@
+/** Reports what the registers mean for their node: one effect for each change (V2, V3). */
+import type { VoterList } from '../voter-list.js';
+import type { RegisterContext } from './context.js';
+import type { RegisterStatus } from './machine.js';
+import { isObserver } from '../node.js';
+
+/** Longer than a change of the leader takes with default settings, in milliseconds. */
+const STALLED_MS = 5_000;
+
+export class StatusReports {
+  private status: RegisterStatus = { isReady: false, isStalled: false, isNeeded: false };
+  private list: VoterList | undefined;
+  private stalledAt = Infinity;
+
+  constructor(private readonly context: RegisterContext) {}
+
+  get nextDeadline(): number {
+    return this.status.isStalled ? Infinity : this.stalledAt;
+  }
+
+  /** `hasLeader`: this node decides, or follows the current leader. */
+  review(hasLeader: boolean): void {
+    const { context, status } = this;
+    const { seats, now, config } = context;
+    // No deploy depends on an observer, and it may have no access to the lease (N8).
+    const isLed = hasLeader || isObserver(config.self);
+    this.stalledAt = isLed ? Infinity : Math.min(this.stalledAt, now.mono + STALLED_MS);
+    // New nodes must be able to begin a store although all listed ones are gone.
+    const list = config.list?.engineLeaseMs && seats.wish !== 'later' ? seats.list : undefined;
+    if (list !== this.list) context.emit({ type: 'useList', list });
+    this.list = list;
+    const isReady = status.isReady || (isLed && seats.isSettled);
+    const isStalled = now.mono >= this.stalledAt;
+    const isNeeded = seats.wish === 'never' && seats.isNeeded;
+    if (isReady === status.isReady && isStalled === status.isStalled && isNeeded === status.isNeeded) return;
+    this.status = { isReady, isStalled, isNeeded };
+    context.emit({ type: 'status', status: this.status });
+  }
+}

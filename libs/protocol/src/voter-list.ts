@@ -1,0 +1,52 @@
+/**
+ * The list of voters (V1). The leader of the registers decides its changes, because it knows which nodes have the state. The list is
+ * kept with the lease, by the voters themselves or in another system, so each new leader gets it together with the lease.
+ */
+import type { Incarnation, NodeName } from './node.js';
+
+/** The first version of the wire protocol with lists of voters, and with lineages of registers. */
+export const VOTERS_PROTOCOL = 6;
+
+/** Most voters in a list (W5). */
+export const SEATS_MAX = 4_096;
+
+/** One voter: a process. After a restart, a node needs a new seat. */
+export interface Seat {
+  /** Name of the node. */
+  readonly name: NodeName;
+  /** Its run. */
+  readonly incarnation: Incarnation;
+}
+
+/** The processes whose acknowledgements count. */
+export interface VoterList {
+  /** Grows with each change. Each leader changes the list before its first answer. */
+  readonly version: number;
+  /** The leader that wrote it. Null after a recovery: these voters may lack acknowledged changes (V8). */
+  readonly author: Incarnation | null;
+  /** Empty after the last node has shut down. */
+  readonly voters: readonly Seat[];
+  /** No lock that is held has a longer time to live, in milliseconds. */
+  readonly lockMs: number;
+}
+
+/** A list as it is kept with the lease. */
+export interface KeptList {
+  /** The term of this node that has this list; 0 if another node leads. */
+  readonly token: number;
+  /** Undefined if the lease has none. */
+  readonly list: VoterList | undefined;
+  /** The system that keeps it may have lost its last writes. */
+  readonly mayBeOld?: boolean;
+}
+
+/** True if the process is one of these voters. */
+export function hasSeat(voters: readonly Seat[], incarnation: string): boolean {
+  return voters.some((seat) => seat.incarnation === incarnation);
+}
+
+/** The highest number that a majority of these voters has reached. */
+export function reachedByMajority(voters: readonly Seat[], reached: (voter: Incarnation) => number): number {
+  const numbers = voters.map(({ incarnation }) => reached(incarnation)).sort((one, other) => other - one);
+  return numbers[Math.floor(voters.length / 2)] ?? Infinity;
+}

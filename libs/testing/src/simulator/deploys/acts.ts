@@ -1,0 +1,230 @@
+/** What operators and platforms do to a cluster. Each act starts in a settled cluster. */
+import { block, pause, slow } from '../faults.js';
+import { between } from '../scenario.js';
+import { pick } from '../settings.js';
+import { NODES_MAX } from './deployment.js';
+import type { Harm } from './ledger.js';
+import type { Platform, Steps } from './platform.js';
+import { hasSeat } from '@nest-cluster/protocol';
+
+export interface Act {
+  readonly name: string;
+  readonly harm: Harm;
+  /** With the nodes' own votes, the cluster may need a recovery afterwards (V8). */
+  readonly needsOperator?: boolean;
+  applies?(platform: Platform): boolean;
+  run(platform: Platform): Steps;
+}
+
+const hasList = ({ deployment }: Platform): boolean => deployment.sizeMin !== undefined;
+const isSmall = ({ nodes }: Platform): boolean => nodes.length <= NODES_MAX / 2;
+
+function* resize(platform: Platform, count: number): Steps {
+  yield* platform.ready(platform.start(count - platform.nodes.length));
+  yield* platform.stop(platform.some(platform.nodes.length - count));
+}
+
+export const ACTS: readonly Act[] = [
+  {
+    name: 'surge',
+    harm: 'none',
+    applies: isSmall,
+    *run(platform) {
+      for (const old of platform.nodes) {
+        yield* platform.ready(platform.start(1));
+        yield* platform.stop([old]);
+      }
+    },
+  },
+  {
+    name: 'blueGreen',
+    harm: 'none',
+    applies: isSmall,
+    *run(platform) {
+      const old = platform.nodes;
+      const fresh = platform.start(old.length);
+      if (platform.world.random() < 0.7) {
+        platform.isolate(fresh);
+        // An engine may give its lease to a new node.
+        for (let turn = 0; turn < old.length; turn++) {
+          old.find((node) => node.leads())?.stepDown();
+          yield 300;
+        }
+        yield between(platform.world, 1_000, 12_000);
+        platform.isolate([]);
+      }
+      yield* platform.ready(fresh);
+      yield* platform.stop(old);
+    },
+  },
+  {
+    name: 'scale',
+    harm: 'none',
+    *run(platform) {
+      yield* resize(
+        platform,
+        Math.max(platform.fewest, pick([1, 2, 3, 3, 4, 5, 8, NODES_MAX], platform.world.random)),
+      );
+    },
+  },
+  {
+    name: 'handovers',
+    harm: 'none',
+    *run(platform) {
+      for (let turn = 0; turn < 5; turn++) {
+        platform.nodes.find((node) => node.leads())?.stepDown();
+        yield between(platform.world, 500, 4_000);
+      }
+    },
+  },
+  {
+    name: 'oneKilled',
+    harm: 'none',
+    applies: ({ nodes, deployment }) => nodes.length >= (deployment.hasEngine ? 2 : 3),
+    *run(platform) {
+      platform.kill(platform.some(1));
+      yield between(platform.world, 0, 8_000);
+      platform.start(1);
+    },
+  },
+  {
+    name: 'majorityReplaced',
+    harm: 'loss',
+    applies: (platform) =>
+      platform.nodes.length > 1 && (hasList(platform) || platform.nodes.length === platform.deployment.size),
+    *run(platform) {
+      const victims = platform.some(platform.nodes.length - 1);
+      platform.kill(victims);
+      yield between(platform.world, hasList(platform) ? 0 : 15_000, 15_000);
+      platform.start(victims.length);
+    },
+  },
+  {
+    name: 'majorityKilled',
+    harm: 'loss',
+    needsOperator: true,
+    *run(platform) {
+      const left = Math.max(platform.fewest, pick([1, 2, 3], platform.world.random));
+      yield* resize(platform, 2 * left + pick([0, 2], platform.world.random));
+      yield 3_000;
+      const victims = platform.some(platform.nodes.length - left);
+      // The survivors miss the last writes.
+      platform.isolate(victims);
+      yield between(platform.world, 0, 600);
+      platform.kill(victims);
+    },
+  },
+  {
+    name: 'changeInCut',
+    harm: 'none',
+    applies: hasList,
+    *run(platform) {
+      const { world, deployment } = platform;
+      const isFull = deployment.votersMax === 3;
+      yield* resize(platform, isFull ? 6 : 3);
+      const fresh = platform.start(isFull ? 0 : 3);
+      yield* platform.until('linked', () => fresh.find(({ machine }) => machine.position === undefined));
+      // One voter and the nodes without a seat are as many as a quorum.
+      const voters = platform.nodes[0]?.process.view().voting?.list?.voters ?? [];
+      const unlisted = platform.nodes.filter(({ process }) => !hasSeat(voters, process.info.incarnation));
+      const leader = platform.nodes.filter((node) => node.leads());
+      platform.isolate([...unlisted, ...(world.random() < 0.7 ? leader : platform.some(1))]);
+      // The leader learns at once that the others are out of reach.
+      if (world.random() < 0.6) platform.resetCutLinks();
+      yield between(world, 3_000, 25_000);
+    },
+  },
+  {
+    name: 'removedVoterReturns',
+    harm: 'none',
+    applies: hasList,
+    *run(platform) {
+      yield* resize(platform, 3);
+      const former = platform.some(2);
+      const fresh = platform.start(3);
+      platform.isolate(former.slice(0, 1));
+      yield* platform.ready(fresh);
+      yield 10_000;
+      // These two are a majority of the list that the first one knows.
+      platform.isolate(former);
+      yield 20_000;
+    },
+  },
+  {
+    name: 'laggardStays',
+    harm: 'loss',
+    applies: ({ deployment }) => deployment.hasEngine && deployment.sizeMin === 1,
+    *run(platform) {
+      const { world } = platform;
+      yield* resize(platform, 3);
+      const laggard = platform.nodes.filter((node) => !node.leads()).slice(0, 1);
+      const others = platform.nodes.filter((node) => !laggard.includes(node));
+
+      platform.isolate(laggard);
+      yield between(world, 200, 1_000);
+      yield* platform.stop(others);
+    },
+  },
+  {
+    name: 'votersCutOff',
+    harm: 'loss',
+    applies: (platform) => platform.deployment.hasEngine && isSmall(platform),
+    *run(platform) {
+      const old = platform.nodes;
+      platform.isolate(platform.start(platform.deployment.size ?? 2));
+      yield between(platform.world, 0, 5_000);
+      // They still hold their locks, and cannot take the lease.
+      for (const node of old) node.lease?.feed({ type: 'stop' });
+      yield 50_000;
+      platform.kill(old);
+    },
+  },
+  {
+    name: 'secondFounding',
+    harm: 'split',
+    applies: (platform) => !platform.deployment.hasEngine && isSmall(platform),
+    *run(platform) {
+      const { world, deployment, ledger } = platform;
+      // Locks from before end, and so do stale addresses.
+      yield 10_000;
+      platform.hidden = platform.start(deployment.size ?? pick([2, 3], world.random));
+      platform.isolate(platform.hidden);
+      yield* platform.ready(platform.hidden);
+      yield between(world, 500, 4_000);
+      platform.hidden = [];
+      ledger.metAt = world.scheduler.now;
+    },
+  },
+  {
+    name: 'turmoil',
+    harm: 'loss',
+    needsOperator: true,
+    applies: hasList,
+    *run(platform) {
+      const { world } = platform;
+      const [keeper] = platform.some(1);
+      for (const end = world.scheduler.now + 14_000; world.scheduler.now < end;) {
+        const [one, other] = platform.some(2).map(({ process }) => process);
+        const few = platform.some(pick([1, 1, 2, 4], world.random));
+        const victims = few.filter((node) => node !== keeper);
+        const faults: (() => unknown)[] = [
+          () => platform.start(Math.min(pick([1, 2, 4], world.random), NODES_MAX - platform.nodes.length)),
+          () => platform.terminate(victims),
+          () => platform.kill(victims.slice(0, 1)),
+          () => platform.isolate(few),
+          () => platform.isolate(platform.nodes.filter((node) => node.leads() || few.includes(node))),
+          () => platform.isolate([]),
+          () => platform.resetCutLinks(),
+          () => platform.nodes.find((node) => node.leads())?.stepDown(),
+          () => one && pick([pause, block], world.random)(world, one, between(world, 100, 4_000)),
+          () => one && other && slow(world, one, other, between(world, 10, 500)),
+        ];
+        pick(faults, world.random)();
+        yield between(world, 0, pick([5, 100, 3_000], world.random));
+      }
+      platform.isolate([]);
+      yield* platform.until('ended', () => platform.nodes.find(({ isStopping }) => isStopping));
+      platform.start(platform.fewest - platform.nodes.length);
+    },
+  },
+];

@@ -1,0 +1,265 @@
+/** Store and registers of one simulated process, connected with its lease as in an application. */
+import {
+  DiscoveryWait,
+  RegisterDriver,
+  ReplicaDriver,
+  type RegisterNews,
+  type ReplicaNews,
+} from '@nest-cluster/core/internal';
+import {
+  isUp,
+  REGISTER_DEFAULTS,
+  STORE_DEFAULTS,
+  type Incarnation,
+  type Loss,
+  type NodeEvent,
+  type RegisterMachine,
+  type RegisterOperation,
+  type RegisterOutcome,
+  type RegisterStatus,
+  type StoreMachine,
+} from '@nest-cluster/protocol';
+import { DataLinks, HOP_MS } from '../data-links.js';
+import type { Network } from '../network.js';
+import type { Process } from '../process.js';
+import type { FullImplementation } from '../product.js';
+import type { World } from '../world.js';
+import { listOptions, type Deployment } from './deployment.js';
+import { EngineLease, type Engine } from './engine-lease.js';
+
+const TIMEOUT_MS = 5_000;
+
+export interface DeployContext {
+  readonly world: World;
+  readonly network: Network;
+  readonly implementation: FullImplementation;
+  readonly deployment: Deployment;
+  readonly engine: Engine;
+  joined(node: DeployNode): void;
+  lost(loss: Loss): void;
+}
+
+export class DeployNode {
+  status: RegisterStatus = { isReady: false, isStalled: false, isNeeded: false };
+  hasStore = false;
+  /** Its shutdown has begun. */
+  isStopping = false;
+  readonly machine: RegisterMachine;
+  readonly store: StoreMachine;
+  readonly lease: EngineLease | undefined;
+  readonly discoveryWait: DiscoveryWait;
+  readonly links: DataLinks;
+  private readonly registers: RegisterDriver;
+  private readonly replica: ReplicaDriver;
+  private readonly calls = new Map<number, (outcome: RegisterOutcome) => void>();
+  private readonly writes = new Map<number, () => void>();
+  private readonly events: NodeEvent[] = [];
+  private lastId = 0;
+  private lastView: readonly unknown[] = [];
+
+  constructor(
+    readonly process: Process,
+    private readonly context: DeployContext,
+  ) {
+    const { world, network, implementation, deployment, engine } = context;
+    const {
+      info: self,
+      main: { thread: runtime },
+    } = process;
+    const failed = (error: Error): void => world.violate('throws', error.stack ?? error.message);
+    this.links = new DataLinks(process, network, (rule, what) => world.violate(rule, what));
+    const { links } = this.links;
+    const options = STORE_DEFAULTS;
+    this.store = implementation.store.createReplica({
+      self,
+      options,
+      random: runtime.random,
+      isCounted: deployment.size !== undefined,
+    });
+    this.replica = new ReplicaDriver(
+      { self, machine: this.store, links, options, voters: undefined, runtime },
+      { carryOut: (news) => this.ofStore(news), failed },
+    );
+    this.discoveryWait = new DiscoveryWait(
+      () => process.view(),
+      this.replica,
+      runtime,
+      implementation.store.isDiscoveryComplete,
+    );
+    this.machine = implementation.registers.createRegisters({
+      self,
+      options: REGISTER_DEFAULTS,
+      list: listOptions(deployment),
+      leads: (token) => this.leads(token),
+    });
+    this.registers = new RegisterDriver(
+      this.machine,
+      links,
+      { carryOut: (news) => this.ofRegisters(news), failed },
+      runtime,
+    );
+    if (deployment.hasEngine)
+      this.lease = new EngineLease(world, process, engine, (effect) => {
+        if (effect.type === 'acquired') this.note('has the lease');
+        if (effect.type === 'listed') this.registers.feed(effect);
+        if (effect.type === 'leader')
+          this.leaderKnown(effect.leader?.incarnation as Incarnation | undefined, effect.leader?.token);
+      });
+    process.stepped = (): void => this.sendUpdate();
+    this.links.start();
+    this.replica.start();
+    this.discoveryWait.start(Infinity);
+  }
+
+  get name(): string {
+    return this.process.info.name;
+  }
+
+  get ended(): boolean {
+    return this.process.ended;
+  }
+
+  get isResponsive(): boolean {
+    const { thread } = this.process.main;
+    return !this.ended && !thread.halted && thread.isIdle && !this.isStopping;
+  }
+
+  /** What a readiness probe gets. */
+  get isReady(): boolean {
+    const { state, abstainingVoters, self } = this.process.view();
+    return (
+      this.hasStore && this.status.isReady && state !== 'red' && !abstainingVoters.includes(self.incarnation)
+    );
+  }
+
+  leads(token?: number): boolean {
+    const { lease, process } = this;
+    return lease
+      ? lease.leads(token)
+      : process.isLeader() && (token ?? process.lease.token) === process.lease.token;
+  }
+
+  call(operation: RegisterOperation, settle: (outcome: RegisterOutcome) => void): void {
+    const id = ++this.lastId;
+    this.calls.set(id, settle);
+    this.registers.feed({
+      type: 'call',
+      id,
+      operation,
+      timeoutMs: TIMEOUT_MS + (operation.type === 'write' ? operation.waitMs : 0),
+    });
+  }
+
+  write(key: string, acknowledged: () => void): void {
+    const id = ++this.lastId;
+    this.writes.set(id, acknowledged);
+    this.replica.feed({
+      type: 'write',
+      id,
+      key,
+      value: this.context.implementation.store.valueOf(key),
+      ttlMs: 0,
+      ack: 'quorum',
+    });
+  }
+
+  giveUpSeat(): void {
+    this.registers.feed({ type: 'seat', wish: 'never' });
+  }
+
+  stepDown(): void {
+    if (this.lease) this.lease.feed({ type: 'stepDown' });
+    else this.process.handle({ type: 'stepDown' });
+  }
+
+  event(event: NodeEvent): void {
+    this.events.push(event);
+  }
+
+  end(): void {
+    this.lease?.end();
+    this.discoveryWait.stop();
+    this.registers.end();
+    this.replica.end();
+    this.links.end();
+  }
+
+  /** The main thread gets the view, and then the events that led to it. */
+  private sendUpdate(): void {
+    const { quorum, expected, members, voting } = this.process.view();
+    const view = [
+      quorum,
+      expected,
+      members,
+      voting?.list,
+      voting?.kept,
+      voting?.recoveries,
+      !voting?.awaited,
+    ];
+    if (this.events.length === 0 && view.every((part, at) => part === this.lastView[at])) return;
+    this.lastView = view;
+    const events = this.events.splice(0);
+    const update = (): void => {
+      this.replica.counted(
+        quorum,
+        expected,
+        members.filter(isUp).map(({ node }) => node),
+        voting,
+      );
+      this.registers.counted(quorum, expected, voting);
+      for (const event of events) {
+        this.replica.event(event);
+        this.links.event(event);
+        if (event.type === 'leaderChanged')
+          this.leaderKnown(event.leader?.node.incarnation, event.leader?.token);
+      }
+    };
+    this.context.world.scheduler.in(HOP_MS, () => this.process.main.run(update));
+  }
+
+  private leaderKnown(leader: Incarnation | undefined, token = 0): void {
+    this.replica.leads(leader, token);
+    this.registers.leads(leader, token);
+  }
+
+  private ofStore(news: ReplicaNews): void {
+    if (news.type === 'acked') this.writes.get(news.id)?.();
+    if (news.type === 'acked' || news.type === 'failed') this.writes.delete(news.id);
+    if (news.type !== 'ready') return;
+    this.note('has the store');
+    this.hasStore = true;
+    this.registers.feed({ type: 'seat', wish: 'now' });
+  }
+
+  private ofRegisters(news: RegisterNews): void {
+    const { world } = this.context;
+    switch (news.type) {
+      case 'answered':
+        this.calls.get(news.id)?.(news.outcome);
+        return void this.calls.delete(news.id);
+      case 'keepList':
+        this.note(`lists ${news.list.voters.map(({ name }) => name).join(' ')}`);
+        return this.lease
+          ? this.lease.feed(news)
+          : world.scheduler.in(HOP_MS, () => this.process.handle(news));
+      case 'useList':
+        return world.scheduler.in(HOP_MS, () => this.process.handle(news));
+      case 'stepDown':
+        return this.stepDown();
+      case 'lost':
+        this.note(`reports ${news.loss.cause} with ${news.loss.conflicts.length} conflicts`);
+        return this.context.lost(news.loss);
+      case 'status':
+        this.note(JSON.stringify(news.status));
+        if (news.status.isReady && !this.status.isReady) this.context.joined(this);
+        this.status = news.status;
+        return;
+      default:
+    }
+  }
+
+  private note(what: string): void {
+    const { trace, scheduler } = this.context.world;
+    trace?.fault(scheduler.now, `${this.name} ${what}`);
+  }
+}

@@ -1,0 +1,159 @@
+/** A run of one seed with `--deploys`: acts under load, each followed by a check of all that was acknowledged (V1 to V8). */
+import { isUp } from '@nest-cluster/protocol';
+import { oneLeader } from '../checkers/l1-one-leader.js';
+import type { FullImplementation } from '../product.js';
+import { LockClients } from '../registers/lock-clients.js';
+import type { Report, RunOptions } from '../run.js';
+import { pick } from '../settings.js';
+import { Trace } from '../trace.js';
+import { World } from '../world.js';
+import { ACTS, type Act } from './acts.js';
+import type { DeployNode } from './deploy-node.js';
+import { deploymentOf, deploySettings, machineConfig } from './deployment.js';
+import { Ledger } from './ledger.js';
+import { Platform, type Steps } from './platform.js';
+
+const PACE_MS = 100;
+/** Longer than nodes wait for voters that are cut off, in milliseconds. */
+const LONG_LOCK_MS = 60_000;
+/** Longer than a call waits for its answer, in milliseconds. */
+const QUIET_MS = 6_000;
+
+export function runDeploys(seed: number, implementation: FullImplementation, options: RunOptions): Report {
+  const { print, showsMessages } = options;
+  const deployment = deploymentOf(seed);
+  const settings = deploySettings(seed, deployment, options);
+  print?.(`seed ${seed} ${JSON.stringify({ ...deployment, network: settings.network })}`);
+  const world = new World(
+    settings,
+    { createMachine: (config, now) => implementation.createMachine(machineConfig(deployment, config), now) },
+    print && new Trace(print, showsMessages),
+  );
+  const director = new Director(
+    new Platform(world, deployment, new Ledger(world, implementation.registers), implementation),
+    implementation,
+  );
+  try {
+    for (const ms of director.play(settings.minutes * 60_000)) {
+      world.scheduler.run(world.scheduler.now + ms, () => world.violation !== undefined);
+      if (world.violation) break;
+    }
+  } catch (error) {
+    world.violate('throws', error instanceof Error ? (error.stack ?? error.message) : String(error));
+  }
+  return {
+    seed,
+    violation: world.violation,
+    frames: world.network.frames,
+    scenarios: director.played,
+    acts: director.played,
+    healedMs: director.healedMs,
+  };
+}
+
+class Director {
+  played = 0;
+  healedMs = 0;
+  private isLoading = false;
+  private readonly locks: LockClients;
+
+  constructor(
+    private readonly platform: Platform,
+    implementation: FullImplementation,
+  ) {
+    const { world, ledger } = platform;
+    const leaders = oneLeader(world);
+    world.checkers.all.push(platform, {
+      mayLead: (process) => (ledger.harm === 'split' ? undefined : leaders.mayLead?.(process)),
+    });
+    this.locks = new LockClients(world, world.random, implementation.registers, () => platform.nodes);
+  }
+
+  *play(untilMs: number): Steps {
+    const { platform } = this;
+    const { world, ledger, deployment } = platform;
+    yield* platform.ready(platform.start(deployment.size ?? 3));
+    this.load();
+    for (; world.scheduler.now < untilMs; this.played++) {
+      const suited = ACTS.filter(
+        (act) => (act.applies?.(platform) ?? true) && (world.settings.scenarios?.includes(act.name) ?? true),
+      );
+      if (suited.length === 0) return;
+      const act = pick(suited, world.random);
+      const before = platform.nodes;
+      world.trace?.fault(world.scheduler.now, `scenario: ${act.name}`);
+      ledger.begin(act.harm);
+      this.isLoading = true;
+      yield 1_000;
+      yield* act.run(platform);
+      yield* this.settle(act);
+      ledger.check(
+        platform.nodes,
+        before.some(({ ended }) => !ended),
+      );
+    }
+  }
+
+  private *settle(act: Act): Steps {
+    const { platform } = this;
+    const { world, deployment } = platform;
+    const since = world.scheduler.now;
+    platform.isolate([]);
+    const mayRecover =
+      act.needsOperator === true && !deployment.hasEngine && deployment.lostMajority === 'operator';
+    const served = new Set<DeployNode>();
+    let askAt = 0;
+    yield* platform.until('serving', () => {
+      const behind = platform.nodes.find((node) => !this.seesAll(node));
+      if (behind) return behind;
+      if (world.scheduler.now >= askAt) {
+        askAt = world.scheduler.now + 1_000;
+        if (mayRecover && world.scheduler.now > since + 10_000) this.recover();
+        for (const node of platform.nodes.filter(({ isResponsive }) => isResponsive))
+          node.call({ type: 'read', key: 'store:any' }, ({ type }) => type === 'done' && served.add(node));
+      }
+      return platform.nodes.find((node) => !served.has(node) || !node.isReady || node.status.isStalled);
+    });
+    this.healedMs = Math.max(this.healedMs, world.scheduler.now - since);
+    yield 1_000;
+    this.isLoading = false;
+    yield QUIET_MS;
+    for (const host of world.hosts) host.lost = false;
+  }
+
+  private seesAll({ process }: DeployNode): boolean {
+    const up = process.view().members.filter(isUp);
+    const { nodes } = this.platform;
+    return (
+      up.length === nodes.length &&
+      nodes.every((other) =>
+        up.some(({ node, seen }) => seen && node.incarnation === other.process.info.incarnation),
+      )
+    );
+  }
+
+  /** Does what the log of a node says. */
+  private recover(): void {
+    for (const { process } of this.platform.some(1)) {
+      const ended = process.view().voting?.missing ?? [];
+      if (ended.length === 0) return;
+      this.platform.world.disturbed(`${process.info.name} recovers without ${ended.join(' ')}`);
+      process.handle({ type: 'recover', ended });
+    }
+  }
+
+  private load(): void {
+    const { world, ledger, nodes, deployment } = this.platform;
+    const node: DeployNode | undefined = pick(
+      nodes.filter(({ isResponsive }) => isResponsive),
+      world.random,
+    );
+    if (node && this.isLoading) {
+      // Two clusters each grant their locks.
+      if (world.random() < 0.15 && ledger.harm !== 'split')
+        this.locks.act(node, deployment.hasEngine && world.random() < 0.3 ? LONG_LOCK_MS : undefined);
+      else ledger.act(node);
+    }
+    world.scheduler.in(-PACE_MS * Math.log(1 - world.random()), () => this.load());
+  }
+}

@@ -1,0 +1,69 @@
+/** The configuration that all nodes of a run have, as its seed decides. */
+import {
+  LEADERSHIP_DEFAULTS,
+  seededRandom,
+  type ListOptions,
+  type NodeMachineConfig,
+} from '@nest-cluster/protocol';
+import { pick, settingsOf, type Settings, type SettingsOverrides } from '../settings.js';
+
+export const ENGINE_LEASE_MS = 3_000;
+export const NODES_MAX = 12;
+
+/** Enough for all nodes twice. Lost hosts return after each act. */
+const HOSTS = 3 * NODES_MAX;
+
+export interface Deployment {
+  readonly size: number | undefined;
+  /** Undefined if the nodes are counted. */
+  readonly sizeMin: number | undefined;
+  readonly hasEngine: boolean;
+  readonly votersMax: number;
+  readonly lostMajority: 'operator' | 'discovery';
+}
+
+const KINDS = [
+  { size: 3, sizeMin: undefined, hasEngine: false },
+  { size: 1, sizeMin: undefined, hasEngine: false },
+  { size: 3, sizeMin: 1, hasEngine: false },
+  { size: undefined, sizeMin: 1, hasEngine: false },
+  { size: undefined, sizeMin: 2, hasEngine: false },
+  { size: undefined, sizeMin: 1, hasEngine: true },
+  { size: 3, sizeMin: 2, hasEngine: true },
+] as const;
+
+export function deploymentOf(seed: number): Deployment {
+  const random = seededRandom(seed ^ 0xde);
+  const kind = KINDS[seed % KINDS.length] ?? KINDS[0];
+  return {
+    ...kind,
+    votersMax: pick([3, 7, 7], random),
+    lostMajority: pick(['operator', 'discovery'] as const, random),
+  };
+}
+
+export function deploySettings(seed: number, { size }: Deployment, overrides: SettingsOverrides): Settings {
+  const drawn = settingsOf(seed, { leaseMs: LEADERSHIP_DEFAULTS.leaseMs, ...overrides, nodes: HOSTS });
+  // The age of a cluster is measured by wall clocks.
+  return { ...drawn, size, voters: undefined, wallOffsets: drawn.wallOffsets.map((ms) => ms % 50) };
+}
+
+export function machineConfig(
+  { size, sizeMin, hasEngine, lostMajority }: Deployment,
+  config: NodeMachineConfig,
+): NodeMachineConfig {
+  const base = { ...config, votes: !hasEngine, leadership: { ...config.leadership, candidate: !hasEngine } };
+  const nodesMin = size === undefined || sizeMin === undefined || hasEngine ? 0 : size - sizeMin + 1;
+  return {
+    ...base,
+    ...(sizeMin && { sizeMin }),
+    lostMajority,
+    search: { listenMs: 0, needsAnswer: size === undefined, nodesMin },
+  };
+}
+
+export function listOptions({ sizeMin, votersMax, hasEngine }: Deployment): ListOptions | undefined {
+  return sizeMin === undefined
+    ? undefined
+    : { sizeMin, votersMax, engineLeaseMs: hasEngine ? (): number => ENGINE_LEASE_MS : undefined };
+}

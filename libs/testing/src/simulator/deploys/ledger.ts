@@ -1,0 +1,120 @@
+/**
+ * Clients that write during deploys, and the record of what was acknowledged. No such write may be gone unless the act destroyed a
+ * majority and a loss was reported (V2, V5). It covers plain entries, conditional entries and the registers of jobs.
+ */
+import { outlasting, type Loss } from '@nest-cluster/protocol';
+import type { RegisterImplementation } from '../registers/register-fleet.js';
+import type { World } from '../world.js';
+import type { DeployNode } from './deploy-node.js';
+
+/** `none`: nothing may be lost or reported. `loss`: voters may be lost. `split`: a second cluster is founded. */
+export type Harm = 'none' | 'loss' | 'split';
+
+/** All clients compete for the same key for this time, in milliseconds. */
+const ROUND_MS = 300;
+const TTL_MS = 20_000;
+
+interface Claim {
+  readonly key: string;
+  readonly value: string;
+  readonly node: DeployNode;
+  readonly calledAt: number;
+  readonly at: number;
+  readonly ttlMs: number;
+}
+
+export class Ledger {
+  harm: Harm = 'none';
+  /** True time at which two clusters could first reach each other. */
+  metAt = 0;
+  private claims: Claim[] = [];
+  private plain: string[] = [];
+  private losses: Loss[] = [];
+  private beganAt = 0;
+  private count = 0;
+
+  constructor(
+    private readonly world: World,
+    private readonly values: RegisterImplementation,
+  ) {}
+
+  begin(harm: Harm): void {
+    this.harm = harm;
+    this.losses = [];
+    this.beganAt = this.world.scheduler.now;
+  }
+
+  act(node: DeployNode): void {
+    const { scheduler, random } = this.world;
+    const text = `v${++this.count}`;
+    if (random() < 0.2) return node.write(text, () => this.plain.push(text));
+    const calledAt = scheduler.now;
+    const round = Math.floor(calledAt / ROUND_MS);
+    const ttlMs = random() < 0.1 ? TTL_MS : 0;
+    const key =
+      ttlMs > 0 || random() < 0.3 ? `store:${text}` : `${round % 2 === 0 ? 'store' : 'cron'}:${round}`;
+    const value = this.values.valueOf(text);
+    node.call(
+      { type: 'write', key, value, ttlMs, condition: { type: 'absent' }, waitMs: 0, isUnique: true },
+      ({ type }) => {
+        if (type === 'done') this.claims.push({ key, value, node, calledAt, at: scheduler.now, ttlMs });
+      },
+    );
+  }
+
+  reported(loss: Loss): void {
+    this.losses.push(loss);
+    if (this.harm === 'none') this.world.violate('V2', `an ordinary deploy reports a loss: ${loss.cause}`);
+  }
+
+  /** V3: a ready node has what was acknowledged before its start. */
+  joined(node: DeployNode): void {
+    if (this.harm !== 'none') return;
+    const lacked = this.claims.find(
+      ({ key, at, ttlMs }) => ttlMs === 0 && at < node.process.startedAt && !node.machine.registers.has(key),
+    );
+    if (lacked) this.world.violate('V3', `${node.name} is ready without ${lacked.key}`);
+  }
+
+  /** Called when the cluster has settled after an act. `hasSurvivor`: a node from before the act still runs. */
+  check(nodes: readonly DeployNode[], hasSurvivor: boolean): void {
+    const mayLose = this.harm === 'loss' && this.losses.some(({ cause }) => cause !== 'merged');
+    this.claims = this.claims.filter((claim) =>
+      this.stays(claim, nodes, mayLose && (claim.at >= this.beganAt || !hasSurvivor)),
+    );
+    for (const node of nodes) {
+      const gone = new Set(this.plain.filter((key) => node.store.lookup(key) === undefined));
+      if (gone.size > 0 && !mayLose)
+        this.world.violate('S2', `${node.name} lacks ${[...gone].slice(0, 5).join(' ')}`);
+      this.plain = this.plain.filter((key) => !gone.has(key));
+    }
+  }
+
+  private stays(
+    { key, value, node, calledAt, at, ttlMs }: Claim,
+    nodes: readonly DeployNode[],
+    mayBeLost: boolean,
+  ): boolean {
+    const { world } = this;
+    const { now } = world.scheduler;
+    const lacking = nodes.find(({ machine }) => machine.registers.get(key)?.value !== value);
+    if (lacking === undefined) {
+      // A node that got the write late counts from then.
+      if (ttlMs > 0 && now > at + outlasting(1.5 * ttlMs))
+        world.violate('K4', `${key} has outlived its time to live`);
+      return true;
+    }
+    if (ttlMs > 0 && now >= calledAt + ttlMs) return false;
+    const isReported = this.losses.some(({ conflicts }) =>
+      conflicts.some(({ dropped }) => dropped.value === value),
+    );
+    if (!isReported && !mayBeLost)
+      world.violate(
+        'V5',
+        `${lacking.name} lacks ${key} of ${node.name} from ${Math.round(at)}, and no loss was reported`,
+      );
+    if (this.harm === 'split' && node.process.startedAt < this.beganAt && at < this.metAt)
+      world.violate('V5', `${key} of the older cluster has lost against the younger one`);
+    return false;
+  }
+}

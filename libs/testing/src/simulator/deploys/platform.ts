@@ -1,0 +1,182 @@
+/** What runs the nodes: it starts and stops processes, lists them for discovery, and waits for their readiness. */
+import { shuffled, type Address, type NodeEvent } from '@nest-cluster/protocol';
+import { MemoryLeaseServer } from '../../conformance/memory-lease-server.js';
+import type { Checker } from '../checker.js';
+import { crash, leave, loseHost, partition } from '../faults.js';
+import { Network } from '../network.js';
+import type { Process } from '../process.js';
+import type { FullImplementation } from '../product.js';
+import { between } from '../scenario.js';
+import { pick } from '../settings.js';
+import type { World } from '../world.js';
+import { DeployNode, type DeployContext } from './deploy-node.js';
+import type { Deployment } from './deployment.js';
+import type { Ledger } from './ledger.js';
+
+/** Steps of an act, with the milliseconds between them. */
+export type Steps = Generator<number, void, void>;
+
+const PATIENCE_MS = 100_000;
+/** Longest time for which discovery lists a process that has ended, in milliseconds. */
+const STALE_MS = 8_000;
+const SHUTDOWN_MS = 10_000;
+
+export class Platform implements Checker {
+  /** Discovery shows these nodes only to each other. */
+  hidden: readonly DeployNode[] = [];
+  private readonly all = new Map<Process, DeployNode>();
+  private readonly staleUntil = new Map<Address, number>();
+  private readonly context: DeployContext;
+  private count = 0;
+
+  constructor(
+    readonly world: World,
+    readonly deployment: Deployment,
+    readonly ledger: Ledger,
+    implementation: FullImplementation,
+  ) {
+    world.contactPoints = [];
+    this.context = {
+      world,
+      deployment,
+      implementation,
+      network: new Network(world.scheduler, world.conditions, true),
+      engine: { register: new MemoryLeaseServer().register(), candidates: new Set() },
+      joined: (node) => ledger.joined(node),
+      lost: (loss) => ledger.reported(loss),
+    };
+  }
+
+  /** The nodes that run, oldest first. */
+  get nodes(): DeployNode[] {
+    return [...this.all.values()];
+  }
+
+  /** The fewest nodes that the deployment allows. */
+  get fewest(): number {
+    return this.deployment.sizeMin ?? this.deployment.size ?? 1;
+  }
+
+  started(process: Process): void {
+    const node = new DeployNode(process, this.context);
+    this.all.set(process, node);
+    this.discover(node, between(this.world, 1, this.world.random() < 0.3 ? 4_000 : 50), 250);
+  }
+
+  event(process: Process, event: NodeEvent): void {
+    this.all.get(process)?.event(event);
+  }
+
+  ended(process: Process): void {
+    this.all.get(process)?.end();
+    this.all.delete(process);
+    this.staleUntil.set(process.info.address, this.world.scheduler.now + between(this.world, 0, STALE_MS));
+  }
+
+  start(count: number): DeployNode[] {
+    const { world } = this;
+    const before = this.all.size;
+    for (let started = 0; started < count; started++) {
+      const host = pick(
+        world.hosts.filter((each) => !each.lost && !this.nodes.some(({ process }) => process.host === each)),
+        world.random,
+      );
+      world.start(host.index, host, `node-${++this.count}`);
+    }
+    return this.nodes.slice(before);
+  }
+
+  /** This many nodes at random. */
+  some(count: number): DeployNode[] {
+    return shuffled(
+      this.nodes.filter(({ isStopping }) => !isStopping),
+      this.world.random,
+    ).slice(0, Math.max(0, count));
+  }
+
+  /** SIGTERM, to each within a short time. */
+  terminate(nodes: readonly DeployNode[]): void {
+    const { world } = this;
+    const spreadMs = pick([1, 50, 500], world.random);
+    for (const node of nodes) {
+      node.isStopping = true;
+      world.scheduler.in(between(world, 0, spreadMs), () => node.process.main.run(() => this.shutDown(node)));
+    }
+  }
+
+  /** SIGKILL, or their hosts vanish. */
+  kill(nodes: readonly DeployNode[]): void {
+    const end = this.world.random() < 0.6 ? crash : loseHost;
+    for (const { process } of nodes) end(this.world, process);
+  }
+
+  /** Cuts these nodes off from all others, and ends earlier cuts. */
+  isolate(nodes: readonly DeployNode[]): void {
+    this.world.conditions.clear();
+    const sides = [nodes, this.nodes.filter((node) => !nodes.includes(node))];
+    partition(
+      this.world,
+      sides.map((side) => side.map(({ process }) => process)),
+    );
+  }
+
+  /** The data links across the cut break, as if a firewall reset them. */
+  resetCutLinks(): void {
+    for (const { links, process } of this.nodes)
+      for (const { process: other } of this.nodes)
+        if (this.world.conditions.isCut(process.host.index, other.host.index))
+          links.reset(other.info.incarnation);
+  }
+
+  *stop(nodes: readonly DeployNode[]): Steps {
+    this.terminate(nodes);
+    yield* this.until('ended', () => nodes.find(({ ended }) => !ended));
+  }
+
+  *ready(nodes: readonly DeployNode[]): Steps {
+    yield* this.until('ready', () => nodes.find(({ isReady }) => !isReady));
+  }
+
+  /** Waits until `late` finds no node. */
+  *until(what: string, late: () => DeployNode | undefined): Steps {
+    const { world } = this;
+    const latest = world.scheduler.now + PATIENCE_MS;
+    for (let node = late(); node; node = late()) {
+      if (world.scheduler.now > latest) world.violate('convergence', `${node.name} is not ${what}`);
+      yield 20;
+    }
+  }
+
+  private shutDown(node: DeployNode): void {
+    const { thread } = node.process.main;
+    const latest = thread.mono() + (node.leads() ? 1_000 : SHUTDOWN_MS);
+    node.giveUpSeat();
+    const stop = thread.every(2, () => {
+      const isLost = node.status.isStalled || (node.process.view().state === 'red' && !node.leads());
+      if (node.status.isNeeded && !isLost && thread.mono() < latest) return;
+      stop();
+      node.lease?.feed({ type: 'stop' });
+      leave(this.world, node.process);
+    });
+  }
+
+  private discover(node: DeployNode, afterMs: number, nextMs: number): void {
+    const { process } = node;
+    process.main.thread.after(afterMs, () => {
+      if (process.leaving) return;
+      const visible = this.nodes.filter(
+        (other) => this.hidden.includes(other) === this.hidden.includes(node),
+      );
+      const stale = [...this.staleUntil].flatMap(([address, until]) =>
+        until > this.world.scheduler.now ? address : [],
+      );
+      process.handle({
+        type: 'contacts',
+        addresses: [...visible.map((other) => other.process.info.address), ...stale],
+        isAnswer: true,
+      });
+      node.discoveryWait.answered();
+      this.discover(node, nextMs, Math.min(2 * nextMs, 5_000));
+    });
+  }
+}
