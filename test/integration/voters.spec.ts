@@ -78,6 +78,16 @@ describe.each([
     expect([await read('e', 'seat'), votersAt('e'), causesAt('e')]).toEqual(['a', 'e', []]);
   });
 
+  it('V2: the node that stays gets a plain write that only the leaving ones have acknowledged', async () => {
+    await start('abc', options());
+    const leader = cluster.leader?.name ?? '';
+    const [writer = '', stayer = ''] = listed.filter((name) => name !== leader);
+    cluster.split([writer], [stayer]);
+    await cluster.finish(node(writer).store.set('key', 1));
+    await stop(writer, leader);
+    expect(await node(stayer).store.get('key')).toBe(1);
+  });
+
   it('V2: fewer nodes than sizeMin decide nothing until another one starts', async () => {
     await start('abc', { ...options(), sizeMin: 2 });
     await claim('a', 'seat');
@@ -226,6 +236,31 @@ describe('a lease in an engine', () => {
       expect([votersAt(leader), node(leader).cluster.state]).toEqual([others.join(''), 'red']);
     },
   );
+
+  it('V7: a node that was cut off while the last voter shut down continues, and reports the loss', async () => {
+    await start('ab', engine());
+    const leader = cluster.leader?.name ?? '';
+    const other = 'ab'.replace(leader, '');
+    cluster.split([leader], [other]);
+    await cluster.eventually('the leader is the only voter', () => votersAt(leader) === leader);
+    await claim(leader, 'seat');
+    await stop(leader);
+    await cluster.eventually('the other node is the only voter', () => votersAt(other) === other);
+    expect([await read(other, 'seat'), causesAt(other)]).toEqual([undefined, ['votersLost']]);
+  });
+
+  it('V7: a leader that outlives most voters reports that their plain writes may be lost', async () => {
+    await start('abc', engine());
+    const leader = cluster.leader?.name ?? '';
+    const others = listed.filter((name) => name !== leader);
+    cluster.split([leader], others);
+    await cluster.finish(node(others[0] ?? '').store.set('key', 1));
+    // As after a crash, they do not take the lease.
+    await cluster.finish(Promise.all(others.map((name) => node(name).leadership.stop())));
+    await stop(...others);
+    await cluster.eventually('the leader is the only voter', () => votersAt(leader) === leader);
+    expect([await node(leader).store.get('key'), causesAt(leader)]).toEqual([undefined, ['votersLost']]);
+  });
 
   it('V3: a cluster that stays without a leader is not green', async () => {
     const server = new MemoryLeaseServer();

@@ -230,6 +230,7 @@ export class RegisterLeader {
     // Without a state and a list, a restart of all nodes looks like the first start.
     if (position === undefined && seats.version > 0) context.report({ cause: 'restarted', conflicts: [] });
     else if (position !== undefined && isDoubtful) context.report({ cause: 'votersLost', conflicts: [] });
+    if (isDoubtful) seats.doubted = seats.version;
     context.since = 'nothing';
     const barMs = isDoubtful ? (seats.list?.lockMs ?? 0) : 0;
     // The lease may only be late. Otherwise, membership reports the next leader.

@@ -66,6 +66,15 @@ export class Seating {
     if (this.goal === undefined) return;
     if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
     this.goal = undefined;
+    // The last leader has all registers, but a plain write needs only a majority, which may be the missing one (V7).
+    if (
+      seats.writtenIn !== token &&
+      2 * this.unlinkedSince.size > current.length &&
+      seats.doubted !== seats.version
+    ) {
+      seats.doubted = seats.version;
+      context.report({ cause: 'votersLost', conflicts: [] });
+    }
     seats.pending = { version: startOf(token, seats.version), author: self, voters, lockMs };
     context.emit({ type: 'keepList', token, list: seats.pending });
   }

@@ -16,6 +16,8 @@ export class Seats {
   writtenIn = 0;
   /** The engine may have lost a later list, whose voters have later changes. */
   mayBeOld = false;
+  /** The version of the list for whose missing voters this node has reported a loss. */
+  doubted: number | undefined;
   /** The wishes of this node, and of linked peers that use a list. */
   readonly wishes = new Map<Incarnation, SeatWish>();
   private last: VoterList | undefined;
@@ -31,6 +33,11 @@ export class Seats {
   /** Undefined while the voters are counted. */
   get list(): VoterList | undefined {
     return this.last?.voters.length ? this.last : undefined;
+  }
+
+  /** The last voter, if it has shut down and left an empty list. */
+  get emptiedBy(): Incarnation | undefined {
+    return this.list ? undefined : (this.last?.author ?? undefined);
   }
 
   get version(): number {

@@ -65,7 +65,7 @@ export class Survey {
     const finding = seats.list ? this.amongListed(seats.list) : this.amongCounted();
     if (finding === 'open' || this.answers.size >= peers.size || now.mono >= this.until) return finding;
     // Any other node may have more.
-    return ((finding === 'doubtful' || seats.mayBeOld) && seats.list) ||
+    return ((finding === 'doubtful' || seats.mayBeOld) && (seats.list ?? seats.emptiedBy)) ||
       this.expectsForeign ||
       this.hasBranches
       ? 'open'
@@ -107,9 +107,18 @@ export class Survey {
     return isSearching && !seats.list && table.position === undefined && this.source === undefined;
   }
 
+  /** A state has outlived the last voter, which may have acknowledged changes alone. */
+  private get missesLastVoter(): boolean {
+    const { seats, self, table } = this.context;
+    const last = seats.emptiedBy;
+    if (last === undefined || last === self || this.answers.has(last) || seats.wish === 'never') return false;
+    return table.position !== undefined || this.source !== undefined;
+  }
+
   private amongCounted(): Finding {
     const { needed, voterCount, votes, table, now, since } = this.context;
     if (this.awaitsSearch) return 'open';
+    if (this.missesLastVoter) return 'doubtful';
     const own = votes ? [{ position: table.position ?? null, isSpare: table.isSpare }] : [];
     const voters = [...this.answers].filter(([peer]) => this.context.isVoter(peer));
     const answers = [...voters.map(([, answer]) => answer), ...own];

@@ -78,6 +78,8 @@ export type StoreInput =
       /** A quorum includes a majority of these (V1). */
       readonly listed?: readonly Seat[] | undefined;
     }
+  /** This node is about to leave. Repeat it until the effect `handedOver` (V2). */
+  | { readonly type: 'handOver' }
   /** The leader and its fencing token. Undefined without a known leader (P4). */
   | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: StoreMessage }
@@ -197,6 +199,8 @@ export type StoreEffect =
   | { readonly type: 'missed'; readonly count: number }
   /** The node lags behind other nodes by several seconds, or has caught up (M7). */
   | { readonly type: 'lagging'; readonly isLagging: boolean }
+  /** The linked peers have all writes that this node had at the first `handOver`. */
+  | { readonly type: 'handedOver' }
   /** Replication with this node starts or stops. */
   | { readonly type: 'connected'; readonly node: NodeInfo }
   | { readonly type: 'disconnected'; readonly node: NodeInfo }

@@ -6,6 +6,7 @@ import type { Incarnation } from '../node.js';
 import type { Core } from './core.js';
 import type { ReplicaConfig, StoreEffect, StoreInput, StoreMachine, StoreStatus } from './machine.js';
 import type { StoreMessage } from './message.js';
+import { Handover } from './replication/handover.js';
 import { Parts } from './parts.js';
 import { isLinked, isTogether } from './replication/peers.js';
 import type { EntryView, ReadValue, StoredValue } from './state/entry.js';
@@ -22,10 +23,12 @@ const EXPIRIES_PER_TICK = 512;
 class StoreReplica implements StoreMachine {
   private readonly parts: Parts;
   private readonly core: Core;
+  private readonly handover: Handover;
 
   constructor(config: ReplicaConfig) {
     this.parts = new Parts(config);
     this.core = this.parts.core;
+    this.handover = new Handover(this.core);
   }
 
   get bytes(): number {
@@ -105,6 +108,11 @@ class StoreReplica implements StoreMachine {
         return this.parts.writing.clear(input.id, input.ack);
       case 'message':
         return this.receive(input.from, input.message);
+      case 'handOver': {
+        const lacking = this.handover.lacking();
+        if (lacking.length === 0) core.effects.push({ type: 'handedOver' });
+        return this.parts.clocks.sendClock(lacking, true);
+      }
       case 'flush':
         return this.parts.stream.flush();
       case 'tick':

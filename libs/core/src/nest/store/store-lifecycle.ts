@@ -20,6 +20,9 @@ import { withoutEntries } from './engine/without-entries.js';
 import { StoreReporter } from './store-reporter.js';
 import { DiscoveryWait } from './discovery-wait.js';
 
+/** Longest time for which a peer that lacks writes delays a shutdown, in milliseconds. */
+const HAND_OVER_MS = 5_000;
+
 interface Attached {
   readonly plane: Pick<ControlPlane, 'view'>;
   readonly data: DataPlane;
@@ -172,6 +175,8 @@ export class StoreLifecycle {
 
   /** Sends queued messages and writes before this node leaves. */
   async prepareToLeave(): Promise<void> {
+    if ((await this.data?.handOver(Math.min(this.options.shutdownTimeoutMs, HAND_OVER_MS))) === false)
+      this.reporter.handOverFailed();
     await this.data?.prepareToLeave(this.options.shutdownTimeoutMs);
   }
 

@@ -46,6 +46,12 @@ export class StoreReporter implements StoreProviderListener {
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
+  handOverFailed(): void {
+    this.logger.warn(
+      'this node leaves although another one lacks some of its entries; they are lost unless a node that stays has them',
+    );
+  }
+
   /** Ends every subscription. */
   close(): void {
     this.subscriptions.close();

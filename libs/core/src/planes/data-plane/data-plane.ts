@@ -32,6 +32,7 @@ export class DataPlane {
   readonly store: ReplicatedStore;
   private readonly rejections = new Rejections();
   private transport: Transport | undefined;
+  private isHandedOver = false;
   private current: DataPlaneIncarnation | undefined;
 
   constructor(private readonly config: DataPlaneConfig) {
@@ -75,6 +76,7 @@ export class DataPlane {
       { self, transport, recovery: store.recovery, isObserved: () => listener.isObserved },
       {
         carryOut: (effect) => {
+          if (effect.type === 'handedOver') return void (this.isHandedOver = true);
           store.carryOut(effect);
           if (effect.type === 'ready') this.config.registers.wishSeat('now');
         },
@@ -129,6 +131,20 @@ export class DataPlane {
   async prepareToLeave(timeoutMs: number): Promise<void> {
     await flushed(() => this.current?.backlog ?? 0, timeoutMs, runtimeOf(this.config));
     this.current?.messages.leaving();
+  }
+
+  /** Resolves when the linked peers have the writes that this node has (V2); with false after the timeout. */
+  async handOver(timeoutMs: number): Promise<boolean> {
+    if (this.config.list === undefined) return true;
+    const runtime = runtimeOf(this.config);
+    const deadline = runtime.mono() + timeoutMs;
+    this.isHandedOver = false;
+    for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 250)) {
+      this.current?.replica.feed({ type: 'handOver' });
+      if (this.isHandedOver || this.current === undefined) return true;
+      if (runtime.mono() >= deadline) return false;
+      await new Promise<void>((resolve) => runtime.after(pauseMs, resolve));
+    }
   }
 
   /** Ends this incarnation. The port stays bound for the next one. */

@@ -89,7 +89,7 @@ export class ReplicatedStore implements StoreProvider {
     if (this.ready) this.listener?.ready(isNameTaken ? 'stopped' : 'complete');
   }
 
-  carryOut(effect: ReplicaNews): void {
+  carryOut(effect: Exclude<ReplicaNews, { readonly type: 'handedOver' }>): void {
     const { listener } = this;
     switch (effect.type) {
       case 'acked':
