@@ -1,4 +1,7 @@
 /** PostgreSQL as people run it: few rights, standbys, locks, limits and passwords that change. */
+import { chownSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FakeKubernetes } from '@nest-cluster/testing';
 import { Client, Pool } from 'pg';
 import postgresJs from 'postgres';
 import { postgresStore, type PostgresOptions } from '@nest-cluster/postgres';
@@ -128,6 +131,28 @@ describePostgres('PostgreSQL in operation', () => {
     await scope.logged(/password authentication failed.*a function/);
     current = 'next';
     await Promise.all(nodes.map(works));
+  });
+
+  it('keeps the TLS of each client, also after a restart', async () => {
+    const { cert, key } = new FakeKubernetes().certificate;
+    const { uid, gid } = statSync(server.folder);
+    for (const [name, text] of Object.entries({ 'server.crt': cert, 'server.key': key })) {
+      writeFileSync(join(server.folder, 'data', name), text, { mode: 0o600 });
+      chownSync(join(server.folder, 'data', name), uid, gid);
+    }
+    await admin('alter system set ssl = on', 'select pg_reload_conf()');
+    const ssl = { ca: cert };
+    const clients = [new Pool({ connectionString: url, ssl }), postgresJs(url, { ssl })];
+    const nodes = await Promise.all(clients.map((client, index) => start({ client }, index)));
+    await Promise.all(nodes.map(works));
+    await server.kill();
+    await server.start();
+    await Promise.all(nodes.map(works));
+    const sessions = () =>
+      admin(`select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where usename = 'shop'`);
+    expect(await sessions()).toEqual([{ ssl: true }]);
+    await Promise.all(nodes.map((node) => node.stop()));
+    await until('all are closed', async () => (await sessions()).length === 0);
   });
 
   it('names a limit of connections, and keeps remote_apply', async () => {

@@ -1,4 +1,5 @@
 /** Leadership and discovery by a real Redis server (L1, L3, L4, L6, L7, D1–D4). Its restarts lose all data. */
+import { randomUUID } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import { contactRegistry, leaseServer } from '@nest-cluster/redis/internal';
 import {
@@ -7,7 +8,7 @@ import {
   leaseServerConformance,
 } from '@nest-cluster/testing';
 import { leaseMsFor, releaseFirstLease } from './first-lease.js';
-import { RedisRig } from './redis-rig.js';
+import { CLIENTS, RedisRig } from './redis-rig.js';
 import { describeRedis, startRedis } from './redis-server.js';
 import type { ServerProcess } from './server-process.js';
 
@@ -34,11 +35,11 @@ describeRedis('Redis', () => {
     });
 
   contactRegistryConformance('redis', () => {
-    const rig = new RedisRig(server, 'redis');
+    // Without a proxy, whose sockets would count as resources of the strategy.
+    const options = { client: CLIENTS.redis(server.port), prefix: randomUUID() };
     return {
-      connect: async (cluster) => contactRegistry(await rig.options(), {}, cluster),
+      connect: (cluster) => contactRegistry(options, {}, cluster),
       outage: { begin: () => server.signal('SIGSTOP'), end: () => server.signal('SIGCONT') },
-      close: () => rig.close(),
     };
   });
 

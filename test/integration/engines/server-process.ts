@@ -53,7 +53,10 @@ export class ServerProcess {
     const folder = await mkdtemp(join(tmpdir(), 'engine-'));
     await prepare?.(folder);
     const server = new ServerProcess(options, await freePort(), folder);
-    await server.start();
+    await server.start().catch(async (error: unknown) => {
+      await server.close();
+      throw error;
+    });
     return server;
   }
 

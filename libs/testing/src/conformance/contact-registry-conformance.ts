@@ -111,6 +111,9 @@ export function contactRegistryConformance(
       wake: () => undefined,
       rejected: () => undefined,
     });
+    // Otherwise its connections would count as resources of the strategy under test.
+    const found = () => other.discover(AbortSignal.timeout(PATIENCE_MS)).catch(() => []);
+    await eventually('the other node is connected', async () => (await found()).length > 0, PATIENCE_MS);
     return {
       strategy: strategy(),
       expected: ['10.0.0.7:45893'],
