@@ -1,5 +1,6 @@
 // Fills three small nodes until they refuse, and measures how the calls that walk the whole store grow.
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { clusterEnv, inSync, Processes, until } from '../processes.mjs';
 
@@ -50,6 +51,8 @@ async function benchFill(processes, fill, row) {
   await inSync(nodes);
   await all('lock');
   const refusals = new Set((await all('fill', fill)).flat());
+  // The cache checks its limits once more after the last write.
+  await sleep(2_500);
   await inSync(nodes);
   const states = await all('state');
   const [{ size, bytes, warnings }] = states;
