@@ -1,5 +1,5 @@
 const shared = {
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/test/support/environment.cjs',
   modulePathIgnorePatterns: ['<rootDir>/.*/dist/'],
   moduleNameMapper: {
     '^@nest-cluster/([^/]+)/(internal|engine)$': '<rootDir>/libs/$1/src/$2.ts',
@@ -17,9 +17,9 @@ const shared = {
 const SERVERS = [
   'libs/core/src/nest/(real-cluster|bus/closing|discovery/advertise-data)',
   'libs/core/src/planes/cluster',
-  'libs/kubernetes/src/lease/election/election',
+  'libs/kubernetes/src/lease/(election/election|kubernetes-register)',
   'libs/testing/src/conformance/.*conformance',
-  'test/docs/deployment',
+  'test/docs/(deployment|sql-lease)',
   'test/integration/(conformance|dns|engines/.*|epmd|kubernetes.*|prometheus|strange-strategies)',
 ].map((path) => `/${path}[.]spec[.]ts$`);
 

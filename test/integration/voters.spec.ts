@@ -1,7 +1,21 @@
 /** Founding, seats, losses and recovery in applications, in virtual time (V1 to V8, K4). */
-import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
-import { ClusterLocks, registerLease, type ClusterOptions, type LeaseRegister } from '@nest-cluster/core';
+import {
+  ClusterTestingModule,
+  isolatedCluster,
+  MemoryLeaseServer,
+  VirtualTime,
+  type TestNode,
+} from '@nest-cluster/testing';
+import {
+  Cluster,
+  ClusterLocks,
+  ClusterModule,
+  registerLease,
+  type ClusterOptions,
+  type LeaseRegister,
+} from '@nest-cluster/core';
 import { resolveOptions } from '@nest-cluster/core/internal';
+import { Test } from '@nestjs/testing';
 
 let cluster: ClusterTestingModule;
 /** What discovery lists. */
@@ -291,4 +305,14 @@ it.each([
   [{ sizeMin: 3, votersMax: 2 }, /votersMax: 2, must be at least sizeMin, 3/],
 ])('rejects %j', (options, message) => {
   expect(() => resolveOptions(options, {})).toThrow(message);
+});
+
+it('V3: a node is ready without a leader if no node is a candidate', async () => {
+  const time = new VirtualTime();
+  const options = isolatedCluster({ runtime: time.runtime, leadership: { candidate: false } });
+  const app = await Test.createTestingModule({ imports: [ClusterModule.forRoot(options)] }).compile();
+  await time.finish(app.init());
+  await time.advance(10_000);
+  expect(app.get(Cluster)).toMatchObject({ hasJoined: true, leader: null, state: 'yellow' });
+  await time.finish(app.close());
 });

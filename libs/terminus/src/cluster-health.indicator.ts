@@ -71,6 +71,8 @@ export class ClusterHealthIndicator {
   private async read(): Promise<ClusterReading> {
     const { cluster, leadership } = this;
     const lag = await this.lag();
+    // A mock of the cluster may lack these.
+    const { voters, warnings = [], hasJoined = true }: Partial<Cluster> = cluster;
     return {
       details: {
         state: cluster.state,
@@ -80,15 +82,13 @@ export class ClusterHealthIndicator {
         limits: leadership.limits,
         lag,
         storeReady: this.store.ready,
-        margin: cluster.voters.margin,
+        margin: voters?.margin,
       },
-      // A mock of the cluster may have no warnings.
-      refusal: cluster.warnings?.find(
-        ({ code }) => code === 'CLUSTER_STORE_FULL' || code === 'CLUSTER_LIMIT_REACHED',
-      )?.message,
+      refusal: warnings.find(({ code }) => code === 'CLUSTER_STORE_FULL' || code === 'CLUSTER_LIMIT_REACHED')
+        ?.message,
       isMember: cluster.isMember,
-      hasJoined: cluster.hasJoined,
-      loss: cluster.warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,
+      hasJoined,
+      loss: warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,
       abstainingVoters: cluster.nodes.filter(({ abstaining }) => abstaining).map(({ name }) => name),
       isAbstaining: cluster.isStarted && cluster.self.abstaining,
       isDegraded: cluster.isStarted && cluster.self.status === 'degraded',

@@ -74,7 +74,7 @@ export interface ClusterSize {
 /** @internal Connects `Cluster` with the runtime while this node has a control plane. */
 export interface RunningNode {
   readonly plane: ControlPlane;
-  readonly voting: Pick<VoterLifecycle, 'status' | 'voters' | 'losses' | 'recover'>;
+  readonly voting: Pick<VoterLifecycle, 'status' | 'hasJoined' | 'voters' | 'losses' | 'recover'>;
   /** This node has the store, and replicates it with all live members (M7). */
   isStoreInSync(): boolean;
   /** False after `leave`, and once a shutdown has begun. */
@@ -158,7 +158,7 @@ export class Cluster {
    * was free (V3). A deploy must wait for this and for `ClusterStore.ready` before it stops the next node.
    */
   get hasJoined(): boolean {
-    return this.running?.voting.status.isReady ?? false;
+    return this.running?.voting.hasJoined ?? false;
   }
 
   /** @internal This node has joined, and was not without a leader that decides for several seconds. */

@@ -123,8 +123,14 @@ export class SettingReader {
   /** Reports that a setting breaks a rule. */
   problem(setting: Setting, rule: string): void {
     const { option, variable } = setting;
-    if (this.found.some((known) => known.option === option && known.rule === rule)) return;
-    this.found.push({ option, value: this.given(setting), rule, ...(variable ? { variable } : {}) });
+    const value = this.given(setting);
+    if (
+      this.found.some(
+        (known) => known.option === option && known.rule === rule && Object.is(known.value, value),
+      )
+    )
+      return;
+    this.found.push({ option, value, rule, ...(variable ? { variable } : {}) });
   }
 
   /** With `fallback` undefined, the number is optional. The name of the option shows its unit, as in `leaseMs`. */

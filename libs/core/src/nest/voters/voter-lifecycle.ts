@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, type RegisterStatus } from '@nest-cluster/protocol';
-import { Registers, type VoterNews } from '../../planes/index.js';
+import { BEHIND_ALL, Registers, type VoterNews } from '../../planes/index.js';
 import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { StrategyFacts } from '../discovery/strategy-facts.js';
@@ -46,6 +46,14 @@ export class VoterLifecycle {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.voterWarnings = new VoterWarnings(warnings, runtime);
+  }
+
+  /** V3. A cluster without any candidate has no decisions for which a deploy could wait. */
+  get hasJoined(): boolean {
+    if (this.status.isReady) return true;
+    if (this.attached === undefined || this.options.leadershipProvider !== undefined) return false;
+    const { state, members } = this.attached.plane.view();
+    return state !== 'red' && members.every(({ node }) => node.priority === BEHIND_ALL);
   }
 
   get voters(): ClusterVoters {

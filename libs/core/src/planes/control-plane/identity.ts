@@ -16,7 +16,7 @@ import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 /**
  * Candidates run in order of priority. A node that never leads must not delay the others (L6).
  */
-const BEHIND_ALL = Number.MIN_SAFE_INTEGER;
+export const BEHIND_ALL = Number.MIN_SAFE_INTEGER;
 
 /** Creates a new incarnation of a node that listens at `config.port`. */
 export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
