@@ -214,6 +214,7 @@ describe('a lost majority', () => {
       await answer(opened, 'Recover').click();
       await opened.says('#voter-words', '1 voter, none may fail');
       await opened.says('#findings', /may be lost/);
+      await opened.page.goto('about:blank');
     } finally {
       await cluster.stop();
     }
