@@ -129,6 +129,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['majorityKilled'],
   },
   {
+    fault: 'a surviving leader removes most voters without a report',
+    breaks: ['S2'],
+    file: 'registers/seating.js',
+    find: 'if (dropsMajority &&',
+    replace: 'if (false &&',
+    scenarios: ['majorityKilled'],
+  },
+  {
     fault: 'each leader starts the time to live of a conditional entry again',
     breaks: ['K4'],
     file: 'registers/operations.js',
@@ -140,6 +148,5 @@ const MUTANTS: readonly Mutant[] = [
 
 export const VOTER_MUTANTS = MUTANTS.map((mutant): Mutant => ({
   ...mutant,
-  seedsMax: 42,
   options: ['--deploys', '--minutes', '1'],
 }));

@@ -150,8 +150,12 @@ export class RegisterReplica {
   changed(from: Incarnation, message: RegisterMessageOf<'changes'>): void {
     const { state, context } = this;
     const { term, after, version, changes } = message;
-    if (term !== context.promised || state.type !== 'following' || state.leader !== from) return;
+    if (term !== context.promised) return;
     const { position } = context.table;
+    // The link was replaced, and only this end saw it close. The leader would never ask this replica to follow again.
+    if (state.type === 'idle' && from === context.leader && position?.term === term)
+      return this.fetch(from, term);
+    if (state.type !== 'following' || state.leader !== from) return;
     if (position?.term !== term || position.version !== after) return this.fetch(from, term);
     if (context.table.bytes > 2 * context.config.options.bytesMax) return;
     for (const change of changes) context.table.apply(change);

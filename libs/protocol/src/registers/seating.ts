@@ -67,11 +67,8 @@ export class Seating {
     if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
     this.goal = undefined;
     // The last leader has all registers, but a plain write needs only a majority, which may be the missing one (V7).
-    if (
-      seats.writtenIn !== token &&
-      2 * this.unlinkedSince.size > current.length &&
-      seats.doubted !== seats.version
-    ) {
+    const dropsMajority = 2 * this.unlinkedSince.size > current.length;
+    if (dropsMajority && seats.doubted !== seats.version) {
       seats.doubted = seats.version;
       context.report({ cause: 'votersLost', conflicts: [] });
     }

@@ -116,7 +116,7 @@ export const ACTS: readonly Act[] = [
   },
   {
     name: 'changeInCut',
-    harm: 'none',
+    harm: 'cut',
     applies: hasList,
     *run(platform) {
       const { world, deployment } = platform;
@@ -136,7 +136,7 @@ export const ACTS: readonly Act[] = [
   },
   {
     name: 'removedVoterReturns',
-    harm: 'none',
+    harm: 'cut',
     applies: hasList,
     *run(platform) {
       yield* resize(platform, 3);

@@ -7,8 +7,11 @@ import type { RegisterImplementation } from '../registers/register-fleet.js';
 import type { World } from '../world.js';
 import type { DeployNode } from './deploy-node.js';
 
-/** `none`: nothing may be lost or reported. `loss`: voters may be lost. `split`: a second cluster is founded. */
-export type Harm = 'none' | 'loss' | 'split';
+/**
+ * `none`: nothing may be lost or reported. `cut`: nothing may be lost, but a leader cannot know that of voters that it removes.
+ * `loss`: voters may be lost. `split`: a second cluster is founded.
+ */
+export type Harm = 'none' | 'cut' | 'loss' | 'split';
 
 /** All clients compete for the same key for this time, in milliseconds. */
 const ROUND_MS = 300;
@@ -64,12 +67,13 @@ export class Ledger {
 
   reported(loss: Loss): void {
     this.losses.push(loss);
-    if (this.harm === 'none') this.world.violate('V2', `an ordinary deploy reports a loss: ${loss.cause}`);
+    if (this.harm === 'none' || (this.harm === 'cut' && loss.cause !== 'votersLost'))
+      this.world.violate('V2', `an ordinary deploy reports a loss: ${loss.cause}`);
   }
 
   /** V3: a ready node has what was acknowledged before its start. */
   joined(node: DeployNode): void {
-    if (this.harm !== 'none') return;
+    if (this.harm !== 'none' && this.harm !== 'cut') return;
     const lacked = this.claims.find(
       ({ key, at, ttlMs }) => ttlMs === 0 && at < node.process.startedAt && !node.machine.registers.has(key),
     );
