@@ -72,7 +72,7 @@ export class ClusterHealthIndicator {
     const { cluster, leadership } = this;
     const lag = await this.lag();
     // A mock of the cluster may lack these.
-    const { voters, warnings = [], hasJoined = true }: Partial<Cluster> = cluster;
+    const { voters, warnings = [], hasJoined = true } = cluster as Partial<Cluster>;
     return {
       details: {
         state: cluster.state,

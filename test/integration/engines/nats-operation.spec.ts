@@ -125,7 +125,11 @@ describeNats('NATS in operation', () => {
     const usual = scope.own(await connect(login));
     const node = await scope.node(byNats({ connection: lasting }, SHORT_LEASE));
     await scope.node({ ...byNats({ connection: usual }, SHORT_LEASE), cluster: 'other' });
-    await scope.logged(/connection of the application is closed \(.*Auth.*ignoreAuthErrorAbort/);
+    // The client names the expiry only if it gives up during an attempt to connect.
+    const { message } = (await usual.closed()) as Error;
+    await scope.logged(
+      new RegExp(`connection of the application is closed \\(${message}\\).*ignoreAuthErrorAbort`),
+    );
     await until('the lease has expired', () => !node.isLeader);
     jwt = userFor(3_600);
     await works(node);

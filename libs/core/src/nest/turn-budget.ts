@@ -23,7 +23,7 @@ export class TurnBudget {
   spend<Result>(result: Promise<Result>): Promise<Result> {
     if (this.nextTurn === undefined && this.isLeft()) return result;
     const nextTurn = (this.nextTurn ??= new Promise((resolve) => (this.release = resolve)));
-    return result.finally(() => nextTurn);
+    return Promise.allSettled([result, nextTurn]).then(() => result);
   }
 
   /** Makes the call now, and spends its result. */
