@@ -11,6 +11,6 @@ export class Reports {
   }
 }
 
-const size = Number(process.env['CLUSTER_SIZE'] ?? 1); // must be the number of replicas
-@Module({ imports: [ClusterModule.forRoot({ size })], providers: [Reports] })
+const options = process.env['CLUSTER_SIZE'] ? {} : { size: 1 }; // set it to the number of replicas
+@Module({ imports: [ClusterModule.forRoot(options)], providers: [Reports] })
 export class AppModule {}

@@ -23,6 +23,9 @@ const TIMEOUT_MS = 60_000;
 const FREE_TURNS = 200;
 /** Step in which virtual time follows real time, in milliseconds. */
 const FOLLOW_MS = 10;
+/** Milliseconds that `finish` lets pass at once, and then at real speed. */
+const FINISH_MS = 600_000;
+const FOLLOW_MAX_MS = 30_000;
 
 /**
  * Virtual time for any number of nodes. `ClusterTestingModule` creates one. For a node of your own, pass its `runtime` to
@@ -87,20 +90,22 @@ export class VirtualTime {
   }
 
   /**
-   * Lets time pass until the work has settled, and settles like it. After a virtual minute, time passes at its real speed,
-   * because the work may wait for a database or a file. Rejects after `timeoutMs` milliseconds of that, by default 60,000.
+   * Lets time pass until the work has settled, and settles like it. After ten virtual minutes, time passes at its real speed,
+   * because the work may wait for a database or a file. Rejects after `timeoutMs` milliseconds of that, by default 30,000.
    */
-  async finish<Result>(work: PromiseLike<Result>, timeoutMs = TIMEOUT_MS): Promise<Result> {
+  async finish<Result>(work: PromiseLike<Result>, timeoutMs = FOLLOW_MAX_MS): Promise<Result> {
     let hasSettled = false;
     const settled = (): void => void (hasSettled = true);
     const result = Promise.resolve(work);
     result.then(settled, settled);
-    if (await this.run(TIMEOUT_MS, () => hasSettled)) return result;
+    if (await this.run(FINISH_MS, () => hasSettled)) return result;
     for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += FOLLOW_MS) {
       await new Promise((resolve) => setTimeout(resolve, FOLLOW_MS));
       if (await this.run(FOLLOW_MS, () => hasSettled)) return result;
     }
-    throw new Error(`the work has not settled after ${TIMEOUT_MS + timeoutMs} ms of virtual time`);
+    throw new Error(
+      `the work has not settled after ${FINISH_MS + timeoutMs} ms of virtual time; for a longer wait, call advance() first`,
+    );
   }
 
   /** Resolves with true as soon as `isDone` does, or with false after `ms`. Calls at the same time share their steps. */

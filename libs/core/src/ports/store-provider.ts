@@ -142,6 +142,8 @@ export interface StoreProviderListener {
    * this node may be outdated.
    */
   lagging(isLagging: boolean, problem?: string): void;
+  /** Another system lacks so many entries that this node had, and has no record of their deletion. */
+  vanished?(count: number, system: string): void;
   connected(node: NodeInfo): void;
   disconnected(node: NodeInfo): void;
   /** Concurrent writes met. `threw`: the error of the resolver; the latest write won instead. */

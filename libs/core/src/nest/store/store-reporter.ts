@@ -31,6 +31,9 @@ const THREW_MS = 60_000;
 /** Minimum time between two log lines about missed values, in milliseconds. */
 const MISSED_LOG_MS = 60_000;
 
+/** Duration of the warning about entries that another system lacks, in milliseconds. */
+const VANISHED_MS = 3_600_000;
+
 @Injectable()
 export class StoreReporter implements StoreProviderListener {
   private readonly logger = new TextLogger('ClusterStore');
@@ -119,6 +122,15 @@ export class StoreReporter implements StoreProviderListener {
       events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
     }
     this.nodes.reviewState();
+  }
+
+  vanished(keys: number, system: string): void {
+    this.warnings.raise(
+      'CLUSTER_STORE_INCOMPLETE',
+      `after an interruption, the store in ${system} lacks the last value of ${count(keys, 'key')}. Unless other nodes deleted them ` +
+        `meanwhile, ${system} has lost data in a restart, a fail-over or a restore: check its persistence, and write them again`,
+      { about: `${keys}`, lastsMs: VANISHED_MS },
+    );
   }
 
   replaced(): void {

@@ -30,6 +30,8 @@ export interface FeedListener {
   ready(): void;
   /** The copy may be outdated, or is not any more. */
   outdated(isOutdated: boolean): void;
+  /** The system lacks so many entries of the copy, and has no record of their deletion. */
+  vanished(count: number): void;
 }
 
 export class MirrorFeed {
@@ -108,10 +110,11 @@ export class MirrorFeed {
     const take = (entry: StoreEngineEntry): void => void listed.set(entry.key, entryOf(entry));
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
-    await inTurns(this.mirror.replace(listed, revision, this.runtime.wall()), this.runtime, () =>
-      signal.throwIfAborted(),
-    );
+    let lacking = 0;
+    const steps = this.mirror.replace(listed, revision, this.runtime.wall(), () => lacking++);
+    await inTurns(steps, this.runtime, () => signal.throwIfAborted());
     if (signal.aborted) return;
+    if (lacking > 0) this.listener.vanished(lacking);
     this.isListed = true;
     this.log.succeeded('read');
     this.limitLog.note(this.engine);

@@ -87,6 +87,7 @@ export class MirrorStore implements StoreProvider {
           this.isReady = true;
           listener.ready('complete');
         },
+        vanished: (count) => listener.vanished?.(count, this.name),
         outdated: (isOutdated) => {
           this.isLagging = isOutdated;
           const problem = this.isReady ? 'its reads may be outdated' : 'it has no entries yet';

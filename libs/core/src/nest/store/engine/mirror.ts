@@ -66,14 +66,19 @@ export class Mirror {
     else this.put(key, entryOf({ key, bytes, revision }), now);
   }
 
-  /** Takes a complete list of the entries, one key in each step. */
+  /** Takes a complete list of the entries, one key in each step. `lacks` is called for each that is gone or older in it. */
   *replace(
     listed: ReadonlyMap<string, MirroredEntry>,
     revision: number,
     now: number,
+    lacks?: () => void,
   ): IterableIterator<void> {
     for (const key of this.overdue.keys()) yield this.deleted(key);
-    for (const key of this.entries.keys()) yield listed.has(key) ? undefined : this.remove(key, now);
+    for (const [key, known] of this.entries) {
+      const entry = listed.get(key);
+      if (entry === undefined ? !mayHaveExpired(known, now) : entry.revision < known.revision) lacks?.();
+      yield entry === undefined ? this.remove(key, now) : undefined;
+    }
     for (const [key, entry] of listed) yield this.put(key, entry, now);
     this.revision = revision;
   }
@@ -135,9 +140,13 @@ export class Mirror {
     this.entries.delete(key);
     this.bytes -= bytesOf(key, entry);
     this.expiring.change(key, entry.expiresAt, 0);
-    const expired = entry.expiresAt !== 0 && entry.expiresAt <= now + AHEAD_MS;
+    const expired = mayHaveExpired(entry, now);
     this.report({ type: 'deleted', key, node: this.system, local: false, expired });
   }
+}
+
+function mayHaveExpired({ expiresAt }: MirroredEntry, now: number): boolean {
+  return expiresAt !== 0 && expiresAt <= now + AHEAD_MS;
 }
 
 function isSame(one: MirroredEntry['value'], other: MirroredEntry['value']): boolean {
