@@ -25,6 +25,8 @@ export class Seating {
   /** The longest time to live of a lock in this term, in milliseconds. */
   private lockMs = 0;
   private unlinkedSince = new Map<Incarnation, number>();
+  /** This term has had links to half of the voters, so it did not begin as the one that continues without them. */
+  private hadVoters = false;
 
   constructor(
     private readonly context: RegisterContext,
@@ -52,6 +54,7 @@ export class Seating {
     const { seats, self, table } = context;
     const current = seats.list?.voters ?? [];
     const gone = this.goneAmong(current);
+    this.hadVoters ||= seats.writtenIn === token || 2 * this.unlinkedSince.size <= current.length;
     if (seats.pending !== undefined) return;
     const voters = seats.isListing ? this.next(current, gone) : current;
     const isSame = voters.length === current.length && voters.every((seat) => current.includes(seat));
@@ -61,7 +64,7 @@ export class Seating {
     // The others may be a majority behind a partition. If none of them takes the lease, the next term continues without them.
     const reached = voters.filter((seat) => !gone.includes(seat));
     const isOutnumbered = 2 * gone.length > current.length && 2 * reached.length < current.length;
-    if (isOutnumbered && seats.writtenIn === token && this.options.engineLeaseMs)
+    if (isOutnumbered && this.hadVoters && this.options.engineLeaseMs)
       return context.emit({ type: 'stepDown' });
     if (this.goal === undefined) return;
     if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
