@@ -138,14 +138,14 @@ it('exists once in an application that imports and requires it', () => {
   expect(execFileSync(process.execPath, ['--input-type=module', '-e', load], options)).toBe('true\n');
 });
 
-/** Nest shows them in its log and in errors. */
+/** Nest shows them in its log and in errors. A deprecated alias has the name of its successor. */
 it('has classes with the names under which they are exported', () => {
   const modules = ['protocol', 'core', 'management', 'prometheus', 'terminus', 'microservices'];
   const renamed = modules.flatMap((name) => {
     const list = `import * as all from ${JSON.stringify(join(workshop, 'source/libs', name, 'dist/index.js'))};
       const isClass = (value) => typeof value === 'function' && /^class/.test(value);
-      console.log(JSON.stringify(Object.entries(all).flatMap(([name, value]) =>
-        isClass(value) && value.name !== name ? [value.name] : [])));`;
+      console.log(JSON.stringify(Object.entries(all).flatMap(([, value]) =>
+        isClass(value) && all[value.name] !== value ? [value.name] : [])));`;
     const options = { cwd: ROOT, encoding: 'utf8' } as const;
     return JSON.parse(
       execFileSync(process.execPath, ['--input-type=module', '-e', list], options),

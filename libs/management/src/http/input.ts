@@ -33,13 +33,13 @@ export function assertNoEmptyKey(request: HttpRequest): void {
 const METHODS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'GET, HEAD, PUT'],
   [
-    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|elections|crons|leader\/readiness|partitions(\/[^/]+\/diff)?)$/,
+    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|leader\/readiness|partitions(\/[^/]+\/diff)?)$/,
     'GET, HEAD',
   ],
   [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
   [/^keys\/.+$/, 'GET, HEAD, PUT, DELETE'],
   [/^elections\/[^/]+$/, 'DELETE'],
-  [/^(nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|crons\/[^/]+\/(run|pause|resume))$/, 'POST'],
+  [/^(recover|nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|crons\/[^/]+\/(run|pause|resume))$/, 'POST'],
 ];
 
 /** The error for a request that no handler answers. `path`: the management path. */

@@ -5,9 +5,10 @@ import { Logger, type INestApplication } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Cluster } from '../cluster.js';
 import { ClusterModule } from '../cluster.module.js';
-import { fakePlanes } from '../fakes.fixture.js';
+import { fakePlanes, type FakePlane } from '../fakes.fixture.js';
 import type { ClusterOptions } from '../options/cluster-options.js';
 import { CREATE_CONTROL_PLANE } from '../tokens.js';
+import { until } from '../../ports/until.fixture.js';
 
 const secret = 'a secret that is long enough';
 
@@ -33,13 +34,16 @@ describe('the log of a start', () => {
 
   /** Returns the codes of all warnings. */
   async function start(options: ClusterOptions): Promise<readonly string[]> {
+    const planes: FakePlane[] = [];
     const module = await Test.createTestingModule({ imports: [ClusterModule.forRoot(options)] })
       .overrideProvider(CREATE_CONTROL_PLANE)
-      .useValue(fakePlanes([]))
+      .useValue(fakePlanes(planes))
       .compile();
     const app = module.createNestApplication();
     apps.push(app);
     await app.enableShutdownHooks().init();
+    planes[0]?.lead(1, Infinity);
+    await until(() => app.get(Cluster).state === 'green');
     return app.get(Cluster).warnings.map(({ code }) => code);
   }
 
