@@ -10,7 +10,7 @@ import { Operations } from './operations.js';
 import { startOf } from './replica.js';
 import type { Asked } from './waiters.js';
 import { Seating } from './seating.js';
-import { isLock } from './keys.js';
+import { isLock, PROBE } from './keys.js';
 
 /** `needsCopy`: the quorum includes the caller, which has not acknowledged the version of the outcome yet. */
 export type AnswerCall = (to: Incarnation, id: number, outcome: RegisterOutcome, needsCopy?: boolean) => void;
@@ -55,7 +55,8 @@ export class Decider {
     );
     this.lead([...context.peers.keys()]);
     if (barMs > 0) this.operations.barLocks(barMs);
-    this.seating = context.config.list && new Seating(context, context.config.list, token, followers);
+    const probe = (): void => this.append({ key: PROBE, register: undefined });
+    this.seating = context.config.list && new Seating(context, context.config.list, token, followers, probe);
     this.seating?.review();
   }
 

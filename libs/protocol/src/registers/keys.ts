@@ -6,6 +6,9 @@ const BARRED = 'barred:';
 /** While this register exists, no lock is granted. */
 export const ALL_LOCKS_BAR = BARRED;
 
+/** No register has this key, so its deletion changes only the version. */
+export const PROBE = 'probe:';
+
 /** The encoding of `null`. A bar has no content. */
 export const BAR_VALUE = 'n';
 

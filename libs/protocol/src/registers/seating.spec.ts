@@ -6,22 +6,71 @@ import { Seating } from './seating.js';
 
 const TOKEN = 7;
 const nodeOf = (name: string) => ({ name, incarnation: name }) as NodeInfo;
+const [a, b, c, spare] = [nodeOf('a'), nodeOf('b'), nodeOf('c'), nodeOf('spare')];
 
-it.each([
-  ['steps down if it loses the voters before it has written the list', true, ['stepDown']],
-  ['continues alone, with a report, if its term began without them', false, ['lost', 'keepList']],
-])('V7: a leader with a lease in an engine %s', (_, wasLinked, effects) => {
-  const [self, ...others] = [nodeOf('a'), nodeOf('b'), nodeOf('c')] as const;
-  const list = { sizeMin: 1, votersMax: 3, engineLeaseMs: () => 2_000 };
-  const context = new RegisterContext({ self, list, options: REGISTER_DEFAULTS, leads: () => true });
-  const voters = [self, ...others];
-  context.seats.kept({ token: TOKEN, list: { version: 1, author: self.incarnation, lockMs: 0, voters } });
-  if (wasLinked) for (const other of others) context.peers.set(other.incarnation, other);
-  const seating = new Seating(context, list, TOKEN, new Followers(context));
-  seating.review();
-  context.peers.clear();
-  seating.review();
-  context.now = { mono: seating.nextDeadline, wall: 0 };
-  seating.review();
-  expect(context.take().map(({ type }) => type)).toEqual(effects);
+/** The voters are a, b and c. The first one leads, with a lease in an engine. */
+function leader(...linked: NodeInfo[]) {
+  const options = { sizeMin: 1, votersMax: 3, engineLeaseMs: () => 2_000 };
+  const context = new RegisterContext({
+    self: a,
+    list: options,
+    options: REGISTER_DEFAULTS,
+    leads: () => true,
+  });
+  const { seats, peers, table } = context;
+  seats.kept({ token: TOKEN, list: { version: 1, author: a.incarnation, lockMs: 0, voters: [a, b, c] } });
+  for (const node of linked) peers.set(node.incarnation, node);
+  let version = 0;
+  const append = () => void (table.position = { term: TOKEN, version: ++version });
+  append();
+  const followers = new Followers(context);
+  const seating = new Seating(context, options, TOKEN, followers, append);
+  const review = () => {
+    seating.review();
+    return context.take().map(({ type }) => type);
+  };
+  const ack = (...nodes: NodeInfo[]) => {
+    for (const { incarnation } of nodes) followers.ack(incarnation, version);
+    return review();
+  };
+  const lose = (...nodes: NodeInfo[]) => {
+    for (const { incarnation } of nodes) {
+      peers.delete(incarnation);
+      followers.forget(incarnation);
+    }
+    const atOnce = review();
+    context.now = { mono: seating.nextDeadline, wall: 0 };
+    return [...atOnce, ...review()];
+  };
+  const settle = () => {
+    ack(...linked);
+    seats.kept({ token: TOKEN, list: seats.pending });
+    review();
+  };
+  review();
+  return { seats, review, ack, lose, settle };
+}
+
+it('V7: a leader steps down if it loses the voters before it has written the list', () => {
+  expect(leader(b, c).lose(b, c)).toEqual(['stepDown']);
+});
+
+it('V7: a leader continues alone, with a report, if its term began without the voters', () => {
+  expect(leader().lose()).toEqual(['lost', 'keepList']);
+});
+
+it('V7: a lost majority is reported although its voters are noticed one by one', () => {
+  const { seats, ack, lose, settle } = leader(b, c, spare);
+  seats.wishes.set(spare.incarnation, 'now');
+  settle();
+  expect([...lose(b), ...ack(spare)]).toEqual([]);
+  expect(lose(c)).toEqual(['lost', 'keepList']);
+});
+
+it('V2: a voter leaves the list only after those that stay have answered again', () => {
+  const { seats, review, ack, settle } = leader(b, c);
+  settle();
+  seats.wishes.set(a.incarnation, 'never');
+  expect([...review(), ...ack(b)]).toEqual([]);
+  expect(ack(c)).toEqual(['keepList']);
 });

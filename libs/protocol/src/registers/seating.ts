@@ -33,6 +33,8 @@ export class Seating {
     private readonly options: ListOptions,
     private readonly token: number,
     private readonly followers: Followers,
+    /** Appends a change without effect. A follower that acknowledges it was in contact afterwards. */
+    private readonly probe: () => void,
   ) {
     for (const [key, { ttlMs }] of context.table.all)
       if (isLock(key) || isBar(key)) this.lockMs = Math.max(this.lockMs, Math.ceil(ttlMs));
@@ -59,6 +61,8 @@ export class Seating {
     const voters = seats.isListing ? this.next(current, gone) : current;
     const isSame = voters.length === current.length && voters.every((seat) => current.includes(seat));
     const isWritten = seats.list === undefined || (seats.writtenIn === token && seats.list.lockMs >= lockMs);
+    // A link can look open for seconds after a cut, while other nodes acknowledge plain writes that this voter lacks.
+    if (!isSame && this.goal === undefined && current.length > 0) this.probe();
     this.goal = isSame && isWritten ? undefined : (this.goal ?? table.position?.version ?? 0);
     if (!context.config.leads(token)) return;
     // The others may be a majority behind a partition. If none of them takes the lease, the next term continues without them.
@@ -68,9 +72,13 @@ export class Seating {
       return context.emit({ type: 'stepDown' });
     if (this.goal === undefined) return;
     if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
-    this.goal = undefined;
     // The last leader has all registers, but a plain write needs only a majority, which may be the missing one (V7).
     const dropsMajority = 2 * this.unlinkedSince.size > current.length;
+    // Voters that fail together are noticed one by one. Half of them must answer, or a majority could be replaced unnoticed.
+    const { goal } = this;
+    const answering = current.filter(({ incarnation }) => this.followers.versionOf(incarnation) >= goal);
+    if (!dropsMajority && 2 * answering.length < current.length) return;
+    this.goal = undefined;
     if (dropsMajority && seats.doubted !== seats.version) {
       seats.doubted = seats.version;
       context.report({ cause: 'votersLost', conflicts: [] });

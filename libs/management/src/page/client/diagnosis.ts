@@ -126,7 +126,7 @@ export function diagnose(cluster: ClusterResponse, now: number): readonly Findin
     state === 'yellow' &&
     size.current >= size.expected &&
     abstaining.length === 0 &&
-    cluster.leader !== null
+    (cluster.leader !== null || nodes.some(({ self, sees }) => self && sees.length < size.current))
   )
     add(
       'warning',
