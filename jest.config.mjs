@@ -18,7 +18,7 @@ const SERVERS = [
   'libs/core/src/nest/(real-cluster|bus/closing|discovery/advertise-data)',
   'libs/core/src/planes/cluster',
   'libs/kubernetes/src/lease/(election/election|kubernetes-register)',
-  'libs/testing/src/conformance/.*conformance',
+  'libs/testing/src/conformance/store[.]conformance',
   'test/docs/(deployment|sql-lease)',
   'test/integration/(conformance|dns|engines/.*|epmd|kubernetes.*|prometheus|strange-strategies)',
 ].map((path) => `/${path}[.]spec[.]ts$`);

@@ -1,6 +1,7 @@
 import { Logger } from '@nestjs/common';
 import { registerLease, type LeadershipProvider } from '@nest-cluster/core';
 import { contactRegistryConformance } from './contact-registry-conformance.js';
+import { useFakeTimers } from './fake-timers.fixture.js';
 import { leadershipConformance } from './leadership-conformance.js';
 import { leaseServerConformance } from './lease-server-conformance.js';
 import { MemoryDirectory } from './memory-directory.js';
@@ -9,6 +10,7 @@ import { MemoryLeaseServer } from './memory-lease-server.js';
 import { MemoryRegistry } from './memory-registry.js';
 import { strategyConformance } from './strategy-conformance.js';
 
+useFakeTimers();
 beforeAll(() => Logger.overrideLogger(false));
 afterAll(() => Logger.overrideLogger(['log', 'warn', 'error']));
 

@@ -7,6 +7,7 @@ import {
   type ControlPlane,
   type QuorumLeadership,
 } from '@nest-cluster/core/internal';
+import { useFakeTimers } from './fake-timers.fixture.js';
 import { leadershipConformance } from './leadership-conformance.js';
 import { eventually } from './suite.js';
 
@@ -131,6 +132,8 @@ class Voters {
     for (const voter of this.others) await voter.stop();
   }
 }
+
+useFakeTimers();
 
 leadershipConformance("the nodes' own votes", async () => {
   const voters = await new Voters().open();

@@ -51,6 +51,15 @@ class Desk {
 }
 
 describe('Proposer', () => {
+  it('repeats a first ballot at once if it was too low, but no later one (L7)', () => {
+    const desk = new Desk();
+    desk.proposer.acquire(desk.now);
+    desk.refuse('b');
+    expect(desk.last).toEqual({ type: 'prepare', ballot: { counter: 8, proposer: SELF } });
+    for (const voterId of 'bcd') desk.refuse(voterId);
+    expect(desk.outcomes).toEqual([{ type: 'failed', blockedMs: 0 }]);
+  });
+
   it('a renewal that one voter rejects still waits for distant voters', () => {
     const desk = new Desk();
     desk.proposer.acquire(desk.now);
@@ -70,6 +79,7 @@ describe('Proposer', () => {
 
   it('L6: an election does not wait long for missing answers after a rejection', () => {
     const desk = new Desk();
+    desk.proposer.learnBallot({ counter: 6, proposer: 'b' as Incarnation });
     desk.proposer.acquire(desk.now);
     desk.refuse('d');
     desk.pass(LEASE_MS / 20);

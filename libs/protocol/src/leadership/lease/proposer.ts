@@ -54,6 +54,7 @@ export class Proposer {
   private tokenMax = 0;
   private blockedMs = 0;
   private contested = false;
+  private knowsBallots = false;
 
   constructor(
     private readonly self: Incarnation,
@@ -92,6 +93,7 @@ export class Proposer {
   /** Another node requests or holds the lease with this ballot. */
   learnBallot({ counter }: Ballot): void {
     this.counter = Math.max(this.counter, counter);
+    this.knowsBallots = true;
   }
 
   /**
@@ -142,8 +144,9 @@ export class Proposer {
         if (poll.phase === 'accept' && poll.round === answer.round) this.onAccepted(poll, voterId, now);
         return;
       case 'reject':
-        if (answer.round === (poll.phase === 'accept' ? poll.round : 0))
-          this.onReject(poll, voterId, answer.blockedMs, now);
+        if (answer.round !== (poll.phase === 'accept' ? poll.round : 0)) return;
+        if (this.hasGuessedLow(poll, answer)) return this.acquire(now);
+        return this.onReject(poll, voterId, answer.blockedMs, now);
     }
   }
 
@@ -154,6 +157,16 @@ export class Proposer {
 
   nextDeadline(): number {
     return this.poll?.givesUpAt ?? Infinity;
+  }
+
+  /** A node that joined after the last renewal has seen no ballot. It keeps its turn, or a less preferred candidate would win (L7). */
+  private hasGuessedLow(
+    { ballot, phase }: Poll,
+    { promised, blockedMs }: Extract<VoteAnswer, { type: 'reject' }>,
+  ): boolean {
+    return (
+      !this.knowsBallots && ballot.counter === 1 && phase === 'prepare' && promised > 0 && blockedMs === 0
+    );
   }
 
   private onPromise(poll: Poll, voterId: string, tokenMax: number, now: Instant): void {
