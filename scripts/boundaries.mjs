@@ -103,7 +103,7 @@ const isPage = ({ lib, folders: [first, second] }) =>
 function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   const own = packageOf(name);
   const ours = own.startsWith('@nest-cluster/');
-  const isPublic = own === name || name === `${CORE}/engine`;
+  const isPublic = own === name || name === `${CORE}/engine` || name === `${TESTING}/simulator`;
   if (ours && !isPublic && name !== `${own}/internal`)
     return 'packages are imported by name, without a path into them';
   if (ours && !isPublic && from.top === 'libs' && ENGINES.includes(from.lib))
@@ -132,7 +132,7 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
       return `core/${room} may import ${rule.packages.join(', ') || 'no package'}`;
     if (TYPES_ONLY.includes(own) && !typesOnly && !isSpec) return `core may only import types of ${own}`;
   } else if (ours) {
-    const allowed = from.lib === 'testing' ? [CORE, PROTOCOL] : [CORE];
+    const allowed = from.lib === 'testing' ? [CORE, PROTOCOL, TESTING] : [CORE];
     return allowed.includes(own) ? undefined : `${from.lib} may import ${allowed.join(' and ')}`;
   }
   if (isBuiltin(name) || declared(from.home).has(own)) return undefined;

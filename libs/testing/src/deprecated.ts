@@ -1,13 +1,13 @@
 // Names of earlier releases. They keep working; docs/upgrading.md lists what to use instead.
 import type { Message } from '@nest-cluster/protocol';
 
-export {
+export type {
   /** @deprecated Use `Implementation`. */
-  type Implementation as Cast,
+  Implementation as Cast,
   /** @deprecated Use `FullImplementation`. */
-  type FullImplementation as FullCast,
+  FullImplementation as FullCast,
   /** @deprecated Use `StoreImplementation`. */
-  type StoreImplementation as StoreCast,
+  StoreImplementation as StoreCast,
 } from './simulator/index.js';
 export {
   /** @deprecated Use `ObjectEvent`. */

@@ -1,5 +1,4 @@
-// Simulated clusters, conformance suites, and clusters of several nodes in one process.
-export * from './simulator/index.js';
+// Clusters of several nodes in one process, and conformance suites.
 export * from './conformance/index.js';
 export * from './kubernetes/index.js';
 /** Random numbers for reproducible tests: the same seed results in the same numbers. */
@@ -7,3 +6,4 @@ export { seededRandom } from '@nest-cluster/protocol';
 export * from './cluster/index.js';
 export * from './store/index.js';
 export * from './deprecated.js';
+export * from './simulator-aliases.js';

@@ -1,7 +1,8 @@
 /** An election by a Lease with random faults, with the complete provider over HTTPS (L1, L3, L6). */
 import { Logger } from '@nestjs/common';
 import { leaseTiming } from '@nest-cluster/core/internal';
-import { LeaseElection, type FakeKubernetes, type StoredObject } from '@nest-cluster/testing';
+import { type FakeKubernetes, type StoredObject } from '@nest-cluster/testing';
+import { LeaseElection } from '@nest-cluster/testing/simulator';
 import { HttpsEnvironment } from './https-environment.fixture.js';
 
 /** Requests over HTTPS take real time: about a minute for each hour on a busy machine. */

@@ -3,15 +3,13 @@
  * server uses the clock of the simulation.
  */
 import { KubeConfig } from '@kubernetes/client-node';
+import { FakeKubernetes, type ApiRequest, type Fault } from '@nest-cluster/testing';
 import {
-  FakeKubernetes,
-  type ApiRequest,
-  type Fault,
   type HaltingClock,
   type LeaseElection,
   type LeaseEnvironment,
   type LeaseCandidate,
-} from '@nest-cluster/testing';
+} from '@nest-cluster/testing/simulator';
 import { ProviderCandidate, type Outside } from './provider-candidate.fixture.js';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases';
