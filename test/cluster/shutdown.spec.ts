@@ -74,7 +74,7 @@ it('responds to a request that waits for a store that never becomes ready, and e
     child.kill('SIGTERM');
     await closed;
     expect(child.signalCode).toBe('SIGTERM');
-    expect(await answer).toBe(500);
+    expect(await answer).toBe(503);
     expect(Date.now() - since).toBeLessThan(withRoom(2_000));
   } finally {
     child.kill('SIGKILL');

@@ -57,6 +57,7 @@ import {
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './tokens.js';
+import { ClusterErrorFilter } from './http/error-filter.js';
 import { logNotes } from './options/option-reader.js';
 import { SharedLimits } from './warnings/shared-limits.js';
 import { StoreBudget } from './store/store-budget.js';
@@ -187,6 +188,7 @@ function clusterModule(
       LossReporter,
       NodeLifecycle,
       ClusterRuntime,
+      ClusterErrorFilter,
       ...PARTS.flatMap(([own, part]) => [
         { provide: own, useClass: part },
         { provide: part, useExisting: own },

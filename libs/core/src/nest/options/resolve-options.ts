@@ -30,6 +30,7 @@ import { checkStoreEngine, readStoreEngine } from './read-store-engine.js';
 import { readBus, readLeadership, readMembership, readStore, variableOf } from './read-settings.js';
 import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
 import { noteRemovedOptions } from './removed-options.js';
+import { unreadEnvFile } from './env-file.js';
 import { unusedVariables } from './variables.js';
 import { flagOf, numberOf, unquoted, choiceOf } from '../../ports/typed-value.js';
 import { checkVoting } from './voting-options.js';
@@ -212,6 +213,7 @@ function notesOf(reader: OptionReader, settings: Omit<ResolvedOptions, 'admissio
     ...reader.notes,
     ...(isDefinition(strategy) ? (strategy.notes?.(env) ?? []) : []),
     ...unusedVariables(env, [...reader.variables], parts),
+    ...unreadEnvFile(env),
   ];
 }
 

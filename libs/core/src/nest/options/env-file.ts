@@ -1,0 +1,29 @@
+/** Windows PowerShell saves `.env` as UTF-16. Its readers then find no variable and say nothing, so the node would run with its defaults. */
+import { readFileSync, statSync } from 'node:fs';
+import type { Environment } from '../../ports/cluster-strategy.js';
+import { savedText } from '../../ports/saved-text.js';
+
+const BYTES_MAX = 1024 * 1024;
+
+/** A note for the log, without any value of the file. */
+export function unreadEnvFile(env: Environment, path = '.env'): readonly string[] {
+  const bytes = contentOf(path);
+  if (!bytes?.includes(0)) return [];
+  // `>>` appends UTF-16 to a file in UTF-8.
+  const text = savedText(bytes).replaceAll('\0', '');
+  const names = Array.from(text.matchAll(/^[ \t]*(?:export +)?(CLUSTER_\w+) *=/gm), ([, name = '']) => name);
+  const unread = names.filter((name) => env[name] === undefined);
+  return unread.length === 0
+    ? []
+    : [`${path} is in UTF-16, so ${unread.join(', ')} had no effect: save it as UTF-8`];
+}
+
+function contentOf(path: string): Uint8Array | undefined {
+  try {
+    // Password managers make it a pipe, whose reader would wait.
+    const stats = statSync(path);
+    return stats.isFile() && stats.size <= BYTES_MAX ? readFileSync(path) : undefined;
+  } catch {
+    return undefined;
+  }
+}
