@@ -1,4 +1,4 @@
-/** One mutant for each rule of the registers (K1, K3, X1, X2). */
+/** One mutant for each rule of the registers (K1, K3, K5, X1, X2). */
 import type { Mutant } from './mutant.js';
 
 /** Rules that break if registers return to an earlier state. The record of a job is a register, too. */
@@ -69,6 +69,30 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     find: 'this.expiries.add(key, register, context.now.mono - context.table.ageOf(key))',
     replace: 'this.expiries.add(key, { ...register, ttlMs: register.ttlMs / 4 }, context.now.mono)',
     scenarios: ['handover', 'crashLeader'],
+  },
+  {
+    fault: 'a leader executes a repeated call although it has its receipt',
+    breaks: ['K5'],
+    file: 'registers/operations.js',
+    find: "attempt.call === id ? 'never'",
+    replace: "true ? 'never'",
+    scenarios: ['lateAnswers', 'crashLeader'],
+  },
+  {
+    fault: 'a call that may have been executed is reported as refused',
+    breaks: ['K2'],
+    file: 'registers/calls.js',
+    find: "askId !== id && outcome.type === 'refused'",
+    replace: 'false',
+    scenarios: ['oneWay', 'split'],
+  },
+  {
+    fault: 'a holder counts the time to live from the answer',
+    breaks: ['X1', 'L1'],
+    file: 'registers/holder.js',
+    find: "{ type: 'held', revision, since, value }",
+    replace: "{ type: 'held', revision, since: now, value }",
+    scenarios: ['lateAnswers', 'pauses'],
   },
   {
     fault: 'a renewed register expires',

@@ -2,6 +2,7 @@
  * An in-process network for tests: the `Transport` port without sockets. Frames arrive in later turns of the
  * event loop, whole and in order. Hosts can be cut off from each other and reconnected.
  */
+import { channelOf, LINK_FRAMES } from '../wire/index.js';
 import { ClusterError, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { contactPoint } from '../ports/contact-point.js';
 import type { Transport, TransportCounters, TransportListener } from '../ports/transport.js';
@@ -22,7 +23,7 @@ export class MemoryNetwork {
   /** Pass this as `transport` to every control plane of the network. */
   readonly transport: TransportFactory = ({ host, port }) => new MemoryTransport(this, host, port);
 
-  /** Drops all frames between the two hosts, and fails their dials. Links stay open. */
+  /** Stops all frames between the two hosts, and fails their dials. Links stay open. */
   cut(a: string, b: string): void {
     this.apart.add(`${a} ${b}`).add(`${b} ${a}`);
   }
@@ -30,6 +31,7 @@ export class MemoryNetwork {
   /** Ends all cuts. */
   mend(): void {
     this.apart.clear();
+    for (const transport of this.listening.values()) transport.resume();
   }
 
   /** Whether the two hosts are cut off from each other. */
@@ -60,7 +62,7 @@ export class MemoryNetwork {
 class MemoryTransport implements Transport {
   private readonly links = new Map<
     Incarnation,
-    { readonly far: MemoryTransport; bytesIn: number; bytesOut: number }
+    { readonly far: MemoryTransport; readonly stalled: Uint8Array[]; bytesIn: number; bytesOut: number }
   >();
   private readonly dialling = new Set<Address>();
   private address = '';
@@ -93,9 +95,19 @@ class MemoryTransport implements Transport {
 
   send(to: Incarnation, frame: Uint8Array): void {
     const link = this.links.get(to);
-    if (!link || this.network.isCut(this.host, link.far.host)) return;
+    if (!link) return;
+    if (this.network.isCut(this.host, link.far.host)) {
+      // As with TCP, the registers rely on an open link to lose nothing. The other protocols repair gaps.
+      if (channelOf(frame) === 'registers' && (frame[0] ?? 0) < LINK_FRAMES.ask) link.stalled.push(frame);
+      return;
+    }
     link.bytesOut += frame.byteLength;
     this.network.runtime.soon(() => link.far.receive(this, frame));
+  }
+
+  /** Sends the frames that a cut has held back. */
+  resume(): void {
+    for (const [to, { stalled }] of this.links) for (const frame of stalled.splice(0)) this.send(to, frame);
   }
 
   closeLink(incarnation: Incarnation): void {
@@ -134,8 +146,8 @@ class MemoryTransport implements Transport {
     if (!far || !there) return here.listener.dialFailed(address, 'refused');
     if (far === this) return here.listener.dialFailed(address, 'self');
     if (this.links.has(there.self.incarnation)) return;
-    this.links.set(there.self.incarnation, { far, bytesIn: 0, bytesOut: 0 });
-    far.links.set(here.self.incarnation, { far: this, bytesIn: 0, bytesOut: 0 });
+    this.links.set(there.self.incarnation, { far, stalled: [], bytesIn: 0, bytesOut: 0 });
+    far.links.set(here.self.incarnation, { far: this, stalled: [], bytesIn: 0, bytesOut: 0 });
     far.started?.listener.opened(here.self);
     here.listener.opened(there.self);
   }

@@ -2,8 +2,11 @@
  * The session of this node: one register with a time to live, which it renews. All elections that the node has won belong to it,
  * so they need no renewals of their own. Other nodes take them over when the session has ended.
  */
+import { invariant } from '../error.js';
 import type { Instant } from '../instant.js';
 import { isHeld, NO_LEASE, type Lease } from '../machine.js';
+import { createHolder, type Holder, type HolderInput } from '../registers/holder.js';
+import type { RegisterOperation, RegisterOutcome } from '../registers/message.js';
 import type { ElectionContext } from './context.js';
 import { SESSIONS, type ElectionOperation, type ElectionOutcome, type SessionContent } from './machine.js';
 
@@ -12,108 +15,113 @@ const RENEWALS = 6;
 /** Time until the next attempt after a failure, in milliseconds. */
 const RETRY_MS = 50;
 
-interface Held {
+interface Open {
   readonly id: string;
-  readonly revision: number;
-  readonly elections: readonly string[];
-  /** Clock readings before the last renewal. */
-  readonly since: Instant;
-}
-
-interface Attempt {
-  readonly request: number;
-  readonly id: string;
-  readonly elections: readonly string[];
-  readonly since: Instant;
+  readonly holder: Holder;
+  /** The list only grows, so its length stands for it in the holder. */
+  elections: readonly string[];
+  /** The call that waits for its answer. */
+  request: number | undefined;
 }
 
 export class Session {
-  private held: Held | undefined;
-  private attempt: Attempt | undefined;
-  /** Monotonic time of the next renewal. */
-  private nextAt = 0;
-  /** Earliest monotonic time of the next attempt. */
-  private retryAt = 0;
+  private open: Open | undefined;
+  /** Earliest monotonic time of the next session. Infinite after `close`. */
+  private opensAt = 0;
   private closing: number | undefined;
-  private isOver = false;
 
   constructor(private readonly context: ElectionContext) {}
 
   /** Undefined while this node has no valid session. */
   id(now: Instant): string | undefined {
-    const id = this.held?.id;
-    return id !== undefined && isHeld(this.lease(id, 0), now) ? id : undefined;
+    const { open } = this;
+    return open !== undefined && isHeld(open.holder.lease, now) ? open.id : undefined;
   }
 
   /** The validity of this session, with the token of an election. */
   lease(id: string, token: number): Lease {
-    const { held, context } = this;
-    if (held?.id !== id) return NO_LEASE;
-    const { ttlMs } = context.config;
-    return { until: held.since.mono + ttlMs, wallUntil: held.since.wall + ttlMs, token };
+    return this.open?.id === id ? { ...this.open.holder.lease, token } : NO_LEASE;
   }
 
   nextDeadline(elections: readonly string[]): number {
-    const isWaiting = this.isOver || this.attempt !== undefined || elections.length === 0;
-    return isWaiting ? Infinity : this.dueAt(elections);
+    return this.open?.holder.nextDeadline() ?? (elections.length === 0 ? Infinity : this.opensAt);
   }
 
   /** Opens or renews the session if it is time, or if `elections` is another list than before. */
   review(elections: readonly string[], now: Instant): void {
-    const { held, context } = this;
-    if (this.isOver || this.attempt !== undefined || elections.length === 0) return;
-    if (now.mono < this.dueAt(elections)) return;
-    const { self, ttlMs } = context.config;
-    const id = held?.id ?? context.newId();
-    const content: SessionContent = { node: self.name, incarnation: self.incarnation, elections };
-    const condition =
-      held === undefined
-        ? ({ type: 'absent' } as const)
-        : ({ type: 'revision', revision: held.revision } as const);
-    // The driver must not repeat a write: that would not begin the time to live again.
-    const operation: ElectionOperation =
-      held?.elections === elections
-        ? { type: 'renew', revision: held.revision }
-        : { type: 'write', content, ttlMs, condition, isUnique: false };
-    // A call that takes longer is repeated: its leader may be cut off.
-    const request = context.execute(`${SESSIONS}:${id}`, operation, ttlMs / RENEWALS);
-    this.attempt = { request, id, elections, since: now };
+    const { open, context } = this;
+    const value = String(elections.length);
+    if (open !== undefined) {
+      const isSame = open.elections === elections;
+      open.elections = elections;
+      return this.step(open, isSame ? { type: 'tick' } : { type: 'rewrite', value }, now);
+    }
+    if (now.mono < this.nextDeadline(elections)) return;
+    const id = context.newId();
+    const { ttlMs } = context.config;
+    const holder = createHolder({
+      key: `${SESSIONS}:${id}`,
+      value,
+      ttlMs,
+      waitMs: 0,
+      renewals: RENEWALS,
+      isPrivate: true,
+    });
+    this.open = { id, holder, elections, request: undefined };
+    this.step(this.open, { type: 'acquire' }, now);
   }
 
   /** Returns false if the request was not made by the session. */
   answered(request: number, outcome: ElectionOutcome, now: Instant): boolean {
-    const { attempt, held, context } = this;
-    if (request === this.closing) context.effects.push({ type: 'closed' });
-    if (request === this.closing) return true;
-    if (attempt?.request !== request) return false;
-    this.attempt = undefined;
-    this.retryAt = now.mono + RETRY_MS;
-    this.nextAt = this.retryAt;
-    if (outcome.type === 'failed') return true;
-    const { record } = outcome;
-    const { id, elections, since } = attempt;
-    if (outcome.type === 'done') {
-      this.held = { id, elections, revision: record?.revision ?? held?.revision ?? 0, since };
-      this.retryAt = 0;
-      this.nextAt = since.mono + context.config.ttlMs / RENEWALS;
-    } else if (record === undefined) this.held = undefined;
-    // An earlier call was executed, and its answer was lost. The next one writes the list again.
-    else if (held !== undefined) this.held = { ...held, elections: [], revision: record.revision };
+    const { open } = this;
+    if (request === this.closing) this.context.effects.push({ type: 'closed' });
+    else if (request === open?.request)
+      this.step(open, { type: 'answered', outcome: withoutContent(outcome) }, now);
+    else return false;
     return true;
   }
 
-  private dueAt(elections: readonly string[]): number {
-    const isChanged = this.held !== undefined && this.held.elections !== elections;
-    return isChanged ? this.retryAt : this.nextAt;
+  /** Ends the session at once. A write may be under way, so the delete names no revision. */
+  close(): void {
+    const { open, context } = this;
+    this.opensAt = Infinity;
+    this.open = undefined;
+    if (open === undefined || open.holder.lease === NO_LEASE) context.effects.push({ type: 'closed' });
+    else this.closing = context.execute(`${SESSIONS}:${open.id}`, { type: 'delete' }, context.config.ttlMs);
   }
 
-  /** Ends the session at once. */
-  close(): void {
-    const { held, context } = this;
-    this.isOver = true;
-    this.held = undefined;
-    this.attempt = undefined;
-    if (held === undefined) context.effects.push({ type: 'closed' });
-    else this.closing = context.execute(`${SESSIONS}:${held.id}`, { type: 'delete' }, context.config.ttlMs);
+  private step(open: Open, input: HolderInput, now: Instant): void {
+    const { context } = this;
+    for (const effect of open.holder.step(input, now)) {
+      if (effect.type === 'call') {
+        const { operation } = effect;
+        // A call that takes longer is repeated: its leader may be cut off.
+        open.request = context.execute(
+          operation.key,
+          this.withContent(operation, open),
+          context.config.ttlMs / RENEWALS,
+        );
+      } else if (effect.type !== 'acquired') {
+        // The next session has another key, so what is left of this one blocks nothing.
+        this.open = undefined;
+        this.opensAt = now.mono + RETRY_MS;
+        return;
+      }
+    }
   }
+
+  private withContent(operation: RegisterOperation, { elections }: Open): ElectionOperation {
+    if (operation.type === 'renew') return { type: 'renew', revision: operation.revision };
+    invariant(operation.type === 'write', 'an open session is only written and renewed');
+    const { name: node, incarnation } = this.context.config.self;
+    const content: SessionContent = { node, incarnation, elections };
+    const { ttlMs, condition, isUnique } = operation;
+    return { type: 'write', content, ttlMs, condition, isUnique };
+  }
+}
+
+function withoutContent(outcome: ElectionOutcome): RegisterOutcome {
+  if (outcome.type === 'failed') return { type: 'unknown' };
+  const { type, record } = outcome;
+  return { type, register: record && { value: '', ttlMs: 0, revision: record.revision }, version: 0 };
 }

@@ -1,10 +1,15 @@
 /**
  * The pending calls of this node. Each one is sent to the leader. If there is none, the call waits for it.
+ *
+ * A call whose answer is lost is repeated. If a second execution would do harm, each attempt names the call, and the leader looks for
+ * its receipt (K5). A leader of protocol 5 has no receipts, so the outcome of such a call stays unknown.
  */
-import type { Incarnation } from '../node.js';
+import { invariant } from '../error.js';
+import { speaks, type Incarnation } from '../node.js';
+import { isLock, RECEIPTS_PROTOCOL } from './keys.js';
 import { TransientMap } from '../transient-map.js';
 import type { RegisterContext } from './context.js';
-import type { RegisterOperation, RegisterOutcome } from './message.js';
+import type { Attempt, RegisterOperation, RegisterOutcome } from './message.js';
 import { NO_LEADER } from './operations.js';
 import type { Asked } from './waiters.js';
 import { isCrowded } from './room.js';
@@ -18,6 +23,10 @@ interface Call {
   readonly waitsUntil: number;
   /** The leader that has the operation; undefined while none has it. */
   sentTo: Incarnation | undefined;
+  /** Id of the current attempt. The late answer to an earlier one says nothing about it. */
+  askId: number;
+  /** The state before the first attempt that may have been executed, if that attempt leaves a receipt. */
+  before: { readonly version: number; readonly branch: string | undefined } | undefined;
 }
 
 /** Interval of attempts at a leader that does not decide yet, in milliseconds. */
@@ -27,6 +36,11 @@ const UNKNOWN: RegisterOutcome = { type: 'unknown' };
 
 export class Calls {
   private readonly pending = new TransientMap<number, Call>();
+  /** Calls that may have been executed, by the id of their repetition. These ids count down, away from those of the calls. */
+  private readonly repeated = new Map<number, Call>();
+  private lastAskId = Number.MAX_SAFE_INTEGER;
+  /** The term in which this node decides, or follows the leader. */
+  private term: number | undefined;
   private leader: Incarnation | undefined;
   private retryAt = Infinity;
   /** Monotonic time of the first timeout, or earlier. */
@@ -44,10 +58,19 @@ export class Calls {
 
   add(id: number, operation: RegisterOperation, timeoutMs: number): void {
     const { now, config } = this.context;
+    invariant(this.pending.get(id) === undefined, 'pending calls have different ids');
     if (isCrowded(operation.key, this.pending.size, config.options.callsMax))
       return this.context.emit({ type: 'answered', id, outcome: { type: 'refused', reason: 'full' } });
     const waitsUntil = now.mono + (operation.type === 'write' ? operation.waitMs : 0);
-    const call: Call = { id, operation, until: now.mono + timeoutMs, waitsUntil, sentTo: undefined };
+    const call: Call = {
+      id,
+      operation,
+      until: now.mono + timeoutMs,
+      waitsUntil,
+      sentTo: undefined,
+      askId: id,
+      before: undefined,
+    };
     this.pending.set(id, call);
     this.timeoutAt = Math.min(this.timeoutAt, call.until);
     this.send(call);
@@ -56,17 +79,31 @@ export class Calls {
   cancel(id: number): void {
     const call = this.pending.get(id);
     if (call === undefined) return;
-    this.pending.delete(id);
+    this.forget(call);
     this.withdraw(call);
   }
 
   /** Sends all calls that no leader has. Repeats those at a former leader, which may be blocked and never answer (X5). */
   leads(leader: Incarnation | undefined): void {
     this.leader = leader;
+    this.term = undefined;
     for (const [, call] of this.pending) {
       if (leader === undefined || call.sentTo === leader || !isRepeatable(call.operation)) continue;
       this.withdraw(call);
       call.sentTo = undefined;
+    }
+    this.sendAll();
+  }
+
+  /** Call it after each step, with the term in which this node decides or follows the leader. */
+  follows(term: number | undefined): void {
+    if (term === this.term) return;
+    this.term = term;
+    if (term === undefined || !this.hasReceipts) return;
+    for (const [, call] of this.pending) {
+      if (call.before === undefined || call.sentTo === undefined || call.sentTo === this.leader) continue;
+      this.withdraw(call);
+      this.lost(call, UNKNOWN);
     }
     this.sendAll();
   }
@@ -80,8 +117,8 @@ export class Calls {
   }
 
   answered(from: Incarnation, id: number, outcome: RegisterOutcome): void {
-    const call = this.pending.get(id);
-    if (call?.sentTo !== from) return;
+    const call = this.pending.get(id) ?? this.repeated.get(id);
+    if (call?.sentTo !== from || call.askId !== id) return;
     const isRetried =
       outcome.type === 'unknown' || (outcome.type === 'refused' && outcome.reason === 'noLeader');
     if (isRetried) return this.lost(call, outcome);
@@ -94,6 +131,12 @@ export class Calls {
     if (this.retryAt > mono) return;
     this.retryAt = Infinity;
     this.sendAll();
+  }
+
+  private get hasReceipts(): boolean {
+    const { leader, context } = this;
+    const node = leader && context.peers.get(leader);
+    return leader === context.self || (node !== undefined && speaks(node, RECEIPTS_PROTOCOL));
   }
 
   private expire(mono: number): void {
@@ -111,21 +154,37 @@ export class Calls {
 
   /** The leader has not executed the operation, or may have. */
   private lost(call: Call, outcome: RegisterOutcome): void {
-    if (outcome.type === 'unknown' && !isRepeatable(call.operation)) return this.end(call, outcome);
+    if (outcome.type === 'unknown' && !isRepeatable(call.operation)) {
+      if (call.before === undefined) return this.end(call, outcome);
+      this.repeated.delete(call.askId);
+      call.askId = --this.lastAskId;
+      this.repeated.set(call.askId, call);
+    } else if (call.askId === call.id) call.before = undefined;
     call.sentTo = undefined;
     this.retryAt = Math.min(this.retryAt, this.context.now.mono + RETRY_MS);
   }
 
   /** Otherwise a write that waits would be executed later, and no call would get its result. */
-  private withdraw({ id, sentTo }: Call): void {
+  private withdraw({ askId: id, sentTo }: Call): void {
     if (sentTo === undefined) return;
     if (sentTo === this.context.self) this.own.cancel(sentTo, id);
     else this.context.send([sentTo], { type: 'cancel', id });
   }
 
-  private end({ id }: Call, outcome: RegisterOutcome): void {
+  private end(call: Call, outcome: RegisterOutcome): void {
+    const { id, askId } = call;
+    this.forget(call);
+    // A refusal says nothing about an earlier attempt.
+    this.context.emit({
+      type: 'answered',
+      id,
+      outcome: askId !== id && outcome.type === 'refused' ? UNKNOWN : outcome,
+    });
+  }
+
+  private forget({ id, askId }: Call): void {
     this.pending.delete(id);
-    this.context.emit({ type: 'answered', id, outcome });
+    if (askId !== id) this.repeated.delete(askId);
   }
 
   private sendAll(): void {
@@ -134,19 +193,36 @@ export class Calls {
 
   private send(call: Call): void {
     const { leader, context } = this;
-    const { id, operation } = call;
+    const { askId: id, operation } = call;
     if (leader === undefined || (leader !== context.self && !context.peers.has(leader))) return;
+    let attempt: Attempt | undefined;
+    if (!isRepeatable(operation) && this.hasReceipts) {
+      if (this.term === undefined) return;
+      const { current, lineage } = context.table;
+      call.before ??= { version: current.version, branch: lineage?.id };
+      attempt = { call: call.id, term: this.term, since: call.before.version };
+    }
+    if (id !== call.id && !this.canRepeat(call)) return this.end(call, UNKNOWN);
     call.sentTo = leader;
     const sent =
       operation.type === 'write'
         ? { ...operation, waitMs: Math.max(0, call.waitsUntil - context.now.mono) }
         : operation;
-    if (leader === context.self) this.own.execute({ from: leader, id, operation: sent });
-    else context.send([leader], { type: 'ask', id, operation: sent });
+    if (leader === context.self) this.own.execute({ from: leader, id, operation: sent, attempt });
+    else context.send([leader], { type: 'ask', id, operation: sent, attempt });
+  }
+
+  /** A state of another branch may lack the receipt, and get the effect in a later merge (V5). */
+  private canRepeat({ id, before }: Call): boolean {
+    const { table, self } = this.context;
+    invariant(before !== undefined, 'only a call that leaves a receipt is repeated');
+    if (!this.hasReceipts || before.branch !== table.lineage?.id) return false;
+    return table.receipts.find(self, id, before.version) !== 'forgotten';
   }
 }
 
 /** Whether a second execution of the operation is harmless. */
 function isRepeatable(operation: RegisterOperation): boolean {
-  return operation.type === 'write' ? operation.isUnique : operation.type !== 'delete';
+  if (operation.type === 'delete') return isLock(operation.key) && operation.condition.type === 'revision';
+  return operation.type !== 'write' || operation.isUnique;
 }

@@ -35,6 +35,7 @@ export class RegisterNode {
       dataPort: 2,
       startedAt: 0,
       priority: 0,
+      protocol: cluster.protocolOf(name),
     };
     this.machine = createRegisters({
       self: this.info,
@@ -91,6 +92,7 @@ export class RegisterCluster {
   constructor(
     names: string,
     readonly options: Partial<RegisterOptions> = {},
+    readonly protocolOf: (name: string) => number = () => 5,
   ) {
     for (const name of names) this.start(name);
     this.quorum = { type: 'quorum', needed: Math.floor(names.length / 2) + 1, voters: names.length };

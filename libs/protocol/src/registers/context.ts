@@ -42,6 +42,11 @@ export class RegisterContext {
     this.seats = new Seats(this);
   }
 
+  /** Undefined for a node without a link. */
+  nameOf(node: Incarnation): string | undefined {
+    return (node === this.self ? this.config.self : this.peers.get(node))?.name;
+  }
+
   isVoter(incarnation: Incarnation): boolean {
     const node = this.peers.get(incarnation);
     return node !== undefined && hasVote(this.voters, node);

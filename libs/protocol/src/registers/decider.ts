@@ -2,6 +2,7 @@
  * What a leader does while it has the last state: executes operations, sends their changes to the followers, and answers when a
  * quorum has them (K1). Before each answer it checks its lease again, because another node may lead by now.
  */
+import { invariant } from '../error.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { Followers } from './followers.js';
@@ -42,7 +43,7 @@ export class Decider {
   ) {
     const { table } = context;
     this.base = table.position ?? null;
-    table.position = { term, version: startOf(term, this.base?.version) };
+    table.begin({ term, version: startOf(term, this.base?.version) });
     table.isSpare = false;
     this.sent = this.version;
     const followers = new Followers(context);
@@ -107,6 +108,7 @@ export class Decider {
    */
   raise(term: number): void {
     const { context } = this;
+    invariant(term > this.term, 'the terms of a leader grow');
     context.table.position = { term, version: startOf(term, this.version) + 1 };
     this.term = term;
     this.base = null;
@@ -192,7 +194,7 @@ export class Decider {
   }
 
   private get version(): number {
-    return this.context.table.position?.version ?? 0;
+    return this.context.table.current.version;
   }
 
   /** Followers ignore a leader until membership has reported it. */
@@ -204,7 +206,10 @@ export class Decider {
 
   private append(change: RegisterChange): void {
     const { table } = this.context;
-    table.position = { term: table.position?.term ?? 0, version: this.version + 1 };
+    invariant(table.current.term === this.term, 'a leader changes only the state of its own term');
+    const version = this.version + 1;
+    invariant((change.register?.revision ?? version) === version, 'a revision is the version of its write');
+    table.position = { term: this.term, version };
     table.apply(change);
     this.outbox.push(change);
   }

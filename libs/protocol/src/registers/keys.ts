@@ -12,6 +12,16 @@ export const PROBE = 'probe:';
 /** The encoding of `null`. A bar has no content. */
 export const BAR_VALUE = 'n';
 
+/** The first version of the wire with receipts and comparisons. */
+export const RECEIPTS_PROTOCOL = 6;
+
+/** Precedes the key of a conditional entry of the store. */
+export const ENTRY_PREFIX = 'store:';
+
+export function isEntry(key: string): boolean {
+  return key.startsWith(ENTRY_PREFIX);
+}
+
 export function isLock(key: string): boolean {
   return key.startsWith('lock:');
 }
@@ -27,5 +37,5 @@ export function isBar(key: string): boolean {
 
 /** Only the leader knows of renewals, so the next one must start the time to live of such a register again. */
 export function isRenewable(key: string, { ttlMs }: Register): boolean {
-  return ttlMs > 0 && !key.startsWith('store:') && !isBar(key);
+  return ttlMs > 0 && !isEntry(key) && !isBar(key);
 }

@@ -77,7 +77,15 @@ export interface RegisterConfig {
   readonly list?: ListOptions | undefined;
   /** Whether this node leads with this token now. Must read the lease at each call (L1). */
   readonly leads: (token: number) => boolean;
+  /** Hybrid time of the plain entry with this key; 0 without one. Undefined while this node has no store. */
+  readonly plainTime?: (key: string) => number | undefined;
 }
+
+/**
+ * What a quorum has for a key of the store (K6). After `plain` and `conditional`, this node has the last acknowledged plain write;
+ * `conditional`: a peer has a conditional entry. `unsure`: too few nodes can tell. `late` and `full`: there is no result.
+ */
+export type Comparison = 'plain' | 'conditional' | 'unsure' | 'late' | 'full';
 
 /** Inputs of the machine. */
 export type RegisterInput =
@@ -98,12 +106,21 @@ export type RegisterInput =
   /** The leader and its fencing token. Undefined without a known leader. */
   | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: RegisterMessage }
-  /** Ends with `answered`. The caller chooses ids that are unique among pending calls. */
+  /** Ends with `answered`. The caller chooses ids that count up. */
   | {
       readonly type: 'call';
       readonly id: number;
       readonly operation: RegisterOperation;
       /** Time until the call ends with `refused` or `unknown`, in milliseconds. */
+      readonly timeoutMs: number;
+    }
+  /** Compares a key of the store with a quorum. Ends with `compared`. */
+  | {
+      readonly type: 'compare';
+      readonly id: number;
+      readonly key: string;
+      /** For a delete: only plain entries up to this hybrid time matter. */
+      readonly deletesUpTo: number | undefined;
       readonly timeoutMs: number;
     }
   /** Ends a call without an answer. It may still be executed. */
@@ -116,6 +133,7 @@ export type RegisterInput =
 export type RegisterEffect =
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: RegisterMessage }
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
+  | { readonly type: 'compared'; readonly id: number; readonly result: Comparison }
   /** This node leads, but cannot decide anything: a voter that may have the last state does not respond (K3). */
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
   /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */
@@ -139,6 +157,10 @@ export interface RegisterMachine {
   readonly registers: ReadonlyMap<string, Register>;
   /** The state of this node's replica; undefined if it has followed no leader since it started. */
   readonly position: Position | undefined;
+  /** Monotonic time of the last write of an entry, or of a register that expires. It may be too late, but never too early. */
+  writtenAt(key: string): number | undefined;
+  /** The name of this node or of a linked one. */
+  nameOf(node: Incarnation): string | undefined;
   /** Number of operations that wait at this node as the leader, by register. */
   waiting(): ReadonlyMap<string, number>;
 }

@@ -3,6 +3,7 @@
  *
  * Every list has a limit (W5). The codec drops messages that exceed one.
  */
+import type { Incarnation } from '../node.js';
 import type { VoterList } from '../voter-list.js';
 
 /** A value as the driver encoded it, with one byte per character. */
@@ -16,12 +17,15 @@ export interface Register {
   readonly revision: number;
   /** The leader deletes the register after this time without a renewal, in milliseconds. 0: never. */
   readonly ttlMs: number;
+  /** Name of the node that wrote an entry of the store. Unknown if it has passed a node of protocol 5. */
+  readonly writer?: string;
 }
 
 /** What must be true for a write (K2). */
 export type Condition =
   | { readonly type: 'none' }
-  | { readonly type: 'absent' }
+  /** `since`: a version after which no entry with this key was deleted. In doubt, the condition is false. */
+  | { readonly type: 'absent'; readonly since?: number }
   | { readonly type: 'revision'; readonly revision: number };
 
 /** An operation on one register, decided by the leader. */
@@ -40,6 +44,8 @@ export type RegisterOperation =
       readonly waitMs: number;
       /** No other write has this value. The write can therefore be repeated after its answer was lost. */
       readonly isUnique: boolean;
+      /** The node that wrote the value as a plain entry. Default: the caller. */
+      readonly writer?: string;
     }
   | { readonly type: 'delete'; readonly key: string; readonly condition: Condition }
   /** Starts the time to live again. */
@@ -73,8 +79,46 @@ export interface RegisterChange {
   readonly key: string;
   /** Its new content. */
   readonly register: Register | undefined;
-  /** In a copy of the state: the part of its time to live that has passed, in milliseconds. */
+  /** In a copy of the state: the time since its write, in milliseconds. */
   readonly ageMs?: number;
+  /** The call that made this change, unless a second execution of it is harmless. */
+  readonly receipt?: Receipt;
+}
+
+/** Shows that a call was executed (K5). */
+export interface Receipt {
+  /** The node that made the call. */
+  readonly caller: Incarnation;
+  /** Id of the call on that node. */
+  readonly call: number;
+  /** Version of its change. */
+  readonly version: number;
+}
+
+/** The latest receipts of a state. */
+export interface ReceiptList {
+  /** The list is complete for all versions above this one. */
+  readonly after: number;
+  /** Oldest first. */
+  readonly all: readonly Receipt[];
+}
+
+/** One attempt of a call that must take effect at most once (K5). */
+export interface Attempt {
+  /** Id of the call. An attempt with another id is a repetition. */
+  readonly call: number;
+  /** It is refused in any other term, so it cannot be executed after its repetition. */
+  readonly term: number;
+  /** No attempt of this call was executed up to this version. */
+  readonly since: number;
+}
+
+/** What a node has for a key of the store (K6). */
+export interface Sighting {
+  /** Hybrid time of its plain entry; 0 without one. */
+  readonly time: number;
+  /** It has a conditional entry. */
+  readonly hasRegister: boolean;
 }
 
 /** A part of the history of a state. */
@@ -159,6 +203,8 @@ export type RegisterMessage =
       readonly isLeader: boolean;
       readonly isFirst: boolean;
       readonly isLast: boolean;
+      /** In the last part. */
+      readonly receipts?: ReceiptList | undefined;
       readonly changes: readonly RegisterChange[];
     }
   /** Changes of the leader after version `after`. */
@@ -172,7 +218,12 @@ export type RegisterMessage =
   /** The sender has the leader's state up to this version. */
   | { readonly type: 'ack'; readonly term: number; readonly version: number }
   /** Asks the leader to execute an operation. */
-  | { readonly type: 'ask'; readonly id: number; readonly operation: RegisterOperation }
+  | {
+      readonly type: 'ask';
+      readonly id: number;
+      readonly operation: RegisterOperation;
+      readonly attempt?: Attempt | undefined;
+    }
   | {
       readonly type: 'answer';
       readonly id: number;
@@ -185,6 +236,10 @@ export type RegisterMessage =
   /** The list of the leader; null if its lease cannot keep one. */
   | { readonly type: 'voters'; readonly list: VoterList | null }
   | { readonly type: 'lost'; readonly loss: Loss }
+  /** Asks any node what it has for these keys of the store. */
+  | { readonly type: 'compare'; readonly round: number; readonly keys: readonly string[] }
+  /** One sighting for each key; none if the sender does not have the store yet. */
+  | { readonly type: 'compared'; readonly round: number; readonly sightings: readonly Sighting[] }
   /** The caller does not wait for the answer any more. */
   | { readonly type: 'cancel'; readonly id: number };
 

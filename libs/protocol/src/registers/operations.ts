@@ -1,15 +1,17 @@
 /**
  * Executes operations at the leader, one after the other. Each answer waits until a quorum has the state that it is based on (K1).
  */
+import { invariant } from '../error.js';
 import { Fifo } from '../fifo.js';
+import { hashText } from '../hash.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { Expiries } from './expiries.js';
-import type { Condition, Register, RegisterChange, RegisterOutcome } from './message.js';
+import type { Register, RegisterChange, RegisterOutcome } from './message.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
 import { FILL_MAX, isCrowded, kindOf } from './room.js';
-import { ALL_LOCKS_BAR, BAR_VALUE, barOf, isBar, isLock } from './keys.js';
+import { ALL_LOCKS_BAR, BAR_VALUE, barOf, isBar, isEntry, isLock } from './keys.js';
 
 interface Answer {
   readonly from: Incarnation;
@@ -23,16 +25,21 @@ export const NO_LEADER: RegisterOutcome = { type: 'refused', reason: 'noLeader' 
 const FULL: RegisterOutcome = { type: 'refused', reason: 'full' };
 const UNKNOWN: RegisterOutcome = { type: 'unknown' };
 
+const DELETION_BUCKETS = 1_024;
+
 export class Operations {
   readonly waiters = new Waiters();
   private readonly expiries = new Expiries();
   private readonly answers = new Fifo<Answer>();
+  /** By the hash of a key: no entry was deleted after this version. */
+  private readonly deletions = new Float64Array(DELETION_BUCKETS);
 
   constructor(
     private readonly context: RegisterContext,
     private readonly append: (change: RegisterChange) => void,
     private readonly answer: (to: Incarnation, id: number, outcome: RegisterOutcome) => void,
   ) {
+    this.deletions.fill(context.table.current.version);
     for (const [key, register] of context.table.all)
       this.expiries.add(key, register, context.now.mono - context.table.ageOf(key));
   }
@@ -52,6 +59,7 @@ export class Operations {
     const register = table.all.get(operation.key);
     if (isCrowded(operation.key, this.answers.size, config.options.callsMax))
       return this.answer(asked.from, asked.id, FULL);
+    if (this.answersAttempt(asked)) return;
     switch (operation.type) {
       case 'read':
         return this.conclude(asked, 'done', register);
@@ -61,20 +69,20 @@ export class Operations {
         return this.conclude(asked, 'done', undefined);
       }
       case 'delete':
-        if (!isMet(operation.condition, register)) return this.conclude(asked, 'conflict', register);
-        if (register !== undefined) this.delete(operation.key);
+        if (!this.isMet(operation, register)) return this.conclude(asked, 'conflict', register);
+        if (register !== undefined) this.delete(operation.key, asked);
         return this.conclude(asked, 'done', undefined);
       case 'write': {
         const isRepeated = operation.isUnique && register?.value === operation.value;
         if (isRepeated) return this.conclude(asked, 'done', register);
-        if (isMet(operation.condition, register) && !this.isBarred(operation.key))
+        if (this.isMet(operation, register) && !this.isBarred(operation.key))
           return this.write(asked as Asked<WriteOperation>);
         const waits = operation.condition.type === 'absent' && operation.waitMs > 0;
         if (!waits) return this.conclude(asked, 'conflict', register);
         if (isCrowded(operation.key, this.waiters.size, config.options.callsMax))
           return this.answer(asked.from, asked.id, FULL);
-        const { from, id } = asked;
-        this.waiters.add({ from, id, operation, at: now.mono + operation.waitMs });
+        const { from, id, attempt } = asked;
+        this.waiters.add({ from, id, operation, attempt, at: now.mono + operation.waitMs });
       }
     }
   }
@@ -82,7 +90,7 @@ export class Operations {
   /** Grants no lock for this time, because unknown ones may be held (V7). */
   barLocks(ttlMs: number): void {
     const { table, now } = this.context;
-    const register: Register = { value: BAR_VALUE, ttlMs, revision: (table.position?.version ?? 0) + 1 };
+    const register: Register = { value: BAR_VALUE, ttlMs, revision: table.current.version + 1 };
     this.append({ key: ALL_LOCKS_BAR, register });
     this.expiries.add(ALL_LOCKS_BAR, register, now.mono);
   }
@@ -115,12 +123,56 @@ export class Operations {
     for (const { from, id } of this.waiters.clear()) this.answer(from, id, NO_LEADER);
   }
 
+  /** Answers an attempt that must not be executed (K5). */
+  private answersAttempt({ from, id, operation, attempt }: Asked): boolean {
+    if (attempt === undefined) return false;
+    const { receipts, current } = this.context.table;
+    const found = attempt.call === id ? 'never' : receipts.find(from, attempt.call, attempt.since);
+    if (attempt.term !== current.term) this.answer(from, id, NO_LEADER);
+    else if (found === 'never') return false;
+    else if (found === 'forgotten') this.answer(from, id, UNKNOWN);
+    else {
+      const register =
+        operation.type === 'write'
+          ? { value: operation.value, ttlMs: operation.ttlMs, revision: found }
+          : undefined;
+      this.answers.push({
+        from,
+        id,
+        outcome: { type: 'done', register, version: found },
+        version: current.version,
+      });
+    }
+    return true;
+  }
+
+  private isMet(
+    { key, condition }: Pick<WriteOperation, 'key' | 'condition'>,
+    register: Register | undefined,
+  ): boolean {
+    if (condition.type === 'none') return true;
+    if (condition.type === 'revision') return register?.revision === condition.revision;
+    const { since } = condition;
+    return (
+      register === undefined && (since === undefined || since >= (this.deletions[bucketOf(key)] as number))
+    );
+  }
+
+  private change(key: string, register: Register | undefined, asked: Asked | undefined): void {
+    if (asked?.attempt === undefined) return this.append({ key, register });
+    const version = this.context.table.current.version + 1;
+    this.append({ key, register, receipt: { caller: asked.from, call: asked.attempt.call, version } });
+  }
+
   private write(asked: Asked<WriteOperation>): void {
     const { table, config } = this.context;
     const { key, value, ttlMs } = asked.operation;
     const { registersMax, bytesMax } = config.options;
     const isNew = !table.all.has(key);
-    const register: Register = { value, ttlMs, revision: (table.position?.version ?? 0) + 1 };
+    const revision = table.current.version + 1;
+    const writer = isEntry(key) ? (asked.operation.writer ?? this.context.nameOf(asked.from)) : undefined;
+    const register: Register =
+      writer === undefined ? { value, ttlMs, revision } : { value, ttlMs, revision, writer };
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
     const kind = kindOf(key);
     if (
@@ -128,14 +180,16 @@ export class Operations {
       bytes > Math.max(table.bytes, bytesMax * FILL_MAX[kind])
     )
       return this.answer(asked.from, asked.id, FULL);
-    this.append({ key, register });
+    invariant(isNew || asked.operation.condition.type !== 'absent', 'a register has one holder');
+    this.change(key, register, asked);
     this.expiries.add(key, register, this.context.now.mono);
     this.expiries.sweep(table.all);
     this.conclude(asked, 'done', register);
   }
 
-  private delete(key: string): void {
-    this.append({ key, register: undefined });
+  private delete(key: string, asked?: Asked): void {
+    this.change(key, undefined, asked);
+    if (isEntry(key)) this.deletions[bucketOf(key)] = this.context.table.current.version;
     this.expiries.deleted(key);
     for (const freed of isBar(key) ? this.waiters.counts().keys() : [key]) {
       if (this.context.table.all.has(freed) || this.isBarred(freed)) continue;
@@ -150,12 +204,11 @@ export class Operations {
   }
 
   private conclude({ from, id }: Asked, type: 'done' | 'conflict', register: Register | undefined): void {
-    const version = this.context.table.position?.version ?? 0;
+    const { version } = this.context.table.current;
     this.answers.push({ from, id, outcome: { type, register, version }, version });
   }
 }
 
-function isMet(condition: Condition, register: Register | undefined): boolean {
-  if (condition.type === 'none') return true;
-  return condition.type === 'absent' ? register === undefined : register?.revision === condition.revision;
+function bucketOf(key: string): number {
+  return hashText(key) & (DELETION_BUCKETS - 1);
 }

@@ -4,7 +4,9 @@
 import type { Lineage, Position, Register, RegisterChange } from './message.js';
 import type { RegisterEffect } from './machine.js';
 import { kindOf, type RegisterKind } from './room.js';
-import { isRenewable } from './keys.js';
+import { isEntry, isRenewable } from './keys.js';
+import { Receipts } from './receipts.js';
+import { invariant } from '../error.js';
 
 /** Memory of an entry in addition to its key and value, in bytes. */
 const ENTRY_BYTES = 128;
@@ -27,8 +29,9 @@ export class RegisterTable {
   bytes = 0;
   readonly counts: Record<RegisterKind, number> = { rateLimits: 0, entries: 0, locks: 0, records: 0 };
   private registers = new Map<string, Register>();
-  /** Monotonic times since which registers have existed that expire and are never renewed. Not earlier than their writes. */
-  private readonly writtenAt = new Map<string, number>();
+  receipts = new Receipts({ after: 0, all: [] });
+  /** Monotonic times since which entries, and registers that expire, have had their content. Not earlier than their writes. */
+  readonly writtenAt = new Map<string, number>();
 
   constructor(
     private readonly emit: (effect: RegisterEffect) => void,
@@ -39,28 +42,51 @@ export class RegisterTable {
     return this.registers;
   }
 
+  /** The position of a replica that decides or follows. */
+  get current(): Position {
+    invariant(this.position !== undefined, 'a replica that decides or follows has a state');
+    return this.position;
+  }
+
   /** The part of the time to live that has certainly passed, in milliseconds. */
   ageOf(key: string): number {
-    const at = this.writtenAt.get(key);
-    return at === undefined ? 0 : Math.floor(this.mono() - at);
+    const register = this.registers.get(key);
+    return register === undefined || isRenewable(key, register) ? 0 : this.sinceWrite(key);
+  }
+
+  /** Continues this state in a term. Without a state, that is an empty one. */
+  begin(position: Position): void {
+    if (this.position === undefined)
+      for (const key of this.registers.keys()) this.apply({ key, register: undefined });
+    this.position = position;
+  }
+
+  /**
+   * Applies a register of the first copy on arrival, so that its last part does not block the node. Records wait for the whole copy: an
+   * election without its session would look vacant.
+   */
+  preload(copy: Copied, bytesMax: number): void {
+    if (this.position !== undefined || this.bytes > bytesMax || kindOf(copy.key) === 'records') return;
+    if (!isEqual(this.registers.get(copy.key), copy.register)) this.apply(copy);
   }
 
   *copies(): IterableIterator<Copied> {
     for (const [key, register] of this.registers) {
-      const ageMs = this.ageOf(key);
+      const ageMs = this.sinceWrite(key);
       yield ageMs > 0 ? { key, register, ageMs } : { key, register };
     }
   }
 
   apply(change: RegisterChange): void {
-    const { key, register } = change;
+    const { key, register, receipt } = change;
+    if (receipt !== undefined) this.receipts.add(receipt);
     const previous = this.registers.get(key);
     if (previous === undefined && register === undefined) return;
     this.bytes += sizeOf(key, register) - sizeOf(key, previous);
     this.counts[kindOf(key)] += Number(previous === undefined) - Number(register === undefined);
     if (register === undefined) this.registers.delete(key);
     else this.registers.set(key, register);
-    if (register !== undefined && register.ttlMs > 0 && !isRenewable(key, register))
+    if (register !== undefined && (register.ttlMs > 0 || isEntry(key)))
       this.writtenAt.set(key, this.mono() - (change.ageMs ?? 0));
     else this.writtenAt.delete(key);
     this.emit({ type: 'changed', change, previous });
@@ -75,6 +101,13 @@ export class RegisterTable {
       if (!registers.has(key)) this.apply({ key, register: undefined });
     for (const [key, copy] of registers)
       if (!isEqual(this.registers.get(key), copy.register)) this.apply(copy);
+    const counted = Object.values(this.counts).reduce((sum, count) => sum + count);
+    invariant(counted === registers.size, 'a replica counts exactly the registers of its copy');
+  }
+
+  private sinceWrite(key: string): number {
+    const at = this.writtenAt.get(key);
+    return at === undefined ? 0 : Math.floor(this.mono() - at);
   }
 }
 

@@ -4,6 +4,7 @@
 import { isPlausible, plausibleMax, type Instant } from '../instant.js';
 import type { Incarnation } from '../node.js';
 import { Calls } from './calls.js';
+import { Comparisons } from './comparisons.js';
 import { RegisterContext } from './context.js';
 import { RegisterLeader } from './leader.js';
 import type { RegisterConfig, RegisterEffect, RegisterInput, RegisterMachine } from './machine.js';
@@ -21,6 +22,7 @@ class Registers implements RegisterMachine {
   private readonly replica: RegisterReplica;
   private readonly leader: RegisterLeader;
   private readonly calls: Calls;
+  private readonly comparisons: Comparisons;
   private readonly reports: StatusReports;
   private wasBlocked = false;
 
@@ -31,6 +33,7 @@ class Registers implements RegisterMachine {
       this.answer(to, id, outcome, needsCopy),
     );
     this.calls = new Calls(this.context, this.leader);
+    this.comparisons = new Comparisons(this.context);
     this.reports = new StatusReports(this.context);
   }
 
@@ -43,6 +46,14 @@ class Registers implements RegisterMachine {
     return isSpare ? undefined : position;
   }
 
+  writtenAt(key: string): number | undefined {
+    return this.context.table.writtenAt.get(key);
+  }
+
+  nameOf(node: Incarnation): string | undefined {
+    return this.context.nameOf(node);
+  }
+
   waiting(): ReadonlyMap<string, number> {
     return this.leader.waiting();
   }
@@ -50,17 +61,27 @@ class Registers implements RegisterMachine {
   step(input: RegisterInput, now: Instant): RegisterEffect[] {
     this.context.now = now;
     this.handle(input);
+    this.calls.follows(this.isLed ? this.context.table.current.term : undefined);
     const { isBlocked } = this.leader;
     if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
     this.wasBlocked = isBlocked;
-    const { leader } = this.context;
-    this.reports.review(leader !== undefined && (this.leader.isDeciding || this.replica.has(0, leader)));
+    this.reports.review(this.isLed);
     return this.context.take();
   }
 
   nextDeadline(): number {
-    if (this.leader.waits || this.replica.waits) return -Infinity;
-    return Math.min(this.leader.nextDeadline, this.calls.nextDeadline, this.reports.nextDeadline);
+    if (this.leader.waits || this.replica.waits || this.comparisons.waits) return -Infinity;
+    return Math.min(
+      this.leader.nextDeadline,
+      this.calls.nextDeadline,
+      this.comparisons.nextDeadline,
+      this.reports.nextDeadline,
+    );
+  }
+
+  private get isLed(): boolean {
+    const { leader } = this.context;
+    return leader !== undefined && (this.leader.isDeciding || this.replica.has(0, leader));
   }
 
   private handle(input: RegisterInput): void {
@@ -112,11 +133,15 @@ class Registers implements RegisterMachine {
         return calls.add(input.id, input.operation, input.timeoutMs);
       case 'cancel':
         return calls.cancel(input.id);
+      case 'compare':
+        return this.comparisons.add(input);
       case 'flush':
+        this.comparisons.flush();
         leader.flush();
         return replica.flush();
       case 'tick':
         leader.tick();
+        this.comparisons.tick();
         return calls.tick();
     }
   }
@@ -153,8 +178,17 @@ class Registers implements RegisterMachine {
         return;
       case 'lost':
         return context.emit(message);
+      case 'compare':
+        return this.comparisons.asked(from, message);
+      case 'compared':
+        return this.comparisons.answered(from, message);
       case 'ask':
-        return leader.execute({ from, id: message.id, operation: message.operation });
+        return leader.execute({
+          from,
+          id: message.id,
+          operation: message.operation,
+          attempt: message.attempt,
+        });
       case 'answer':
         return calls.answered(from, message.id, this.counted(from, message));
       case 'cancel':

@@ -15,6 +15,7 @@ import type { RegisterContext } from './context.js';
 import type { RegisterChange, RegisterMessageOf } from './message.js';
 import { isSame, sizeOf, type Copied } from './register-table.js';
 import { isForeign } from './lineage.js';
+import { Receipts } from './receipts.js';
 import { merged } from './merge.js';
 
 type Following =
@@ -79,7 +80,7 @@ export class RegisterReplica {
     const isCurrent = position?.term === term && position.version === version;
     const isBase = isSame(position, base) && version === startOf(term, base?.version);
     if (!isCurrent && !isBase) return this.fetch(from, term);
-    context.table.position = { term, version };
+    context.table.begin({ term, version });
     context.table.lineage = lineage ?? context.table.lineage;
     this.follow(from);
   }
@@ -108,6 +109,7 @@ export class RegisterReplica {
         isLeader,
         isFirst,
         isLast,
+        receipts: isLast ? table.receipts.list : undefined,
         changes: part,
       });
       [part, bytes, isFirst] = [[], 0, false];
@@ -129,7 +131,9 @@ export class RegisterReplica {
     }
     for (const { key, register, ageMs } of message.changes) {
       if (register === undefined) continue;
-      state.parts.set(key, ageMs === undefined ? { key, register } : { key, register, ageMs });
+      const copy = ageMs === undefined ? { key, register } : { key, register, ageMs };
+      state.parts.set(key, copy);
+      if (message.position.version > 0) context.table.preload(copy, 2 * context.config.options.bytesMax);
       state.bytes += sizeOf(key, register);
     }
     // A real leader never has more (W5).
@@ -142,7 +146,10 @@ export class RegisterReplica {
     if (isForeign(context.table, message.lineage)) {
       if (context.leader !== context.self) return;
       this.merge(state.parts, message);
-    } else if (hasState) context.table.replaceBy(state.parts, message.position, message.lineage);
+    } else if (hasState) {
+      context.table.replaceBy(state.parts, message.position, message.lineage);
+      context.table.receipts = new Receipts(message.receipts ?? { after: message.position.version, all: [] });
+    }
     if (hasState && message.isLeader) this.follow(from);
     this.fetched(from, hasState);
   }

@@ -4,7 +4,7 @@
 import { Fifo } from '../fifo.js';
 import { addTo, takeEarliest } from '../heap.js';
 import type { Incarnation } from '../node.js';
-import type { RegisterOperation } from './message.js';
+import type { Attempt, RegisterOperation } from './message.js';
 
 export type WriteOperation = Extract<RegisterOperation, { readonly type: 'write' }>;
 
@@ -13,6 +13,7 @@ export interface Asked<Operation = RegisterOperation> {
   readonly from: Incarnation;
   readonly id: number;
   readonly operation: Operation;
+  readonly attempt?: Attempt | undefined;
 }
 
 export interface Waiter extends Asked<WriteOperation> {

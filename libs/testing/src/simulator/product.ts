@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { StoreValue } from '@nest-cluster/core/internal';
 import {
   createElections,
+  createHolder,
   createEphemeral,
   createJob,
   createRegisters,
@@ -34,6 +35,7 @@ type Build = Pick<
   | 'createEphemeral'
   | 'createRegisters'
   | 'createElections'
+  | 'createHolder'
   | 'createJob'
 >;
 
@@ -58,7 +60,7 @@ export const PRODUCT: FullImplementation = {
   createMachine: (config, now) => new NodeMachine(config, now),
   store: { createReplica, isDiscoveryComplete: isDiscoveryComplete, ...values },
   ephemeral: { createEphemeral, ...values },
-  registers: { createRegisters, createElections, createJob, ...texts },
+  registers: { createRegisters, createElections, createHolder, createJob, ...texts },
 };
 
 /** Loads the protocol from this folder. It must have the same interface. */
@@ -72,6 +74,7 @@ export async function implementationFrom(folder: string | undefined): Promise<Fu
     registers: {
       createRegisters: build.createRegisters,
       createElections: build.createElections,
+      createHolder: build.createHolder,
       createJob: build.createJob,
       ...texts,
     },

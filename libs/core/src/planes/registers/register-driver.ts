@@ -27,7 +27,10 @@ const CODEC = {
 };
 
 /** Effects of the registers about the voters and the state as a whole. */
-export type VoterNews = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'blocked' }>;
+export type VoterNews = Exclude<
+  RegisterNews,
+  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' }
+>;
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews> {
   private voting: Voting | undefined;

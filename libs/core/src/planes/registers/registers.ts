@@ -214,6 +214,7 @@ export class Registers {
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
     if (news.type === 'blocked') return this.blocked(news.isBlocked);
+    if (news.type === 'compared') return;
     if (news.type !== 'answered') return this.voterNews(news);
     const call = this.calls.get(news.id);
     this.calls.delete(news.id);

@@ -29,6 +29,8 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'seat',
   'voters',
   'lost',
+  'compare',
+  'compared',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision'];
@@ -37,6 +39,8 @@ export const WISHES: readonly SeatWish[] = ['now', 'later', 'never'];
 export const CAUSES: readonly Loss['cause'][] = ['merged', 'votersLost', 'restarted'];
 export const BRANCHES_MAX = 64;
 export const BRANCH_ID_BYTES_MAX = 32;
+export const CALLER_BYTES_MAX = 32;
+export const WRITER_BYTES_MAX = 1_024;
 export const CHANGES_MAX = 65_536;
 /** Far above any real time, and safe to add to a clock. */
 export const MS_MAX = 2 ** 50;

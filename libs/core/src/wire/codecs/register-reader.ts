@@ -4,17 +4,22 @@ import type {
   Conflict,
   Lineage,
   Position,
+  Incarnation,
+  Receipt,
   Register,
   RegisterChange,
   RegisterMessage,
   RegisterOperation,
   RegisterOutcome,
 } from '@nest-cluster/protocol';
+import { COMPARED_KEYS_MAX, RECEIPTS_MAX } from '@nest-cluster/protocol';
 import { ByteReader } from './byte-reader.js';
 import { CHANNELS } from './channels.js';
 import {
   BRANCH_ID_BYTES_MAX,
   BRANCHES_MAX,
+  CALLER_BYTES_MAX,
+  WRITER_BYTES_MAX,
   CAUSES,
   CHANGES_MAX,
   CONDITIONS,
@@ -49,16 +54,10 @@ class RegisterReader extends ByteReader {
       case 'lead':
         return { type, term: this.uint(), base: this.place(), version: this.uint(), ...this.lineage() };
       case 'state':
-        return {
-          type,
-          term: this.uint(),
-          position: this.place() ?? { term: 0, version: 0 },
-          isLeader: this.flag(),
-          isFirst: this.flag(),
-          isLast: this.flag(),
-          changes: this.changes(this.protocol >= 6),
-          ...this.lineage(),
-        };
+        return this.state(type);
+      case 'compare':
+      case 'compared':
+        return this.protocol < 6 ? undefined : this.comparison(type);
       case 'changes':
         return { type, term: this.uint(), after: this.uint(), version: this.uint(), changes: this.changes() };
       case 'ack':
@@ -77,6 +76,45 @@ class RegisterReader extends ByteReader {
         this.fail();
         return undefined;
     }
+  }
+
+  /** Whether an optional field of protocol 6 follows. */
+  private adds(): boolean {
+    return this.protocol >= 6 && this.flag();
+  }
+
+  private state(type: 'state'): RegisterMessage {
+    const [term, position] = [this.uint(), this.place() ?? { term: 0, version: 0 }];
+    const [isLeader, isFirst, isLast] = [this.flag(), this.flag(), this.flag()];
+    const changes = this.changes(this.protocol >= 6);
+    const receipts = isLast &&
+      this.adds() && { after: this.uint(), all: this.list(RECEIPTS_MAX, 4, () => this.receipt()) };
+    return {
+      type,
+      term,
+      position,
+      isLeader,
+      isFirst,
+      isLast,
+      changes,
+      ...(receipts && { receipts }),
+      ...this.lineage(),
+    };
+  }
+
+  private receipt(): Receipt {
+    return { caller: this.utf8(CALLER_BYTES_MAX) as Incarnation, call: this.uint(), version: this.uint() };
+  }
+
+  private comparison(type: 'compare' | 'compared'): RegisterMessage {
+    const round = this.uint();
+    if (type === 'compare')
+      return { type, round, keys: this.list(COMPARED_KEYS_MAX, 2, () => this.utf8(REGISTER_KEY_BYTES_MAX)) };
+    const sightings = this.list(COMPARED_KEYS_MAX, 2, () => ({
+      time: this.uint(),
+      hasRegister: this.flag(),
+    }));
+    return { type, round, sightings };
   }
 
   private place(): Position | null {
@@ -103,7 +141,7 @@ class RegisterReader extends ByteReader {
   }
 
   private lineage(): { lineage?: Lineage } {
-    if (this.protocol < 6 || !this.flag()) return {};
+    if (!this.adds()) return {};
     const [id, founding, generation] = [this.utf8(BRANCH_ID_BYTES_MAX), this.uint(), this.uint()];
     const earlier = this.list(BRANCHES_MAX, 3, () => ({
       id: this.utf8(BRANCH_ID_BYTES_MAX),
@@ -115,15 +153,22 @@ class RegisterReader extends ByteReader {
 
   private changes(hasAges = false): RegisterChange[] {
     return this.list(CHANGES_MAX, 3, () => {
-      const change = { key: this.utf8(REGISTER_KEY_BYTES_MAX), register: this.register() };
-      const ageMs = hasAges ? this.uint(MS_MAX) : 0;
-      return ageMs === 0 ? change : { ...change, ageMs };
+      const key = this.utf8(REGISTER_KEY_BYTES_MAX);
+      const register = this.register();
+      if (!hasAges) return this.adds() ? { key, register, receipt: this.receipt() } : { key, register };
+      const ageMs = this.uint(MS_MAX);
+      return ageMs === 0 ? { key, register } : { key, register, ageMs };
     });
   }
 
   private register(): Register | undefined {
     const revision = this.uint();
-    return revision === 0 ? undefined : { revision, ttlMs: this.uint(MS_MAX), value: this.value() };
+    if (revision === 0) return undefined;
+    const ttlMs = this.uint(MS_MAX);
+    const value = this.value();
+    return this.adds()
+      ? { revision, ttlMs, value, writer: this.utf8(WRITER_BYTES_MAX) }
+      : { revision, ttlMs, value };
   }
 
   private value(): string {
@@ -135,7 +180,9 @@ class RegisterReader extends ByteReader {
   private ask(type: 'ask'): RegisterMessage | undefined {
     const id = this.uint();
     const operation = this.operation();
-    return operation && { type, id, operation };
+    if (!this.adds()) return operation && { type, id, operation };
+    const attempt = { call: this.uint(), term: this.uint(), since: this.uint() };
+    return operation && { type, id, operation, attempt };
   }
 
   private operation(): RegisterOperation | undefined {
@@ -157,6 +204,7 @@ class RegisterReader extends ByteReader {
           ttlMs: this.uint(MS_MAX),
           waitMs: this.uint(MS_MAX),
           isUnique: this.flag(),
+          ...(this.adds() && { writer: this.utf8(WRITER_BYTES_MAX) }),
         };
       case undefined:
         this.fail();
@@ -166,6 +214,7 @@ class RegisterReader extends ByteReader {
 
   private condition(): Condition {
     const type = CONDITIONS[this.byte()];
+    if (type === 'absent' && this.adds()) return { type, since: this.uint() };
     if (type === 'revision') return { type, revision: this.uint() };
     if (type === undefined) this.fail();
     return { type: type ?? 'none' };

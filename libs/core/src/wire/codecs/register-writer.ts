@@ -4,6 +4,9 @@ import type {
   Lineage,
   Loss,
   Position,
+  Receipt,
+  ReceiptList,
+  Attempt,
   Register,
   RegisterChange,
   RegisterMessage,
@@ -14,6 +17,8 @@ import { ByteWriter } from './byte-writer.js';
 import { CHANNELS } from './channels.js';
 import {
   BRANCH_ID_BYTES_MAX,
+  CALLER_BYTES_MAX,
+  WRITER_BYTES_MAX,
   CAUSES,
   CONDITIONS,
   MS_MAX,
@@ -54,7 +59,8 @@ class RegisterWriter extends ByteWriter {
         this.flag(message.isLeader);
         this.flag(message.isFirst);
         this.flag(message.isLast);
-        this.changes(message.changes, this.protocol >= 6);
+        this.changes(message.changes, true);
+        if (message.isLast) this.receipts(message.receipts);
         return this.lineage(message.lineage);
       case 'changes':
         this.uint(message.term);
@@ -66,7 +72,21 @@ class RegisterWriter extends ByteWriter {
         return this.uint(message.version);
       case 'ask':
         this.uint(message.id);
-        return this.operation(message.operation);
+        this.operation(message.operation);
+        return this.attempt(message.attempt);
+      case 'compare':
+        this.uint(message.round);
+        this.uint(message.keys.length);
+        for (const key of message.keys) this.utf8(key, REGISTER_KEY_BYTES_MAX);
+        return;
+      case 'compared':
+        this.uint(message.round);
+        this.uint(message.sightings.length);
+        for (const { time, hasRegister } of message.sightings) {
+          this.uint(time);
+          this.flag(hasRegister);
+        }
+        return;
       case 'answer':
         this.uint(message.id);
         this.outcome(message.outcome);
@@ -89,10 +109,35 @@ class RegisterWriter extends ByteWriter {
     this.uint(position?.version ?? 0);
   }
 
+  /** Begins an optional field of protocol 6. True if it must be written. */
+  private adds<Field>(field: Field | undefined): field is Field {
+    if (this.protocol < 6) return false;
+    this.flag(field !== undefined);
+    return field !== undefined;
+  }
+
+  private attempt(attempt: Attempt | undefined): void {
+    if (!this.adds(attempt)) return;
+    this.uint(attempt.call);
+    this.uint(attempt.term);
+    this.uint(attempt.since);
+  }
+
+  private receipts(receipts: ReceiptList | undefined): void {
+    if (!this.adds(receipts)) return;
+    this.uint(receipts.after);
+    this.uint(receipts.all.length);
+    for (const receipt of receipts.all) this.receipt(receipt);
+  }
+
+  private receipt({ caller, call, version }: Receipt): void {
+    this.utf8(caller, CALLER_BYTES_MAX);
+    this.uint(call);
+    this.uint(version);
+  }
+
   private lineage(lineage: Lineage | undefined): void {
-    if (this.protocol < 6) return;
-    this.flag(lineage !== undefined);
-    if (!lineage) return;
+    if (!this.adds(lineage)) return;
     this.utf8(lineage.id, BRANCH_ID_BYTES_MAX);
     this.uint(lineage.founding);
     this.uint(lineage.generation);
@@ -114,12 +159,13 @@ class RegisterWriter extends ByteWriter {
     }
   }
 
-  private changes(changes: readonly RegisterChange[], hasAges = false): void {
+  private changes(changes: readonly RegisterChange[], isCopy = false): void {
     this.uint(changes.length);
-    for (const { key, register, ageMs = 0 } of changes) {
+    for (const { key, register, ageMs = 0, receipt } of changes) {
       this.utf8(key, REGISTER_KEY_BYTES_MAX);
       this.register(register);
-      if (hasAges) this.uint(Math.min(ageMs, MS_MAX));
+      if (isCopy && this.protocol >= 6) this.uint(Math.min(ageMs, MS_MAX));
+      else if (this.adds(receipt)) this.receipt(receipt);
     }
   }
 
@@ -129,6 +175,7 @@ class RegisterWriter extends ByteWriter {
     if (register === undefined) return;
     this.uint(Math.ceil(register.ttlMs));
     this.value(register.value);
+    if (this.adds(register.writer)) this.utf8(register.writer, WRITER_BYTES_MAX);
   }
 
   private value(text: string): void {
@@ -151,13 +198,15 @@ class RegisterWriter extends ByteWriter {
         this.value(operation.value);
         this.uint(Math.ceil(operation.ttlMs));
         this.uint(Math.ceil(operation.waitMs));
-        return this.flag(operation.isUnique);
+        this.flag(operation.isUnique);
+        if (this.adds(operation.writer)) this.utf8(operation.writer, WRITER_BYTES_MAX);
     }
   }
 
   private condition(condition: Condition): void {
     this.byte(CONDITIONS.indexOf(condition.type));
     if (condition.type === 'revision') this.uint(condition.revision);
+    if (condition.type === 'absent' && this.adds(condition.since)) this.uint(condition.since);
   }
 
   private outcome(outcome: RegisterOutcome): void {

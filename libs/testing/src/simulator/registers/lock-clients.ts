@@ -1,5 +1,12 @@
-/** Clients that take locks. Checks that no two of them hold one at the same time (X1), and that tokens grow (X2). */
-import type { Instant, Random } from '@nest-cluster/protocol';
+/** Clients that take locks with the shipped holder. Checks that no two of them hold one at the same time (X1), and that tokens grow (X2). */
+import { MachineDriver } from '@nest-cluster/core/internal';
+import {
+  isHeld,
+  type Holder,
+  type HolderEffect,
+  type HolderInput,
+  type Random,
+} from '@nest-cluster/protocol';
 import type { World } from '../world.js';
 import type { RegisterImplementation } from './register-fleet.js';
 import type { RegisterNode } from './register-node.js';
@@ -11,14 +18,12 @@ const POLL_MS = 20;
 
 interface Held {
   readonly node: Client;
-  readonly revision: number;
-  /** Clock readings of its host from which the holder considers the lock lost. */
-  readonly monoUntil: number;
-  readonly wallUntil: number;
+  readonly holder: Holder;
+  readonly key: string;
 }
 
 export class LockClients {
-  private readonly held = new Map<string, Held[]>();
+  private readonly held = new Set<Held>();
   /** The highest token of each lock that a client got. */
   private readonly tokens = new Map<string, number>();
   private count = 0;
@@ -39,23 +44,48 @@ export class LockClients {
     const ttlMs = longMs ?? 300 + random() * 4_000;
     const waitMs = random() < 0.3 ? 0 : random() * 4_000;
     const value = this.implementation.valueOf(`${node.name} ${++this.count}`);
-    const condition = { type: 'absent' } as const;
-    const calledAt = node.process.host.read();
-    const known = this.tokens.get(key) ?? 0;
-    node.call({ type: 'write', key, value, condition, ttlMs, waitMs, isUnique: true }, (outcome) => {
-      if (outcome.type !== 'done' || outcome.register === undefined) return;
-      const { revision } = outcome.register;
-      const before = Math.min(known, this.tokens.get(key) ?? 0);
-      if (revision <= before) world.violate('X2', `${key} has token ${revision} after ${before}`);
-      this.tokens.set(key, Math.max(revision, this.tokens.get(key) ?? 0));
-      // The leader counts the time to live from the end of the wait. A renewal provides an earlier time.
-      if (node.process.host.mono() - calledAt.mono < ttlMs / 2)
-        return this.hold(key, node, revision, calledAt, ttlMs);
-      const renewedAt = node.process.host.read();
-      node.call({ type: 'renew', key, revision }, (renewed) => {
-        if (renewed.type === 'done') this.hold(key, node, revision, renewedAt, ttlMs);
-      });
+    const holder = this.implementation.createHolder({
+      key,
+      value,
+      ttlMs,
+      waitMs,
+      renewals: 3,
+      isPrivate: false,
     });
+    const held: Held = { node, holder, key };
+    const { thread } = node.process.main;
+    const known = this.tokens.get(key) ?? 0;
+    let calls = 0;
+    const release = (): void =>
+      driver.feed({ type: 'release', keepMs: random() < 0.1 ? random() * ttlMs : 0 });
+    const carryOut = (effect: HolderEffect): void => {
+      if (node.ended || effect.type === 'ended') {
+        this.held.delete(held);
+        driver.end();
+      } else if (effect.type === 'call') {
+        const call = ++calls;
+        node.call(effect.operation, (outcome) => {
+          if (call === calls) driver.feed({ type: 'answered', outcome });
+        });
+      } else if (effect.type === 'acquired') {
+        this.acquired(held, effect.token, known);
+        if (random() < 0.1) driver.feed({ type: 'limit', forMs: random() * ttlMs });
+        thread.after(longMs ?? random() * (random() < 0.2 ? 2 * ttlMs : 1_500), release);
+      }
+    };
+    const failed = (error: Error): void => world.violate('throws', error.stack ?? error.message);
+    const driver: MachineDriver<HolderInput, HolderEffect> = new MachineDriver(
+      holder,
+      { carryOut, failed },
+      thread,
+    );
+    this.held.add(held);
+    driver.feed({ type: 'acquire' });
+  }
+
+  /** A majority has lost its state. Without a list of voters, the next leader cannot know of the current holders (K3). */
+  lostMajority(): void {
+    this.held.clear();
   }
 
   /** Replicas have forgotten the tokens, and wall clocks differ. */
@@ -63,29 +93,13 @@ export class LockClients {
     this.tokens.clear();
   }
 
-  /** `since`: clock readings before the time to live began. */
-  private hold(key: string, node: Client, revision: number, since: Instant, ttlMs: number): void {
-    const lock: Held = { node, revision, monoUntil: since.mono + ttlMs, wallUntil: since.wall + ttlMs };
-    this.held.set(key, [...(this.held.get(key) ?? []), lock]);
+  /** `known`: the highest token before the call. */
+  private acquired(held: Held, token: number, known: number): void {
+    const highest = this.tokens.get(held.key) ?? 0;
+    const before = Math.min(known, highest);
+    if (token <= before) this.world.violate('X2', `${held.key} has token ${token} after ${before}`);
+    this.tokens.set(held.key, Math.max(token, highest));
     this.check();
-    this.world.scheduler.in(key === 'lock:long' ? ttlMs : this.random() * 1_500, () =>
-      this.release(key, lock),
-    );
-  }
-
-  private release(key: string, lock: Held): void {
-    const { node, revision } = lock;
-    if (node.ended || !node.isResponsive) {
-      this.world.scheduler.in(100, () => this.retry(key, lock));
-      return;
-    }
-    this.held.set(key, this.held.get(key)?.filter((other) => other !== lock) ?? []);
-    node.call({ type: 'delete', key, condition: { type: 'revision', revision } }, () => {});
-  }
-
-  private retry(key: string, lock: Held): void {
-    if (lock.node.ended) this.held.set(key, this.held.get(key)?.filter((other) => other !== lock) ?? []);
-    else this.release(key, lock);
   }
 
   private poll(): void {
@@ -95,14 +109,15 @@ export class LockClients {
 
   private check(): void {
     const living = this.living();
-    for (const [key, locks] of this.held) {
-      const holders = locks.filter(({ node, monoUntil, wallUntil }) => {
-        if (!living.includes(node) || node.process.halted) return false;
-        const { mono, wall } = node.process.host.read();
-        return mono < monoUntil && wall < wallUntil;
-      });
-      if (holders.length > 1)
-        this.world.violate('X1', `${holders.map(({ node }) => node.name).join(' and ')} hold ${key}`);
+    const holders = new Map<string, Client>();
+    for (const held of this.held) {
+      const { node, holder, key } = held;
+      if (node.ended) this.held.delete(held);
+      if (!living.includes(node) || node.process.halted || !isHeld(holder.lease, node.process.host.read()))
+        continue;
+      const other = holders.get(key);
+      if (other !== undefined) this.world.violate('X1', `${other.name} and ${node.name} hold ${key}`);
+      holders.set(key, node);
     }
   }
 }

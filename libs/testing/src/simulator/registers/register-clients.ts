@@ -1,4 +1,4 @@
-/** Clients that read and write a few registers with conditions. Their histories must be linearizable (K1, K2). */
+/** Clients that read and write a few registers with conditions. Their histories must be linearizable (K1, K2), with each write once (K5). */
 import type { Condition, Random, RegisterOperation, RegisterOutcome } from '@nest-cluster/protocol';
 import type { World } from '../world.js';
 import { contradictionIn, type Observed } from './linearizability.js';
@@ -22,6 +22,8 @@ export class RegisterClients {
   private readonly histories = new Map<string, Entry[]>();
   /** The last content that each node saw. */
   private readonly seen = new Map<string, Seen | undefined>();
+  /** Values that any replica has had. */
+  private readonly written = new Set<string>();
   /** A majority has lost its state since the phase began. */
   private hasLost = false;
   private phase = 0;
@@ -43,6 +45,7 @@ export class RegisterClients {
     this.phase++;
     this.histories.clear();
     this.seen.clear();
+    this.written.clear();
     this.hasLost = false;
   }
 
@@ -78,6 +81,22 @@ export class RegisterClients {
       } as const;
       this.call(node, operation, expected);
     }
+  }
+
+  /** Each value is written by one call, so it must never replace itself, or a value that has replaced it (K5). */
+  watch(node: RegisterNode): void {
+    const past = new Map<string, Set<string>>();
+    node.listeners.push((key, register, receipt) => {
+      if (!this.histories.has(key)) return;
+      // A copy of the state may have undone changes that no quorum had.
+      const values = (receipt && past.get(key)) ?? new Set<string>();
+      past.set(key, values);
+      if (register === undefined) return values.clear();
+      if (values.has(register.value) && !this.hasLost)
+        this.world.violate('K5', `${this.implementation.textOf(register.value)} was written to ${key} twice`);
+      values.add(register.value);
+      this.written.add(register.value);
+    });
   }
 
   /** The process has ended. Its calls get no answer. */
@@ -150,6 +169,8 @@ export class RegisterClients {
       if (state.isDone) return;
       state.isDone = true;
       if (outcome.type === 'refused') history.splice(history.indexOf(entry), 1);
+      if (outcome.type === 'refused' && operation.type === 'write' && this.written.has(operation.value))
+        this.world.violate('K2', `${value} was written to ${key}, and its call was refused`);
       if (outcome.type === 'done' || outcome.type === 'conflict') {
         const found = outcome.register && this.implementation.textOf(outcome.register.value);
         const { type, version, register } = outcome;

@@ -4,7 +4,14 @@
  * are candidates in elections by name, and run a scheduled job.
  */
 import { hasVote, REGISTER_DEFAULTS, seededRandom } from '@nest-cluster/protocol';
-import type { createElections, createJob, createRegisters, NodeEvent, Random } from '@nest-cluster/protocol';
+import type {
+  createElections,
+  createHolder,
+  createJob,
+  createRegisters,
+  NodeEvent,
+  Random,
+} from '@nest-cluster/protocol';
 import type { Checker } from '../checker.js';
 import { Network } from '../network.js';
 import type { Process } from '../process.js';
@@ -21,6 +28,7 @@ const PACE_MS = 40;
 export interface RegisterImplementation {
   readonly createRegisters: typeof createRegisters;
   readonly createElections: typeof createElections;
+  readonly createHolder: typeof createHolder;
   readonly createJob: typeof createJob;
   valueOf(text: string): string;
   textOf(value: string): string;
@@ -80,6 +88,7 @@ export class RegisterFleet implements Checker {
       violation: (rule, what) => world.violate(rule, what),
     });
     this.nodes.set(process, node);
+    this.clients.watch(node);
     node.start();
     this.elections.started(node);
     this.jobs.started(node);
@@ -96,6 +105,7 @@ export class RegisterFleet implements Checker {
     if (!this.hasLostMajority()) return;
     this.lastVersion = 0;
     this.clients.mayLose();
+    this.locks.lostMajority();
     this.jobs.mayLose();
     if (!this.areClocksApart()) return;
     this.locks.mayLose();

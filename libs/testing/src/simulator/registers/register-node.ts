@@ -5,6 +5,7 @@ import type {
   createRegisters,
   NodeEvent,
   NodeInfo,
+  Receipt,
   Register,
   RegisterMachine,
   RegisterOperation,
@@ -34,7 +35,7 @@ export interface RegisterAround {
 export class RegisterNode {
   ended = false;
   /** Called for each change on this node. */
-  readonly listeners: ((key: string, register: Register | undefined) => void)[] = [];
+  readonly listeners: ((key: string, register: Register | undefined, receipt?: Receipt) => void)[] = [];
   readonly machine: RegisterMachine;
   private readonly transport: VirtualTransport;
   private readonly links: Links;
@@ -71,8 +72,8 @@ export class RegisterNode {
         carryOut: (news) => {
           if (this.ended) return;
           if (news.type === 'changed') {
-            const { key, register } = news.change;
-            for (const changed of this.listeners) changed(key, register);
+            const { key, register, receipt } = news.change;
+            for (const changed of this.listeners) changed(key, register, receipt);
             return;
           }
           if (news.type !== 'answered') return;

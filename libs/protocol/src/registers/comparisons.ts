@@ -1,0 +1,178 @@
+/**
+ * Quorum reads of keys of the store (K6). Each acknowledged write, plain or conditional, is on a quorum. So this node has the last plain
+ * write of a key when a quorum has nothing else, and a key has no conditional entry if no node of a quorum has one. No leader takes part.
+ *
+ * Nothing is copied here. While the nodes differ, the question is repeated, and the replication of the store catches up.
+ */
+import { speaks, type Incarnation } from '../node.js';
+import { reachedByMajority } from '../voter-list.js';
+import type { RegisterContext } from './context.js';
+import { ENTRY_PREFIX, RECEIPTS_PROTOCOL } from './keys.js';
+import type { Comparison, RegisterInput } from './machine.js';
+import type { RegisterMessageOf, Sighting } from './message.js';
+
+/** Most keys in one message. */
+export const COMPARED_KEYS_MAX = 256;
+/** Limits of the interval of repetitions, which doubles, in milliseconds. */
+const [REPEAT_MS_MIN, REPEAT_MS_MAX] = [10, 320];
+
+type Request = Extract<RegisterInput, { readonly type: 'compare' }>;
+
+interface Question {
+  readonly request: Request;
+  /** Nodes that have no plain write or delete that this one lacks. */
+  readonly agreeing: Incarnation[];
+  hasRegister: boolean;
+  isOpen: boolean;
+}
+
+/** The questions of one turn. */
+interface Round {
+  readonly id: number;
+  readonly questions: readonly Question[];
+  /** Nodes that cannot tell: they speak protocol 5, or have no store yet. */
+  readonly abstaining: Set<Incarnation>;
+  readonly since: number;
+  repeatMs: number;
+  repeatAt: number;
+}
+
+export class Comparisons {
+  /** Monotonic time of the next repetition, or earlier. */
+  nextDeadline = Infinity;
+  private unsent: Question[] = [];
+  private readonly rounds = new Map<number, Round>();
+  private lastRound = 0;
+  private open = 0;
+
+  constructor(private readonly context: RegisterContext) {}
+
+  get waits(): boolean {
+    return this.unsent.length > 0;
+  }
+
+  add(request: Request): void {
+    const question: Question = { request, agreeing: [], hasRegister: false, isOpen: true };
+    // The store limits the number of its deletes.
+    const isCrowded = ++this.open > this.context.config.options.callsMax && request.deletesUpTo === undefined;
+    if (isCrowded) this.end(question, 'full');
+    else this.unsent.push(question);
+  }
+
+  flush(): void {
+    const { unsent, context } = this;
+    if (unsent.length === 0) return;
+    this.unsent = [];
+    for (let at = 0; at < unsent.length; at += COMPARED_KEYS_MAX) {
+      const round: Round = {
+        id: ++this.lastRound,
+        questions: unsent.slice(at, at + COMPARED_KEYS_MAX),
+        abstaining: new Set(),
+        since: context.now.mono,
+        repeatMs: REPEAT_MS_MIN + this.rounds.size,
+        repeatAt: 0,
+      };
+      this.rounds.set(round.id, round);
+      this.ask(round);
+    }
+  }
+
+  tick(): void {
+    const { mono } = this.context.now;
+    if (this.nextDeadline > mono) return;
+    this.nextDeadline = Infinity;
+    for (const round of this.rounds.values()) {
+      if (round.repeatAt <= mono) this.ask(round);
+      else this.nextDeadline = Math.min(this.nextDeadline, round.repeatAt);
+    }
+  }
+
+  asked(from: Incarnation, { round, keys }: RegisterMessageOf<'compare'>): void {
+    const { context } = this;
+    const sightings: Sighting[] = [];
+    for (const key of keys) {
+      const time = context.config.plainTime?.(key);
+      if (time !== undefined)
+        sightings.push({ time, hasRegister: context.table.all.has(ENTRY_PREFIX + key) });
+    }
+    context.send([from], { type: 'compared', round, sightings });
+  }
+
+  answered(from: Incarnation, { round: id, sightings }: RegisterMessageOf<'compared'>): void {
+    const round = this.rounds.get(id);
+    if (round === undefined) return;
+    if (sightings.length === 0) round.abstaining.add(from);
+    else round.abstaining.delete(from);
+    for (const [at, question] of round.questions.entries()) {
+      const sighting = sightings[at];
+      if (sighting === undefined || !question.isOpen || question.agreeing.includes(from)) continue;
+      question.hasRegister ||= sighting.hasRegister;
+      if (this.includes(question.request, sighting.time)) question.agreeing.push(from);
+    }
+    this.review(round);
+  }
+
+  /** Whether this node has what a peer has whose plain entry has this time. A peer without one may have deleted it. */
+  private includes({ key, deletesUpTo }: Request, theirs: number): boolean {
+    if (deletesUpTo !== undefined && (theirs === 0 || theirs > deletesUpTo)) return true;
+    const own = this.context.config.plainTime?.(key);
+    return own !== undefined && (theirs === 0 ? own === 0 : own >= theirs);
+  }
+
+  private ask(round: Round): void {
+    const { context } = this;
+    for (const [peer, node] of context.peers)
+      if (!speaks(node, RECEIPTS_PROTOCOL)) round.abstaining.add(peer);
+    this.review(round);
+    if (!this.rounds.has(round.id)) return;
+    const keys = round.questions.map(({ request }) => request.key);
+    context.sendNew(this.voters, { type: 'compare', round: round.id, keys });
+    round.repeatAt = context.now.mono + round.repeatMs;
+    round.repeatMs = Math.min(2 * round.repeatMs, REPEAT_MS_MAX);
+    this.nextDeadline = Math.min(this.nextDeadline, round.repeatAt);
+  }
+
+  private review(round: Round): void {
+    const { now, config } = this.context;
+    const waitedMs = now.mono - round.since;
+    for (const question of round.questions) {
+      const { request, agreeing, hasRegister, isOpen } = question;
+      if (!isOpen) continue;
+      const hasStore = agreeing.length > 0 || config.plainTime?.(request.key) !== undefined;
+      if (hasStore && this.isQuorum(agreeing)) this.end(question, hasRegister ? 'conditional' : 'plain');
+      else if (hasStore && this.isBestPossible(round, agreeing))
+        this.end(question, hasRegister ? 'conditional' : 'unsure');
+      else if (waitedMs >= request.timeoutMs) this.end(question, 'late');
+    }
+    if (round.questions.every(({ isOpen }) => !isOpen)) this.rounds.delete(round.id);
+  }
+
+  /** Nodes that cannot tell fill the quorum, after the others have had time to answer. */
+  private isBestPossible({ abstaining, since }: Round, agreeing: readonly Incarnation[]): boolean {
+    if (abstaining.size === 0) return false;
+    const heard = [...new Set([...agreeing, ...abstaining])];
+    const hasWaited = this.context.now.mono - since >= REPEAT_MS_MAX;
+    return this.isQuorum(heard) && (hasWaited || this.voters.every((peer) => heard.includes(peer)));
+  }
+
+  private get voters(): Incarnation[] {
+    return [...this.context.peers.keys()].filter((peer) => this.context.isVoter(peer));
+  }
+
+  /** Whether these peers and this node are a quorum. */
+  private isQuorum(peers: readonly Incarnation[]): boolean {
+    const { context } = this;
+    const { list } = context.seats;
+    if (list !== undefined)
+      return (
+        reachedByMajority(list.voters, (voter) => Number(voter === context.self || peers.includes(voter))) > 0
+      );
+    return peers.filter((peer) => context.isVoter(peer)).length + Number(context.votes) >= context.needed;
+  }
+
+  private end(question: Question, result: Comparison): void {
+    question.isOpen = false;
+    this.open--;
+    this.context.emit({ type: 'compared', id: question.request.id, result });
+  }
+}
