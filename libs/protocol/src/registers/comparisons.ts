@@ -12,15 +12,18 @@ import type { Comparison, RegisterInput } from './machine.js';
 import type { RegisterMessageOf, Sighting } from './message.js';
 
 /** Most keys in one message. */
-export const COMPARED_KEYS_MAX = 256;
+const COMPARED_KEYS_MAX = 256;
 /** Limits of the interval of repetitions, which doubles, in milliseconds. */
 const [REPEAT_MS_MIN, REPEAT_MS_MAX] = [10, 320];
+
+/** Number of answers in a round after which their sender is asked again at once. Most differences are writes under way. */
+const QUICK_REPEATS = 16;
 
 type Request = Extract<RegisterInput, { readonly type: 'compare' }>;
 
 interface Question {
   readonly request: Request;
-  /** Nodes that have no plain write or delete that this one lacks. */
+  /** Nodes whose answer meets the goal. */
   readonly agreeing: Incarnation[];
   hasRegister: boolean;
   isOpen: boolean;
@@ -33,6 +36,7 @@ interface Round {
   /** Nodes that cannot tell: they speak protocol 5, or have no store yet. */
   readonly abstaining: Set<Incarnation>;
   readonly since: number;
+  quickRepeats: number;
   repeatMs: number;
   repeatAt: number;
 }
@@ -54,7 +58,7 @@ export class Comparisons {
   add(request: Request): void {
     const question: Question = { request, agreeing: [], hasRegister: false, isOpen: true };
     // The store limits the number of its deletes.
-    const isCrowded = ++this.open > this.context.config.options.callsMax && request.deletesUpTo === undefined;
+    const isCrowded = ++this.open > this.context.config.options.callsMax && request.goal.type !== 'kind';
     if (isCrowded) this.end(question, 'full');
     else this.unsent.push(question);
   }
@@ -71,6 +75,7 @@ export class Comparisons {
         since: context.now.mono,
         repeatMs: REPEAT_MS_MIN + this.rounds.size,
         repeatAt: 0,
+        quickRepeats: QUICK_REPEATS,
       };
       this.rounds.set(round.id, round);
       this.ask(round);
@@ -93,7 +98,7 @@ export class Comparisons {
     for (const key of keys) {
       const time = context.config.plainTime?.(key);
       if (time !== undefined)
-        sightings.push({ time, hasRegister: context.table.all.has(ENTRY_PREFIX + key) });
+        sightings.push({ time, revision: context.table.all.get(ENTRY_PREFIX + key)?.revision ?? 0 });
     }
     context.send([from], { type: 'compared', round, sightings });
   }
@@ -103,18 +108,23 @@ export class Comparisons {
     if (round === undefined) return;
     if (sightings.length === 0) round.abstaining.add(from);
     else round.abstaining.delete(from);
+    let differs = false;
     for (const [at, question] of round.questions.entries()) {
       const sighting = sightings[at];
       if (sighting === undefined || !question.isOpen || question.agreeing.includes(from)) continue;
-      question.hasRegister ||= sighting.hasRegister;
-      if (this.includes(question.request, sighting.time)) question.agreeing.push(from);
+      question.hasRegister ||= sighting.revision > 0;
+      if (this.meets(question.request, sighting)) question.agreeing.push(from);
+      else differs = true;
     }
     this.review(round);
+    if (differs && this.rounds.has(id) && round.quickRepeats-- > 0) this.send(round, [from]);
   }
 
-  /** Whether this node has what a peer has whose plain entry has this time. A peer without one may have deleted it. */
-  private includes({ key, deletesUpTo }: Request, theirs: number): boolean {
-    if (deletesUpTo !== undefined && (theirs === 0 || theirs > deletesUpTo)) return true;
+  private meets({ key, goal }: Request, { time: theirs, revision }: Sighting): boolean {
+    if (goal.type === 'kind') return true;
+    // A peer without the plain entry has nothing left to lose.
+    if (goal.type === 'spread') return revision >= goal.revision || theirs === 0;
+    // Such a peer may have deleted it.
     const own = this.context.config.plainTime?.(key);
     return own !== undefined && (theirs === 0 ? own === 0 : own >= theirs);
   }
@@ -125,26 +135,40 @@ export class Comparisons {
       if (!speaks(node, RECEIPTS_PROTOCOL)) round.abstaining.add(peer);
     this.review(round);
     if (!this.rounds.has(round.id)) return;
-    const keys = round.questions.map(({ request }) => request.key);
-    context.sendNew(this.voters, { type: 'compare', round: round.id, keys });
+    this.send(round, [...context.peers.keys()]);
     round.repeatAt = context.now.mono + round.repeatMs;
     round.repeatMs = Math.min(2 * round.repeatMs, REPEAT_MS_MAX);
     this.nextDeadline = Math.min(this.nextDeadline, round.repeatAt);
   }
 
+  private send({ id, questions }: Round, to: readonly Incarnation[]): void {
+    this.context.sendNew(to, {
+      type: 'compare',
+      round: id,
+      keys: questions.map(({ request }) => request.key),
+    });
+  }
+
   private review(round: Round): void {
-    const { now, config } = this.context;
-    const waitedMs = now.mono - round.since;
+    const waitedMs = this.context.now.mono - round.since;
     for (const question of round.questions) {
-      const { request, agreeing, hasRegister, isOpen } = question;
-      if (!isOpen) continue;
-      const hasStore = agreeing.length > 0 || config.plainTime?.(request.key) !== undefined;
-      if (hasStore && this.isQuorum(agreeing)) this.end(question, hasRegister ? 'conditional' : 'plain');
-      else if (hasStore && this.isBestPossible(round, agreeing))
-        this.end(question, hasRegister ? 'conditional' : 'unsure');
-      else if (waitedMs >= request.timeoutMs) this.end(question, 'late');
+      if (!question.isOpen) continue;
+      const result = this.resultOf(question, round);
+      if (result !== undefined) this.end(question, question.hasRegister ? 'conditional' : result);
+      else if (waitedMs >= question.request.timeoutMs) this.end(question, 'late');
     }
     if (round.questions.every(({ isOpen }) => !isOpen)) this.rounds.delete(round.id);
+  }
+
+  private resultOf({ request: { key, goal }, agreeing }: Question, round: Round): Comparison | undefined {
+    const { peers, config } = this.context;
+    if (goal.type === 'spread')
+      return [...peers.keys()].every((peer) => agreeing.includes(peer) || round.abstaining.has(peer))
+        ? 'conditional'
+        : undefined;
+    if (goal.type === 'current' && config.plainTime?.(key) === undefined) return undefined;
+    if (this.isQuorum(agreeing)) return 'plain';
+    return this.isBestPossible(round, agreeing) ? 'unsure' : undefined;
   }
 
   /** Nodes that cannot tell fill the quorum, after the others have had time to answer. */

@@ -259,7 +259,7 @@ class LeaseHolder implements Holder {
     if (this.state.type === 'held') this.callAt = mono;
   }
 
-  /** The attempts last for one time to live. Without them, a register that nobody holds would block its key for that time (X3). */
+  /** The attempts last for one time to live. Without them, a register that no node holds would block its key for that time (X3). */
   private release(keepMs: number, { mono }: Instant): void {
     const { state } = this;
     const until = mono + this.plan.ttlMs;

@@ -81,10 +81,16 @@ export interface RegisterConfig {
   readonly plainTime?: (key: string) => number | undefined;
 }
 
-/**
- * What a quorum has for a key of the store (K6). After `plain` and `conditional`, this node has the last acknowledged plain write;
- * `conditional`: a peer has a conditional entry. `unsure`: too few nodes can tell. `late` and `full`: there is no result.
- */
+/** What a comparison of a key of the store waits for (K6). */
+export type ComparisonGoal =
+  /** A quorum has answered. */
+  | { readonly type: 'kind' }
+  /** This node has the last acknowledged plain write or delete. */
+  | { readonly type: 'current' }
+  /** All linked nodes have the conditional entry, in this revision or a later one. */
+  | { readonly type: 'spread'; readonly revision: number };
+
+/** `conditional`: a peer has a conditional entry. `unsure`: too few nodes can tell. `late` and `full`: the goal was not reached. */
 export type Comparison = 'plain' | 'conditional' | 'unsure' | 'late' | 'full';
 
 /** Inputs of the machine. */
@@ -119,8 +125,7 @@ export type RegisterInput =
       readonly type: 'compare';
       readonly id: number;
       readonly key: string;
-      /** For a delete: only plain entries up to this hybrid time matter. */
-      readonly deletesUpTo: number | undefined;
+      readonly goal: ComparisonGoal;
       readonly timeoutMs: number;
     }
   /** Ends a call without an answer. It may still be executed. */

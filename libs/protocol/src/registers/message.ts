@@ -24,6 +24,8 @@ export interface Register {
 /** What must be true for a write (K2). */
 export type Condition =
   | { readonly type: 'none' }
+  /** A leader of protocol 5 gets `none` instead. */
+  | { readonly type: 'present' }
   /** `since`: a version after which no entry with this key was deleted. In doubt, the condition is false. */
   | { readonly type: 'absent'; readonly since?: number }
   | { readonly type: 'revision'; readonly revision: number };
@@ -117,8 +119,8 @@ export interface Attempt {
 export interface Sighting {
   /** Hybrid time of its plain entry; 0 without one. */
   readonly time: number;
-  /** It has a conditional entry. */
-  readonly hasRegister: boolean;
+  /** Revision of its conditional entry; 0 without one. */
+  readonly revision: number;
 }
 
 /** A part of the history of a state. */

@@ -151,6 +151,7 @@ export class Operations {
     register: Register | undefined,
   ): boolean {
     if (condition.type === 'none') return true;
+    if (condition.type === 'present') return register !== undefined;
     if (condition.type === 'revision') return register?.revision === condition.revision;
     const { since } = condition;
     return (

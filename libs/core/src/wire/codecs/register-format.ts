@@ -33,7 +33,7 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'compared',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
-export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision'];
+export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];
 export const OUTCOMES: readonly RegisterOutcome['type'][] = ['done', 'conflict', 'refused', 'unknown'];
 export const WISHES: readonly SeatWish[] = ['now', 'later', 'never'];
 export const CAUSES: readonly Loss['cause'][] = ['merged', 'votersLost', 'restarted'];
@@ -41,6 +41,7 @@ export const BRANCHES_MAX = 64;
 export const BRANCH_ID_BYTES_MAX = 32;
 export const CALLER_BYTES_MAX = 32;
 export const WRITER_BYTES_MAX = 1_024;
+export const COMPARED_KEYS_MAX = 1_024;
 export const CHANGES_MAX = 65_536;
 /** Far above any real time, and safe to add to a clock. */
 export const MS_MAX = 2 ** 50;

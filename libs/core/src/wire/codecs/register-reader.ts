@@ -12,7 +12,6 @@ import type {
   RegisterOperation,
   RegisterOutcome,
 } from '@nest-cluster/protocol';
-import { COMPARED_KEYS_MAX, RECEIPTS_MAX } from '@nest-cluster/protocol';
 import { ByteReader } from './byte-reader.js';
 import { CHANNELS } from './channels.js';
 import {
@@ -22,6 +21,7 @@ import {
   WRITER_BYTES_MAX,
   CAUSES,
   CHANGES_MAX,
+  COMPARED_KEYS_MAX,
   CONDITIONS,
   MS_MAX,
   OPERATIONS,
@@ -88,7 +88,7 @@ class RegisterReader extends ByteReader {
     const [isLeader, isFirst, isLast] = [this.flag(), this.flag(), this.flag()];
     const changes = this.changes(this.protocol >= 6);
     const receipts = isLast &&
-      this.adds() && { after: this.uint(), all: this.list(RECEIPTS_MAX, 4, () => this.receipt()) };
+      this.adds() && { after: this.uint(), all: this.list(CHANGES_MAX, 4, () => this.receipt()) };
     return {
       type,
       term,
@@ -112,7 +112,7 @@ class RegisterReader extends ByteReader {
       return { type, round, keys: this.list(COMPARED_KEYS_MAX, 2, () => this.utf8(REGISTER_KEY_BYTES_MAX)) };
     const sightings = this.list(COMPARED_KEYS_MAX, 2, () => ({
       time: this.uint(),
-      hasRegister: this.flag(),
+      revision: this.uint(),
     }));
     return { type, round, sightings };
   }
@@ -216,7 +216,7 @@ class RegisterReader extends ByteReader {
     const type = CONDITIONS[this.byte()];
     if (type === 'absent' && this.adds()) return { type, since: this.uint() };
     if (type === 'revision') return { type, revision: this.uint() };
-    if (type === undefined) this.fail();
+    if (type === undefined || (type === 'present' && this.protocol < 6)) this.fail();
     return { type: type ?? 'none' };
   }
 

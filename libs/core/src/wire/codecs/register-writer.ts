@@ -82,9 +82,9 @@ class RegisterWriter extends ByteWriter {
       case 'compared':
         this.uint(message.round);
         this.uint(message.sightings.length);
-        for (const { time, hasRegister } of message.sightings) {
+        for (const { time, revision } of message.sightings) {
           this.uint(time);
-          this.flag(hasRegister);
+          this.uint(revision);
         }
         return;
       case 'answer':
@@ -204,7 +204,9 @@ class RegisterWriter extends ByteWriter {
   }
 
   private condition(condition: Condition): void {
-    this.byte(CONDITIONS.indexOf(condition.type));
+    this.byte(
+      CONDITIONS.indexOf(condition.type === 'present' && this.protocol < 6 ? 'none' : condition.type),
+    );
     if (condition.type === 'revision') this.uint(condition.revision);
     if (condition.type === 'absent' && this.adds(condition.since)) this.uint(condition.since);
   }
