@@ -50,6 +50,32 @@ const CORE_ROOMS = {
   },
 };
 
+/** The folders and files of `core/src/nest`. Each imports only those before it, also for types. Other files come first. */
+const NEST_ORDER = [
+  'tracing',
+  'http',
+  'lease-register',
+  'options',
+  'node',
+  'warnings',
+  'events',
+  'leadership',
+  'bus',
+  'coordination',
+  'voters',
+  'cluster',
+  'node-reporter',
+  'elections',
+  'store',
+  'discovery',
+  'locks',
+  'crons',
+  'lifecycle',
+  'features',
+  'cluster.module',
+  'index',
+];
+
 /** Packages that applications of core may lack. Only their types are imported. */
 const TYPES_ONLY = ['@opentelemetry/api'];
 
@@ -75,7 +101,7 @@ const matches = (name, pattern) =>
 const packageOf = (name) => name.split('/', name.startsWith('@') ? 2 : 1).join('/');
 
 /** The rule that an import within a package violates, or undefined. */
-function brokenInside(from, to) {
+function brokenInside(from, to, isSpec) {
   const [room, subroom] = from.folders;
   const [toRoom, toSubroom] = to.folders;
   if (from.lib === 'protocol') {
@@ -88,11 +114,47 @@ function brokenInside(from, to) {
   const rule = CORE_ROOMS[room];
   if (!rule) return undefined;
   if (room === toRoom) {
+    if (room === 'nest') return isSpec ? undefined : brokenInNest(from, to);
     if (room !== 'strategies' || subroom === toSubroom || subroom === undefined) return undefined;
     return 'strategies do not import each other';
   }
   if (rule.rooms.includes(toRoom)) return undefined;
   return `core/${room} may import ${rule.rooms.map((name) => `core/${name}`).join(', ') || 'no other folder'}`;
+}
+
+function brokenInNest(from, to) {
+  const unknown = [from, to]
+    .map(({ folders }) => folders[1])
+    .find((name) => name && !NEST_ORDER.includes(name));
+  if (unknown) return `nest/${unknown} needs a place in NEST_ORDER`;
+  const [own, other] = [from, to].map(({ folders, bare }) => folders[1] ?? bare);
+  return NEST_ORDER.indexOf(other) > NEST_ORDER.indexOf(own)
+    ? `nest/${own} comes before nest/${other}, and must not import it`
+    : undefined;
+}
+
+/** One violation for each import that closes a circle. `graph`: the imports of each file, with their `target`. */
+function circles(graph) {
+  const found = [];
+  const visited = new Set();
+  const visit = (path, before) => {
+    if (visited.has(path)) return;
+    visited.add(path);
+    const trail = [...before, path];
+    for (const { name, line, target } of graph.get(path) ?? []) {
+      if (trail.includes(target)) {
+        const circle = [...trail.slice(trail.indexOf(target)), target].map((file) => posix.basename(file));
+        found.push({
+          path,
+          line,
+          what: `imports ${name}`,
+          rule: `imports must not form a circle: ${circle.join(' > ')}`,
+        });
+      } else visit(target, trail);
+    }
+  };
+  for (const path of graph.keys()) visit(path, []);
+  return found;
 }
 
 /** The web page of the management package. It imports the types of the REST API from its own package. */
@@ -145,10 +207,12 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
  */
 export function violations(files, declared) {
   const found = [];
+  const graph = new Map();
   for (const { path, text } of files) {
     const from = place(path);
     const isSpec = /\.(spec|fixture)\.[cm]?tsx?$/.test(path);
     const { imports, impurities } = scan(path, text);
+    if (from.home === 'libs/core' && !isSpec) graph.set(path, []);
 
     const room = from.folders[0];
     if (from.home === 'libs/core' && room !== undefined && path.includes('/src/') && !CORE_ROOMS[room])
@@ -163,8 +227,9 @@ export function violations(files, declared) {
       let rule;
       if (used.name.startsWith('.') || used.name.startsWith('/')) {
         const target = posix.join(posix.dirname(path), used.name);
+        graph.get(path)?.push({ ...used, target: target.replace(/js$/, 'ts') });
         const to = place(target);
-        if (to.home === from.home) rule = from.top === 'libs' ? brokenInside(from, to) : undefined;
+        if (to.home === from.home) rule = from.top === 'libs' ? brokenInside(from, to, isSpec) : undefined;
         else if (target.startsWith('libs/')) rule = 'libs are imported by package name';
         else if (from.top === 'libs') rule = 'a library must not import files outside its folder';
       } else rule = brokenByName(from, used, isSpec, declared);
@@ -180,7 +245,7 @@ export function violations(files, declared) {
         rule: 'protocol must not use a clock, random numbers or the environment',
       });
   }
-  return found;
+  return [...found, ...circles(graph)];
 }
 
 function* sources(root, folder) {

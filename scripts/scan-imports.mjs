@@ -42,6 +42,7 @@ function takesTypesOnly(node) {
 function moduleNamed(node) {
   if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) return node.moduleSpecifier;
   if (ts.isImportTypeNode(node)) return node.argument.literal;
+  if (ts.isModuleDeclaration(node)) return node.name;
   if (ts.isExternalModuleReference(node)) return node.expression;
   if (!ts.isCallExpression(node)) return undefined;
   const { expression } = node;

@@ -13,6 +13,26 @@ const IMPURE = 'protocol must not use a clock, random numbers or the environment
 
 describe('boundaries', () => {
   it.each([
+    ["import type { A } from '../store/a.js';", 'nest/events comes before nest/store'],
+    ["import type { A } from '../cluster.js';", 'nest/events comes before nest/cluster'],
+    ["declare module '../store/a.js' {}", 'nest/events comes before nest/store'],
+    ["import '../shards/a.js';", 'nest/shards needs a place'],
+  ])('keep the Nest layer in one direction: %s', (text, rule) => {
+    expect(broken('libs/core/src/nest/events/a.ts', text)).toEqual([expect.stringContaining(rule)]);
+  });
+
+  it('find a circle of types', () => {
+    const files = ['ab', 'bc', 'ca'].map(([from, to]) => ({
+      path: `libs/core/src/nest/store/${from}.ts`,
+      text: `import type { A } from './${to}.js';`,
+    }));
+    expect(violations(files, declared)).toMatchObject([
+      { rule: expect.stringContaining('a.ts > b.ts > c.ts > a.ts') },
+    ]);
+    expect(violations(files.slice(1), declared)).toEqual([]);
+  });
+
+  it.each([
     [
       'protocol is pure',
       'libs/protocol/src/random.ts',

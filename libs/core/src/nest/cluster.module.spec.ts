@@ -252,7 +252,7 @@ describe('ClusterModule', () => {
       const built = await application(ClusterModule.forRoot(strategy));
       built.fail(new ClusterError('CLUSTER_BIND_FAILED', 'port 45893 is in use'));
       await expect(built.app.init()).rejects.toMatchObject({ code: 'CLUSTER_BIND_FAILED' });
-      expect(built.plane().log).toEqual(['listen', 'leave', 'close']);
+      expect(built.plane().log).toEqual(['listen', 'close']);
       expect(strategy.log).toEqual([]);
       expect(built.cluster.isStarted).toBe(false);
       await built.app.close();
@@ -466,10 +466,12 @@ describe('ClusterModule', () => {
       const discovery = app.get(ClusterDiscovery);
       let strategyStops = () => {};
       const slowly = new Promise<void>((resolve) => (strategyStops = resolve));
-      jest.spyOn(discovery, 'stop').mockReturnValueOnce(slowly);
+      jest.spyOn(discovery, 'stop').mockImplementationOnce(() => slowly.then(() => discovery.stop()));
       plane.restart(new Error('out of memory'));
-      await app.close();
+      const closing = app.close();
+      await turn();
       strategyStops();
+      await closing;
       await turn();
       expect(lines.filter((line) => line.includes('could not rejoin'))).toEqual([]);
       await expect(discovery.discoverNow()).rejects.toMatchObject({ code: 'CLUSTER_NOT_STARTED' });

@@ -8,61 +8,45 @@ import {
 } from '@nestjs/common';
 import { DiscoveryModule, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
-import { createDataPlane, EphemeralEntries, Registers } from '../planes/index.js';
+import { createDataPlane } from '../planes/index.js';
 import { runtimeOf } from '../ports/runtime.js';
 import { Cluster } from './cluster.js';
-import { ClusterDiscovery } from './discovery/cluster-discovery.js';
 import { ClusterEvents } from './events/cluster-events.js';
-import { ClusterLeadership } from './leadership/cluster-leadership.js';
-import { Elections } from './leadership/elections/elections.js';
 import type { ClusterModuleOptions, ClusterOptions, StrategySource } from './options/cluster-options.js';
 import { ApplicationParts } from './lifecycle/application-parts.js';
-import { NodeReporter } from './events/node-reporter.js';
-import { ClockWatch } from './warnings/clock-watch.js';
-import { DiscoveryLifecycle } from './discovery/discovery-lifecycle.js';
-import { LeadershipLifecycle } from './leadership/leadership-lifecycle.js';
-import { NodeLifecycle } from './lifecycle/node-lifecycle.js';
-import { StoreReporter } from './store/store-reporter.js';
-import { StoreLifecycle } from './store/store-lifecycle.js';
+import { NodeReporter } from './node-reporter.js';
 import { CONTROL_PLANE_PROVIDERS } from './lifecycle/control-plane-providers.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
-import { ClusterStore } from './store/cluster-store.js';
-import { ClusterClock } from './coordination/cluster-clock.js';
-import { Decisions } from './coordination/decisions.js';
-import { ClusterCrons } from './crons/cluster-crons.js';
-import { Coordination } from './coordination/coordination.js';
-import { CronJobs } from './crons/cron-jobs.js';
-import { ClusterLocks } from './locks/cluster-locks.js';
-import { ConditionalEntries } from './store/conditional-entries.js';
-import { ClusterBus } from './bus/cluster-bus.js';
 import { hideSecrets, optionsOf } from './options/given-options.js';
 import { HandlerExplorer } from './events/handler.explorer.js';
 import { isSource } from './options/read-strategy.js';
 import { resolveOptions } from './options/resolve-options.js';
-import { StoreSubscriptions } from './store/store-subscriptions.js';
 import { ClusterWarnings } from './warnings/warnings.js';
 import {
   CLUSTER_OPTIONS,
   CREATE_CONTROL_PLANE,
   CREATE_DATA_PLANE,
   HANDLER_INSTANCES,
-  OWN_BUS,
   OWN_CLUSTER,
-  OWN_CRONS,
-  OWN_DISCOVERY,
   OWN_EVENTS,
-  OWN_LEADERSHIP,
-  OWN_LOCKS,
-  OWN_STORE,
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './tokens.js';
 import { ClusterErrorFilter } from './http/error-filter.js';
 import { logNotes } from './options/option-reader.js';
 import { SharedLimits } from './warnings/shared-limits.js';
-import { StoreBudget } from './store/store-budget.js';
-import { LossReporter } from './voters/loss-reporter.js';
-import { VoterLifecycle } from './voters/voter-lifecycle.js';
+import { LEADERSHIP } from './leadership/feature.js';
+import { BUS } from './bus/feature.js';
+import { COORDINATION } from './coordination/feature.js';
+import { VOTERS } from './voters/feature.js';
+import { ELECTIONS } from './elections/feature.js';
+import { STORE } from './store/feature.js';
+import { DISCOVERY } from './discovery/feature.js';
+import { LOCKS } from './locks/feature.js';
+import { CRONS } from './crons/feature.js';
+import { LocalNode } from './node/local-node.js';
+import type { Feature } from './node/node-part.js';
+import { VersionGate } from './lifecycle/version-gate.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -128,17 +112,25 @@ export class ClusterModule {
   }
 }
 
+const FEATURES: readonly Feature[] = [
+  {
+    providers: [HandlerExplorer, { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer }],
+    offers: [OWN_EVENTS, ClusterEvents],
+  },
+  { providers: [LocalNode, ClusterWarnings, SharedLimits, NodeReporter], offers: [OWN_CLUSTER, Cluster] },
+  LEADERSHIP,
+  BUS,
+  COORDINATION,
+  VOTERS,
+  ELECTIONS,
+  STORE,
+  DISCOVERY,
+  LOCKS,
+  CRONS,
+];
+
 /** Each public provider with its internal token. */
-const PARTS = [
-  [OWN_CLUSTER, Cluster],
-  [OWN_EVENTS, ClusterEvents],
-  [OWN_DISCOVERY, ClusterDiscovery],
-  [OWN_LEADERSHIP, ClusterLeadership],
-  [OWN_STORE, ClusterStore],
-  [OWN_BUS, ClusterBus],
-  [OWN_LOCKS, ClusterLocks],
-  [OWN_CRONS, ClusterCrons],
-] as const;
+const PARTS = FEATURES.flatMap(({ offers }) => (offers ? [offers] : []));
 
 function clusterModule(
   imports: NonNullable<ModuleMetadata['imports']>,
@@ -163,30 +155,9 @@ function clusterModule(
       { provide: RUNTIME, inject: [RESOLVED_OPTIONS], useFactory: runtimeOf },
       ...CONTROL_PLANE_PROVIDERS,
       { provide: CREATE_DATA_PLANE, useValue: createDataPlane },
-      EphemeralEntries,
-      Registers,
-      Decisions,
-      Elections,
-      ConditionalEntries,
-      CronJobs,
-      Coordination,
-      StoreSubscriptions,
-      ClusterWarnings,
-      SharedLimits,
-      StoreBudget,
-      HandlerExplorer,
-      { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer },
+      ...FEATURES.flatMap(({ providers }) => providers),
       ApplicationParts,
-      NodeReporter,
-      StoreReporter,
-      StoreLifecycle,
-      ClockWatch,
-      ClusterClock,
-      DiscoveryLifecycle,
-      LeadershipLifecycle,
-      VoterLifecycle,
-      LossReporter,
-      NodeLifecycle,
+      VersionGate,
       ClusterRuntime,
       ClusterErrorFilter,
       ...PARTS.flatMap(([own, part]) => [

@@ -26,9 +26,10 @@ import { isCounted, incarnationsOf } from './past-incarnations.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from './tokens.js';
 import { ClusterWarnings, type ClusterWarning } from './warnings/warnings.js';
 import type { DecisionsLostEvent } from './voters/decisions-lost-event.js';
-import type { VoterLifecycle } from './voters/voter-lifecycle.js';
+import { VoterLifecycle } from './voters/voter-lifecycle.js';
 import { NO_VOTERS, type ClusterVoters } from './voters/voter-status.js';
 import { isRecord } from '../ports/unknown-value.js';
+import { LocalNode, notStarted } from './node/local-node.js';
 
 /** A node as this one sees it. Times are wall clock in milliseconds. */
 export interface ClusterNode {
@@ -71,20 +72,6 @@ export interface ClusterSize {
   readonly current: number;
 }
 
-/** @internal Connects `Cluster` with the runtime while this node has a control plane. */
-export interface RunningNode {
-  readonly plane: ControlPlane;
-  readonly voting: Pick<VoterLifecycle, 'status' | 'hasJoined' | 'voters' | 'losses' | 'recover'>;
-  /** This node has the store, and replicates it with all live members (M7). */
-  isStoreInSync(): boolean;
-  /** False after `leave`, and once a shutdown has begun. */
-  isMember(): boolean;
-  /** It has met nodes of a release that it cannot join. */
-  isKeptOut(): boolean;
-  leave(): Promise<void>;
-  rejoin(): Promise<void>;
-}
-
 /**
  * The cluster as this node sees it now: nodes, state, leader. Inject it anywhere. Everything is read from the
  * latest view and costs no message. Before the application has started there are no nodes, the state is
@@ -92,7 +79,6 @@ export interface RunningNode {
  */
 @Injectable()
 export class Cluster {
-  private running: RunningNode | undefined;
   private readonly calls: FormerCalls | undefined;
 
   constructor(
@@ -102,18 +88,21 @@ export class Cluster {
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
     @Inject(OWN_BUS) bus?: ClusterBus,
+    @Inject(LocalNode) private readonly local?: LocalNode,
+    @Inject(VoterLifecycle) private readonly voting?: VoterLifecycle,
   ) {
     this.calls = bus && new FormerCalls(bus);
   }
 
   /** False before the start and after the shutdown. */
   get isStarted(): boolean {
-    return this.running !== undefined;
+    return this.local?.running !== undefined;
   }
 
   /** True while this node is a member: it has started, has not left, and is not shutting down. */
   get isMember(): boolean {
-    return this.running?.isMember() ?? false;
+    const { local } = this;
+    return local?.state === 'member' && !local.has('nameTaken') && !local.has('otherVersion');
   }
 
   /** This node. Throws `CLUSTER_NOT_STARTED` before the application has started. */
@@ -125,7 +114,7 @@ export class Cluster {
 
   /** One node per name, sorted by name (M8): its current incarnation, or the last one if it is down. */
   get nodes(): readonly ClusterNode[] {
-    return this.running === undefined ? [] : this.describeAll(incarnationsOf(this.view().members).latest);
+    return !this.isStarted ? [] : this.describeAll(incarnationsOf(this.view().members).latest);
   }
 
   /**
@@ -133,12 +122,12 @@ export class Cluster {
    * `membership.rememberMs`. `membership.membersMax` limits them together with the live nodes.
    */
   get pastNodes(): readonly ClusterNode[] {
-    return this.running === undefined ? [] : this.describeAll(incarnationsOf(this.view().members).past);
+    return !this.isStarted ? [] : this.describeAll(incarnationsOf(this.view().members).past);
   }
 
   /** The node with this name, as listed in `nodes`; undefined if there is none. */
   node(name: string): ClusterNode | undefined {
-    if (this.running === undefined) return undefined;
+    if (!this.isStarted) return undefined;
     const [member] = incarnationsOf(this.view().members.filter(({ node }) => node.name === name)).latest;
     return member && this.describe(member);
   }
@@ -148,9 +137,9 @@ export class Cluster {
    * decides (M7). `red` before the start.
    */
   get state(): ClusterState {
-    if (this.running === undefined || this.running.isKeptOut()) return 'red';
+    if (!this.isStarted || this.local?.has('otherVersion')) return 'red';
     const { state } = this.view();
-    return state === 'green' && !(this.running.isStoreInSync() && this.isLed) ? 'yellow' : state;
+    return state === 'green' && (this.local?.has('storeLags') || !this.isLed) ? 'yellow' : state;
   }
 
   /**
@@ -158,34 +147,34 @@ export class Cluster {
    * was free (V3). A deploy must wait for this and for `ClusterStore.ready` before it stops the next node.
    */
   get hasJoined(): boolean {
-    return this.running?.voting.hasJoined ?? false;
+    return this.voting?.hasJoined ?? false;
   }
 
   /** @internal This node has joined, and was not without a leader that decides for several seconds. */
   get isLed(): boolean {
-    return this.hasJoined && this.running?.voting.status.isStalled === false;
+    return this.hasJoined && this.voting?.status.isStalled === false;
   }
 
   /** The voters, and how many more of them may fail. */
   get voters(): ClusterVoters {
-    return this.running?.voting.voters ?? NO_VOTERS;
+    return this.voting?.voters ?? NO_VOTERS;
   }
 
   /** The last 32 reports of lost decisions that this node got, oldest first (V5). */
   get losses(): readonly DecisionsLostEvent[] {
-    return this.running?.voting.losses.reports ?? [];
+    return this.voting?.losses.reports ?? [];
   }
 
   /** Number of expected and of live nodes. Zeros before the start. */
   get size(): ClusterSize {
-    if (this.running === undefined) return { expected: 0, current: 0 };
+    if (!this.isStarted) return { expected: 0, current: 0 };
     const { expected, members } = this.view();
     return { expected, current: members.filter(isCounted).length };
   }
 
   /** Number of nodes that make a quorum. */
   get quorum(): number {
-    return this.running === undefined ? 0 : this.view().quorum;
+    return !this.isStarted ? 0 : this.view().quorum;
   }
 
   /** Highest version of the wire protocol that all live nodes speak; undefined while that of one is unknown. */
@@ -233,8 +222,8 @@ export class Cluster {
    * `shutdownTimeoutMs` (10,000 ms). Rejects with `CLUSTER_NOT_STARTED` before the start.
    */
   async leave(): Promise<void> {
-    if (this.running === undefined) throw notStarted();
-    await this.running.leave();
+    if (!this.isStarted) throw notStarted();
+    await this.local?.leave();
   }
 
   /**
@@ -242,8 +231,8 @@ export class Cluster {
    * start.
    */
   async rejoin(): Promise<void> {
-    if (this.running === undefined) throw notStarted();
-    await this.running.rejoin();
+    if (!this.isStarted) throw notStarted();
+    await this.local?.rejoin();
   }
 
   /** @deprecated Use `ClusterBus.request`. The timeout is in milliseconds. */
@@ -264,24 +253,19 @@ export class Cluster {
    * `CLUSTER_RECOVERY_REFUSED` if the names do not fit, or if no recovery is needed or possible.
    */
   async recover(recovery: { readonly ended: readonly string[] }): Promise<void> {
-    if (this.running === undefined) throw notStarted();
+    if (!this.isStarted) throw notStarted();
     const ended: unknown = isRecord(recovery) ? recovery.ended : undefined;
     if (!Array.isArray(ended) || !ended.every((name) => typeof name === 'string'))
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',
         'recover() needs { ended: [names of the voters that have ended] }',
       );
-    await this.running.voting.recover(ended);
-  }
-
-  /** @internal */
-  attach(running: RunningNode | undefined): void {
-    this.running = running;
+    await this.voting?.recover(ended);
   }
 
   private plane(): ControlPlane {
-    if (this.running === undefined) throw notStarted();
-    return this.running.plane;
+    if (this.local === undefined) throw notStarted();
+    return this.local.started().plane;
   }
 
   private view(): ClusterView {
@@ -314,11 +298,4 @@ export class Cluster {
   private isSelf(incarnation: Incarnation): boolean {
     return this.view().self.incarnation === incarnation;
   }
-}
-
-function notStarted(): ClusterError {
-  return new ClusterError(
-    'CLUSTER_NOT_STARTED',
-    'this node is not in a cluster, because the application has not started or has stopped',
-  );
 }

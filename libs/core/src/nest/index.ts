@@ -64,8 +64,8 @@ export {
 export { keyOf, LEADER, type KeyTarget, type RequestTarget } from './bus/targets.js';
 export type { Leadership } from './leadership/leadership.js';
 export { ClusterLeadership, type ElectionStatus } from './leadership/cluster-leadership.js';
-export { leaseFromText, leaseToText } from './leadership/lease-register/lease-text.js';
-export { registerLease } from './leadership/lease-register/register-lease.js';
+export { leaseFromText, leaseToText } from './lease-register/lease-text.js';
+export { registerLease } from './lease-register/register-lease.js';
 export { LeaderOnly } from './leadership/leader-only.decorator.js';
 export type { LeaderOnlyOptions } from './leadership/leader-only.rules.js';
 export * from './events/cluster-event.js';

@@ -9,6 +9,7 @@ export {
   type QuorumLeadership,
 } from './control-plane/quorum-leadership.js';
 // The data plane: the replicated store, on the main thread.
+export type { PlaneMachine } from './data-plane/plane-machine.js';
 export type { DataPlaneConfig } from './data-plane/config.js';
 export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
@@ -31,7 +32,7 @@ export { checkKey, isValue, ROUTE_KEY_BYTES_MAX, StoreValue, TOPIC_BYTES_MAX } f
 export { EphemeralDriver } from './ephemeral/ephemeral-driver.js';
 export { RegisterDriver, type RegisterNews } from './registers/register-driver.js';
 export { ReplicaDriver, type ReplicaNews } from './data-plane/replica-driver.js';
-export { MachineDriver, type DrivenReplica } from './data-plane/machine-driver.js';
+export { MachineDriver, type DrivenReplica } from './machine-driver.js';
 export { NodeDriver, type DrivenMachine } from './control-plane/node-driver.js';
 export { decodeMessage } from '../wire/index.js';
 export { BEHIND_ALL } from './control-plane/identity.js';

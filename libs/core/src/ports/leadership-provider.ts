@@ -81,6 +81,8 @@ export interface LeadershipSelf {
 
 /** Callbacks of a leadership provider. */
 export interface LeadershipListener {
+  /** @internal Receives the list of voters. Without it, the provider keeps none. */
+  readonly listed?: ((kept: KeptList) => void) | undefined;
   /** This node leads, with this fencing token. Tokens are whole numbers that grow from term to term. */
   acquired(token: number): void;
   /** This node's term with this token has ended. */
@@ -91,8 +93,6 @@ export interface LeadershipListener {
 
 /** @internal Keeps the list of voters with a lease in another system (V7). */
 export interface ListKeeper {
-  /** Receives the list. Must be set before the start. */
-  listed?: (kept: KeptList) => void;
   /** Stores the list with the lease of this term. */
   keep(token: number, list: VoterList): void;
   /** Duration of the lease, in milliseconds. */

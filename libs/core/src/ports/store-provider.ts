@@ -185,3 +185,15 @@ export interface StoreCounters {
   /** Times that writes waited for their acknowledgements. */
   readonly replicationSeconds: Durations;
 }
+
+/**
+ * Merges concurrent writes to one key. The result must be the same on all nodes. `checkResolver` of the
+ * testing package verifies that.
+ */
+export interface ConflictResolver {
+  /**
+   * Receives two or more concurrent writes, latest first. Must be fast, without side effects, and depend on
+   * its arguments only. If it throws or returns an invalid value, the latest write wins.
+   */
+  resolve(key: string, writes: readonly ConflictingWrite[]): unknown;
+}

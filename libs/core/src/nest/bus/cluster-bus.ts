@@ -9,7 +9,6 @@ import {
   readStream,
   TopicHandlers,
   type BusCounters,
-  type DataPlane,
   type MessageBus,
   type TakePart,
 } from '../../planes/index.js';
@@ -42,6 +41,7 @@ import type { AnswerOf, BodyAndOptions, BodyOf, ReturnOf, TopicOf } from './topi
 import { flagOption } from '../options/call-options.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { TextLogger } from '../text-logger.js';
+import { LocalNode } from '../node/local-node.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -66,7 +66,6 @@ export interface AskResult<Answer> {
 export class ClusterBus<Topics extends object = object> {
   private readonly turn: TurnBudget;
   private readonly logger = new TextLogger('ClusterBus');
-  private plane: DataPlane | undefined;
   /** @internal */
   readonly handlers: TopicHandlers;
 
@@ -78,6 +77,7 @@ export class ClusterBus<Topics extends object = object> {
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(SharedLimits) limits: SharedLimits,
+    @Inject(LocalNode) private readonly node: LocalNode,
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
@@ -253,12 +253,6 @@ export class ClusterBus<Topics extends object = object> {
     return this.bus().counters();
   }
 
-  /** @internal */
-  attach(plane: DataPlane | undefined): void {
-    this.plane = plane;
-    RUNNING_BUSES.set(this as unknown as ClusterBus, plane !== undefined);
-  }
-
   private route(
     target: RequestTarget,
     topic: string,
@@ -300,14 +294,14 @@ export class ClusterBus<Topics extends object = object> {
 
   /** True as well when this node leaves: its requests then fail. */
   private mayFindLeader(): boolean {
-    const { leadership, plane } = this;
-    return leadership.leader !== null || leadership.isLeavingWithoutLeader || plane?.isMember !== true;
+    const { leadership, node } = this;
+    return (
+      leadership.leader !== null || leadership.isLeavingWithoutLeader || node.running?.data.isMember !== true
+    );
   }
 
   private bus(): MessageBus {
-    if (this.plane === undefined)
-      throw new ClusterError('CLUSTER_NOT_STARTED', 'the application has not started or has stopped');
-    return this.plane.bus;
+    return this.node.started().data.bus;
   }
 }
 

@@ -78,3 +78,10 @@ export class MessagesMissedEvent {
     readonly at: number,
   ) {}
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap {
+    /** Messages to this node were lost. */
+    readonly messagesMissed: MessagesMissedEvent;
+  }
+}

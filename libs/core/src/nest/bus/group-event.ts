@@ -41,3 +41,12 @@ export class GroupJoinedEvent<Metadata = unknown> extends GroupEvent<Metadata> {
 export class GroupLeftEvent<Metadata = unknown> extends GroupEvent<Metadata> {
   readonly type = 'groupLeft';
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap {
+    /** A member joined a group. */
+    readonly groupJoined: GroupJoinedEvent;
+    /** A member left its group, or its node is down. */
+    readonly groupLeft: GroupLeftEvent;
+  }
+}

@@ -1,5 +1,5 @@
 /** Decorators for methods that handle messages and group events. */
-import { handles, type MessageSubscription } from '../events/handler.decorators.js';
+import { handles } from '../events/handler.decorators.js';
 import { checkOptions, checkTopic, invalid, shown } from './arguments.js';
 import { numberOf } from '../../ports/typed-value.js';
 
@@ -52,3 +52,15 @@ export const OnGroupLeft = (group?: string): MethodDecorator =>
  */
 export const OnMessagesMissed = (topic?: string): MethodDecorator =>
   handles({ type: 'messagesMissed', pattern: topic });
+
+export interface MessageSubscription {
+  readonly type: 'message';
+  readonly topic: string;
+  readonly concurrency: number;
+}
+
+declare module '../events/handler.decorators.js' {
+  interface HandlerKinds {
+    readonly message: MessageSubscription;
+  }
+}

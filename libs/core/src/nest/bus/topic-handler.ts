@@ -1,8 +1,8 @@
 /** Calls a decorated method for the bus. A request to `LEADER` runs as leader work, or not at all (B3). */
 import { isStream, RequestRefusal, starGlob, type Received, type TopicHandler } from '../../planes/index.js';
 import { codeOf, isPromiseLike, messageOf, stackOf } from '../../ports/unknown-value.js';
-import type { MessageSubscription } from '../events/handler.decorators.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MessageSubscription } from './message.decorators.js';
+import type { Leadership } from '../leadership/leadership.js';
 import { ClusterMessage } from './cluster-message.js';
 import { tracedHandler } from './traced-message.js';
 import { TextLogger } from '../text-logger.js';
@@ -11,7 +11,7 @@ const logger = new TextLogger('ClusterBus');
 
 export function topicHandler(
   { topic, concurrency }: MessageSubscription,
-  leadership: ClusterLeadership,
+  leadership: Leadership,
   label: string,
   handle: (message: ClusterMessage) => unknown,
 ): TopicHandler {
@@ -53,7 +53,7 @@ function answer(
 
 function asLeader(
   received: Received,
-  leadership: ClusterLeadership,
+  leadership: Leadership,
   handle: (message: ClusterMessage) => unknown,
 ): unknown {
   const attempt = leadership.attempt((signal, token) =>

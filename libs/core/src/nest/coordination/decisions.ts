@@ -11,6 +11,7 @@ import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
+import { LocalNode } from '../node/local-node.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -25,11 +26,18 @@ export class Decisions {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
+    @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
-    registers.blocked = (isBlocked) => {
-      if (isBlocked)
+    node.register('decisions', {
+      machine: registers,
+      handOver: () => registers.prepareToLeave(),
+      release: () => registers.endWaits(),
+    });
+    registers.subscribe((news) => {
+      if (news.type !== 'blocked') return;
+      if (news.isBlocked)
         warnings.raise(
           'CLUSTER_DECISIONS_BLOCKED',
           'conditional writes, locks, elections by name and scheduled jobs wait: a node that may have their latest state does not ' +
@@ -41,7 +49,7 @@ export class Decisions {
           undefined,
           'conditional writes, locks and elections continue',
         );
-    };
+    });
   }
 
   /** Name of the leader, for events. */

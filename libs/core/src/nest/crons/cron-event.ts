@@ -58,3 +58,12 @@ export class CronInterruptedEvent {
     readonly at: number,
   ) {}
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap {
+    /** Ticks of a job did not run in time. */
+    readonly cronMissed: CronMissedEvent;
+    /** A leader stopped while a job ran. */
+    readonly cronInterrupted: CronInterruptedEvent;
+  }
+}

@@ -14,6 +14,8 @@ import { CronInterruptedEvent, CronMissedEvent, type ClusterTick } from './cron-
 import { CronJob, type JobListener } from './cron-job.js';
 import { CRON_SPACE } from './records.js';
 import { TextLogger } from '../text-logger.js';
+import { LocalNode } from '../node/local-node.js';
+import { HandlerExplorer } from '../events/handler.explorer.js';
 
 /** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
 const RECORD_MS = 1_000;
@@ -30,8 +32,16 @@ export class CronJobs {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterClock) readonly clock: ClusterClock,
+    @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    explorer.register('cron', ({ job, plan }, label, handle) => this.add(job, plan, label, handle));
+    node.register('jobs', {
+      enter: () => this.start(),
+      handOver: (timeoutMs) => this.finish(timeoutMs),
+      release: () => this.stop(),
+    });
     decisions.registers.listeners.set(CRON_SPACE, ({ change: { key } }) =>
       this.jobs.get(key.slice(CRON_SPACE.length + 1))?.review(),
     );

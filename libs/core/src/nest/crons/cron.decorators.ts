@@ -72,3 +72,15 @@ function checkedChoice<Choice extends string>(
     `${option} of the job ${job} is ${String(value)}; it must be one of ${choices.join(', ')}`,
   );
 }
+
+export interface CronSubscription {
+  readonly type: 'cron';
+  readonly job: string;
+  readonly plan: JobPlan;
+}
+
+declare module '../events/handler.decorators.js' {
+  interface HandlerKinds {
+    readonly cron: CronSubscription;
+  }
+}

@@ -4,14 +4,11 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Address, NodeInfo } from '@nest-cluster/protocol';
-import type { ClusterStrategy } from '../../ports/cluster-strategy.js';
 import { parseContactPoint } from '../../ports/contact-point.js';
-import type { ControlPlane } from '../../ports/control-plane.js';
 import { AddressWatch } from '../warnings/address-watch.js';
-import { announce } from '../lifecycle/announcement.js';
-import { attempt } from '../lifecycle/attempt.js';
-import { ClockWatch } from '../warnings/clock-watch.js';
-import { isAddressGuessed, isNameChosen } from '../options/plane-config.js';
+import { attempt } from '../node/attempt.js';
+import { ClockWatch } from '../coordination/clock-watch.js';
+import { isAddressGuessed } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { OWN_DISCOVERY, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
@@ -20,23 +17,17 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ClusterDiscovery } from './cluster-discovery.js';
 import { NoPeersWarning } from './no-peers-warning.js';
 import { OtherApplications } from './other-applications.js';
-import type { LoadedStrategy } from './strategy-facts.js';
 import { TextLogger } from '../text-logger.js';
-
-interface Attached {
-  readonly plane: ControlPlane;
-  readonly strategy: ClusterStrategy;
-  readonly others: OtherApplications;
-  /** Undefined if the address is configured. */
-  readonly addresses: AddressWatch | undefined;
-}
+import { LocalNode } from '../node/local-node.js';
+import type { RunningNode } from '../node/node-part.js';
 
 @Injectable()
 export class DiscoveryLifecycle {
   private readonly logger = new TextLogger('Cluster');
   private readonly noPeersWarning: NoPeersWarning;
-  private attached: Attached | undefined;
-  private isRunning = false;
+  private others: OtherApplications | undefined;
+  /** Undefined if the address is configured. */
+  private addresses: AddressWatch | undefined;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -44,45 +35,42 @@ export class DiscoveryLifecycle {
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(ClockWatch) private readonly clocks: ClockWatch,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.noPeersWarning = new NoPeersWarning(warnings, runtime);
+    node.register('discovery', {
+      bound: (running) => this.watch(running),
+      enter: (self, running) => this.start(self, running),
+      event: (event) => {
+        if (event.type === 'nodeUp' && event.node.incarnation !== node.running?.plane.view().self.incarnation)
+          this.others?.met(event.node.name);
+      },
+      closing: () => this.noPeersWarning.stop(),
+      release: () => this.stop(),
+    });
   }
 
-  /** Called when the control plane listens. */
-  attach(plane: ControlPlane, { strategy, facts }: LoadedStrategy): void {
+  private watch({ plane, facts, keepsName }: RunningNode): void {
     const { options, warnings, discovery } = this;
-    const { self } = plane.view();
-    announce(this.logger, warnings, options, self, strategy.name);
-    const ownName = isNameChosen(options, facts) ? undefined : self.name;
-    this.attached = {
-      plane,
-      strategy,
-      others: new OtherApplications(warnings, options.cluster, ownName),
-      addresses: isAddressGuessed(options, facts)
-        ? new AddressWatch(
-            plane,
-            () => discovery.contactPoints,
-            (address) => this.moved(address),
-            this.runtime,
-          )
-        : undefined,
-    };
+    this.others = new OtherApplications(
+      warnings,
+      options.cluster,
+      keepsName ? undefined : plane.view().self.name,
+    );
+    if (isAddressGuessed(options, facts))
+      this.addresses = new AddressWatch(
+        plane,
+        () => discovery.contactPoints,
+        (address) => this.moved(address),
+        this.runtime,
+      );
   }
 
-  /** Another node is up. */
-  met(name: string): void {
-    this.attached?.others.met(name);
-  }
-
-  /** Starts for this incarnation. */
-  start(self: NodeInfo): void {
-    if (this.attached === undefined) return;
-    const { plane, strategy, addresses } = this.attached;
-    this.isRunning = true;
+  private start(self: NodeInfo, { plane, strategy }: RunningNode): void {
     this.clocks.start(plane);
-    addresses?.start();
-    this.discover(this.attached, self);
+    this.addresses?.start();
+    this.discover(self);
     this.noPeersWarning.watch({
       address: self.address,
       strategy: strategy.name,
@@ -94,17 +82,10 @@ export class DiscoveryLifecycle {
   }
 
   /** Other nodes do not find this one any more (D4). */
-  async stop(): Promise<void> {
-    this.isRunning = false;
-    this.store.stopDiscoveryWait();
+  private stop(): Promise<void> {
     this.clocks.stop();
-    this.attached?.addresses?.stop();
-    await attempt('stop discovery', () => this.discovery.stop());
-  }
-
-  /** The application closes. */
-  stopWarning(): void {
-    this.noPeersWarning.stop();
+    this.addresses?.stop();
+    return this.discovery.stop();
   }
 
   /** Restarts the strategy, which may have announced the old address. */
@@ -112,13 +93,12 @@ export class DiscoveryLifecycle {
     this.logger.log(`the address of this host has changed; this node now advertises ${address}`);
     void attempt('discover from its new address', async () => {
       await this.discovery.stop();
-      const { attached } = this;
-      if (attached !== undefined && this.isRunning)
-        this.discover(attached, { ...attached.plane.view().self, address });
+      if (this.node.state === 'member') this.discover({ ...this.node.started().plane.view().self, address });
     });
   }
 
-  private discover({ strategy, plane }: Attached, self: NodeInfo): void {
+  private discover(self: NodeInfo): void {
+    const { strategy, plane } = this.node.started();
     const { options } = this;
     const { name, incarnation } = self;
     const { host, port } = parseContactPoint(self.address) ?? { host: options.bind, port: 0 };

@@ -4,21 +4,13 @@
  * `size` is unset.
  */
 import type { ControlPlaneCounters } from '../../ports/control-plane.js';
-import type { DialFailure } from '../../ports/transport.js';
-import type { ClusterWarnings } from '../warnings/warnings.js';
+import { type ClusterWarnings, HOW_IT_FAILED } from '../warnings/warnings.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 
 /** Time without peers before the warning, in milliseconds. */
 export const ALONE_MS = 20_000;
 /** Maximum number of listed addresses. */
 const NAMED_MAX = 8;
-
-export const HOW_IT_FAILED: Readonly<Record<DialFailure, string>> = {
-  refused: 'connection refused',
-  unreachable: 'no answer in time',
-  rejected: 'rejected, see the log',
-  self: 'this is the node itself',
-};
 
 export interface NodeFacts {
   /** `host:port` of this node. */

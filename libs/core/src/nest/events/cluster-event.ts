@@ -7,19 +7,6 @@
  * no events about changes before the start of this node. Nodes that were up already are reported by `nodeUp`.
  */
 import type { ClusterState, DownReason, Member, MergeReport, NodeInfo } from '@nest-cluster/protocol';
-import type { CronInterruptedEvent, CronMissedEvent } from '../crons/cron-event.js';
-import type {
-  ElectionAcquiredEvent,
-  ElectionChangedEvent,
-  ElectionLostEvent,
-  LeaderChangedEvent,
-  LeadershipAcquiredEvent,
-  LeadershipLostEvent,
-} from '../leadership/leadership-event.js';
-import type { MessagesMissedEvent } from '../bus/cluster-message.js';
-import type { GroupJoinedEvent, GroupLeftEvent } from '../bus/group-event.js';
-import type { StoreEventMap } from '../store/store-event.js';
-import type { DecisionsLostEvent } from '../voters/decisions-lost-event.js';
 
 /** Another node is up. */
 export class NodeUpEvent {
@@ -163,8 +150,8 @@ export class QuorumRaisedEvent {
   ) {}
 }
 
-/** All events by type, for `ClusterEvents.subscribe` and `@OnClusterEvent`. */
-export interface ClusterEventMap extends StoreEventMap {
+/** All events by type, for `ClusterEvents.subscribe` and `@OnClusterEvent`. Each feature adds its own. */
+export interface ClusterEventMap {
   /** Another node is up. */
   readonly nodeUp: NodeUpEvent;
   /** Another node is down. */
@@ -173,18 +160,6 @@ export interface ClusterEventMap extends StoreEventMap {
   readonly nodeChanged: NodeChangedEvent;
   /** The state of the cluster changed. */
   readonly stateChanged: ClusterStateChangedEvent;
-  /** The leader changed. */
-  readonly leaderChanged: LeaderChangedEvent;
-  /** This node became the leader. */
-  readonly leadershipAcquired: LeadershipAcquiredEvent;
-  /** This node stopped leading. */
-  readonly leadershipLost: LeadershipLostEvent;
-  /** This node became the leader of an election by name. */
-  readonly electionAcquired: ElectionAcquiredEvent;
-  /** This node stopped leading an election by name. */
-  readonly electionLost: ElectionLostEvent;
-  /** The leader of an election by name changed. */
-  readonly electionChanged: ElectionChangedEvent;
   /** A partition ended; its sides can reach each other. */
   readonly partitionDetected: PartitionDetectedEvent;
   /** The stores of the sides are merged. */
@@ -195,18 +170,6 @@ export interface ClusterEventMap extends StoreEventMap {
   readonly nameFreed: NameFreedEvent;
   /** More nodes are up than expected, so the quorum grew. */
   readonly quorumRaised: QuorumRaisedEvent;
-  /** Conditional writes, locks or job records are lost, or may be. */
-  readonly decisionsLost: DecisionsLostEvent;
-  /** A member joined a group. */
-  readonly groupJoined: GroupJoinedEvent;
-  /** A member left its group, or its node is down. */
-  readonly groupLeft: GroupLeftEvent;
-  /** Messages to this node were lost. */
-  readonly messagesMissed: MessagesMissedEvent;
-  /** Ticks of a job did not run in time. */
-  readonly cronMissed: CronMissedEvent;
-  /** A leader stopped while a job ran. */
-  readonly cronInterrupted: CronInterruptedEvent;
 }
 
 /** The types of all events. */

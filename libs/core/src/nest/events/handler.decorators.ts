@@ -3,7 +3,7 @@
  * method of a singleton, and may have several decorators.
  */
 import { Inject, Optional } from '@nestjs/common';
-import { ClusterError, type JobPlan } from '@nest-cluster/protocol';
+import { ClusterError } from '@nest-cluster/protocol';
 import type { ListenedType } from './cluster-events.js';
 import { HANDLER_INSTANCES } from '../tokens.js';
 
@@ -11,24 +11,17 @@ const HANDLES = 'nest-cluster:handles';
 const BUILT = Symbol('reports an instance with handlers');
 
 /** Events that a method handles. */
-export type Subscription = EventSubscription | MessageSubscription | CronSubscription;
+export type Subscription = HandlerKinds[keyof HandlerKinds];
+
+/** What decorators can ask for. A feature adds its kinds, and connects them by `HandlerExplorer.register`. */
+export interface HandlerKinds {
+  readonly event: EventSubscription;
+}
 
 /** `pattern` filters store events by key, bus events by topic or group, and events of scheduled jobs by name. */
 export interface EventSubscription {
   readonly type: ListenedType;
   readonly pattern?: string;
-}
-
-export interface MessageSubscription {
-  readonly type: 'message';
-  readonly topic: string;
-  readonly concurrency: number;
-}
-
-export interface CronSubscription {
-  readonly type: 'cron';
-  readonly job: string;
-  readonly plan: JobPlan;
 }
 
 /** @internal Connects the handlers of new instances. */

@@ -4,8 +4,6 @@ import { Test } from '@nestjs/testing';
 import { StoreDeletedEvent, StoreWrittenEvent } from '../store/store-event.js';
 import { ClusterStateChangedEvent, NodeDownEvent, NodeUpEvent, type ClusterEvent } from './cluster-event.js';
 import { ClusterEvents } from './cluster-events.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { EphemeralEntries } from '../../planes/index.js';
 import { nodeInfo, turn } from '../fakes.fixture.js';
 import {
   OnClusterEvent,
@@ -16,13 +14,10 @@ import {
   OnStoreWritten,
 } from './handler.decorators.js';
 import { HandlerExplorer } from './handler.explorer.js';
-import { CronJobs } from '../crons/cron-jobs.js';
-import { keyMatcher } from '../store/key-pattern.js';
-import { ClusterBus } from '../bus/cluster-bus.js';
+import { keyMatcher } from '../key-pattern.js';
 import { OnClusterMessage } from '../bus/message.decorators.js';
-import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
-import { SharedLimits } from '../warnings/shared-limits.js';
 
 const held = { byteLength: 1, copy: () => 1, peek: () => 1 };
 const up = (name = 'b') => new NodeUpEvent(nodeInfo(name), 1);
@@ -35,13 +30,7 @@ async function explore(...providers: Provider[]) {
       HandlerExplorer,
       { provide: RUNTIME, useValue: NODE_RUNTIME },
       ClusterEvents,
-      ClusterLeadership,
-      EphemeralEntries,
-      { provide: SharedLimits, useValue: {} },
       { provide: OWN_EVENTS, useExisting: ClusterEvents },
-      { provide: OWN_LEADERSHIP, useExisting: ClusterLeadership },
-      { provide: OWN_BUS, useClass: ClusterBus },
-      { provide: CronJobs, useValue: {} },
       ...providers,
     ],
   })

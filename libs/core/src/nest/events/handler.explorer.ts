@@ -1,6 +1,6 @@
 /**
- * Finds decorated methods once the application is built. Connects handlers to the events, and leader-only
- * methods to this application's leadership (N3). Modules that are loaded later are explored on load. N4: a
+ * Finds decorated methods once the application is built. Connects handlers to the events, or to the feature
+ * that has registered their kind. Modules that are loaded later are explored on load. N4: a
  * handler must be a method of a singleton. All handlers on request-scoped or transient classes are rejected
  * in one error.
  */
@@ -9,21 +9,16 @@ import { DiscoveryService, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterEvents } from './cluster-events.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import {
   subscriptionsOf,
   type EventSubscription,
   type HandlerInstances,
   type Subscription,
+  type HandlerKinds,
 } from './handler.decorators.js';
-import { keyMatcher } from '../store/key-pattern.js';
-import { bindLeadership } from '../leadership/leader-only.decorator.js';
-import { electionOf, isLeaderOnly } from '../leadership/leader-only.rules.js';
-import { RUNNING_BUSES, type ClusterBus } from '../bus/cluster-bus.js';
-import { CronJobs } from '../crons/cron-jobs.js';
+import { keyMatcher } from '../key-pattern.js';
 import { methodsOf, prototypeOf } from './methods.js';
-import { topicHandler } from '../bus/topic-handler.js';
-import { OWN_BUS, OWN_EVENTS, RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
@@ -38,13 +33,22 @@ interface Handler {
   readonly handle: (event: object) => unknown;
 }
 
+/** Connects a decorated method. Returns a function that ends it. */
+type Connect<Kind> = (subscription: Kind, label: string, handle: Handler['handle']) => () => void;
+
+/** Sees what the application consists of. */
+export interface Inspector {
+  /** Each class, whatever its scope. */
+  type?(type: object): void;
+  /** Each singleton, once. */
+  instance?(instance: object): void;
+}
+
 const ENDS_WITH_MODULE: ReadonlySet<string> = new Set([
   'storeWritten',
   'storeDeleted',
   'groupJoined',
   'groupLeft',
-  'message',
-  'cron',
 ]);
 
 @Injectable()
@@ -56,24 +60,23 @@ export class HandlerExplorer implements HandlerInstances {
   /** Instances created after the start, not explored yet. */
   private readonly late = new Set<object>();
   private isExplored = false;
-  private usesCluster = false;
+  private readonly kinds = new Map<string, Connect<never>>();
+  private readonly inspectors: Inspector[] = [];
+  hasHandlers = false;
 
   constructor(
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
-    @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(CronJobs) private readonly jobs: CronJobs,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
-  /**
-   * The application has handlers or leader-only methods, or injects `ClusterLeadership`. Its shutdown then
-   * matters to it.
-   */
-  get isUsed(): boolean {
-    return this.usesCluster;
+  register<Kind extends keyof HandlerKinds>(kind: Kind, connect: Connect<HandlerKinds[Kind]>): void {
+    this.kinds.set(kind, connect);
+  }
+
+  inspect(inspector: Inspector): void {
+    this.inspectors.push(inspector);
   }
 
   /** Throws `CLUSTER_HANDLER_INVALID` for handlers that could never be called. */
@@ -83,9 +86,8 @@ export class HandlerExplorer implements HandlerInstances {
     const handlers: Handler[] = [];
     for (const wrapper of this.wrappers()) {
       const instance: unknown = wrapper.instance;
-      if (instance !== this && asksForLeadership(wrapper)) this.usesCluster = true;
-      // This node is a candidate in the elections of request-scoped classes before their first instance exists.
-      for (const [, method] of methodsOf(wrapper.metatype?.prototype)) electionOf(method, this.leadership);
+      if (typeof wrapper.metatype === 'function')
+        for (const inspector of this.inspectors) inspector.type?.(wrapper.metatype);
       if (!isSingleton(wrapper)) misplaced.push(...handlersOf(wrapper));
       else if (isObject(instance)) handlers.push(...this.connect(instance, wrapper.host));
     }
@@ -150,15 +152,10 @@ export class HandlerExplorer implements HandlerInstances {
   private connect(instance: object, owner: Handler['owner']): Handler[] {
     if (this.seen.has(instance)) return [];
     this.seen.add(instance);
-    RUNNING_BUSES.own(this.bus, instance);
+    for (const inspector of this.inspectors) inspector.instance?.(instance);
     return methodsOf(prototypeOf(instance)).flatMap(([name, method]) => {
-      const isLeading = isLeaderOnly(method);
-      if (isLeading) {
-        bindLeadership(instance, this.leadership);
-        electionOf(method, this.leadership);
-      }
       const subscriptions = subscriptionsOf(method);
-      if (isLeading || subscriptions.length > 0) this.usesCluster = true;
+      if (subscriptions.length > 0) this.hasHandlers = true;
       return subscriptions.map((subscription) => ({
         owner,
         label: `${instance.constructor.name}.${String(name)}()`,
@@ -169,21 +166,14 @@ export class HandlerExplorer implements HandlerInstances {
   }
 
   private subscribe({ owner, label, subscription, handle }: Handler): void {
-    const end = this.connected(subscription, label, handle);
+    const connect = this.kinds.get(subscription.type);
+    // The key of the map says which kind of subscription this is.
+    const end = connect
+      ? connect(subscription as never, label, handle)
+      : this.subscribeTo(subscription as EventSubscription, label, handle);
     // Store, bus and leadership outlive the modules that use them (N2). Resources of the handler may be closed by then.
-    if (ENDS_WITH_MODULE.has(subscription.type))
+    if (connect || ENDS_WITH_MODULE.has(subscription.type))
       owner?.addProvider({ provide: Symbol(label), useValue: { onModuleDestroy: end } });
-  }
-
-  private connected(subscription: Subscription, label: string, handle: Handler['handle']): () => void {
-    switch (subscription.type) {
-      case 'message':
-        return this.bus.handlers.add(topicHandler(subscription, this.leadership, label, handle));
-      case 'cron':
-        return this.jobs.add(subscription.job, subscription.plan, label, handle);
-      default:
-        return this.subscribeTo(subscription, label, handle);
-    }
   }
 
   private subscribeTo(
@@ -214,13 +204,6 @@ function handlersOf(wrapper: InstanceWrapper): string[] {
   return methodsOf(prototype).flatMap(([name, method]) =>
     subscriptionsOf(method).length > 0 ? [`${wrapper.name}.${String(name)}()`] : [],
   );
-}
-
-/** True if the constructor has a parameter of type `ClusterLeadership`. */
-function asksForLeadership({ metatype }: InstanceWrapper): boolean {
-  if (typeof metatype !== 'function') return false;
-  const types: unknown = Reflect.getMetadata('design:paramtypes', metatype);
-  return Array.isArray(types) && types.includes(ClusterLeadership);
 }
 
 function isSingleton(wrapper: InstanceWrapper): boolean {

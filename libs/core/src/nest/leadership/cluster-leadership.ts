@@ -1,17 +1,23 @@
 /**
  * Leadership of the cluster, and the elections by name.
  */
-import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, type LossReason } from '@nest-cluster/protocol';
+import { Inject, Injectable, Optional } from '@nestjs/common';
+import { ClusterError, type LossReason, type Incarnation } from '@nest-cluster/protocol';
 import { checkKey } from '../../planes/index.js';
-import type { LeaderView, LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
+import type {
+  LeaderView,
+  LeadershipProvider,
+  LeadershipSelf,
+  LeadershipListener,
+} from '../../ports/leadership-provider.js';
 import { LeaderChangedEvent, LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { NamedLeadership } from './elections/named-leadership.js';
+import { NamedLeadership } from './named-leadership.js';
 import { leaderAnnounced } from './handover.js';
 import { Leadership } from './leadership.js';
+import { LocalNode } from '../node/local-node.js';
 
 /** An election by name. */
 export interface ElectionStatus {
@@ -21,6 +27,12 @@ export interface ElectionStatus {
   readonly leader: LeaderView | null;
   /** True while this node leads it. */
   readonly isLeader: boolean;
+}
+
+/** @internal The elections by name of one incarnation. */
+export interface Candidacies {
+  enter(election: NamedLeadership): void;
+  leaders(): ReadonlyMap<string, LeaderView | null>;
 }
 
 /** Longest name of an election, in bytes of UTF-8. */
@@ -38,12 +50,7 @@ const ELECTIONS_MAX = 1_000;
 export class ClusterLeadership extends Leadership {
   /** @internal The elections in which this node is a candidate, by name. */
   readonly entered = new Map<string, NamedLeadership>();
-  /** @internal Called for each new election. */
-  electionAdded: (election: NamedLeadership) => void = () => undefined;
-  /** @internal The leaders of all elections by name in the cluster. */
-  electionLeaders: () => ReadonlyMap<string, LeaderView | null> = () => new Map();
-  /** @internal Called before the event is emitted. The store needs the leader to decide choices (P4). */
-  leaderKnown: (leader: LeaderView | null) => void = () => undefined;
+  private candidacies: Candidacies | undefined;
   /** This node was the leader when its shutdown began. */
   private handsOver = false;
   /** @internal The shutdown of this node began without a known leader, so nothing waits for one (N6). */
@@ -52,6 +59,7 @@ export class ClusterLeadership extends Leadership {
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RUNTIME) runtime: Runtime = NODE_RUNTIME,
+    @Optional() @Inject(LocalNode) private readonly node?: LocalNode,
   ) {
     super(runtime);
   }
@@ -78,7 +86,7 @@ export class ClusterLeadership extends Leadership {
       );
     const election = new NamedLeadership(name, this.events, this.runtime);
     this.entered.set(name, election);
-    this.electionAdded(election);
+    this.candidacies?.enter(election);
     return election;
   }
 
@@ -87,7 +95,9 @@ export class ClusterLeadership extends Leadership {
    * Kubernetes, only those in which this node is a candidate. Sends no message.
    */
   elections(): ElectionStatus[] {
-    const leaders = [...this.electionLeaders()].sort(([one], [other]) => (one < other ? -1 : 1));
+    const known = new Map(this.candidacies?.leaders());
+    for (const [name, { leader }] of this.entered) known.set(name, leader);
+    const leaders = [...known].sort(([one], [other]) => (one < other ? -1 : 1));
     return leaders.map(([name, leader]) => ({
       name,
       leader,
@@ -96,10 +106,26 @@ export class ClusterLeadership extends Leadership {
   }
 
   /** @internal */
-  override start(provider: LeadershipProvider, self: LeadershipSelf): Promise<void> {
+  override start(
+    provider: LeadershipProvider,
+    self: LeadershipSelf,
+    listed?: LeadershipListener['listed'],
+  ): Promise<void> {
     this.handsOver = false;
     this.isLeavingWithoutLeader = false;
-    return super.start(provider, self);
+    return super.start(provider, self, listed);
+  }
+
+  /** @internal */
+  startElections(candidacies: Candidacies): void {
+    this.candidacies = candidacies;
+    for (const election of this.entered.values()) candidacies.enter(election);
+  }
+
+  /** @internal */
+  async stopElections(): Promise<void> {
+    this.candidacies = undefined;
+    await Promise.all(Array.from(this.entered.values(), (election) => election.stop()));
   }
 
   /** @internal */
@@ -126,7 +152,7 @@ export class ClusterLeadership extends Leadership {
   }
 
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {
-    this.leaderKnown(leader);
+    this.node?.running?.data.leads(leader?.incarnation as Incarnation | undefined, leader?.token ?? 0);
     // `reportAcquired` has logged that this node leads.
     if (!this.isEndingWork && !this.isLeader()) {
       this.logger.log(

@@ -3,7 +3,7 @@
  * long term does not accumulate listeners. The lease is released only after all work has ended (L4, L9).
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import { leaseSignal } from '../coordination/lease-signal.js';
+import { leaseSignal } from '../lease-signal.js';
 
 /** One piece of leader work: token and signal. */
 export interface LeaderWork {

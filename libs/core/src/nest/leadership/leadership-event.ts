@@ -100,3 +100,20 @@ export class ElectionChangedEvent {
     readonly at: number,
   ) {}
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap {
+    /** The leader changed. */
+    readonly leaderChanged: LeaderChangedEvent;
+    /** This node became the leader. */
+    readonly leadershipAcquired: LeadershipAcquiredEvent;
+    /** This node stopped leading. */
+    readonly leadershipLost: LeadershipLostEvent;
+    /** This node became the leader of an election by name. */
+    readonly electionAcquired: ElectionAcquiredEvent;
+    /** This node stopped leading an election by name. */
+    readonly electionLost: ElectionLostEvent;
+    /** The leader of an election by name changed. */
+    readonly electionChanged: ElectionChangedEvent;
+  }
+}

@@ -1,80 +1,55 @@
-/**
- * Takes part in leadership with each incarnation of this node, and in what the leader decides: locks,
- * elections by name and jobs. Connects the store with the leader.
- */
+/** Takes part in the election of the leader with each incarnation of this node. */
 import { Inject, Injectable } from '@nestjs/common';
 import type { NodeInfo } from '@nest-cluster/protocol';
 import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
-import type { LeadershipProvider, LeaderView } from '../../ports/leadership-provider.js';
-import { attempt } from '../lifecycle/attempt.js';
-import { Coordination } from '../coordination/coordination.js';
+import type { LeadershipSelf } from '../../ports/leadership-provider.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { isCounted } from '../past-incarnations.js';
-import { StoreLifecycle } from '../store/store-lifecycle.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import type { ClusterLeadership } from './cluster-leadership.js';
-import { VoterLifecycle } from '../voters/voter-lifecycle.js';
+import { LocalNode } from '../node/local-node.js';
+import { Registers } from '../../planes/index.js';
+import { listOptions } from '../options/voting-options.js';
 
 @Injectable()
 export class LeadershipLifecycle {
-  private attached:
-    { readonly plane: Pick<ControlPlane, 'view'>; readonly provider: LeadershipProvider } | undefined;
-
   constructor(
-    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
-    @Inject(Coordination) private readonly coordination: Coordination,
-    @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
-    @Inject(VoterLifecycle) private readonly voting: VoterLifecycle,
-  ) {}
-
-  get leader(): LeaderView | null {
-    return this.leadership.leader;
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
+    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
+    @Inject(Registers) registers: Registers,
+    @Inject(LocalNode) node: LocalNode,
+  ) {
+    node.register('leadership', {
+      elect: (self, { plane, facts, leadership: provider }) =>
+        leadership.start(
+          provider,
+          candidateOf(self, plane, options),
+          provider.listKeeper && listOptions(options, facts) && ((kept) => registers.listed(kept)),
+        ),
+      handOver: async (timeoutMs) => {
+        await leadership.endLeaderWork(timeoutMs);
+        // The next leader may need the vote of this node (L6).
+        if (node.started().plane.view().members.filter(isCounted).length > 1)
+          await leadership.successorKnown();
+      },
+      stop: () => leadership.stop(),
+    });
   }
+}
 
-  /** Called when the control plane listens. */
-  attach(plane: Pick<ControlPlane, 'view'>, provider: LeadershipProvider): void {
-    this.attached = { plane, provider };
-    this.leadership.leaderKnown = (leader) => this.store.leaderKnown(leader);
-    this.store.checkLease((token) => this.leadership.holds(token));
-  }
-
-  /** Resolves when the provider has started. */
-  async start({ name, incarnation }: NodeInfo): Promise<void> {
-    if (this.attached === undefined) return;
-    const { plane, provider } = this.attached;
-    const { cluster, priority, leadership } = this.options;
-    const candidate = {
-      cluster,
-      name,
-      incarnation,
-      priority,
-      candidate: leadership.candidate,
-      rank: (but?: string) => rankOf(plane.view(), priority, but),
-    };
-    const started = this.leadership.start(provider, candidate);
-    this.coordination.start(candidate);
-    await started;
-  }
-
-  /** Waits for the next leader before this node leaves, because its vote may be needed (L6). */
-  async handOver(): Promise<void> {
-    const { shutdownTimeoutMs } = this.options;
-    // This node stays a candidate meanwhile: if all nodes shut down, one of them must lead to change the list (V2).
-    const unseated = this.voting.giveUpSeat();
-    if (unseated) await unseated;
-    await Promise.all([
-      this.coordination.release(shutdownTimeoutMs),
-      this.leadership.endLeaderWork(shutdownTimeoutMs),
-    ]);
-    const members = this.attached?.plane.view().members ?? [];
-    if (members.filter(isCounted).length > 1) await this.leadership.successorKnown();
-  }
-
-  async stop(): Promise<void> {
-    await this.coordination.stop();
-    await attempt('stop leadership', () => this.leadership.stop());
-  }
+export function candidateOf(
+  { name, incarnation }: NodeInfo,
+  plane: ControlPlane,
+  { cluster, priority, leadership: { candidate } }: ResolvedOptions,
+): LeadershipSelf {
+  return {
+    cluster,
+    name,
+    incarnation,
+    priority,
+    candidate,
+    rank: (but) => rankOf(plane.view(), priority, but),
+  };
 }
 
 /** Number of healthy members that precede a node of this priority (L7). */

@@ -9,7 +9,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { ClusterError, type Guarantee, type LossReason } from '@nest-cluster/protocol';
 import { isPromiseLike } from '../../ports/unknown-value.js';
-import type { LeaderView, LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
+import type {
+  LeaderView,
+  LeadershipProvider,
+  LeadershipSelf,
+  LeadershipListener,
+} from '../../ports/leadership-provider.js';
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
@@ -185,11 +190,16 @@ export abstract class Leadership {
   }
 
   /** @internal */
-  async start(provider: LeadershipProvider, self: LeadershipSelf): Promise<void> {
+  async start(
+    provider: LeadershipProvider,
+    self: LeadershipSelf,
+    listed?: LeadershipListener['listed'],
+  ): Promise<void> {
     this.isEndingWork = false;
     this.mayLead = self.candidate;
     this.provider = provider;
     this.starting = provider.start(self, {
+      listed,
       acquired: (token) => this.acquired(provider, token),
       lost: (token, reason) => this.lost(token, reason),
       leaderChanged: (leader) => this.leaderChanged(leader),

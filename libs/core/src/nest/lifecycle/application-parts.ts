@@ -6,7 +6,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 import { LOCALHOST } from '../../ports/contact-point.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
-import { loopbackOf, readFacts, type LoadedStrategy } from '../discovery/strategy-facts.js';
+import { loopbackOf, readFacts, type LoadedStrategy } from '../options/strategy-facts.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { HooksReminder } from '../warnings/hooks-reminder.js';
 import { unusedOptions } from '../options/read-leadership-provider.js';
@@ -16,6 +16,8 @@ import type { ConflictResolver } from '../store/conflict-resolver.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { LocalNode } from '../node/local-node.js';
+import { LeaderOnlyExplorer } from '../leadership/leader-only.explorer.js';
 
 @Injectable()
 export class ApplicationParts {
@@ -26,9 +28,12 @@ export class ApplicationParts {
     @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
     @Inject(HandlerExplorer) private readonly explorer: HandlerExplorer,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(LeaderOnlyExplorer) private readonly leaderOnly: LeaderOnlyExplorer,
+    @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.hooks = new HooksReminder(warnings, options.leadership.leaseMs, runtime);
+    node.register('reminder', { closing: () => this.hooks.stop() });
   }
 
   /** Connects the handlers. Throws `CLUSTER_HANDLER_INVALID` for a handler that could never be called. */
@@ -38,7 +43,7 @@ export class ApplicationParts {
 
   /** The application has started, and can enable its shutdown hooks now. */
   started(): void {
-    if (this.explorer.isUsed) this.hooks.start();
+    if (this.explorer.hasHandlers || this.leaderOnly.isUsed) this.hooks.start();
   }
 
   async strategy(): Promise<LoadedStrategy> {
@@ -76,9 +81,5 @@ export class ApplicationParts {
       typeof storeResolver === 'function' ? await this.moduleRef.create(storeResolver) : storeResolver;
     if (resolver !== undefined) this.explorer.include(resolver);
     return resolver;
-  }
-
-  stop(): void {
-    this.hooks.stop();
   }
 }

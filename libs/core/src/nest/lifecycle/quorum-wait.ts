@@ -1,7 +1,7 @@
 /** `waitForQuorum`: delays the start of the application until there is a quorum (N1). */
 import { ClusterError } from '@nest-cluster/protocol';
 import type { Cluster } from '../cluster.js';
-import type { Shutdown } from './shutdown.js';
+import type { Shutdown } from '../node/shutdown.js';
 import { within } from '../with-timeout.js';
 import type { Runtime } from '../../ports/runtime.js';
 

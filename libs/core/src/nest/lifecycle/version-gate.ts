@@ -9,48 +9,56 @@
  * While the gate is closed, this node is not ready, does not lead and starts no store. It still votes and copies, so it can
  * join a running cluster of its own version. Members of a running cluster have passed, so a joining node cannot stop them.
  */
-import type { ControlPlane, ControlPlaneListener } from '../../ports/control-plane.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { RejectReason } from '../../ports/transport.js';
-import type { ClusterWarnings } from '../warnings/warnings.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
+import { Inject, Injectable } from '@nestjs/common';
+import { LocalNode } from '../node/local-node.js';
+import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { StoreLifecycle } from '../store/store-lifecycle.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 
 const REVIEW_MS = 500;
 /** Covers a dial, its handshake and the delay of its report. */
 const DIAL_MS = 10_000;
 
-export interface GatedNode {
-  readonly plane: ControlPlane;
-  readonly warnings: ClusterWarnings;
-  readonly runtime: Runtime;
-  /** Longest pause between two dials of one address, in milliseconds. */
-  readonly redialMaxMs: number;
-  hasStore(): boolean;
-  changed(isClosed: boolean): void;
-}
-
-export class VersionGate implements ControlPlaneListener {
+@Injectable()
+export class VersionGate {
   private timer: Cancel | undefined;
   private opensAt = 0;
 
-  constructor(private readonly node: GatedNode) {}
+  constructor(
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    node.register('version gate', {
+      rejected: (reason, detail) => this.rejected(reason, detail),
+      obstacles: { otherVersion: () => this.isClosed },
+      closed: () => this.stop(),
+    });
+  }
 
   get isClosed(): boolean {
     return this.timer !== undefined;
   }
 
   rejected(reason: RejectReason, detail: string): void {
-    const { node } = this;
-    if (reason !== 'otherVersion' || node.hasStore()) return;
-    this.opensAt = node.runtime.mono() + node.redialMaxMs + DIAL_MS;
+    if (reason !== 'otherVersion' || this.store.hasReplica) return;
+    this.opensAt = this.runtime.mono() + this.options.membership.redialMaxMs + DIAL_MS;
     if (this.isClosed) return;
-    this.timer = node.runtime.every(REVIEW_MS, () => this.review());
-    node.warnings.raise(
+    this.timer = this.runtime.every(REVIEW_MS, () => this.review());
+    this.warnings.raise(
       'CLUSTER_OTHER_VERSION',
       `this node cannot join nodes of another release (${detail}). It is not ready, and starts no second cluster. ` +
         'Run their release here, or stop all of them, which ends their embedded store; see docs/upgrading.md',
     );
-    node.plane.standBack?.(true);
-    node.changed(true);
+    this.node.started().plane.standBack?.(true);
+    this.changed();
   }
 
   stop(): void {
@@ -58,24 +66,29 @@ export class VersionGate implements ControlPlaneListener {
     this.timer = undefined;
   }
 
+  private changed(): void {
+    this.store.standBack(this.isClosed);
+    this.leadership.standBack(this.isClosed);
+    this.node.review();
+  }
+
   private review(): void {
-    const { node } = this;
-    const staysClosed = !node.hasStore() && node.runtime.mono() < this.opensAt;
+    const staysClosed = !this.store.hasReplica && this.runtime.mono() < this.opensAt;
     // Repeated, because a new incarnation has a new machine.
-    node.plane.standBack?.(staysClosed);
+    this.node.started().plane.standBack?.(staysClosed);
     if (staysClosed) return void this.dialAgain();
     this.stop();
-    node.warnings.clear(
+    this.warnings.clear(
       'CLUSTER_OTHER_VERSION',
       undefined,
       'this node no longer waits for nodes of another release',
     );
-    node.changed(false);
+    this.changed();
   }
 
   /** Discovery may be slow or down, and its silence must not open the gate. */
   private async dialAgain(): Promise<void> {
-    const { plane } = this.node;
+    const { plane } = this.node.started();
     // A plane that is being replaced has no counters, and dials its contacts anyway.
     const { failedDials = [] } = (await plane.counters().catch(() => undefined)) ?? {};
     plane.contacts(failedDials.map(({ address }) => address));

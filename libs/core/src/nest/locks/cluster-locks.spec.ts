@@ -8,8 +8,10 @@ import type { Cluster } from '../cluster.js';
 import type { Decided, Decisions } from '../coordination/decisions.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { ClusterLocks } from './cluster-locks.js';
+import type { LocalNode } from '../node/local-node.js';
 
 const TTL_MS = 300;
+const node = { register: jest.fn() } as unknown as LocalNode;
 
 describe('ClusterLocks', () => {
   beforeEach(() => jest.useFakeTimers());
@@ -28,7 +30,7 @@ describe('ClusterLocks', () => {
       return Promise.resolve({ type: 'done', register, version: revision } satisfies RegisterOutcome);
     };
     const decisions = { execute, registers: {}, runtime: NODE_RUNTIME } as unknown as Decisions;
-    const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster);
+    const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster, node);
     const lock = await locks.acquire('job', { ttlMs: TTL_MS });
     expect(operations).toEqual(['write', 'renew', 'delete', 'write']);
     expect(lock).toMatchObject({ isHeld: true, token: 2 });
@@ -48,7 +50,7 @@ describe('ClusterLocks', () => {
       return Promise.resolve({ type: 'done', register, version: 1 });
     };
     const decisions = { execute, registers: {}, runtime: NODE_RUNTIME } as unknown as Decisions;
-    const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster);
+    const locks = new ClusterLocks(decisions, { self: { name: 'a' } } as unknown as Cluster, node);
     const lock = await locks.acquire('job', { ttlMs: 3_600_000 });
     for (const fails of [() => lock?.release(), () => locks.acquire('job', { ttlMs: 3_600_000 })]) {
       hasQuorum = false;

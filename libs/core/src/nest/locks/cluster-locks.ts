@@ -16,6 +16,7 @@ import { TurnBudget } from '../turn-budget.js';
 import { leaving, Lock, nameOf, persist } from './lock.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { invalidOption, noteUnknown } from '../options/call-options.js';
+import { LocalNode } from '../node/local-node.js';
 
 /** Options for locks. */
 export interface LockOptions {
@@ -79,10 +80,15 @@ export class ClusterLocks {
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
-    decisions.registers.leaving = (timeoutMs) => this.releaseAll(timeoutMs);
+    node.register('locks', {
+      handOver: (timeoutMs) => this.releaseAll(timeoutMs),
+      // This node may have got further locks since.
+      release: () => this.releaseAll(RELEASE_MS),
+    });
   }
 
   /**

@@ -5,7 +5,7 @@
 import { ClusterError, type Instant } from '@nest-cluster/protocol';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Decisions } from '../coordination/decisions.js';
-import { leaseSignal } from '../coordination/lease-signal.js';
+import { leaseSignal } from '../lease-signal.js';
 import { settlesWithin } from '../with-timeout.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 

@@ -9,7 +9,7 @@ import type { ClusterStrategy, StrategyDefinition } from '../../ports/cluster-st
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StoreEngineSource } from '../../ports/store-engine.js';
 import type { Transport } from '../../ports/transport.js';
-import type { ConflictResolver } from '../store/conflict-resolver.js';
+import type { ConflictResolver } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 export const STRATEGY_NAMES = [

@@ -11,10 +11,10 @@ import {
   type TopicHandlers,
 } from '../../planes/index.js';
 import { DEFAULTS } from './defaults.js';
-import type { ConflictResolver } from '../store/conflict-resolver.js';
+import type { ConflictResolver } from '../../ports/store-provider.js';
 import { addressToAdvertise } from './node-address.js';
 import type { ResolvedOptions } from './resolve-options.js';
-import type { StrategyFacts } from '../discovery/strategy-facts.js';
+import type { StrategyFacts } from './strategy-facts.js';
 import { traceparent } from '../tracing/traced.js';
 import { isLoopback, PORT_MAX } from '../../ports/contact-point.js';
 import { runtimeOf } from '../../ports/runtime.js';
@@ -66,7 +66,7 @@ function sharedSettings({ role, leadershipProvider, storeEngine }: ResolvedOptio
 }
 
 /** Parts of the application that outlive an incarnation of the node. */
-export interface DataPlaneParts extends Pick<DataPlaneConfig, 'entries' | 'registers'> {
+export interface DataPlaneParts extends Pick<DataPlaneConfig, 'machines' | 'leads'> {
   readonly handlers: TopicHandlers;
 }
 
@@ -74,7 +74,7 @@ export function dataPlaneConfig(
   options: ResolvedOptions,
   facts: StrategyFacts,
   resolver: ConflictResolver | undefined,
-  { handlers, entries, registers }: DataPlaneParts,
+  { handlers, machines, leads }: DataPlaneParts,
 ): DataPlaneConfig {
   const { cluster, bind, security, store, bus, transport, recovery, minority } = options;
   return {
@@ -98,8 +98,8 @@ export function dataPlaneConfig(
     },
     ...(resolver && { resolve: (key, writes) => resolver.resolve(key, writes) }),
     bus: { ...bus, handlers, traceparent },
-    entries,
-    registers,
+    machines,
+    leads,
     runtime: runtimeOf(options),
     ...(typeof transport === 'function' && { transport }),
   };

@@ -3,7 +3,7 @@
  * from the environment, whose package is loaded on demand.
  */
 import type { LeadershipOption, LeadershipProvider } from '../../ports/leadership-provider.js';
-import { RegisterLease } from '../leadership/lease-register/register-lease.js';
+import { RegisterLease } from '../lease-register/register-lease.js';
 import type { OptionReader } from './option-reader.js';
 import { hasMethod, installationOf, madeFor, SYSTEMS, type SystemName } from './optional-package.js';
 import { isObject } from '../../ports/unknown-value.js';

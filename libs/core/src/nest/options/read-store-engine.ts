@@ -5,8 +5,8 @@
 import type { StoreEngineSource } from '../../ports/store-engine.js';
 import type { OptionReader } from './option-reader.js';
 import { hasMethod, installationOf, madeFor, type SystemName } from './optional-package.js';
-import type { ResolvedOptions } from './resolve-options.js';
 import { isObject } from '../../ports/unknown-value.js';
+import type { ClusterOptions } from './cluster-options.js';
 
 const SYSTEMS_WITH_STORE = ['etcd', 'nats', 'postgres', 'redis'] as const satisfies readonly SystemName[];
 
@@ -33,7 +33,15 @@ export function readStoreEngine(reader: OptionReader): StoreEngineSource | undef
 /** Reports options that only make sense if the nodes keep the entries. */
 export function checkStoreEngine(
   reader: OptionReader,
-  { storeEngine, storeResolver, recovery, minority }: Omit<ResolvedOptions, 'admission'>,
+  {
+    storeEngine,
+    storeResolver,
+    recovery,
+    minority,
+  }: Pick<ClusterOptions, 'recovery' | 'minority'> & {
+    readonly storeEngine: StoreEngineSource | undefined;
+    readonly storeResolver: unknown;
+  },
 ): void {
   if (storeEngine === undefined) return;
   const where = `because ${storeEngine.name} keeps the store and decides all writes`;

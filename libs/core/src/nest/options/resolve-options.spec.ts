@@ -11,7 +11,7 @@ import type { LeadershipProvider } from '../../ports/leadership-provider.js';
 import { stretch } from '../../ports/secret.js';
 import { planeConfig } from './plane-config.js';
 import { unusedOptions } from './read-leadership-provider.js';
-import { readFacts } from '../discovery/strategy-facts.js';
+import { readFacts } from './strategy-facts.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { resolveOptions } from './resolve-options.js';
 

@@ -2,7 +2,7 @@
 import type { ListOptions } from '@nest-cluster/protocol';
 import type { ControlPlaneConfig } from '../../planes/index.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
-import type { StrategyFacts } from '../discovery/strategy-facts.js';
+import type { StrategyFacts } from './strategy-facts.js';
 import type { ClusterOptions } from './cluster-options.js';
 import type { OptionReader } from './option-reader.js';
 

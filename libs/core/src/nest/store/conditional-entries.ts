@@ -17,6 +17,7 @@ import { conditionFailed } from './conditional-store.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { Subject } from 'rxjs';
 
 const SPACE = 'store';
 /** Time after which another node gets its turn if a node does not end its own, in milliseconds. */
@@ -27,8 +28,8 @@ export class ConditionalEntries implements ConditionalStore {
   private readonly values = new Map<string, StoreValue>();
   /** Estimated memory of the entries. */
   bytes = 0;
-  /** Receives the changes that readers see. */
-  changed: (change: ApplicationChange) => void = () => undefined;
+  /** The changes that readers see. */
+  readonly changes = new Subject<ApplicationChange>();
 
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
@@ -129,11 +130,11 @@ export class ConditionalEntries implements ConditionalStore {
     this.bytes += bytesOf(key, register?.value) - bytesOf(key, this.values.get(key)?.text);
     if (register === undefined) {
       this.values.delete(key);
-      this.changed({ type: 'deleted', key, node, local: false, expired: false });
+      this.changes.next({ type: 'deleted', key, node, local: false, expired: false });
     } else {
       const value = new StoreValue(register.value);
       this.values.set(key, value);
-      this.changed({ type: 'written', key, value, node, local: false });
+      this.changes.next({ type: 'written', key, value, node, local: false });
     }
   }
 }

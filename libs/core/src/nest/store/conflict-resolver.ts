@@ -3,20 +3,10 @@
  * resolvers. Each node calls the resolver independently with the same writes, and must get the same result.
  */
 import { types } from 'node:util';
-import type { ConflictingWrite } from '../../ports/store-provider.js';
+import type { ConflictingWrite, ConflictResolver } from '../../ports/store-provider.js';
 import { isObject } from '../../ports/unknown-value.js';
 
-/**
- * Merges concurrent writes to one key. The result must be the same on all nodes. `checkResolver` of the
- * testing package verifies that.
- */
-export interface ConflictResolver {
-  /**
-   * Receives two or more concurrent writes, latest first. Must be fast, without side effects, and depend on
-   * its arguments only. If it throws or returns an invalid value, the latest write wins.
-   */
-  resolve(key: string, writes: readonly ConflictingWrite[]): unknown;
-}
+export type { ConflictResolver };
 
 /** The latest write by hybrid time. This is the default. */
 export function lastWriterWins(): ConflictResolver {

@@ -7,6 +7,7 @@ import { checkKey, type EphemeralEntries, type EphemeralSpace, type SeenEntry } 
 import type { ApplicationChange, ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
 import type { StoreSetOptions } from './store-options.js';
 import { choiceOf } from '../../ports/typed-value.js';
+import { Subject } from 'rxjs';
 
 export class EphemeralStoreEntries {
   /**
@@ -15,8 +16,8 @@ export class EphemeralStoreEntries {
    */
   private readonly byKey = new Map<string, readonly SeenEntry[]>();
   private readonly space: EphemeralSpace;
-  /** Receives the changes that readers see. */
-  changed: (change: ApplicationChange) => void = () => undefined;
+  /** The changes that readers see. */
+  readonly changes = new Subject<ApplicationChange>();
 
   constructor(entries: EphemeralEntries) {
     this.space = entries.space('store', {
@@ -75,9 +76,15 @@ export class EphemeralStoreEntries {
     else this.byKey.set(key, after);
     if (first === before[0]) return;
     if (first === undefined)
-      this.changed({ type: 'deleted', key, node: node.name, local: entry.isOwn, expired: false });
+      this.changes.next({ type: 'deleted', key, node: node.name, local: entry.isOwn, expired: false });
     else
-      this.changed({ type: 'written', key, value: first.value, node: first.node.name, local: first.isOwn });
+      this.changes.next({
+        type: 'written',
+        key,
+        value: first.value,
+        node: first.node.name,
+        local: first.isOwn,
+      });
   }
 }
 

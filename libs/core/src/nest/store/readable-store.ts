@@ -9,12 +9,11 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
-import { keyMatcher } from './key-pattern.js';
+import { keyMatcher } from '../key-pattern.js';
 import { EphemeralStoreEntries } from './ephemeral-store-entries.js';
 import { StoreAccess } from './store-access.js';
 import type { StoreReadOptions } from './store-options.js';
 import { statusOf, type ClusterStoreStatus } from './store-status.js';
-import { StoreWithConditions } from './store-with-conditions.js';
 import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
 import { notReady } from './store-wait.js';
 import { KeyIndexes } from './key-indexes.js';
@@ -28,7 +27,6 @@ const READ_OPTIONS = ['wait'];
 @Injectable()
 export abstract class ReadableStore {
   protected readonly turn: TurnBudget;
-  protected readonly access: StoreAccess;
 
   /** @internal */
   readonly ephemeralEntries: EphemeralStoreEntries;
@@ -38,6 +36,7 @@ export abstract class ReadableStore {
   constructor(
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
+    @Inject(StoreAccess) protected readonly access: StoreAccess,
     /** @internal */
     @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
     /** @internal */
@@ -48,7 +47,6 @@ export abstract class ReadableStore {
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
-    this.access = new StoreAccess(runtime);
     this.indexes = new KeyIndexes(
       () => this.all(),
       (key) => this.access.provider && this.lookup(this.access.provider, key),
@@ -152,27 +150,9 @@ export abstract class ReadableStore {
     return { ...statusOf(this.access.provider, this.subscriptions.size), bytes, bytesMax };
   }
 
-  /** @internal */
-  attach(provider: StoreProvider | undefined): void {
-    const decidesAll = provider === undefined || provider.conditions !== undefined;
-    this.access.attach(
-      decidesAll ? provider : new StoreWithConditions(provider, this.conditional, this.runtime),
-    );
-    this.budget.attach(this.access.provider);
-    this.indexes.end();
-  }
-
   /** @internal Settles all calls that wait for the store. */
   noticeReady(): void {
     this.access.noticeReady();
-  }
-
-  /**
-   * @internal Settles all calls that wait for the store, because the application closes (N6). Reads keep
-   * working.
-   */
-  rejectWaiting(): void {
-    this.access.rejectWaiting();
   }
 
   /** Rejects if the entry has an unknown format. */

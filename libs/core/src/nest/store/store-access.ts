@@ -3,14 +3,33 @@ import { ClusterError } from '@nest-cluster/protocol';
 import type { StoreProvider } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { notReady, StoreWait } from './store-wait.js';
+import { Inject, Injectable } from '@nestjs/common';
+import { LocalNode } from '../node/local-node.js';
+import { RUNTIME } from '../tokens.js';
+import { ConditionalEntries } from './conditional-entries.js';
+import { StoreWithConditions } from './store-with-conditions.js';
 
+@Injectable()
 export class StoreAccess {
   /** Undefined before the start and after the end. */
   provider: StoreProvider | undefined;
   private readonly wait: StoreWait;
 
-  constructor(runtime: Runtime) {
+  constructor(
+    @Inject(ConditionalEntries) conditional: ConditionalEntries,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) runtime: Runtime,
+  ) {
     this.wait = new StoreWait(runtime);
+    node.register('waits for the store', {
+      bound: ({ store }) => {
+        this.provider = store.conditions ? store : new StoreWithConditions(store, conditional, runtime);
+        this.wait.started();
+      },
+      // Reads keep working (N6).
+      closing: () => this.wait.end(),
+      closed: () => (this.provider = undefined),
+    });
   }
 
   /** True once this node has the store (S7). */
@@ -36,19 +55,8 @@ export class StoreAccess {
     await this.wait.wait(timeoutMs, () => notReady(`after ${timeoutMs} ms`));
   }
 
-  attach(provider: StoreProvider | undefined): void {
-    this.provider = provider;
-    if (provider !== undefined) this.wait.started();
-    this.noticeReady();
-  }
-
   /** Settles all calls that wait for the store. */
   noticeReady(): void {
     if (this.isReady) this.wait.ready();
-  }
-
-  /** Rejects all calls that wait, because the application closes (N6). Reads keep working. */
-  rejectWaiting(): void {
-    this.wait.end();
   }
 }

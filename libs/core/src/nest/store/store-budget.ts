@@ -6,11 +6,12 @@ import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, STORE_DEFAULTS, storedBytes } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import { GRID_MS, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
-import type { StoreProvider } from '../../ports/store-provider.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { LocalNode } from '../node/local-node.js';
+import { StoreAccess } from './store-access.js';
 
 /** Parts of the budget at which the warning begins, and at which it ends. */
 const [WARN_SHARE, CALM_SHARE] = [0.8, 0.78];
@@ -22,7 +23,6 @@ const ROOM_BYTES_MIN = 1_024;
 /** The memory budget of the store. */
 @Injectable()
 export class StoreBudget {
-  private provider: StoreProvider | undefined;
   private cancel: Cancel | undefined;
   private hasWarned = false;
 
@@ -30,25 +30,24 @@ export class StoreBudget {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) readonly limits: SharedLimits,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
-  ) {}
+    @Inject(StoreAccess) private readonly access: StoreAccess,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) { mono, background: after }: Runtime,
+  ) {
+    node.register('budget', {
+      bound: () => (this.cancel = onGrid(GRID_MS, () => this.review(), { mono, after })),
+      closed: () => this.cancel?.(),
+    });
+  }
 
   /** Estimated memory of the entries on this node. */
   get bytes(): number {
-    return this.provider?.bytes ?? 0;
+    return this.access.provider?.bytes ?? 0;
   }
 
   /** The smallest budget among the nodes. */
   get bytesMax(): number {
     return this.limits.smallest.bytesMax;
-  }
-
-  /** `provider`: undefined after the end. */
-  attach(provider: StoreProvider | undefined): void {
-    this.provider = provider;
-    this.cancel?.();
-    const { mono, background: after } = this.runtime;
-    this.cancel = provider && onGrid(GRID_MS, () => this.review(), { mono, after });
   }
 
   /** Encodes the value. Throws `CLUSTER_STORE_FULL` if it would make the store grow beyond its budget. */
@@ -59,7 +58,7 @@ export class StoreBudget {
     const { bytes, bytesMax } = this;
     if (!this.hasWarned && bytes >= WARN_SHARE * bytesMax) this.review();
     if (bytes + size <= RATE_LIMITS_SHARE * bytesMax) return encoded;
-    const previous = this.provider?.read(key);
+    const previous = this.access.provider?.read(key);
     const growth = previous === undefined ? size : encoded.byteLength - previous.byteLength;
     const share = previous === undefined && key.startsWith('throttler:') ? RATE_LIMITS_SHARE : 1;
     const exceeds = (): boolean => this.bytes + growth > share * this.bytesMax;

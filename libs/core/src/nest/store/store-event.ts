@@ -109,3 +109,7 @@ export interface StoreEventMap {
   /** This node has the store. */
   readonly storeReady: StoreReadyEvent;
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap extends StoreEventMap {}
+}

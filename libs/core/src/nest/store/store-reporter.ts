@@ -6,10 +6,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Address, MergeReport, NodeInfo, Partition, RecoveryMode } from '@nest-cluster/protocol';
 import type { ApplicationChange, StoreProviderListener, StoreReadiness } from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
-import { HOW_IT_FAILED } from '../discovery/no-peers-warning.js';
 import { PartitionDetectedEvent, PartitionHealedEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import { NodeReporter } from '../events/node-reporter.js';
+import { NodeReporter } from '../node-reporter.js';
 import { OWN_EVENTS, OWN_STORE, RUNTIME } from '../tokens.js';
 import type { ClusterStore } from './cluster-store.js';
 import {
@@ -20,7 +19,7 @@ import {
   StoreWrittenEvent,
 } from './store-event.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
-import { ClusterWarnings } from '../warnings/warnings.js';
+import { ClusterWarnings, HOW_IT_FAILED } from '../warnings/warnings.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
@@ -47,7 +46,10 @@ export class StoreReporter implements StoreProviderListener {
     @Inject(NodeReporter) private readonly nodes: NodeReporter,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
-  ) {}
+  ) {
+    for (const { changes } of [store.ephemeralEntries, store.conditional])
+      changes.subscribe((change) => this.changed(change));
+  }
 
   handOverFailed(): void {
     this.logger.warn(

@@ -8,7 +8,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { Delivery } from '../events/delivery.js';
-import { keyMatcher } from './key-pattern.js';
+import { keyMatcher } from '../key-pattern.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';

@@ -27,3 +27,10 @@ export class DecisionsLostEvent {
     readonly at: number,
   ) {}
 }
+
+declare module '../events/cluster-event.js' {
+  interface ClusterEventMap {
+    /** Conditional writes, locks or job records are lost, or may be. */
+    readonly decisionsLost: DecisionsLostEvent;
+  }
+}

@@ -5,9 +5,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, type RegisterStatus } from '@nest-cluster/protocol';
 import { BEHIND_ALL, Registers, type VoterNews } from '../../planes/index.js';
-import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
+import type { ClusterView } from '../../ports/control-plane.js';
 import type { Runtime } from '../../ports/runtime.js';
-import type { StrategyFacts } from '../discovery/strategy-facts.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { listOptions, unusedVotingOptions, votingConfig } from '../options/voting-options.js';
@@ -17,23 +16,16 @@ import { settlesWithin } from '../with-timeout.js';
 import { LossReporter } from './loss-reporter.js';
 import { NO_VOTERS, votersOf, type ClusterVoters } from './voter-status.js';
 import { VoterWarnings } from './voter-warnings.js';
+import { LocalNode } from '../node/local-node.js';
 
 /** A leader needs no other leader to leave the list, and its work continues meanwhile. Limit of its wait, in milliseconds. */
 const LEADER_LEAVES_MS = 1_000;
 /** Time for a recovery in addition to the leases that it waits for, in milliseconds. */
 const RECOVERY_MS = 10_000;
 
-interface Attached {
-  readonly plane: Pick<ControlPlane, 'view' | 'voters'>;
-  readonly named: ReadonlySet<string> | undefined;
-  readonly nodesMin: number;
-  readonly statusChanged: () => void;
-}
-
 @Injectable()
 export class VoterLifecycle {
   status: RegisterStatus = { isReady: false, isStalled: false, isNeeded: false };
-  private attached: Attached | undefined;
   private readonly voterWarnings: VoterWarnings;
   private readonly waits = new Set<() => void>();
 
@@ -42,55 +34,50 @@ export class VoterLifecycle {
     @Inject(Registers) private readonly registers: Registers,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(LossReporter) readonly losses: LossReporter,
-    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(ClusterWarnings) warnings: ClusterWarnings,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.voterWarnings = new VoterWarnings(warnings, runtime);
+    registers.subscribe((news) => news.type === 'blocked' || this.carryOut(news));
+    node.register('seat', {
+      bound: ({ facts }) => {
+        for (const line of unusedVotingOptions(options, facts))
+          warnings.raise('CLUSTER_OPTION_UNUSED', line, { about: line });
+      },
+      viewed: () => this.viewed(),
+      unseat: (timeoutMs) => this.giveUpSeat(timeoutMs),
+      closed: () => this.viewed(),
+    });
   }
 
   /** V3. A cluster without any candidate has no decisions for which a deploy could wait. */
   get hasJoined(): boolean {
     if (this.status.isReady) return true;
-    if (this.attached === undefined || this.options.leadershipProvider !== undefined) return false;
-    const { state, members } = this.attached.plane.view();
+    if (this.node.running === undefined || this.options.leadershipProvider !== undefined) return false;
+    const { state, members } = this.node.running.plane.view();
     return state !== 'red' && members.every(({ node }) => node.priority === BEHIND_ALL);
   }
 
   get voters(): ClusterVoters {
-    return this.attached ? votersOf(this.attached.plane.view(), this.attached.named) : NO_VOTERS;
+    const { running } = this.node;
+    return running
+      ? votersOf(running.plane.view(), running.facts.voters && new Set(running.facts.voters))
+      : NO_VOTERS;
   }
 
-  /** Called when the control plane listens. */
-  attach(plane: Attached['plane'], facts: StrategyFacts, statusChanged: () => void): void {
-    const { options, registers, warnings } = this;
-    const nodesMin = votingConfig(options, facts).search?.nodesMin ?? 0;
-    this.attached = { plane, named: facts.voters && new Set(facts.voters), nodesMin, statusChanged };
-    registers.voterNews = (news) => this.carryOut(news);
-    const keeper = options.leadershipProvider?.listKeeper;
-    if (keeper && listOptions(options, facts)) keeper.listed = (kept) => registers.listed(kept);
-    for (const line of unusedVotingOptions(options, facts))
-      warnings.raise('CLUSTER_OPTION_UNUSED', line, { about: line });
-  }
-
-  detach(): void {
-    this.attached = undefined;
-    this.viewed();
-  }
-
-  viewed(): void {
-    const { attached } = this;
-    this.voterWarnings.review(attached?.plane.view().voting, attached?.nodesMin ?? 0, this.status.isReady);
+  private viewed(): void {
+    const { running } = this.node;
+    const nodesMin = running && votingConfig(this.options, running.facts).search?.nodesMin;
+    this.voterWarnings.review(running?.plane.view().voting, nodesMin ?? 0, this.status.isReady);
     for (const check of this.waits) check();
   }
 
   /** Resolves when this node has left the list, or cannot. Undefined if it has no seat. */
-  giveUpSeat(): Promise<unknown> | undefined {
+  private giveUpSeat(timeoutMs: number): Promise<unknown> | undefined {
     this.registers.wishSeat('never');
     if (!this.status.isNeeded) return undefined;
-    const limitMs = Math.min(
-      this.options.shutdownTimeoutMs,
-      this.leadership.isLeader() ? LEADER_LEAVES_MS : Infinity,
-    );
+    const limitMs = Math.min(timeoutMs, this.leadership.isLeader() ? LEADER_LEAVES_MS : Infinity);
     const isLost = ({ state }: ClusterView): boolean => state === 'red' && !this.leadership.isLeader();
     return this.until(limitMs, (view) => !this.status.isNeeded || this.status.isStalled || isLost(view));
   }
@@ -106,13 +93,13 @@ export class VoterLifecycle {
         'CLUSTER_RECOVERY_REFUSED',
         `ended must name all missing voters, and no other node that is up. Make sure that these have ended: ${JSON.stringify(missing)}`,
       );
-    this.attached?.plane.voters({ type: 'recover', ended: missing });
+    this.node.running?.plane.voters({ type: 'recover', ended: missing });
     const { leaseMs, stableViewMs } = this.options.leadership;
     const hasQuorum = await this.until(
       2 * leaseMs + stableViewMs + RECOVERY_MS,
       ({ state }) => state !== 'red',
     );
-    if (this.attached === undefined)
+    if (this.node.running === undefined)
       throw new ClusterError('CLUSTER_STOPPED', 'the application was closed during the recovery');
     if (!hasQuorum)
       throw new ClusterError(
@@ -123,7 +110,7 @@ export class VoterLifecycle {
 
   private isUp(name: string): boolean {
     return (
-      this.attached?.plane
+      this.node.running?.plane
         .view()
         .members.some(({ node, status }) => node.name === name && isUp({ status })) ?? false
     );
@@ -132,9 +119,9 @@ export class VoterLifecycle {
   private whyNoRecovery(): string {
     const { role, leadershipProvider } = this.options;
     if (role === 'observer') return 'an observer cannot recover the cluster; call a member';
-    if (this.attached?.plane.view().state !== 'red')
+    if (this.node.running?.plane.view().state !== 'red')
       return 'this node has a quorum, so there is nothing to recover';
-    if (leadershipProvider?.listKeeper?.listed)
+    if (leadershipProvider?.listKeeper && listOptions(this.options, this.node.started().facts))
       return 'with a lease in another system, the cluster recovers by itself once sizeMin nodes are up';
     return 'the nodes that are up are too few for any quorum; start more nodes';
   }
@@ -144,7 +131,7 @@ export class VoterLifecycle {
     let check = (): void => undefined;
     const reached = new Promise<void>((resolve) => {
       check = (): void => {
-        if (this.attached === undefined || holds(this.attached.plane.view())) resolve();
+        if (this.node.running === undefined || holds(this.node.running.plane.view())) resolve();
       };
     });
     this.waits.add(check);
@@ -156,9 +143,9 @@ export class VoterLifecycle {
     const keeper = this.options.leadershipProvider?.listKeeper;
     switch (news.type) {
       case 'keepList':
-        return keeper ? keeper.keep(news.token, news.list) : this.attached?.plane.voters(news);
+        return keeper ? keeper.keep(news.token, news.list) : this.node.running?.plane.voters(news);
       case 'useList':
-        return this.attached?.plane.voters(news);
+        return this.node.running?.plane.voters(news);
       case 'stepDown':
         return this.leadership.stepDown();
       case 'lost':
@@ -166,7 +153,7 @@ export class VoterLifecycle {
       case 'status':
         this.status = news.status;
         this.viewed();
-        return this.attached?.statusChanged();
+        return this.node.review();
     }
   }
 }

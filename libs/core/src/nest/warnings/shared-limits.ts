@@ -55,8 +55,8 @@ export class SharedLimits {
         this.nodes.delete(node.incarnation);
         this.compare();
       },
+      full: () => this.refused('ephemeral'),
     });
-    entries.full = () => this.refused('ephemeral');
     this.announce();
   }
 

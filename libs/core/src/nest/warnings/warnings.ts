@@ -7,6 +7,7 @@ import { printable } from '../../ports/printable.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
+import type { DialFailure } from '../../ports/transport.js';
 
 /** Codes of all warnings. */
 export type WarningCode =
@@ -143,3 +144,10 @@ export class ClusterWarnings {
 function keyOf(code: WarningCode, about = ''): string {
   return `${code} ${about}`;
 }
+
+export const HOW_IT_FAILED: Readonly<Record<DialFailure, string>> = {
+  refused: 'connection refused',
+  unreachable: 'no answer in time',
+  rejected: 'rejected, see the log',
+  self: 'this is the node itself',
+};

@@ -81,7 +81,12 @@ export class StagedNode {
       traceparent: () => '',
       runtime: time,
     });
-    this.entries.start(info, this.links, time, (error) => fail('entries', error.message));
+    this.entries.start({
+      self: info,
+      links: this.links,
+      runtime: time,
+      failed: (error) => fail('entries', error.message),
+    });
     this.links.start(info);
   }
 

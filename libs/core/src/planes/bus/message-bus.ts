@@ -22,7 +22,7 @@ import { Received } from './received.js';
 import { PendingRequests, type Ask } from './pending-requests.js';
 import { STREAM_TOPIC, type StreamCaller } from './stream-writer.js';
 import { TopicCounts, type BusCounters } from './topic-counts.js';
-import { RequestRefusal, type TopicHandlers } from './topic-handlers.js';
+import { RequestRefusal, type HandlerWatcher, type TopicHandlers } from './topic-handlers.js';
 
 export interface MessageBusConfig {
   readonly self: NodeInfo;
@@ -44,6 +44,10 @@ export class MessageBus {
   /** Messages of this node to itself. */
   private own: BusMessage[] = [];
   private isOver = false;
+  private readonly watcher: HandlerWatcher = {
+    changed: () => this.outbox.changed(),
+    removed: (handler) => this.inbox.removed(handler),
+  };
 
   constructor(private readonly config: MessageBusConfig) {
     const { links, handlers, runtime } = config;
@@ -57,8 +61,7 @@ export class MessageBus {
       busy: () => handlers.listener.busy?.(),
       missed: handlers.listener.missed,
     });
-    handlers.changed = () => this.outbox.changed();
-    handlers.removed = (handler) => this.inbox.removed(handler);
+    handlers.watchers.add(this.watcher);
   }
 
   get self(): NodeInfo {
@@ -158,8 +161,7 @@ export class MessageBus {
     this.isOver = true;
     this.own = [];
     const stopped = new ClusterError('CLUSTER_STOPPED', why);
-    this.config.handlers.changed = () => undefined;
-    this.config.handlers.removed = () => undefined;
+    this.config.handlers.watchers.delete(this.watcher);
     this.inbox.end(stopped);
     this.requests.end(stopped);
   }

@@ -48,6 +48,13 @@ export class RequestRefusal extends Error {
   }
 }
 
+export interface HandlerWatcher {
+  /** The topics of a live node have changed. */
+  changed(): void;
+  /** A handler of this node was removed. */
+  removed(handler: TopicHandler): void;
+}
+
 export class TopicHandlers {
   private readonly byTopic = new Map<string, readonly TopicHandler[]>();
   private readonly byNode = new Map<Incarnation, Set<string>>();
@@ -57,10 +64,7 @@ export class TopicHandlers {
   /** A space of its own, because for earlier releases a `*` in a topic is only a character. */
   private readonly announcedGlobs: EphemeralSpace;
   private readonly byPrefix = new Map<string, readonly string[]>();
-  /** Called when the topics of a live node have changed. */
-  changed: () => void = () => undefined;
-  /** Called when a handler of this node was removed. */
-  removed: (handler: TopicHandler) => void = () => undefined;
+  readonly watchers = new Set<HandlerWatcher>();
 
   constructor(
     entries: EphemeralEntries,
@@ -144,8 +148,12 @@ export class TopicHandlers {
       const left = this.named(topic).filter((other) => other !== handler);
       if (left.length > 0) this.byTopic.set(topic, left);
       else if (this.byTopic.delete(topic)) this.announced.delete(topic);
-      this.removed(handler);
+      for (const watcher of this.watchers) watcher.removed(handler);
     };
+  }
+
+  private changed(): void {
+    for (const watcher of this.watchers) watcher.changed();
   }
 
   private named(topic: string): readonly TopicHandler[] {

@@ -4,9 +4,8 @@ import type { ResolveConflict } from '../../ports/store-provider.js';
 import type { TopicHandlers } from '../bus/topic-handlers.js';
 import type { LinkSecurity } from '../../wire/index.js';
 import type { TransportFactory } from '../control-plane/config.js';
-import type { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
-import type { Registers } from '../registers/registers.js';
 import type { Runtime } from '../../ports/runtime.js';
+import type { PlaneMachine } from './plane-machine.js';
 
 export interface DataPlaneConfig {
   readonly name: string;
@@ -35,10 +34,9 @@ export interface DataPlaneConfig {
     /** W3C `traceparent` of the current span; empty without one. */
     readonly traceparent: () => string;
   };
-  /** Ephemeral entries of this application. They outlive an incarnation of the node. */
-  readonly entries: EphemeralEntries;
-  /** Registers of the cluster. They outlive an incarnation, too. */
-  readonly registers: Registers;
+  readonly machines: readonly PlaneMachine[];
+  /** Whether this node leads with this token now. Reads the lease (L1). */
+  readonly leads: (token: number) => boolean;
   /** Replaces TCP. */
   readonly transport?: TransportFactory;
   /** Default: the clocks and timers of Node. */

@@ -78,7 +78,7 @@ export class DataPlane {
         carryOut: (effect) => {
           if (effect.type === 'handedOver') return void (this.isHandedOver = true);
           store.carryOut(effect);
-          if (effect.type === 'ready') this.config.registers.wishSeat('now');
+          if (effect.type === 'ready') for (const machine of this.config.machines) machine.storeReady?.();
         },
         failed: (error) => this.failed(error),
         rejected: (reason, detail) => this.reject(reason, detail),
@@ -99,13 +99,13 @@ export class DataPlane {
   /** Reports the quorum size, the number of all voters, and the live members. */
   counted(needed: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
     this.current?.replica.counted(needed, voters, present, voting);
-    this.config.registers.counted(needed, voters, voting);
+    for (const machine of this.config.machines) machine.counted?.(needed, voters, voting);
   }
 
   /** Reports the leader and its token; undefined when none is known (P4). */
   leads(leader: Incarnation | undefined, token: number): void {
     this.current?.replica.leads(leader, token);
-    this.config.registers.leaderKnown(leader, token);
+    for (const machine of this.config.machines) machine.leaderKnown?.(leader, token);
   }
 
   /** The replica was notified that this member is up. */
@@ -157,8 +157,7 @@ export class DataPlane {
   async close(): Promise<void> {
     // The caller closes the store, so do not report it as stopped.
     this.store.listener = undefined;
-    this.config.entries.close();
-    this.config.registers.close();
+    for (const machine of this.config.machines) machine.close();
     this.stop('the store is closed');
     await this.transport?.close();
   }

@@ -12,7 +12,7 @@ import { drawRandom } from '../control-plane/identity.js';
 import { runtimeOf } from '../../ports/runtime.js';
 import type { DataPlaneConfig } from './config.js';
 import { Links, type LinksOwner } from './links.js';
-import type { MachineDriverOwner } from './machine-driver.js';
+import type { MachineDriverOwner } from '../machine-driver.js';
 import { ReplicaDriver, type ReplicaNews } from './replica-driver.js';
 import { machineResolver } from './resolving.js';
 
@@ -59,10 +59,10 @@ export class DataPlaneIncarnation {
   start(): void {
     const { self } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
-    const { entries, registers, voters, list } = this.config;
+    const { leads, voters, list } = this.config;
     const runtime = runtimeOf(this.config);
-    entries.start(self, this.links, runtime, failed);
-    registers.start({ self, links: this.links, voters, list, runtime, failed });
+    for (const machine of this.config.machines)
+      machine.start({ self, links: this.links, voters, list, leads, runtime, failed });
     this.links.start(self);
     this.replica.start();
   }
@@ -72,7 +72,7 @@ export class DataPlaneIncarnation {
     this.replica.event(event);
     this.links.event(event);
     this.messages.event(event);
-    this.config.entries.event(event);
+    for (const machine of this.config.machines) machine.event?.(event);
   }
 
   /** Bytes of messages and writes that have not left this node yet. */
@@ -84,8 +84,7 @@ export class DataPlaneIncarnation {
   stop(reason: string): readonly NodeInfo[] {
     this.replica.end();
     this.messages.end(reason);
-    this.config.entries.stop();
-    this.config.registers.stop(reason);
+    for (const machine of this.config.machines) machine.stop(reason);
     return this.links.end();
   }
 }

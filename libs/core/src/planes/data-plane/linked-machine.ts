@@ -4,7 +4,7 @@ import type { Runtime } from '../../ports/runtime.js';
 import type { ChannelName } from '../../wire/index.js';
 import type { Links } from './links.js';
 import { MachineChannel, type LinkInput, type MessageCodec } from './machine-channel.js';
-import { MachineDriver, type Driven, type MachineDriverOwner } from './machine-driver.js';
+import { MachineDriver, type Driven, type MachineDriverOwner } from '../machine-driver.js';
 import type { Backpressure } from './backpressure.js';
 
 interface Send<Message> {

@@ -21,7 +21,7 @@ import {
 } from '../../wire/index.js';
 import type { Links } from './links.js';
 import { LinkedMachine } from './linked-machine.js';
-import type { DrivenReplica, MachineDriverOwner } from './machine-driver.js';
+import type { DrivenReplica, MachineDriverOwner } from '../machine-driver.js';
 import { Backpressure } from './backpressure.js';
 
 export interface ReplicaDriverConfig {

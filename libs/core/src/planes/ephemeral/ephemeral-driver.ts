@@ -12,7 +12,7 @@ import type {
 import type { Runtime } from '../../ports/runtime.js';
 import { decodeEphemeral, encodeEphemeral } from '../../wire/index.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
-import type { Driven } from '../data-plane/machine-driver.js';
+import type { Driven } from '../machine-driver.js';
 import type { Links } from '../data-plane/links.js';
 
 export type DrivenEphemeral = Driven<EphemeralInput, EphemeralEffect>;

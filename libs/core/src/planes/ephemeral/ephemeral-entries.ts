@@ -12,10 +12,9 @@ import {
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
 import { EPHEMERAL_VALUE_BYTES_MAX, StoreValue } from '../../wire/index.js';
-import type { Links } from '../data-plane/links.js';
 import { EphemeralDriver } from './ephemeral-driver.js';
+import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
 
 const TOO_LARGE =
   "this is the limit for members of groups and for entries with lifetime 'node'; put large data in an " +
@@ -36,6 +35,8 @@ export interface SpaceListener {
   written(entry: SeenEntry): void;
   /** Includes the last value. */
   deleted(entry: SeenEntry): void;
+  /** An entry of any space did not fit. */
+  full?(): void;
 }
 
 export interface EphemeralSpace {
@@ -48,9 +49,7 @@ export interface EphemeralSpace {
   delete(key: string): boolean;
 }
 
-export class EphemeralEntries {
-  /** Called when an entry does not fit. */
-  full: () => void = () => undefined;
+export class EphemeralEntries implements PlaneMachine {
   private readonly own = new Map<string, StoreValue>();
   private ownBytes = 0;
   private readonly listeners = new Map<string, SpaceListener>();
@@ -66,7 +65,7 @@ export class EphemeralEntries {
   }
 
   /** Starts a new incarnation. `links` must not be started yet. */
-  start(self: NodeInfo, links: Links, runtime: Runtime, failed: (error: Error) => void): void {
+  start({ self, links, runtime, failed }: Omit<MachineLife, 'leads'>): void {
     const machine = createEphemeral({ self, options: EPHEMERAL_DEFAULTS });
     const driver = new EphemeralDriver(
       machine,
@@ -105,7 +104,7 @@ export class EphemeralEntries {
     const value = StoreValue.of(given, EPHEMERAL_VALUE_BYTES_MAX, TOO_LARGE);
     const bytes = this.ownBytes - this.bytesOf(key) + sizeOf(key, value);
     if (bytes > EPHEMERAL_DEFAULTS.bytesMax) {
-      this.full();
+      for (const listener of this.listeners.values()) listener.full?.();
       throw new ClusterError(
         'CLUSTER_ENTRIES_FULL',
         `this node has ${this.own.size} ephemeral entries, and no more fit; delete some, or use smaller values`,

@@ -12,7 +12,7 @@ import type { Runtime } from '../../ports/runtime.js';
 import { decodeRegisters, encodeRegisters } from '../../wire/index.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
 import type { Links } from '../data-plane/links.js';
-import type { Driven, MachineDriverOwner } from '../data-plane/machine-driver.js';
+import type { Driven, MachineDriverOwner } from '../machine-driver.js';
 
 export type DrivenRegisters = Driven<RegisterInput, RegisterEffect>;
 

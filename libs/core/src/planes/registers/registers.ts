@@ -9,8 +9,6 @@ import {
   TransientMap,
   type Incarnation,
   type KeptList,
-  type ListOptions,
-  type NodeInfo,
   type Register,
   type RegisterMachine,
   type RegisterOperation,
@@ -18,9 +16,8 @@ import {
   type SeatWish,
   type Voting,
 } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
-import type { Links } from '../data-plane/links.js';
-import { RegisterDriver, type RegisterNews, type VoterNews } from './register-driver.js';
+import { RegisterDriver, type RegisterNews } from './register-driver.js';
+import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
 
 type Changed = Extract<RegisterNews, { readonly type: 'changed' }>;
 
@@ -31,27 +28,13 @@ interface Call {
   stop(error: ClusterError): void;
 }
 
-export interface RegisterLife {
-  readonly self: NodeInfo;
-  /** Must not be started yet. */
-  readonly links: Links;
-  readonly voters: readonly string[] | undefined;
-  readonly list?: ListOptions | undefined;
-  readonly runtime: Runtime;
-  readonly failed: (error: Error) => void;
-}
+/** News about the registers as a whole. */
+type News = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'compared' }>;
 
-export class Registers {
-  /** Whether this node leads with this token now. Reads the lease (L1). */
-  leads: (token: number) => boolean = () => false;
+export class Registers implements PlaneMachine {
   /** Called for each change on this node, by the first part of the key. */
   readonly listeners = new Map<string, (change: Changed) => void>();
-  /** Called when this node leads and cannot decide anything, and when it can again. */
-  blocked: (isBlocked: boolean) => void = () => undefined;
-  /** Called when the voters must change, for losses, and when the status changes. */
-  voterNews: (news: VoterNews) => void = () => undefined;
-  /** Called before this node leaves. */
-  leaving: (timeoutMs: number) => Promise<void> = () => Promise.resolve();
+  private readonly subscribers: ((news: News) => void)[] = [];
   private readonly calls = new TransientMap<number, Call>();
   private life: { readonly machine: RegisterMachine; readonly driver: RegisterDriver } | undefined;
   private hasEndedWaits = false;
@@ -59,11 +42,15 @@ export class Registers {
   private hasLeader = false;
   private lastId = 0;
 
-  start({ self, links, voters, list, runtime, failed }: RegisterLife): void {
+  subscribe(subscriber: (news: News) => void): void {
+    this.subscribers.push(subscriber);
+  }
+
+  start({ self, links, voters, list, leads, runtime, failed }: MachineLife): void {
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
-      leads: (token) => this.leads(token),
+      leads,
       ...(voters && { voters }),
       list,
     });
@@ -132,6 +119,10 @@ export class Registers {
     this.life?.driver.feed({ type: 'listed', kept });
   }
 
+  storeReady(): void {
+    this.wishSeat('now');
+  }
+
   wishSeat(wish: SeatWish): void {
     this.life?.driver.feed({ type: 'seat', wish });
   }
@@ -142,7 +133,7 @@ export class Registers {
     this.life = undefined;
     life?.driver.end();
     if (life)
-      this.voterNews({ type: 'status', status: { isReady: false, isStalled: false, isNeeded: false } });
+      this.carryOut({ type: 'status', status: { isReady: false, isStalled: false, isNeeded: false } });
     for (const [key, previous] of life?.machine.registers ?? [])
       this.carryOut({ type: 'changed', change: { key, register: undefined }, previous });
     const error = new ClusterError('CLUSTER_STOPPED', `${why}; the operation may have been executed`);
@@ -213,9 +204,8 @@ export class Registers {
       const { key } = news.change;
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
-    if (news.type === 'blocked') return this.blocked(news.isBlocked);
     if (news.type === 'compared') return;
-    if (news.type !== 'answered') return this.voterNews(news);
+    if (news.type !== 'answered') return this.subscribers.forEach((subscriber) => subscriber(news));
     const call = this.calls.get(news.id);
     this.calls.delete(news.id);
     call?.settle(news.outcome);

@@ -5,7 +5,7 @@ import { TextLogger } from '../text-logger.js';
 const logger = new TextLogger('Cluster');
 
 /** Runs one step. A failure is logged and does not stop the next steps. */
-export async function attempt(what: string, step: () => Promise<void>): Promise<void> {
+export async function attempt(what: string, step: () => unknown): Promise<void> {
   try {
     await step();
   } catch (error) {

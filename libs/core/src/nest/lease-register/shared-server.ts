@@ -2,7 +2,7 @@
  * One connection for the cluster's leader and all elections by name. The first of them opens it, and the last one
  * closes it.
  */
-import type { LeaseServer } from '../../../ports/lease-register.js';
+import type { LeaseServer } from '../../ports/lease-register.js';
 
 export class SharedServer {
   private opened: Promise<LeaseServer> | undefined;

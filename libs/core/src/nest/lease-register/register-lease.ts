@@ -11,9 +11,9 @@ import type {
   LeadershipSelf,
   LeaderView,
   ListKeeper,
-} from '../../../ports/leadership-provider.js';
-import type { LeaseServer } from '../../../ports/lease-register.js';
-import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../../ports/runtime.js';
+} from '../../ports/leadership-provider.js';
+import type { LeaseServer } from '../../ports/lease-register.js';
+import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../ports/runtime.js';
 import { LeaseDriver } from './lease-driver.js';
 import { LimitLog } from './limit-log.js';
 import { SharedServer } from './shared-server.js';
@@ -74,15 +74,7 @@ export class RegisterLease implements LeadershipProvider {
     // Elections by name have the same limits.
     const limitLog = this.ofElection === undefined ? new LimitLog('ClusterLeadership', this.name) : undefined;
     const answered = (): void => limitLog?.note(server);
-    this.driver = new LeaseDriver(
-      register,
-      server.leaseMs,
-      self,
-      listener,
-      this.runtime,
-      answered,
-      this.listKeeper.listed,
-    );
+    this.driver = new LeaseDriver(register, server.leaseMs, self, listener, this.runtime, answered);
     this.driver.start();
   }
 

@@ -6,19 +6,18 @@ import {
   LeaseMachine,
   leaseTiming,
   NO_GRANT,
-  type KeptList,
   type LeaseChange,
   type LeaseEffect,
   type LeaseGrant,
   type LeaseInput,
   type LeaseTiming,
 } from '@nest-cluster/protocol';
-import type { LeadershipListener, LeadershipSelf, LeaderView } from '../../../ports/leadership-provider.js';
-import type { LeaseRegister } from '../../../ports/lease-register.js';
-import { pause, type BackgroundRuntime, type Cancel } from '../../../ports/runtime.js';
-import { isObject, messageOf, stackOf } from '../../../ports/unknown-value.js';
+import type { LeadershipListener, LeadershipSelf, LeaderView } from '../../ports/leadership-provider.js';
+import type { LeaseRegister } from '../../ports/lease-register.js';
+import { pause, type BackgroundRuntime, type Cancel } from '../../ports/runtime.js';
+import { isObject, messageOf, stackOf } from '../../ports/unknown-value.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
-import { TextLogger } from '../../text-logger.js';
+import { TextLogger } from '../text-logger.js';
 
 /** Number of conflicts in a row that other nodes cannot have caused. */
 const CONFLICTS_MAX = 5;
@@ -56,14 +55,13 @@ export class LeaseDriver {
     private readonly runtime: BackgroundRuntime,
     /** Called after each request that succeeded. */
     private readonly answered: () => void = () => undefined,
-    private readonly listed?: (kept: KeptList) => void,
   ) {
     const timing = leaseTiming(leaseMs);
     // Without a watch, the others notice a release at their next read.
     const holdOffMs = timing.holdOffMs + (register.watch === undefined ? timing.pollMs : 0);
     this.timing = { ...timing, holdOffMs };
     this.machine = new LeaseMachine(
-      listed ? { ...self, keepsList: true } : self,
+      listener.listed ? { ...self, keepsList: true } : self,
       this.timing,
       runtime.random,
     );
@@ -116,7 +114,7 @@ export class LeaseDriver {
         this.grant = effect.grant;
         return;
       case 'listed':
-        return this.notify(() => this.listed?.(effect.kept));
+        return this.notify(() => this.listener.listed?.(effect.kept));
       case 'acquired':
         return this.notify(() => this.listener.acquired(effect.token));
       case 'lost':

@@ -5,8 +5,8 @@
  * broken server among several, ends after a minute without errors.
  */
 import type { Logger } from '@nestjs/common';
-import { codeOf, isObject, messageOf } from '../../../ports/unknown-value.js';
-import { NODE_RUNTIME, type Runtime } from '../../../ports/runtime.js';
+import { codeOf, isObject, messageOf } from '../../ports/unknown-value.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 
 /** Consequence of a failed watch: the object is only polled. */
 export const POLLED_ONLY = 'so changes are noticed late';

@@ -6,7 +6,7 @@
 import { lookup } from 'node:dns/promises';
 import type { ClusterStrategy, Identity } from '../../ports/cluster-strategy.js';
 import { isHost, isLoopback } from '../../ports/contact-point.js';
-import { isName } from '../options/node-address.js';
+import { isName } from './node-address.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { within } from '../with-timeout.js';
 import type { Runtime } from '../../ports/runtime.js';

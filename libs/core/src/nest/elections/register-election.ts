@@ -5,12 +5,10 @@ import type {
   LeadershipProvider,
   LeadershipSelf,
   LeaderView,
-} from '../../../ports/leadership-provider.js';
-import type { Runtime } from '../../../ports/runtime.js';
+} from '../../ports/leadership-provider.js';
+import type { Runtime } from '../../ports/runtime.js';
 import type { ElectionDriver } from './election-driver.js';
-
-/** Name of this provider. */
-export const REGISTERS = 'registers';
+import { REGISTERS } from '../leadership/named-leadership.js';
 
 export class RegisterElection implements LeadershipProvider {
   readonly name = REGISTERS;

@@ -9,9 +9,9 @@ import type { TopicHandler } from '../../planes/index.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import { ClusterClock } from '../coordination/cluster-clock.js';
+import { ClusterClock } from './cluster-clock.js';
 import { OWN_BUS, RUNTIME } from '../tokens.js';
-import { ClusterWarnings } from './warnings.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
 
 /** Answers the clock queries of other nodes. */
 const CLOCK_QUERY: Omit<TopicHandler, 'handle'> = {

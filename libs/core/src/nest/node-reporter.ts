@@ -1,14 +1,8 @@
 /** Reports changes that the control plane observed: one log line and one typed event per change. */
 import { Inject, Injectable } from '@nestjs/common';
-import {
-  ClusterError,
-  isObserver,
-  type ClusterState,
-  type NodeEvent,
-  type NodeInfo,
-} from '@nest-cluster/protocol';
-import type { ClusterView, ControlPlane } from '../../ports/control-plane.js';
-import type { RejectReason } from '../../ports/transport.js';
+import { isObserver, type ClusterState, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
+import type { ClusterView } from '../ports/control-plane.js';
+import type { RejectReason } from '../ports/transport.js';
 import {
   ClusterStateChangedEvent,
   NameFreedEvent,
@@ -18,14 +12,15 @@ import {
   NodeUpEvent,
   QuorumRaisedEvent,
   type ClusterEvent,
-} from './cluster-event.js';
-import type { ClusterEvents } from './cluster-events.js';
-import { isCounted, incarnationsOf } from '../past-incarnations.js';
-import type { Cluster } from '../cluster.js';
-import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
-import { ClusterWarnings, REJECTED_MS } from '../warnings/warnings.js';
-import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { TextLogger } from '../text-logger.js';
+} from './events/cluster-event.js';
+import type { ClusterEvents } from './events/cluster-events.js';
+import { isCounted, incarnationsOf } from './past-incarnations.js';
+import type { Cluster } from './cluster.js';
+import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from './tokens.js';
+import { ClusterWarnings, REJECTED_MS } from './warnings/warnings.js';
+import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
+import { TextLogger } from './text-logger.js';
+import { LocalNode } from './node/local-node.js';
 
 /** Maximum number of listed nodes. */
 const NAMED_MAX = 8;
@@ -56,9 +51,6 @@ const WHY: Readonly<Record<RejectReason, string>> = {
 export class NodeReporter {
   private readonly logger = new TextLogger('Cluster');
   private reportedState: ClusterState = 'red';
-  private view: () => ClusterView = notStarted;
-  private isNameChosen = false;
-  private isKeptOut = false;
   private isReporting = false;
   /** Configured number of nodes, once more of them were up. */
   private exceededSize: number | undefined;
@@ -67,14 +59,16 @@ export class NodeReporter {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
-  ) {}
-
-  /** Without a configured name, a conflict is not reported, because this node joins under another name. */
-  attach(plane: Pick<ControlPlane, 'view'>, isNameChosen: boolean): void {
-    this.view = () => plane.view();
-    this.isNameChosen = isNameChosen;
-    this.isReporting = true;
+  ) {
+    node.register('reports', {
+      bound: () => (this.isReporting = true),
+      event: (event) => this.event(event),
+      rejected: (reason, detail) => this.rejected(reason, detail),
+      review: () => this.reviewState(),
+      closed: () => events.close(),
+    });
   }
 
   /** Stops reporting. When this node ends it loses all members, but they are not down. */
@@ -82,13 +76,9 @@ export class NodeReporter {
     this.isReporting = false;
   }
 
-  /** Ends every subscription. */
-  close(): void {
-    this.events.close();
-  }
-
+  /** Without a configured name, a conflict is not reported, because this node joins under another name. */
   event(event: NodeEvent): void {
-    if (!this.isReporting || (event.type === 'nameTaken' && !this.isNameChosen)) return;
+    if (!this.isReporting || (event.type === 'nameTaken' && !this.node.started().keepsName)) return;
     const { self } = this.view();
     if (event.type === 'stateChanged') return this.reviewState();
     if ('node' in event && event.node.incarnation === self.incarnation) return;
@@ -103,18 +93,12 @@ export class NodeReporter {
     const [state, previous] = [this.cluster.state, this.reportedState];
     if (state !== 'green')
       this.warnings.hold('CLUSTER_NOT_GREEN', () => this.whyNotGreen(), {
-        holds: () => this.cluster.state !== 'green',
+        holds: () => this.cluster.isStarted && this.cluster.state !== 'green',
       });
     if (state === previous) return;
     this.reportedState = state;
     this.stateChanged(state);
     this.events.emit(new ClusterStateChangedEvent(state, previous, this.runtime.wall()));
-  }
-
-  /** This node waits, or no longer waits, for nodes of a release that it cannot join. */
-  keptOut(isKeptOut: boolean): void {
-    this.isKeptOut = isKeptOut;
-    this.reviewState();
   }
 
   /** Logs the first rejection of each kind. `cluster_frames_rejected_total` counts all of them. */
@@ -123,6 +107,10 @@ export class NodeReporter {
       about: reason,
       lastsMs: REJECTED_MS,
     });
+  }
+
+  private view(): ClusterView {
+    return this.node.started().plane.view();
   }
 
   private translate(event: NodeEvent, at: number): ClusterEvent | undefined {
@@ -151,7 +139,7 @@ export class NodeReporter {
           'CLUSTER_SIZE_EXCEEDED',
           `${event.nodes} nodes are up, but size is ${event.size}; the quorum is ${event.quorum} votes now. ` +
             'Set CLUSTER_SIZE to the number of nodes, on all of them',
-          { holds: () => this.view().expected > event.size },
+          { holds: () => this.cluster.size.expected > event.size },
         );
         return new QuorumRaisedEvent(event.quorum, event.nodes, event.size, at);
       default:
@@ -170,7 +158,7 @@ export class NodeReporter {
     const state = this.cluster.state;
     if (members.some(({ node, status }) => node.incarnation === self.incarnation && status === 'left'))
       return 'this node has left the cluster';
-    if (this.isKeptOut) return 'this node cannot join nodes of another release';
+    if (this.node.has('otherVersion')) return 'this node cannot join nodes of another release';
     if (state !== 'red') return `${this.count()}${this.lag(state)}`;
     return quorum === Infinity
       ? `${this.count()}; without a size this node waits for a stable view before it relies on a quorum`
@@ -224,8 +212,4 @@ export class NodeReporter {
     const up = members.filter(isCounted).length;
     return `${up} of ${expected} nodes`;
   }
-}
-
-function notStarted(): never {
-  throw new ClusterError('CLUSTER_NOT_STARTED', 'the control plane is not running');
 }

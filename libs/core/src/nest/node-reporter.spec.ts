@@ -1,10 +1,12 @@
 import { Logger } from '@nestjs/common';
-import type { ClusterView } from '../../ports/control-plane.js';
-import type { Cluster } from '../cluster.js';
-import { member, nodeInfo } from '../fakes.fixture.js';
-import { ClusterWarnings } from '../warnings/warnings.js';
-import { ClusterEvents } from './cluster-events.js';
+import type { ClusterView } from '../ports/control-plane.js';
+import type { Cluster } from './cluster.js';
+import { member, nodeInfo } from './fakes.fixture.js';
+import { ClusterWarnings } from './warnings/warnings.js';
+import { ClusterEvents } from './events/cluster-events.js';
 import { NodeReporter } from './node-reporter.js';
+import type { LocalNode } from './node/local-node.js';
+import type { NodePart, RunningNode } from './node/node-part.js';
 
 describe('the log line about a lost quorum', () => {
   const lost = (
@@ -24,10 +26,12 @@ describe('the log line about a lost quorum', () => {
       abstainingVoters: [],
       ...view,
     };
-    const cluster = { state: 'yellow' };
+    const cluster = { state: 'yellow', size: { expected: view.expected } };
     const warnings = ClusterWarnings.to({ log: jest.fn(), warn: jest.fn() });
-    const reporter = new NodeReporter(new ClusterEvents(), cluster as Cluster, warnings);
-    reporter.attach({ view: () => full }, true);
+    const running = { plane: { view: () => full } } as RunningNode;
+    const register = (_name: string, part: NodePart): void => part.bound?.(running);
+    const node = { register, started: () => running, has: () => false } as unknown as LocalNode;
+    const reporter = new NodeReporter(new ClusterEvents(), cluster as Cluster, warnings, node);
     if (hadMore) reporter.event({ type: 'quorumRaised', quorum: 4, nodes: 7, size: 3 });
     reporter.reviewState();
     cluster.state = 'red';

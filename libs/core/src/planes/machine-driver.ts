@@ -7,9 +7,9 @@
  * end of the turn sends all writes of the turn in one message.
  */
 import type { Instant, StoreEffect, StoreInput } from '@nest-cluster/protocol';
-import type { Cancel, Runtime } from '../../ports/runtime.js';
-import { asError } from '../../ports/unknown-value.js';
-import { DeadlineTimer } from '../deadline-timer.js';
+import type { Cancel, Runtime } from '../ports/runtime.js';
+import { asError } from '../ports/unknown-value.js';
+import { DeadlineTimer } from './deadline-timer.js';
 
 type Turn = { readonly type: 'flush' } | { readonly type: 'tick' };
 

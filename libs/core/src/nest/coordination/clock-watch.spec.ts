@@ -1,7 +1,7 @@
 import { ClockWatch } from './clock-watch.js';
-import { ClusterClock } from '../coordination/cluster-clock.js';
+import { ClusterClock } from './cluster-clock.js';
 import { FakePlane, member, nodeInfo } from '../fakes.fixture.js';
-import { ClusterWarnings } from './warnings.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
 
 describe('ClockWatch', () => {
   const other = nodeInfo('other');

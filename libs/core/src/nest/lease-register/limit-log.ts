@@ -1,5 +1,5 @@
 /** Logs each limit of a guarantee once. Limits may appear later, for example when a server gets a replica. */
-import { TextLogger } from '../../text-logger.js';
+import { TextLogger } from '../text-logger.js';
 
 /** A system with a guarantee, such as a `LeaseServer` or a `StoreEngine`. */
 interface Guaranteed {

@@ -7,10 +7,10 @@ import {
   type ElectionMachine,
   type ElectionOutcome,
 } from '@nest-cluster/protocol';
-import { MachineDriver } from '../../../planes/index.js';
-import type { LeadershipListener } from '../../../ports/leadership-provider.js';
-import type { Decisions } from '../../coordination/decisions.js';
-import { timeoutSignal } from '../../../ports/abort.js';
+import { MachineDriver } from '../../planes/index.js';
+import type { LeadershipListener } from '../../ports/leadership-provider.js';
+import type { Decisions } from '../coordination/decisions.js';
+import { timeoutSignal } from '../../ports/abort.js';
 import { operationOf, outcomeOf } from './election-registers.js';
 
 export interface ElectionDriverOwner {

@@ -1,7 +1,7 @@
 /** The record of a lease as text, for systems that store text. */
 import { randomUUID } from 'node:crypto';
 import type { LeaseChange, LeaseHolder, LeaseRecord } from '@nest-cluster/protocol';
-import { isRecord } from '../../../ports/unknown-value.js';
+import { isRecord } from '../../ports/unknown-value.js';
 
 /** A record without a format has this one. A further field that older nodes may ignore and drop needs no new format. */
 const FORMAT = 1;

@@ -2,12 +2,14 @@
  * Leadership of this node in one election by name.
  */
 import { ClusterError, type LossReason } from '@nest-cluster/protocol';
-import type { LeaderView } from '../../../ports/leadership-provider.js';
-import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from '../leadership-event.js';
-import type { ClusterEvents } from '../../events/cluster-events.js';
-import { Leadership } from '../leadership.js';
-import type { Runtime } from '../../../ports/runtime.js';
-import { REGISTERS } from './register-election.js';
+import type { LeaderView } from '../../ports/leadership-provider.js';
+import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from './leadership-event.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import { Leadership } from './leadership.js';
+import type { Runtime } from '../../ports/runtime.js';
+
+/** Name of the provider that keeps elections in the registers. */
+export const REGISTERS = 'registers';
 
 export class NamedLeadership extends Leadership {
   constructor(

@@ -3,20 +3,22 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ELECTIONS, ownerOf, SESSIONS } from '@nest-cluster/protocol';
-import type { LeadershipProvider, LeadershipSelf, LeaderView } from '../../../ports/leadership-provider.js';
-import { messageOf, stackOf } from '../../../ports/unknown-value.js';
-import type { Cluster } from '../../cluster.js';
-import { Decisions } from '../../coordination/decisions.js';
-import type { ResolvedOptions } from '../../options/resolve-options.js';
-import { OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
-import { settlesWithin } from '../../with-timeout.js';
-import type { ClusterLeadership } from '../cluster-leadership.js';
-import { NODE_RUNTIME, type Runtime } from '../../../ports/runtime.js';
+import type { LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
+import { messageOf, stackOf } from '../../ports/unknown-value.js';
+import type { Cluster } from '../cluster.js';
+import { Decisions } from '../coordination/decisions.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { settlesWithin } from '../with-timeout.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { ElectionDriver } from './election-driver.js';
 import { inputOf } from './election-registers.js';
-import type { NamedLeadership } from './named-leadership.js';
+import type { NamedLeadership } from '../leadership/named-leadership.js';
 import { RegisterElection } from './register-election.js';
-import { TextLogger } from '../../text-logger.js';
+import { TextLogger } from '../text-logger.js';
+import { LocalNode } from '../node/local-node.js';
+import { candidateOf } from '../leadership/leadership-lifecycle.js';
 
 /** Duration of a session without renewal, as a multiple of `leaseMs`. Sessions must outlast the election of a new leader of the cluster. */
 const LEASES = 3;
@@ -26,7 +28,7 @@ const CLOSE_MS = 1_000;
 @Injectable()
 export class Elections {
   private readonly logger = new TextLogger('ClusterLeadership');
-  private current: { readonly driver: ElectionDriver; readonly self: LeadershipSelf } | undefined;
+  private current: ElectionDriver | undefined;
   private hasWarned = false;
 
   constructor(
@@ -34,14 +36,18 @@ export class Elections {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     for (const space of [SESSIONS, ELECTIONS])
       decisions.registers.listeners.set(space, ({ change: { key, register } }) =>
-        this.current?.driver.feed(inputOf(key, register)),
+        this.current?.feed(inputOf(key, register)),
       );
-    leadership.electionLeaders = () => this.leaders();
-    leadership.electionAdded = (election) => this.enter(election);
+    node.register('elections', {
+      enter: (self, { plane }) => this.start(candidateOf(self, plane, options)),
+      handOver: (timeoutMs) => this.release(timeoutMs),
+      stop: () => this.stop(),
+    });
   }
 
   /** Enters all elections with this incarnation. */
@@ -60,40 +66,35 @@ export class Elections {
       failed: (error) =>
         this.logger.error(`elections by name have stopped: ${error.message}`, stackOf(error)),
     });
-    this.current = { driver, self };
+    this.current = driver;
     for (const space of [SESSIONS, ELECTIONS])
       for (const [name, register] of decisions.registers.entries(space))
         driver.feed(inputOf(`${space}:${name}`, register));
-    for (const election of leadership.entered.values()) this.enter(election);
+    leadership.startElections({
+      enter: (election) => this.enter(election, driver, self),
+      leaders: () => driver.machine.leaders(),
+    });
   }
 
   /** Ends the work, and releases the elections. Work that runs longer keeps them until the session ends. */
   async release(timeoutMs: number): Promise<void> {
     const { current, leadership } = this;
-    current?.driver.feed({ type: 'leave' });
+    current?.feed({ type: 'leave' });
     await Promise.all(
       Array.from(leadership.entered.values(), (election) => election.endLeaderWork(timeoutMs)),
     );
-    if (current === undefined || current.driver.isWorking) return;
+    if (current === undefined || current.isWorking) return;
     // Without an answer, the session ends with its time to live.
-    await settlesWithin(CLOSE_MS, current.driver.close(), this.runtime);
+    await settlesWithin(CLOSE_MS, current.close(), this.runtime);
   }
 
   async stop(): Promise<void> {
-    this.current?.driver.end();
+    this.current?.end();
     this.current = undefined;
-    await Promise.all(Array.from(this.leadership.entered.values(), (election) => election.stop()));
+    await this.leadership.stopElections();
   }
 
-  private leaders(): ReadonlyMap<string, LeaderView | null> {
-    const leaders = new Map(this.current?.driver.machine.leaders());
-    for (const [name, { leader }] of this.leadership.entered) leaders.set(name, leader);
-    return leaders;
-  }
-
-  private enter(leadership: NamedLeadership): void {
-    if (this.current === undefined) return;
-    const { driver, self } = this.current;
+  private enter(leadership: NamedLeadership, driver: ElectionDriver, self: LeadershipSelf): void {
     const engine = this.options.leadershipProvider?.forElection?.(leadership.election);
     if (engine !== undefined) return void this.standAt(engine, leadership, self);
     const provider = new RegisterElection(

@@ -1,0 +1,7 @@
+import type { Feature } from '../node/node-part.js';
+import { OWN_BUS } from '../tokens.js';
+import { ClusterBus } from './cluster-bus.js';
+import { EphemeralEntries } from '../../planes/index.js';
+import { BusLifecycle } from './bus-lifecycle.js';
+
+export const BUS: Feature = { providers: [EphemeralEntries, BusLifecycle], offers: [OWN_BUS, ClusterBus] };

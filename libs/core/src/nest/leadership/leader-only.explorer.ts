@@ -1,0 +1,36 @@
+/** Binds leader-only methods to the leadership of their application (N3). */
+import { Inject, Injectable } from '@nestjs/common';
+import { HandlerExplorer } from '../events/handler.explorer.js';
+import { methodsOf, prototypeOf } from '../events/methods.js';
+import { ClusterLeadership } from './cluster-leadership.js';
+import { bindLeadership } from './leader-only.decorator.js';
+import { electionOf, isLeaderOnly } from './leader-only.rules.js';
+
+@Injectable()
+export class LeaderOnlyExplorer {
+  /** The application has leader-only methods, or injects `ClusterLeadership`. */
+  isUsed = false;
+
+  constructor(
+    @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(ClusterLeadership) leadership: ClusterLeadership,
+  ) {
+    explorer.inspect({
+      type: (type) => {
+        const parameters: unknown = Reflect.getMetadata('design:paramtypes', type);
+        if (type !== LeaderOnlyExplorer && Array.isArray(parameters))
+          this.isUsed ||= parameters.includes(ClusterLeadership);
+        // This node is a candidate in the elections of request-scoped classes before their first instance exists.
+        for (const [, method] of methodsOf(Reflect.get(type, 'prototype'))) electionOf(method, leadership);
+      },
+      instance: (instance) => {
+        for (const [, method] of methodsOf(prototypeOf(instance))) {
+          if (!isLeaderOnly(method)) continue;
+          this.isUsed = true;
+          bindLeadership(instance, leadership);
+          electionOf(method, leadership);
+        }
+      },
+    });
+  }
+}

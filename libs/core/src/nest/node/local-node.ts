@@ -1,0 +1,157 @@
+/**
+ * The life of this node: `new`, `bound`, the states of one incarnation after the other, and `closed`. It knows no feature:
+ * each registers its part in its constructor.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
+import type { Runtime } from '../../ports/runtime.js';
+import { stackOf } from '../../ports/unknown-value.js';
+import { otherName } from '../options/node-address.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { TextLogger } from '../text-logger.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { attempt } from './attempt.js';
+import { NodeIncarnation, type IncarnationState } from './incarnation.js';
+import type { NodePart, Obstacle, RunningNode } from './node-part.js';
+import { Shutdown } from './shutdown.js';
+
+export type NodeState = 'new' | 'bound' | IncarnationState | 'closed';
+
+type Life =
+  | { readonly type: 'new' | 'closed'; readonly running?: never; readonly incarnation?: never }
+  | { readonly type: 'bound'; readonly running: RunningNode; readonly incarnation?: NodeIncarnation };
+
+@Injectable()
+export class LocalNode {
+  readonly shutdown = new Shutdown();
+  private readonly logger = new TextLogger('Cluster');
+  private readonly names = new Map<NodePart, string>();
+  private life: Life = { type: 'new' };
+
+  constructor(
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {}
+
+  get state(): NodeState {
+    return this.life.incarnation?.state ?? this.life.type;
+  }
+
+  /** Undefined while the node is `new` or `closed`. */
+  get running(): RunningNode | undefined {
+    return this.life.running;
+  }
+
+  get parts(): readonly NodePart[] {
+    return [...this.names.keys()];
+  }
+
+  /** `name` is for the log. */
+  register(name: string, part: NodePart): void {
+    this.names.set(part, name);
+  }
+
+  /** Like `running`, but throws `CLUSTER_NOT_STARTED`. */
+  started(): RunningNode {
+    if (this.life.running === undefined) throw notStarted();
+    return this.life.running;
+  }
+
+  has(obstacle: Obstacle): boolean {
+    return this.parts.some(({ obstacles }) => obstacles?.[obstacle]?.());
+  }
+
+  /** Called when something changed that the state of the cluster depends on. */
+  review(): void {
+    for (const part of this.parts) part.review?.();
+  }
+
+  /** Enters the cluster with the first incarnation. */
+  start(running: RunningNode, self: NodeInfo): Promise<void> {
+    this.life = { type: 'bound', running };
+    for (const part of this.parts) part.bound?.(running);
+    return this.enter(self);
+  }
+
+  async leave(): Promise<void> {
+    this.started();
+    const { incarnation } = this.life;
+    if (incarnation === undefined || ['leaving', 'left'].includes(incarnation.state)) return;
+    await incarnation.drain();
+    await incarnation.end('leave');
+    for (const part of this.parts) part.left?.();
+    this.logger.log('this node left the cluster');
+  }
+
+  async rejoin(): Promise<void> {
+    const { plane } = this.started();
+    if (this.state !== 'leaving' && this.state !== 'left') return;
+    this.shutdown.check();
+    await this.enter(await plane.rejoin());
+    this.logger.log('this node is back in the cluster');
+  }
+
+  /** Settles everything that waits for the start (N6). Open requests may be waiting, and the shutdown waits for them. */
+  beginShutdown(): void {
+    if (this.shutdown.hasBegun) return;
+    this.shutdown.begin();
+    for (const part of this.parts) part.closing?.();
+  }
+
+  async drain(): Promise<void> {
+    await this.life.incarnation?.drain();
+  }
+
+  async close(closePorts: () => Promise<void>): Promise<void> {
+    await this.life.incarnation?.end('leave');
+    await closePorts();
+    this.life = { type: 'closed' };
+    for (const part of this.parts) part.closed?.();
+  }
+
+  /** Joins again under another name if this one is taken (T1). Containers may share a host name, and each has process id 1. */
+  event(event: NodeEvent): void {
+    if (event.type !== 'nameTaken' || this.state !== 'member' || this.started().keepsName) return;
+    const name = otherName(event.holder.name, this.runtime.random);
+    this.logger.log(`another process is called ${event.holder.name}; this node joins as ${name}`);
+    void this.replace('join under another name', async ({ plane }) => {
+      await plane.leave();
+      return plane.rejoin(name);
+    });
+  }
+
+  /** The control plane failed and was replaced. */
+  restarted(_self: NodeInfo, cause: Error): void {
+    this.logger.error(
+      `the control plane failed and was replaced; this node rejoins: ${cause.message}`,
+      stackOf(cause),
+    );
+    // The plane may have been replaced again in the meantime.
+    if (this.state === 'member') void this.replace('rejoin', async ({ plane }) => plane.view().self);
+  }
+
+  private async replace(what: string, next: (running: RunningNode) => Promise<NodeInfo>): Promise<void> {
+    await this.life.incarnation?.end('abandon');
+    if (!this.shutdown.hasBegun) await attempt(what, async () => this.enter(await next(this.started())));
+  }
+
+  private async enter(self: NodeInfo): Promise<void> {
+    this.shutdown.check();
+    const running = this.started();
+    const incarnation = new NodeIncarnation(
+      running,
+      this.names,
+      this.options.shutdownTimeoutMs,
+      this.runtime,
+    );
+    this.life = { type: 'bound', running, incarnation };
+    await incarnation.start(self);
+  }
+}
+
+export function notStarted(): ClusterError {
+  return new ClusterError(
+    'CLUSTER_NOT_STARTED',
+    'this node is not in a cluster, because the application has not started or has stopped',
+  );
+}

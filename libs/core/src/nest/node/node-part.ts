@@ -1,0 +1,71 @@
+/** How a feature takes part in the life of its node. */
+import type { InjectionToken, Provider, Type } from '@nestjs/common';
+import type { NodeInfo } from '@nest-cluster/protocol';
+import type { DataPlane, PlaneMachine } from '../../planes/index.js';
+import type { ControlPlane, ControlPlaneListener } from '../../ports/control-plane.js';
+import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { StoreProvider } from '../../ports/store-provider.js';
+import type { LoadedStrategy } from '../options/strategy-facts.js';
+
+/** What one folder adds to `ClusterModule`. */
+export interface Feature {
+  readonly providers: readonly Provider[];
+  /** The provider for applications, and the token by which the node itself injects it. */
+  readonly offers?: readonly [own: InjectionToken, offered: Type];
+}
+
+/** What a node has while its ports are bound. It outlives incarnations. */
+export interface RunningNode extends LoadedStrategy {
+  readonly plane: ControlPlane;
+  readonly data: DataPlane;
+  readonly store: StoreProvider;
+  readonly leadership: LeadershipProvider;
+  /** The name comes from an option or the strategy, so this node does not take another one. */
+  readonly keepsName: boolean;
+}
+
+/** Each step must end within `timeoutMs` milliseconds. */
+type Step = (timeoutMs: number) => unknown;
+
+/** The end of an incarnation, in this order (N2). The steps of all parts in one stage run at once. */
+export interface Stages {
+  /** Calls in progress finish. The node still leads, and nothing is aborted. */
+  readonly drain?: Step;
+  /** The node leaves the voters. It is still a candidate: if all nodes shut down, one must lead to change the list (V2). */
+  readonly unseat?: Step;
+  /** Work is aborted and awaited, and moves to other nodes. */
+  readonly handOver?: Step;
+  /** Calls that arrived meanwhile finish. Then Nest destroys the application's modules, and closes its servers. */
+  readonly settle?: Step;
+  /** No caller is left. Waits are rejected, and what the node holds is released. An incarnation that fails begins here. */
+  readonly release?: Step;
+  /** The node takes no more part in elections. */
+  readonly stop?: Step;
+  /** The last writes and messages are sent. */
+  readonly flush?: Step;
+}
+
+type Start = (self: NodeInfo, running: RunningNode) => unknown;
+
+export interface NodePart extends Stages, Pick<ControlPlaneListener, 'event' | 'viewed' | 'rejected'> {
+  /** Runs over the links of each incarnation. */
+  readonly machine?: PlaneMachine;
+  /** The ports are bound. */
+  readonly bound?: (running: RunningNode) => void;
+  /** An incarnation starts: first its data plane, then its election, then all that uses them. */
+  readonly connect?: Start;
+  readonly elect?: Start;
+  readonly enter?: Start;
+  /** The node has left, and may enter again. */
+  readonly left?: () => void;
+  /** The shutdown of the application has begun, perhaps before the start (N6). */
+  readonly closing?: () => void;
+  /** The ports are closed. */
+  readonly closed?: () => void;
+  /** What keeps the node from working fully now. */
+  readonly obstacles?: { readonly [Name in Obstacle]?: () => boolean };
+  /** The state of the cluster may have changed. */
+  readonly review?: () => void;
+}
+
+export type Obstacle = 'storeLags' | 'nameTaken' | 'otherVersion';

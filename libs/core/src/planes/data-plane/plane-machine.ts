@@ -1,0 +1,29 @@
+/** How a feature runs its state machine over the links of the data plane. */
+import type { Incarnation, ListOptions, NodeEvent, NodeInfo, Voting } from '@nest-cluster/protocol';
+import type { Runtime } from '../../ports/runtime.js';
+import type { Links } from './links.js';
+
+/** What a machine gets from each incarnation of its node. */
+export interface MachineLife {
+  readonly self: NodeInfo;
+  /** Not started yet. */
+  readonly links: Links;
+  readonly voters?: readonly string[] | undefined;
+  readonly list?: ListOptions | undefined;
+  /** Whether this node leads with this token now. Reads the lease (L1). */
+  readonly leads: (token: number) => boolean;
+  readonly runtime: Runtime;
+  readonly failed: (error: Error) => void;
+}
+
+/** The state machine of a feature. Its owner outlives the incarnations, and starts it anew for each. */
+export interface PlaneMachine {
+  start(life: MachineLife): void;
+  event?(event: NodeEvent): void;
+  counted?(needed: number, voters: number, voting?: Voting): void;
+  leaderKnown?(leader: Incarnation | undefined, token: number): void;
+  storeReady?(): void;
+  stop(why: string): void;
+  /** Ends all reports, because the application closes. */
+  close(): void;
+}
