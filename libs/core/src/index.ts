@@ -33,6 +33,9 @@ export type {
   NodeInfo,
   NodeRole,
   NodeStatus,
+  ChangedEntry,
+  DroppedChanges,
+  PartitionChanges,
   PartitionDiff,
   RecoveryMode,
 } from '@nest-cluster/protocol';

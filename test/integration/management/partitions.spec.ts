@@ -84,6 +84,14 @@ describe.each(ADAPTERS)('partitions on %s', (adapter) => {
       { id, state: 'waiting', sides: [['n1@test', 'n2@test'], ['n3@test']], report: null },
     ]);
     await differs(id, 'keep');
+    const entries = [
+      { key: 'keep/theirs', value: 1, deleted: false, exact: true },
+      { key: 'keep/both', value: 'theirs' },
+    ];
+    expect((await calls.call('GET', `/cluster/partitions/${id}/changes`)).body).toMatchObject({
+      here: [{ value: 1 }, { value: 'ours' }],
+      there: entries,
+    });
     for (const json of [{ choose: 'keep' }, { choose: 'drop' }, { choose: 'keep', side: 7 }])
       expect((await calls.call('POST', `/cluster/partitions/${id}/resolve`, { json })).status).toBe(400);
     const stranger = { json: { choose: 'keep', side: 'nobody' } };
@@ -99,6 +107,10 @@ describe.each(ADAPTERS)('partitions on %s', (adapter) => {
         (known) => known.id === id && known.state === 'healed',
       );
     });
+    for (const api of [calls, callsOfThird])
+      expect((await api.call('GET', '/cluster/partitions/dropped')).body).toMatchObject([
+        { partition: id, total: 2, entries },
+      ]);
     expect(after.report).toEqual({ merged: 0, conflicts: 0, deletes: 0, dropped: 0 });
     await until('the other side reports what it lost', async () => {
       const { body: listed } = await callsOfThird.call('GET', '/cluster/partitions');

@@ -45,6 +45,8 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/nodes/{name}',
       '/cluster/nodes/{name}/join',
       '/cluster/partitions',
+      '/cluster/partitions/dropped',
+      '/cluster/partitions/{id}/changes',
       '/cluster/partitions/{id}/diff',
       '/cluster/partitions/{id}/resolve',
       '/cluster/recover',
@@ -212,6 +214,8 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
   describe('partitions', () => {
     it('are empty, and unknown ones are not found', async () => {
       expect((await calls.call('GET', '/cluster/partitions')).body).toEqual([]);
+      expect((await calls.call('GET', '/cluster/partitions/dropped')).body).toEqual([]);
+      expect((await calls.call('GET', '/cluster/partitions/none/changes')).status).toBe(404);
       expect((await calls.call('GET', '/cluster/partitions/none/diff')).status).toBe(404);
       const choice = { json: { choose: 'merge' } };
       expect((await calls.call('POST', '/cluster/partitions/none/resolve', choice)).status).toBe(404);

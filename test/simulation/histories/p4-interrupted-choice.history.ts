@@ -20,7 +20,6 @@ history('S2, P4: an interrupted `keep` does not take effect in the next partitio
   h.begin();
   h.recovery('a', 'manual');
   h.part('ab', 'c');
-  // a and b write nothing, so the merge leaves no void dots on c.
   h.write('c', 'of-c', '1');
   const { leader, others } = slowLeader(h);
   h.choose(leader, 'c');

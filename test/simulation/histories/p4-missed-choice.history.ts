@@ -81,7 +81,7 @@ history('S2, P4: a `keep` that waited in the socket of a paused node does not dr
   h.pass(1_000);
   acknowledgeLater(h);
   h.pass(15_000);
-  // a, b and c get the decree from the paused node first.
+  // a, b and c meet the paused node first.
   h.cut(`abc${paused}`, kept);
   h.pass(45_000);
   h.heal();
@@ -102,14 +102,16 @@ history('S2, P4: a `keep` that only suspended nodes knew does not drop later wri
   expect(h.all('abc', 'later')).toEqual(['1', '1', '1']);
 });
 
-history('P4: a single node executes a missed `keep` when it returns', (seed) => {
+history('P4: a single node that missed a `keep` loses nothing without a new choice', (seed) => {
   const h = parted({ nodes: 'abcde', seed }, 10, 'abc', 'de');
   meet(h);
   h.part('abcd', 'e');
   keepSideOf(h, 'a');
   h.write('e', 'later', '1');
   h.pass(10_000);
-  h.heal();
+  meet(h);
+  expect(h.all('ae', 'later')).toEqual([undefined, '1']);
+  keepSideOf(h, 'a');
   expectOver(h);
   expect(h.all('abcde', 'of-a')).toEqual(Array(5).fill('1'));
   expect(h.all('abcde', 'later')).toEqual(Array(5).fill(undefined));
@@ -124,7 +126,7 @@ for (const choice of ['a', 'c', 'merge'])
     h.pause('c', 8_000);
     h.pass(7_000);
     h.acknowledge('a', 'of-a', '1', 'quorum');
-    // The decree reaches a and b through c first.
+    // The choice reaches a and b through c first.
     h.delay('a', 'b', 20);
     h.until('all nodes wait', () => ['a', 'b', 'c'].every((name) => h.waiting(name).length > 0));
     h.acknowledged(h.choose('a', choice), 'the choice');

@@ -234,7 +234,7 @@ export const STORE_MUTANTS = [
   {
     fault: 'a dry run counts only written keys',
     breaks: ['P4'],
-    file: 'store/partitions/dry-run.js',
+    file: 'store/partitions/differences.js',
     find: 'total: message.total }],',
     replace: 'total: written.length - 1 }],',
     scenarios: ['manualRecovery'],
@@ -242,9 +242,9 @@ export const STORE_MUTANTS = [
   {
     fault: 'a side that was not kept keeps its entries',
     breaks: ['P4', 'S2'],
-    file: 'store/partitions/decrees.js',
-    find: "!this.holdsVoid(decree) ? 'applied' : mayDrop ? 'pending' : 'cancelled'",
-    replace: "'applied'",
+    file: 'store/partitions/choices.js',
+    find: 'yield* compared.comparison.overwrite(resolution.origin);',
+    replace: ';',
     scenarios: ['manualRecovery'],
   },
 ] as const satisfies readonly Mutant[];

@@ -12,6 +12,8 @@ import type {
   MergeReport,
   NodeInfo,
   Partition,
+  DroppedChanges,
+  PartitionChanges,
   PartitionDiff,
   RecoveryMode,
   StoreStatus,
@@ -58,6 +60,10 @@ export interface StoreProvider {
   recover(mode: RecoveryMode): void;
   /** Dry run of a merge (P4). Rejects with `CLUSTER_PARTITION_UNKNOWN`. */
   diff(partition: string): Promise<PartitionDiff>;
+  /** Like `diff`, with all keys and copies of their values. Undefined if the store has no sides. */
+  changes?(partition: string): Promise<PartitionChanges<unknown>> | undefined;
+  /** What recent `keep` choices have dropped, latest first. Undefined if the store has no sides. */
+  dropped?(): readonly DroppedChanges<unknown>[] | undefined;
   /**
    * Resolves a pending partition on all nodes (P4). Rejects with `CLUSTER_PARTITION_UNKNOWN`,
    * `CLUSTER_PARTITION_DECIDED`, `CLUSTER_QUORUM_UNAVAILABLE`.
@@ -135,8 +141,8 @@ export interface StoreProviderListener {
   /** About this many writes never reach `changed`, because this node got only the latest values of their keys (S6). */
   missed(count: number): void;
   ready(readiness: StoreReadiness): void;
-  /** The store was replaced by a copy of the kept side of a partition (P4). */
-  replaced(): void;
+  /** A `keep` has dropped this number of changes. This node has saved the values of `saved` of them (P4). */
+  dropped(total: number, saved: number): void;
   /**
    * This node or a peer is missing writes that are some seconds old, or both have caught up. `problem`: another reason why
    * this node may be outdated.

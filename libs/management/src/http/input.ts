@@ -33,7 +33,7 @@ export function assertNoEmptyKey(request: HttpRequest): void {
 const METHODS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'GET, HEAD, PUT'],
   [
-    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|leader\/readiness|partitions(\/[^/]+\/diff)?)$/,
+    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
     'GET, HEAD',
   ],
   [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],

@@ -269,6 +269,32 @@ export const cron: Schema = object({
 
 export const cronAction: Schema = object({ job: text(), accepted: choice('run', 'pause', 'resume') });
 
+const changedEntries = list(
+  object({
+    key: text(),
+    deleted: flag(),
+    value: anything('null for a delete'),
+    exact: flag('false if JSON only approximates the value'),
+    expiresAt: whole('milliseconds since 1970; 0 for never'),
+  }),
+);
+
+export const partitionChanges: Schema = object({
+  partition: text(),
+  sides: list(names),
+  here: changedEntries,
+  there: changedEntries,
+});
+
+export const droppedChanges: Schema = list(
+  object({
+    partition: text(),
+    droppedAt: whole('milliseconds since 1970'),
+    total: whole('number of dropped changes, even if the list is cut'),
+    entries: changedEntries,
+  }),
+);
+
 export const difference: Schema = object({
   partition: text(),
   here: object(

@@ -58,7 +58,7 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
   },
 };
 
-export const partitionOperations: Operations<'list' | 'diff' | 'resolve'> = {
+export const partitionOperations: Operations<'list' | 'diff' | 'changes' | 'dropped' | 'resolve'> = {
   list: {
     summary: 'List partitions that this node knows',
     answer: {
@@ -71,6 +71,20 @@ export const partitionOperations: Operations<'list' | 'diff' | 'resolve'> = {
     path: partitionId,
     answer: { description: 'the differences between the sides', schema: answers.difference },
     errors: [404, 503],
+  },
+  changes: {
+    summary: 'Download the changes of both sides, with their values',
+    path: partitionId,
+    answer: { description: 'all changed keys', schema: answers.partitionChanges },
+    errors: [404, 503],
+  },
+  dropped: {
+    summary: 'Download the values that keep has dropped',
+    answer: {
+      description: 'latest choice first; up to 32 MiB, for 24 hours',
+      schema: answers.droppedChanges,
+    },
+    errors: [503],
   },
   resolve: {
     summary: 'Resolve a partition: merge its sides, or keep one of them',

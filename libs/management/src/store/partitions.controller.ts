@@ -1,6 +1,6 @@
 /** Manual recovery (P4): partitions, the preview of a choice, and the choice. */
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
-import { Cluster, ClusterStore, type PartitionChoice } from '@nest-cluster/core';
+import { Cluster, ClusterStore, type ChangedEntry, type PartitionChoice } from '@nest-cluster/core';
 import { BodyReader } from '../http/body-reader.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { fieldsOf, nameOf } from '../http/input.js';
@@ -11,6 +11,7 @@ import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-opti
 import { Operation } from '../openapi/operation.js';
 import { partitionOperations } from '../openapi/store-operations.js';
 import { PartitionReports, type PartitionResponse } from './partition-reports.js';
+import { plainValue } from './plain-value.js';
 
 /** Changes of one side since the partition. */
 export interface SideDifference {
@@ -66,6 +67,23 @@ export class PartitionsController {
     } satisfies DifferenceResponse);
   }
 
+  @Get(':id/changes')
+  @Operation(partitionOperations.changes)
+  async changes(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+    const { id, sides } = this.find(this.id(request, 'changes'));
+    const { here, there } = await this.store.partitionChanges(id);
+    answer(response, 200, { partition: id, sides, here: here.map(plainEntry), there: there.map(plainEntry) });
+  }
+
+  @Get('dropped')
+  @Operation(partitionOperations.dropped)
+  dropped(@Res() response: HttpResponse): void {
+    const dropped = this.store
+      .droppedChanges()
+      .map((each) => ({ ...each, entries: each.entries.map(plainEntry) }));
+    answer(response, 200, dropped);
+  }
+
   @Post(':id/resolve')
   @Operation(partitionOperations.resolve)
   async resolve(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
@@ -94,6 +112,11 @@ export class PartitionsController {
       throw new Problem(404, 'CLUSTER_PARTITION_UNKNOWN', `there is no partition ${JSON.stringify(id)}`);
     return partition;
   }
+}
+
+function plainEntry({ key, value: stored, expiresAt }: ChangedEntry<unknown>): object {
+  const { value, exact } = plainValue(stored ?? null);
+  return { key, deleted: stored === undefined, value, exact, expiresAt };
 }
 
 function choiceOf(body: unknown): PartitionChoice {

@@ -2,21 +2,14 @@
  * What the parts of a replica share: the store, the peers, and the reading of the clocks of the step that is running.
  */
 import type { Instant } from '../instant.js';
-import { hasVote, type KnownLeader } from '../node.js';
+import { hasVote } from '../node.js';
 import { StoreEffects } from './effects.js';
 import type { ReplicaConfig } from './machine.js';
 import type { ReplicaPhase } from './message.js';
 import type { StoreOptions } from './options.js';
 import { Pauses } from './pauses.js';
 import { Acknowledgements } from './replication/acknowledgements.js';
-import {
-  isPresent,
-  isTogether,
-  Peers,
-  RELATIONS,
-  type Peer,
-  type RelationEvent,
-} from './replication/peers.js';
+import { isTogether, Peers, type Peer, type Relation } from './replication/peers.js';
 import type { Replica } from './state/entry.js';
 import { HybridTime } from './state/hybrid-time.js';
 import { StoreState } from './state/store-state.js';
@@ -33,13 +26,10 @@ export class Core {
   state: StoreState;
   now: Instant = { mono: 0, wall: 0 };
   phase: ReplicaPhase = 'joining';
-  leader: KnownLeader = { node: undefined, token: 0 };
-  /** The highest fencing token that this node has seen. */
-  tokenMax = 0;
   /** Number of all voters, including those that are down or unknown. */
   voterCount = 0;
-  /** Monotonic time of the last message from a peer in the relation `together`. */
-  replicatedAt = -Infinity;
+  /** The parts that are in the middle of a change that peers must get whole or not at all (P4). */
+  readonly midway = new Set<object>();
 
   constructor(readonly config: ReplicaConfig) {
     const { self, options, voters } = config;
@@ -56,13 +46,15 @@ export class Core {
       self.incarnation,
     );
     this.pauses = new Pauses(options.clockIntervalMs);
-    this.state = this.newState(0, (effect) => this.effects.push(effect));
+    this.state = this.newState(0);
   }
 
-  /** An empty store of this node. A copy beside the store does not report its changes (P4). */
-  newState(generation: number, emit: StoreState['entries']['emit']): StoreState {
+  /** An empty store of this node. */
+  newState(generation: number): StoreState {
     const { name, incarnation } = this.config.self;
-    return new StoreState({ name, incarnation, generation }, this.options, this.config, emit);
+    return new StoreState({ name, incarnation, generation }, this.options, this.config, (effect) =>
+      this.effects.push(effect),
+    );
   }
 
   get self(): Replica {
@@ -78,15 +70,13 @@ export class Core {
     return this.phase !== 'joining';
   }
 
-  /** The current replica of the same node, as last reported. A `keep` creates a new one (P4). */
-  current(replica: Replica): Replica {
-    if (replica.incarnation === this.config.self.incarnation) return this.self;
-    return this.peers.get(replica.incarnation)?.replica ?? replica;
+  get isMidway(): boolean {
+    return this.midway.size > 0;
   }
 
   /** Changes the relation to a peer. Reports to the application when replication with it starts or stops. */
-  relate(peer: Peer, event: RelationEvent): void {
-    peer.relation = RELATIONS[event][peer.relation];
+  relate(peer: Peer, relation: Relation): void {
+    peer.relation = relation;
     this.refresh(peer);
   }
 
@@ -110,10 +100,5 @@ export class Core {
   /** Peers that count for a quorum. */
   voters(which: (peer: Peer) => boolean): Peer[] {
     return this.peers.where((peer) => peer.votes && which(peer));
-  }
-
-  /** Voters that are up or in the relation `together`, including this node. */
-  votersPresent(): number {
-    return this.voters(isPresent).length + Number(this.votes);
   }
 }

@@ -4,6 +4,7 @@
 import { textOf } from './state/entry.js';
 import type { Incarnation } from '../node.js';
 import { seededRandom, type Random } from '../random.js';
+import { ChoiceRegister } from './choice-register.fixture.js';
 import { contentOf } from './checks.js';
 import type { AckLevel, StoreChange, StoreInput } from './machine.js';
 import type { StoreMessage } from './message.js';
@@ -21,6 +22,7 @@ export class Fleet {
   sent = 0;
   /** Called before each message arrives. Returns false to lose the message. It may also cut links and end nodes. */
   letThrough: (message: StoreMessage, from: Site, to: Site) => boolean = () => true;
+  readonly register = new ChoiceRegister();
   private nextId = 1;
   private readonly queue: MessageQueue<Site>;
 
@@ -107,12 +109,6 @@ export class Fleet {
     }
   }
 
-  /** Informs all live nodes of the leader. */
-  lead(leader: Site | undefined, token = 1): void {
-    for (const site of this.alive)
-      this.give(site, { type: 'leader', leader: leader?.info.incarnation, token });
-  }
-
   heal(): void {
     for (const one of this.alive) for (const other of this.alive) if (one !== other) this.meet(one, other);
   }
@@ -130,6 +126,10 @@ export class Fleet {
     site.machine.check();
     for (const effect of effects) {
       if (effect.type === 'send') for (const to of effect.to) this.post(site, to, effect.message);
+      else if (effect.type === 'register')
+        this.register.call(effect.operation, this.mono, (outcome) =>
+          this.give(site, { type: 'registerAnswered', operation: effect.operation, outcome }),
+        );
       else {
         site.effects.push(effect);
         if (effect.type === 'acked') site.results.set(effect.id, 'acked');
@@ -198,6 +198,7 @@ export class Fleet {
     const end = this.mono + ms;
     for (let guard = 0; ; guard++) {
       if (guard > 2_000_000) throw new Error('the fleet never comes to rest');
+      this.register.serve(this.mono);
       const arrival = this.queue.nextArrival();
       const due = Math.min(Infinity, ...this.alive.map((site) => site.due));
       const next = Math.max(this.mono, Math.min(arrival, due));

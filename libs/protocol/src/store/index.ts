@@ -10,3 +10,4 @@ export type * from './message.js';
 export type * from './message-parts.js';
 export { storedBytes } from './state/entry.js';
 export { Expiry } from './state/expiry.js';
+export type { Decree, KnownDecree, Protocol5Message, RefusalCode } from './protocol-5.js';

@@ -11,7 +11,9 @@ import type { Instant } from '../instant.js';
 import type { Incarnation, NodeInfo } from '../node.js';
 import type { Random } from '../random.js';
 import type { EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
-import type { Choice, RecoveryMode, StoreMessage } from './message.js';
+import type { RegisterOperation, RegisterOutcome } from '../registers/message.js';
+import type { Choice } from './message-parts.js';
+import type { RecoveryMode, StoreMessage } from './message.js';
 import type { StoreOptions } from './options.js';
 import type { Seat } from '../voter-list.js';
 
@@ -80,8 +82,12 @@ export type StoreInput =
     }
   /** This node is about to leave. Repeat it until the effect `handedOver` (V2). */
   | { readonly type: 'handOver' }
-  /** The leader and its fencing token. Undefined without a known leader (P4). */
-  | { readonly type: 'leader'; readonly leader: Incarnation | undefined; readonly token: number }
+  /** The result of the effect `register`. */
+  | {
+      readonly type: 'registerAnswered';
+      readonly operation: RegisterOperation;
+      readonly outcome: RegisterOutcome;
+    }
   | { readonly type: 'message'; readonly from: Incarnation; readonly message: StoreMessage }
   /** Ends with `acked` or `failed`, like `delete` and `clear`. The caller chooses ids that are unique among pending calls. */
   | {
@@ -99,9 +105,9 @@ export type StoreInput =
   /** Switches the recovery mode of all nodes (P4). */
   | { readonly type: 'recovery'; readonly mode: RecoveryMode }
   /**
-   * Requests a choice for a waiting partition from the leader. Ends with `acked`, or with `failed` and one of these codes:
+   * Carries out a choice for a waiting partition. Ends with `acked`, or with `failed` and one of these codes:
    * `CLUSTER_PARTITION_UNKNOWN`, `CLUSTER_PARTITION_DECIDED` if another choice was first, `CLUSTER_QUORUM_UNAVAILABLE`
-   * without a leader (P4).
+   * without a leader, or after an interruption (P4).
    */
   | { readonly type: 'resolve'; readonly id: number; readonly partition: string; readonly choice: Choice }
   /** Dry run. Ends with `diff` or `failed` (P4). */
@@ -145,7 +151,7 @@ export interface Partition {
   readonly id: string;
   /** The sides, the one of this node first. */
   readonly sides: readonly Side[];
-  /** `waiting`: needs an operator's choice. `copying`: this side copies the kept side (P4). `merging`. `healed`: finished. */
+  /** `waiting`: needs an operator's choice. `copying`: this side takes the values of the kept side (P4). `merging`. `healed`: finished. */
   readonly state: 'waiting' | 'copying' | 'merging' | 'healed';
   /** Wall clock when it was detected, in milliseconds. */
   readonly detectedAt: number;
@@ -184,6 +190,36 @@ export interface PartitionDiff {
   readonly here: { readonly keys: readonly string[]; readonly total: number };
 }
 
+/** The state of a key that one side of a partition has changed. */
+export interface ChangedEntry<Value = StoredValue> {
+  /** The key. */
+  readonly key: string;
+  /** Its value on that side. Undefined if the side has deleted it. */
+  readonly value: Value | undefined;
+  /** Wall-clock time of the expiry, in milliseconds; 0 for never. */
+  readonly expiresAt: number;
+}
+
+/** The changes of both sides of a waiting partition, with their values (P4). */
+export interface PartitionChanges<Value = StoredValue> {
+  /** Changes of this node's side. Old deletes may be missing; a node of the other side lists all. */
+  readonly here: readonly ChangedEntry<Value>[];
+  /** Changes of the other side. */
+  readonly there: readonly ChangedEntry<Value>[];
+}
+
+/** The changes that one `keep` has dropped (P4). */
+export interface DroppedChanges<Value = StoredValue> {
+  /** Id of the partition. */
+  readonly partition: string;
+  /** Wall clock of this node, in milliseconds. */
+  readonly droppedAt: number;
+  /** Number of dropped changes. More than `entries` has if they exceed 32 MiB. */
+  readonly total: number;
+  /** The entries as the dropped side had them. */
+  readonly entries: readonly ChangedEntry<Value>[];
+}
+
 /** Effects of a replica. */
 export type StoreEffect =
   /** The same message for all peers. Encode it once. */
@@ -193,8 +229,10 @@ export type StoreEffect =
   | { readonly type: 'change'; readonly change: StoreChange }
   /** The node has the store (S7). `isComplete` is false if it started with a partial copy because no node had the rest. */
   | { readonly type: 'ready'; readonly isComplete: boolean }
-  /** A copy of the kept side replaced the store. Reported before the resulting changes (P4). */
-  | { readonly type: 'replaced' }
+  /** A `keep` has taken effect on this node, on either side. `isOwn`: the changes were those of its side (P4). */
+  | { readonly type: 'dropped'; readonly dropped: DroppedChanges; readonly isOwn: boolean }
+  /** Calls the register of choices. The value is a plain text. Ends with `registerAnswered`. */
+  | { readonly type: 'register'; readonly operation: RegisterOperation; readonly timeoutMs: number }
   /** A transfer has skipped about this many writes, so they were not reported as changes (S6). */
   | { readonly type: 'missed'; readonly count: number }
   /** The node lags behind other nodes by several seconds, or has caught up (M7). */
@@ -209,7 +247,12 @@ export type StoreEffect =
   | { readonly type: 'partitionDetected'; readonly partition: Partition }
   | { readonly type: 'partitionHealed'; readonly partition: Partition; readonly report: MergeReport }
   | { readonly type: 'recoveryChanged'; readonly mode: RecoveryMode }
-  | { readonly type: 'diff'; readonly id: number; readonly diff: PartitionDiff };
+  | {
+      readonly type: 'diff';
+      readonly id: number;
+      readonly diff: PartitionDiff;
+      readonly changes: PartitionChanges;
+    };
 
 /** State of a replica. */
 export interface StoreStatus {
@@ -251,6 +294,8 @@ export interface StoreMachine {
   entries(): IterableIterator<readonly [key: string, entry: EntryView]>;
   /** The current state. */
   status(): StoreStatus;
+  /** What recent `keep` choices have dropped, latest first. */
+  dropped(): readonly DroppedChanges[];
   /** For tests: throws if an invariant is violated. Reads the whole store. */
   check(): void;
   /** For tests of I3: the known dots, and the dots of all siblings that never expire. Equal replicas give equal texts. */

@@ -4,7 +4,7 @@
 import { Fleet, type Site } from './fleet.fixture.js';
 import type { Incarnation } from '../node.js';
 import type { Core } from './core.js';
-import type { Decree, MessageOf, StoreMessage } from './message.js';
+import type { MessageOf, StoreMessage } from './message.js';
 import { choose, keep } from './partitions/partitions.fixture.js';
 import type { Replica } from './state/entry.js';
 
@@ -22,7 +22,6 @@ class Stage {
   readonly malicious = this.fleet.at(3);
 
   constructor() {
-    this.fleet.lead(this.fleet.at(0));
     this.fleet.set(this.fleet.at(0), 'base', 'b');
     this.fleet.run(1_500);
   }
@@ -80,7 +79,6 @@ class Stage {
     fleet.set(n2, 'void', 'v', 'local');
     fleet.run(3_000);
     fleet.heal();
-    fleet.lead(n0, 2);
     fleet.run(2_000);
     const id = choose(fleet, n2, n0, keep(n0));
     fleet.run(10_000);
@@ -107,22 +105,33 @@ const clockOf = (malicious: Site, replicas: readonly Replica[]): StoreMessage =>
   reply: false,
 });
 
-const decreeOf = (id: string, kind: 'merge' | 'keep', malicious: Site): Decree => ({
-  id,
-  partition: 'p',
-  choice: kind === 'merge' ? { kind } : { kind, side: malicious.info.incarnation },
-  sides: [[], [replicaOf(malicious)]],
-  voided: [],
-});
-
 describe('after a node that sent false messages has left (W7)', () => {
-  it('a choice can be decided, despite its proposal', () => {
-    const stage = new Stage();
-    stage.saysToAll({ type: 'propose', decree: decreeOf('x', 'merge', stage.malicious) });
-    stage.leaves();
-    expect(() => stage.expectWhole()).not.toThrow();
-    expect(() => stage.expectChoice()).not.toThrow();
-  });
+  it.each(['paused', 'prepared', 'applied'] as const)(
+    'nodes write and choose, despite its choices that were %s',
+    (step) => {
+      const stage = new Stage();
+      const coordinator = stage.malicious.info.incarnation;
+      const all = stage.fleet.sites.map(({ info }) => info.incarnation);
+      // Generation 0 names the origin of a running replica.
+      for (const generation of [0, 1, MAX])
+        for (const site of stage.fleet.sites) {
+          const origin = replicaOf(site, generation);
+          const resolution = {
+            origin,
+            coordinator,
+            partition: 'p',
+            kind: 'keep',
+            sides: [all, []],
+            absent: [],
+          } as const;
+          stage.saysToAll({ type: 'choice', resolution, stage: step });
+          stage.fleet.run(4_000);
+        }
+      stage.leaves();
+      expect(() => stage.expectWhole()).not.toThrow();
+      expect(() => stage.expectChoice()).not.toThrow();
+    },
+  );
 
   it('the recovery mode can be changed, despite its change with the latest possible time', () => {
     const stage = new Stage();
@@ -162,59 +171,6 @@ describe('after a node that sent false messages has left (W7)', () => {
     stage.lures(({ session }) => ({ type: 'chunk', session, seq: 0, replicas, clock, parts, isLast: false }));
     stage.leaves();
     expect(() => stage.expectWhole()).not.toThrow();
-  });
-
-  it('its forged merges do not circulate, even if there are more than a node remembers', () => {
-    const stage = new Stage();
-    for (let number = 0; number < 300; number++)
-      stage.saysToAll({
-        type: 'decree',
-        ageMs: 0,
-        decree: decreeOf(`1-${1000 + number}`, 'merge', stage.malicious),
-      });
-    stage.leaves();
-    expect(() => stage.expectWhole()).not.toThrow();
-    expect(() => stage.expectChoice()).not.toThrow();
-  });
-
-  it('a choice can be decided, despite more forged decrees than a node remembers', () => {
-    const stage = new Stage();
-    for (let number = 0; number < 70; number++)
-      stage.saysToAll({
-        type: 'decree',
-        ageMs: 0,
-        decree: decreeOf(`x-${1000 + number}`, 'keep', stage.malicious),
-      });
-    stage.leaves();
-    expect(() => stage.expectWhole()).not.toThrow();
-    expect(() => stage.expectChoice()).not.toThrow();
-  });
-
-  it('a forged age of a decree stays a number that can be sent', () => {
-    const stage = new Stage();
-    stage.saysToAll({ type: 'decree', ageMs: MAX, decree: decreeOf('1-7', 'keep', stage.malicious) });
-    stage.leaves();
-    const ages = new Set<number>();
-    stage.fleet.letThrough = (message) => {
-      if (message.type === 'decree') ages.add(message.ageMs);
-      return true;
-    };
-    stage.fleet.start('late');
-    stage.fleet.run(2_000);
-    expect([...ages]).toEqual([MAX]);
-  });
-
-  it('all others replicate with each other, despite a forged merge and a forged keep with one id', () => {
-    const stage = new Stage();
-    for (const [at, site] of stage.honest.entries())
-      stage.says(site, {
-        type: 'decree',
-        ageMs: 0,
-        decree: decreeOf('1-7', at === 0 ? 'merge' : 'keep', stage.malicious),
-      });
-    stage.leaves();
-    expect(() => stage.expectWhole()).not.toThrow();
-    expect(() => stage.expectChoice()).not.toThrow();
   });
 
   /** The highest counter that a node accepts as plausible. */

@@ -1,5 +1,9 @@
 /** Parts of the messages between replicas: clocks, writes, and the states of keys. */
+import type { Incarnation } from '../node.js';
 import type { StoredValue } from './state/entry.js';
+
+/** `keep` names any replica of the side that keeps its store. */
+export type Choice = { readonly kind: 'merge' } | { readonly kind: 'keep'; readonly side: Incarnation };
 
 /** The sender knows the dots 1 to `counter` of this replica. */
 export interface ClockEntry {

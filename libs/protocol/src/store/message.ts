@@ -5,31 +5,31 @@
  * Every list has a limit (W5, S9). The codec drops messages that exceed one.
  */
 import type { Incarnation, NodeName } from '../node.js';
-import type { BucketPart, Clock, Delta, KeyState } from './message-parts.js';
+import type { BucketPart, Choice, Clock, Delta, KeyState } from './message-parts.js';
+import type { KnownDecree, Protocol5Message } from './protocol-5.js';
 import type { Replica } from './state/entry.js';
 
 /** How the sides of a partition are reunited (P3, P4). */
 export type RecoveryMode = 'automatic' | 'manual';
 
-/** `keep` names any replica of the side that keeps its store. */
-export type Choice = { readonly kind: 'merge' } | { readonly kind: 'keep'; readonly side: Incarnation };
-
-/**
- * A choice for a partition, decided by the leader (P4). After `keep`, the writes of the other side since the split are void.
- * A replica with void dots replaces its store with a copy of the kept side.
- */
-export interface Decree {
-  /** Unique id: the token of the leader, and a number. */
-  readonly id: string;
-  /** Id of the partition. */
+/** A choice as the nodes carry it out (P4). */
+export interface Resolution {
+  /** A new origin on the executor. Its dots are the commit, and it identifies the choice. */
+  readonly origin: Replica;
+  /** The node that got the choice, and holds its register. */
+  readonly coordinator: Incarnation;
+  /** Id of the partition on the coordinator. */
   readonly partition: string;
-  /** The decided choice. */
-  readonly choice: Choice;
-  /** The sides at the time of the request. */
-  readonly sides: readonly (readonly Replica[])[];
-  /** Dots of these replicas above `counter` are void. */
-  readonly voided: readonly { readonly replica: Replica; readonly counter: number }[];
+  /** `keep` keeps the first side. */
+  readonly kind: Choice['kind'];
+  /** The nodes that are up, those on the executor's side first. */
+  readonly sides: readonly [readonly Incarnation[], readonly Incarnation[]];
+  /** Nodes of the sides that are down. They get a new partition if they return. */
+  readonly absent: readonly Incarnation[];
 }
+
+/** How far a node is with a choice. */
+export type ChoiceStage = 'paused' | 'comparing' | 'prepared' | 'writing' | 'applied' | 'failed';
 
 /** The counter of one node name in the version vector of a side (P4). */
 export interface Mark {
@@ -43,35 +43,8 @@ export interface Mark {
   readonly votes: boolean;
 }
 
-/** A decided decree and its age. */
-export interface DecreeRecord {
-  /** The decree. */
-  readonly decree: Decree;
-  /** Time since the decision, in milliseconds. */
-  readonly ageMs: number;
-}
-
-/**
- * The state of a `keep` on a replica. `applied`: the store has no void dots. `pending`: the store has void dots, and the
- * replica must copy the kept side. `cancelled`: the kept side became unreachable before the copy was complete, and the
- * replica keeps its store.
- */
-export type DecreeState = 'applied' | 'pending' | 'cancelled';
-
-/** A decree that a replica knows. */
-export interface KnownDecree {
-  /** Id of the decree. */
-  readonly id: string;
-  /** Its state on this replica. */
-  readonly state: DecreeState;
-}
-
-/** `joining`: the replica does not have the whole store yet (S7). `replacing`: it copies the kept side (P4). */
+/** `joining`: the replica does not have the whole store yet (S7). Only protocol 5 has `replacing`. */
 export type ReplicaPhase = 'joining' | 'ready' | 'replacing';
-
-/** The reason why a choice was refused. */
-export type RefusalCode =
-  'CLUSTER_PARTITION_UNKNOWN' | 'CLUSTER_PARTITION_DECIDED' | 'CLUSTER_QUORUM_UNAVAILABLE';
 
 /** Messages between replicas. */
 export type StoreMessage =
@@ -94,6 +67,7 @@ export type StoreMessage =
       readonly apart: readonly Replica[];
       /** The marks of the sender's side. Empty with automatic recovery (P4). */
       readonly marks: readonly Mark[];
+      /** Empty, except in protocol 5. */
       readonly decrees: readonly KnownDecree[];
       readonly recovery: RecoveryMode;
       /** Hybrid time of the choice of the mode. The latest choice wins on all nodes. */
@@ -166,46 +140,11 @@ export type StoreMessage =
     }
   /** Acknowledges part `seq` and requests more. */
   | { readonly type: 'next'; readonly session: number; readonly seq: number }
-  /** The transfer cannot continue. */
-  | { readonly type: 'unable'; readonly session: number }
   /** A new recovery mode. Every node forwards it once to all others. */
   | { readonly type: 'recovery'; readonly mode: RecoveryMode; readonly time: number }
-  /** A request to the leader, which decides all choices (P4). */
-  | {
-      readonly type: 'choose';
-      readonly request: number;
-      readonly partition: string;
-      readonly choice: Choice;
-      readonly sides: readonly (readonly Replica[])[];
-    }
-  | {
-      readonly type: 'chosen';
-      readonly request: number;
-      /** Null if the leader decided as requested. */
-      readonly refusal: { readonly code: RefusalCode; readonly reason: string } | null;
-    }
-  /** Asks a voter to reserve the sides for a decree. It is decided when a quorum has accepted it (P4). */
-  | { readonly type: 'propose'; readonly decree: Decree }
-  | { readonly type: 'accepted'; readonly decree: string }
-  /** A decided decree. Sent to all nodes, and later to peers that do not know it. `ageMs`: time since the decision. */
-  | { readonly type: 'decree'; readonly decree: Decree; readonly ageMs: number }
-  /** Dry run: requests the changes that this clock does not cover (P4). */
-  | {
-      readonly type: 'compare';
-      readonly id: number;
-      readonly replicas: readonly Replica[];
-      readonly clock: Clock;
-    }
-  | {
-      readonly type: 'comparison';
-      readonly id: number;
-      readonly replicas: readonly Replica[];
-      readonly clock: Clock;
-      /** At most `reportKeysMax`, without values. */
-      readonly states: readonly KeyState[];
-      /** Total number of keys that differ. */
-      readonly total: number;
-    };
+  /** The sender's stage in a choice. Repeated while it takes part (P4). */
+  | { readonly type: 'choice'; readonly resolution: Resolution; readonly stage: ChoiceStage }
+  | Protocol5Message;
 
 /** The message of this type. */
 export type MessageOf<Type extends StoreMessage['type']> = Extract<StoreMessage, { readonly type: Type }>;

@@ -39,7 +39,7 @@ export interface StoreOptions {
   readonly stepWritesMax: number;
   /** Maximum number of marks of a side. The lowest ones are forgotten first (P4). */
   readonly marksMax: number;
-  /** Number of remembered choices. Nodes that return learn of them (P4). */
+  /** Maximum number of past choices in a clock of wire protocol 5. */
   readonly decreesMax: number;
   /** Maximum lead of a received hybrid time over the wall clock, in milliseconds. Later times do not advance the own one. */
   readonly skewMaxMs: number;

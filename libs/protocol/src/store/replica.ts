@@ -4,9 +4,17 @@
 import { plausibleMax, type Instant } from '../instant.js';
 import type { Incarnation } from '../node.js';
 import type { Core } from './core.js';
-import type { ReplicaConfig, StoreEffect, StoreInput, StoreMachine, StoreStatus } from './machine.js';
+import type {
+  DroppedChanges,
+  ReplicaConfig,
+  StoreEffect,
+  StoreInput,
+  StoreMachine,
+  StoreStatus,
+} from './machine.js';
 import type { StoreMessage } from './message.js';
 import { Handover } from './replication/handover.js';
+import { MIXED_RELEASES, type Protocol5Message } from './protocol-5.js';
 import { Parts } from './parts.js';
 import { isLinked, isTogether } from './replication/peers.js';
 import type { EntryView, ReadValue, StoredValue } from './state/entry.js';
@@ -79,14 +87,16 @@ class StoreReplica implements StoreMachine {
       this.parts.receiver.nextDeadline,
       this.parts.readiness.nextDeadline,
       this.parts.partitions.nextDeadline,
-      this.parts.recovery.nextDeadline,
-      this.parts.replacing.nextDeadline,
-      this.parts.dryRun.nextDeadline,
+      this.parts.choices.nextDeadline,
     );
   }
 
   status(): StoreStatus {
     return statusOf(this.core, this.parts.recovery.mode, this.parts.partitions.list());
+  }
+
+  dropped(): readonly DroppedChanges[] {
+    return this.parts.differences.dropped();
   }
 
   check(): void {
@@ -147,23 +157,20 @@ class StoreReplica implements StoreMachine {
         this.parts.writing.up = input.up;
         core.acks.review();
         return this.parts.review();
-      case 'leader':
-        core.leader = { node: input.leader, token: input.token };
-        core.tokenMax = Math.max(core.tokenMax, input.token);
-        return;
+      case 'registerAnswered':
+        return this.parts.choices.registerAnswered(input.operation, input.outcome);
       case 'recovery':
         return this.parts.recovery.choose(input.mode);
       case 'resolve':
-        return this.parts.recovery.resolve(input.id, input.partition, input.choice);
+        return this.parts.choices.resolve(input.id, input.partition, input.choice);
       case 'diff':
-        return this.parts.dryRun.begin(input.id, input.partition);
+        return this.parts.differences.dryRun(input.id, input.partition);
     }
   }
 
   private receive(from: Incarnation, message: StoreMessage): void {
     const peer = this.core.peers.get(from);
     if (peer === undefined || !isLinked(peer) || !this.parts.originLimit.hasRoomFor(message)) return;
-    if (isTogether(peer) && message.type !== 'decree') this.core.replicatedAt = this.core.now.mono;
     switch (message.type) {
       case 'deltas':
         this.parts.stream.sendDeltas();
@@ -188,24 +195,18 @@ class StoreReplica implements StoreMachine {
       case 'recent':
       case 'chunk':
         return this.parts.receiver.takePart(peer, message);
-      case 'unable':
-        return this.parts.receiver.unable(peer, message.session);
       case 'recovery':
         return this.parts.recovery.adopt(message.mode, message.time);
+      case 'choice':
+        return this.parts.choices.receive(peer, message);
       case 'choose':
-        return this.parts.recovery.choiceRequested(peer, message);
-      case 'chosen':
-        return this.parts.recovery.answered(message.request, message.refusal);
-      case 'propose':
-        return this.parts.recovery.decision.propose(peer, message.decree);
-      case 'accepted':
-        return this.parts.recovery.decision.confirm(peer, message.decree, 'proposed');
-      case 'decree':
-        return this.parts.recovery.decreeReceived(peer, message);
-      case 'compare':
-        return this.parts.dryRun.answer(peer, message);
-      case 'comparison':
-        return this.parts.dryRun.take(peer, message);
+        return this.core.effects.send(from, {
+          type: 'chosen',
+          request: message.request,
+          refusal: MIXED_RELEASES,
+        });
+      default:
+        message satisfies Protocol5Message;
     }
   }
 
@@ -228,7 +229,8 @@ class StoreReplica implements StoreMachine {
     this.parts.review();
     this.parts.partitions.tick();
     this.parts.recovery.tick();
-    this.parts.dryRun.tick();
+    this.parts.choices.tick();
+    this.parts.differences.tick();
     this.parts.lag.tick();
     this.parts.stream.flush();
     if (this.parts.isQuiet) this.parts.originLimit.forget();

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { byAnswer, durationOf, groupsOf, replaysTranscripts } from '../transcript.fixture.js';
 import { Fleet, textOf, type Site } from './fleet.fixture.js';
 import type { AckLevel, Partition, StoreChange, StoreEffect } from './machine.js';
-import type { Choice, RecoveryMode } from './message.js';
+import type { Choice } from './message-parts.js';
+import type { RecoveryMode } from './message.js';
 
 type Reported = Exclude<StoreEffect, { readonly type: 'send' }>;
 
@@ -19,7 +20,6 @@ function changeOf(change: StoreChange): string {
 
 class Player {
   private fleet = new Fleet();
-  private token = 0;
   private readonly asked = new Map<number, string>();
   private readonly lost = new Set<string>();
   private readonly shown = new Set<string>();
@@ -68,8 +68,6 @@ class Player {
       }
       case 'delete':
         return this.note(fleet.delete(this.site(first), second, third as AckLevel), `delete of ${second}`);
-      case 'lead':
-        return fleet.lead(first === 'nobody' ? undefined : this.site(first), ++this.token);
       case 'choose':
         return this.choose(this.site(first), second, third);
       case 'recovery':
@@ -156,8 +154,8 @@ class Player {
         return [changeOf(effect.change)];
       case 'conflict':
         return [`conflict about ${effect.key}`];
-      case 'replaced':
-        return ['store replaced'];
+      case 'dropped':
+        return [`saved [${effect.dropped.entries.map(({ key }) => key).join(' ')}]`];
       case 'partitionDetected':
         return [`partition ${sidesOf(effect.partition)}`];
       case 'partitionHealed': {

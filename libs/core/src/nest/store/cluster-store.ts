@@ -4,7 +4,13 @@
  * reads reject, or wait if requested (S7).
  */
 import { Injectable } from '@nestjs/common';
-import { ClusterError, type PartitionDiff, type RecoveryMode } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  type DroppedChanges,
+  type PartitionChanges,
+  type PartitionDiff,
+  type RecoveryMode,
+} from '@nest-cluster/protocol';
 import type {
   ConditionalStore,
   StoreCounters,
@@ -183,8 +189,22 @@ export class ClusterStore extends ReadableStore {
     });
   }
 
+  /** Like `diff`, with all changed keys of both sides and their values. Save it before a `keep` (P4). */
+  partitionChanges(partition: string): Promise<PartitionChanges<unknown>> {
+    return this.turn.run(async () => {
+      const changes = this.access.running().changes?.(partition);
+      if (changes !== undefined) return changes;
+      throw new ClusterError('CLUSTER_PARTITION_UNKNOWN', 'a store in an engine has no sides to compare');
+    });
+  }
+
+  /** What `keep` has dropped, latest choice first. Each node that took part keeps up to 32 MiB in memory for 24 hours (P4). */
+  droppedChanges(): readonly DroppedChanges<unknown>[] {
+    return this.access.running().dropped?.() ?? [];
+  }
+
   /**
-   * Resolves a waiting partition on all nodes: merges all sides, or keeps the side of one node (P4). Rejects
+   * Resolves a waiting partition on all nodes: merges its two sides, or keeps the side of one node (P4). Rejects
    * with `CLUSTER_PARTITION_UNKNOWN` if it is not waiting or the node is on none of its sides, with
    * `CLUSTER_PARTITION_DECIDED` after another choice, and with `CLUSTER_QUORUM_UNAVAILABLE` without a leader or
    * a quorum.

@@ -14,8 +14,8 @@ export interface PartitionView {
 }
 
 /**
- * Resolution of a partition. `merge` merges all sides. `keep` keeps the side of the node `side`, and drops
- * changes that only the other sides made.
+ * Resolution of a partition. `merge` merges its two sides. `keep` keeps the side of the node `side`, and drops
+ * changes that only the other side made.
  */
 export type PartitionChoice =
   { readonly choose: 'merge' } | { readonly choose: 'keep'; readonly side: string };

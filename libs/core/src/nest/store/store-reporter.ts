@@ -135,9 +135,10 @@ export class StoreReporter implements StoreProviderListener {
     );
   }
 
-  replaced(): void {
-    this.store.indexes.end();
-    this.logger.log('the store of this node was replaced by that of the kept side');
+  dropped(total: number, saved: number): void {
+    this.logger.log(
+      `a keep has dropped ${total} changes; GET /cluster/partitions/dropped has ${saved} of them for 24 hours`,
+    );
   }
 
   lagging(

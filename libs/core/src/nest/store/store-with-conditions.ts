@@ -2,7 +2,15 @@
  * The store of this node together with the conditional entries. A key has one of both. Plain writes to a conditional entry are
  * decided by the leader, too, so they are never concurrent with a conditional write.
  */
-import type { AckLevel, Choice, PartitionDiff, RecoveryMode, StoreStatus } from '@nest-cluster/protocol';
+import type {
+  AckLevel,
+  Choice,
+  DroppedChanges,
+  PartitionChanges,
+  PartitionDiff,
+  RecoveryMode,
+  StoreStatus,
+} from '@nest-cluster/protocol';
 import type { ApplicationValue, StoreCounters, StoreProvider } from '../../ports/store-provider.js';
 import type { ConditionalEntries } from './conditional-entries.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -81,6 +89,14 @@ export class StoreWithConditions implements StoreProvider {
 
   diff(partition: string): Promise<PartitionDiff> {
     return this.store.diff(partition);
+  }
+
+  changes(partition: string): Promise<PartitionChanges<unknown>> | undefined {
+    return this.store.changes?.(partition);
+  }
+
+  dropped(): readonly DroppedChanges<unknown>[] | undefined {
+    return this.store.dropped?.();
   }
 
   resolve(partition: string, choice: Choice): Promise<void> {

@@ -104,7 +104,6 @@ export class DataPlane {
 
   /** Reports the leader and its token; undefined when none is known (P4). */
   leads(leader: Incarnation | undefined, token: number): void {
-    this.current?.replica.leads(leader, token);
     for (const machine of this.config.machines) machine.leaderKnown?.(leader, token);
   }
 

@@ -9,7 +9,7 @@ type Forwarded = Extract<
     type:
       | 'change'
       | 'missed'
-      | 'replaced'
+      | 'dropped'
       | 'connected'
       | 'disconnected'
       | 'conflict'
@@ -24,8 +24,8 @@ export function forward(effect: Forwarded, listener: StoreProviderListener): voi
       return listener.changed(applicationChange(effect.change));
     case 'missed':
       return listener.missed(effect.count);
-    case 'replaced':
-      return listener.replaced();
+    case 'dropped':
+      return listener.dropped(effect.dropped.total, effect.dropped.entries.length);
     case 'connected':
       return listener.connected(effect.node);
     case 'disconnected':

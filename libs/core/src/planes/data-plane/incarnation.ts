@@ -50,7 +50,16 @@ export class DataPlaneIncarnation {
     });
     this.links = new Links(transport, owner, runtime);
     this.replica = new ReplicaDriver(
-      { self, machine: this.machine, links: this.links, options, voters: voters && new Set(voters), runtime },
+      {
+        self,
+        machine: this.machine,
+        links: this.links,
+        options,
+        voters: voters && new Set(voters),
+        runtime,
+        callRegister: (operation, timeoutMs, settle) =>
+          void config.registers.call(operation, timeoutMs).then(settle, () => settle({ type: 'unknown' })),
+      },
       owner,
     );
     this.messages = new MessageBus({ self, links: this.links, ...config.bus, runtime });

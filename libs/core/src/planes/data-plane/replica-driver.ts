@@ -6,6 +6,8 @@ import {
   type Incarnation,
   type NodeEvent,
   type NodeInfo,
+  type RegisterOperation,
+  type RegisterOutcome,
   type StoreEffect,
   type StoreInput,
   type StoreMessage,
@@ -16,6 +18,7 @@ import type { Runtime } from '../../ports/runtime.js';
 import {
   decodeStoreMessage,
   encodeStoreMessage,
+  encodeValue,
   VALUE_BYTES_CAP,
   type StoreBounds,
 } from '../../wire/index.js';
@@ -33,13 +36,20 @@ export interface ReplicaDriverConfig {
   /** Voters by name or address; every member when unset. */
   readonly voters: ReadonlySet<string> | undefined;
   readonly runtime: Runtime;
+  /** Calls a register. A choice for a partition needs one (P4). */
+  callRegister(
+    operation: RegisterOperation,
+    timeoutMs: number,
+    settle: (outcome: RegisterOutcome) => void,
+  ): void;
 }
 
-/** Effects of a replica except messages. */
-export type ReplicaNews = Exclude<StoreEffect, { readonly type: 'send' }>;
+/** Effects of a replica except messages and calls of registers. */
+export type ReplicaNews = Exclude<StoreEffect, { readonly type: 'send' | 'register' }>;
+type RegisterCall = Extract<StoreEffect, { readonly type: 'register' }>;
 
 /** Runs the replica of this node. */
-export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, ReplicaNews> {
+export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, ReplicaNews | RegisterCall> {
   private readonly backpressure: Backpressure;
   private readonly up = new Set<Incarnation>();
   private quorum = { needed: 0, voters: 0, up: 0 };
@@ -57,7 +67,15 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
       decode: (bytes: Uint8Array, protocol: number) => decodeStoreMessage(bytes, bounds, protocol),
     };
     const backpressure = new Backpressure(runtime);
-    super(machine, { links, channel: 'store', codec, runtime, backpressure }, owner);
+    super(
+      machine,
+      { links, channel: 'store', codec, runtime, backpressure },
+      {
+        carryOut: (effect) =>
+          effect.type === 'register' ? this.callRegister(effect) : owner.carryOut(effect),
+        failed: (error) => owner.failed(error),
+      },
+    );
     this.backpressure = backpressure;
   }
 
@@ -99,11 +117,6 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
     this.feed({ type: 'quorum', ...this.quorum, ...(list && { listed: list.voters }) });
   }
 
-  /** Reports the leader and its token; undefined when none is known (P4). */
-  leads(leader: Incarnation | undefined, token: number): void {
-    this.feed({ type: 'leader', leader, token });
-  }
-
   /** The replica was notified that this member is up. */
   knows(incarnation: Incarnation): boolean {
     return this.up.has(incarnation);
@@ -118,5 +131,15 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
   override end(): void {
     super.end();
     this.backpressure.end();
+  }
+
+  private callRegister({ operation, timeoutMs }: RegisterCall): void {
+    const encoded =
+      operation.type === 'write'
+        ? { ...operation, value: encodeValue(operation.value, VALUE_BYTES_CAP) }
+        : operation;
+    this.config.callRegister(encoded, timeoutMs, (outcome) =>
+      this.feed({ type: 'registerAnswered', operation, outcome }),
+    );
   }
 }

@@ -6,7 +6,6 @@ import {
   ClusterError,
   type AckLevel,
   type Choice,
-  type PartitionDiff,
   type StoreInput,
   type StoreOptions,
 } from '@nest-cluster/protocol';
@@ -16,10 +15,12 @@ import type { Runtime } from '../../ports/runtime.js';
 import { PendingWrites } from './pending-writes.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
 
+type DryRun = Extract<ReplicaNews, { readonly type: 'diff' }>;
+
 export class ReplicaRequests {
   private readonly pending: PendingWrites;
   /** Results of dry runs, until their callers take them. */
-  private readonly diffs = new Map<number, PartitionDiff>();
+  private readonly diffs = new Map<number, DryRun>();
   /** Writes, deletes and purges since the application started. */
   writes = 0;
 
@@ -54,7 +55,7 @@ export class ReplicaRequests {
     return this.ask(replica, (id) => ({ type: 'resolve', id, partition, choice }));
   }
 
-  async diff(replica: ReplicaDriver, partition: string): Promise<PartitionDiff> {
+  async diff(replica: ReplicaDriver, partition: string): Promise<DryRun> {
     const done = this.ask(replica, (id) => ({ type: 'diff', id, partition }));
     const { lastId: id } = this.pending;
     await done;
@@ -69,7 +70,7 @@ export class ReplicaRequests {
   answered(answer: Extract<ReplicaNews, { readonly type: 'acked' | 'failed' | 'diff' }>): void {
     if (answer.type === 'failed')
       return this.pending.failed(answer.id, new ClusterError(answer.code, answer.reason));
-    if (answer.type === 'diff') this.diffs.set(answer.id, answer.diff);
+    if (answer.type === 'diff') this.diffs.set(answer.id, answer);
     this.pending.done(answer.id);
   }
 

@@ -5,7 +5,10 @@
 import {
   ClusterError,
   type AckLevel,
+  type ChangedEntry,
   type Choice,
+  type DroppedChanges,
+  type PartitionChanges,
   type NodeInfo,
   type PartitionDiff,
   type RecoveryMode,
@@ -159,7 +162,18 @@ export class ReplicatedStore implements StoreProvider {
   }
 
   async diff(partition: string): Promise<PartitionDiff> {
-    return this.requests.diff(this.running(), partition);
+    return (await this.requests.diff(this.running(), partition)).diff;
+  }
+
+  async changes(partition: string): Promise<PartitionChanges<unknown>> {
+    const { here, there } = (await this.requests.diff(this.running(), partition)).changes;
+    return { here: here.map(decoded), there: there.map(decoded) };
+  }
+
+  dropped(): readonly DroppedChanges<unknown>[] {
+    return (
+      this.current?.machine.dropped().map((each) => ({ ...each, entries: each.entries.map(decoded) })) ?? []
+    );
   }
 
   async resolve(partition: string, choice: Choice): Promise<void> {
@@ -188,6 +202,10 @@ export class ReplicatedStore implements StoreProvider {
       );
     return this.current.replica;
   }
+}
+
+function decoded({ key, value, expiresAt }: ChangedEntry): ChangedEntry<unknown> {
+  return { key, value: value === undefined ? undefined : applicationValue(value).copy(), expiresAt };
 }
 
 const NO_STORE: Omit<StoreStatus, 'recovery'> = {

@@ -144,7 +144,21 @@ export const comparison: MessageOf<'comparison'> = {
   total: 0,
 };
 
+const nodes = replicas.map(({ incarnation }) => incarnation);
+
 export const MESSAGES: StoreMessage[] = [
+  ...replicas.map((origin, at): StoreMessage => ({
+    type: 'choice',
+    resolution: {
+      origin,
+      coordinator: origin.incarnation,
+      partition: 'a-b',
+      kind: at === 0 ? 'keep' : 'merge',
+      sides: [nodes, []],
+      absent: nodes,
+    },
+    stage: 'prepared',
+  })),
   greeting,
   {
     ...greeting,

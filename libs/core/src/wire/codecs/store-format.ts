@@ -4,7 +4,8 @@
  */
 import type {
   RefusalCode,
-  DecreeState,
+  ChoiceStage,
+  KnownDecree,
   RecoveryMode,
   ReplicaPhase,
   StoreMessage,
@@ -65,10 +66,23 @@ export const TYPES: readonly StoreMessage['type'][] = [
   'decree',
   'compare',
   'comparison',
+  'choice',
 ];
 export const MODES = ['automatic', 'manual'] as const satisfies readonly RecoveryMode[];
 export const PHASES = ['joining', 'ready', 'replacing'] as const satisfies readonly ReplicaPhase[];
-export const DECREE_STATES = ['applied', 'pending', 'cancelled'] as const satisfies readonly DecreeState[];
+export const DECREE_STATES = [
+  'applied',
+  'pending',
+  'cancelled',
+] as const satisfies readonly KnownDecree['state'][];
+export const CHOICE_STAGES = [
+  'paused',
+  'comparing',
+  'prepared',
+  'writing',
+  'applied',
+  'failed',
+] as const satisfies readonly ChoiceStage[];
 /** Error codes that a leader may refuse a choice with. */
 export const REFUSALS = [
   'CLUSTER_PARTITION_UNKNOWN',

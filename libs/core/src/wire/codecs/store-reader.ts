@@ -6,6 +6,7 @@ import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import {
   BUCKETS,
+  CHOICE_STAGES,
   DIGESTS,
   KNOWN_DECREE_BYTES_MIN,
   JOINERS_MAX,
@@ -19,6 +20,7 @@ import {
   TYPES,
   type StoreBounds,
 } from './store-format.js';
+import { readIncarnation } from './node-codec.js';
 import { StorePartsReader } from './store-reader-parts.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
@@ -136,6 +138,19 @@ class StoreReader extends StorePartsReader {
           clock: this.clock(),
           states: this.states(this.bounds.reportKeysMax),
           total: this.uint(),
+        };
+      case 'choice':
+        return {
+          type,
+          resolution: {
+            origin: this.replica(),
+            coordinator: readIncarnation(this),
+            partition: this.id(),
+            kind: this.flag() ? 'keep' : 'merge',
+            sides: [this.incarnations(JOINERS_MAX), this.incarnations(JOINERS_MAX)],
+            absent: this.incarnations(JOINERS_MAX),
+          },
+          stage: this.oneOf(CHOICE_STAGES),
         };
       case undefined:
         this.fail();

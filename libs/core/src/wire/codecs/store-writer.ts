@@ -6,7 +6,8 @@ import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { ClusterError } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import { printable } from '../../ports/printable.js';
-import { DIGESTS, MODES, PHASES, TEXT_BYTES_MAX, TYPES } from './store-format.js';
+import { writeIncarnation } from './node-codec.js';
+import { CHOICE_STAGES, DIGESTS, MODES, PHASES, TEXT_BYTES_MAX, TYPES } from './store-format.js';
 import { StorePartsWriter } from './store-writer-parts.js';
 
 export function encodeStoreMessage(message: StoreMessage, protocol?: number): Uint8Array {
@@ -79,6 +80,15 @@ class StoreWriter extends StorePartsWriter {
       case 'recovery':
         this.byte(MODES.indexOf(message.mode));
         return this.uint(message.time);
+      case 'choice': {
+        const { origin, coordinator, partition, kind, sides, absent } = message.resolution;
+        this.replica(origin);
+        writeIncarnation(this, coordinator);
+        this.id(partition);
+        this.flag(kind === 'keep');
+        for (const nodes of [...sides, absent]) this.incarnations(nodes);
+        return this.byte(CHOICE_STAGES.indexOf(message.stage));
+      }
       case 'choose':
         this.uint(message.request);
         this.id(message.partition);

@@ -17,6 +17,7 @@ import type { AccessToken } from './access-token.js';
 
 /** Timeout for a response, in milliseconds. */
 const ANSWER_MS = 10_000;
+const DOWNLOAD_MS = 120_000;
 
 export class CallError extends Error {
   constructor(
@@ -69,6 +70,17 @@ export class Api {
     this.call<DifferenceResponse>('GET', `/partitions/${encodeURIComponent(id)}/diff`);
   resolve = (id: string, choice: object) =>
     this.call('POST', `/partitions/${encodeURIComponent(id)}/resolve`, choice);
+
+  /** Saves a response as a file. A link could not send the token. */
+  async download(path: string, name: string): Promise<void> {
+    const response = await this.fetch(path, {
+      headers: this.headers(),
+      signal: AbortSignal.timeout(DOWNLOAD_MS),
+    });
+    const href = URL.createObjectURL(await response.blob());
+    Object.assign(document.createElement('a'), { href, download: name }).click();
+    setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
+  }
 
   keys(prefix: string, cursor: string | null): Promise<KeyPage> {
     const query = new URLSearchParams({ prefix, limit: '100', ...(cursor !== null && { cursor }) });

@@ -48,10 +48,14 @@ export class PartitionList {
       ),
     );
     if (report !== null) item.append(element('p', { class: 'small' }, reportText(report)));
+    // The report of a `keep` has no merged keys.
+    if (report?.merged === 0)
+      item.append(this.download('Download dropped values', 'dropped', 'dropped.json'));
     if (state !== 'waiting') return item;
     const actions = element('div', { class: 'actions' });
     actions.append(
       button('Compare', () => this.compare(partition, difference)),
+      this.download('Download changes', `${encodeURIComponent(partition.id)}/changes`, 'changes.json'),
       button('Merge…', () => this.merge(partition)),
       ...sides.map((names) =>
         button(`Keep ${names[0] ?? 'this side'}…`, () => this.keep(partition, names), { class: 'danger' }),
@@ -59,6 +63,12 @@ export class PartitionList {
     );
     item.append(actions, difference);
     return item;
+  }
+
+  private download(label: string, path: string, name: string): HTMLElement {
+    return button(label, async () => {
+      await attempt(`${name} is downloaded`, () => this.api.download(`/partitions/${path}`, name));
+    });
   }
 
   private async compare({ id }: PartitionResponse, target: HTMLElement): Promise<void> {
@@ -74,7 +84,7 @@ export class PartitionList {
     if (difference === undefined) return;
     const conflicts = difference.sides.flatMap((side) => side.conflicts);
     const text = [
-      'All changes of all sides are taken.',
+      'All changes of both sides are taken.',
       conflicts.length === 0
         ? 'No key was changed on both sides.'
         : `${counted(conflicts.length, 'key')} changed on both sides: the conflict resolver keeps one value of each.`,
@@ -92,7 +102,7 @@ export class PartitionList {
       `The store stays as it is for ${named(names, 12)}.`,
       total === 0
         ? 'No change of another side is lost.'
-        : `${counted(total, 'change')} that only other sides have since the split will be lost, on every node. This cannot be undone.`,
+        : `${counted(total, 'change')} that only other sides have since the split will be lost, on every node. Up to 32 MiB of them can be downloaded here for 24 hours.`,
     ];
     const confirm = total === 0 ? `Keep ${side}` : `Keep ${side} and lose ${counted(total, 'change')}`;
     if (await ask({ title: `Keep the side of ${side}?`, text, list: keys, confirm }))

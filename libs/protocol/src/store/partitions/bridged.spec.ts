@@ -4,7 +4,6 @@ import { choose, keep, toAutomatic, waitingAt } from './partitions.fixture.js';
 /** A short cut separates node 4 from nodes 0 and 1 only. Nodes 2 and 3 still replicate with all of them. */
 function bridged(seed: number, observers: readonly string[] = []): Fleet {
   const fleet = Fleet.ready(5, { seed, observers, options: { recovery: 'manual' } });
-  fleet.lead(fleet.at(0));
   fleet.run(2_000);
   fleet.split([fleet.at(0), fleet.at(1)], [fleet.at(4)]);
   fleet.heal();

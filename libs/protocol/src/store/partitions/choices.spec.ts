@@ -2,13 +2,12 @@
  * Choices for waiting partitions (P4). A choice affects two sides. If two choices contradict each other, one side remains.
  */
 import { Fleet, type Site } from '../fleet.fixture.js';
-import type { Choice } from '../message.js';
+import type { Choice } from '../message-parts.js';
 
 /** Pairs of nodes that were separated, made different writes, and are connected again. */
 function waiting(sides: number, seed = 1): { fleet: Fleet; sites: readonly Site[] } {
   const fleet = Fleet.ready(2 * sides, { seed, options: { recovery: 'manual' } });
   const { sites } = fleet;
-  fleet.lead(fleet.at(0));
   fleet.set(fleet.at(0), 'base', 'b');
   fleet.run(3_000);
   const pairs = Array.from({ length: sides }, (_, side) => sites.slice(2 * side, 2 * side + 2));

@@ -1,6 +1,6 @@
 import type { Fleet, Site } from '../fleet.fixture.js';
-import type { Choice, StoreMessage } from '../message.js';
-import { STANDS_MS } from './decree-records.js';
+import type { Choice } from '../message-parts.js';
+import type { StoreMessage } from '../message.js';
 import {
   allShown,
   choose,
@@ -26,13 +26,13 @@ function when(
 }
 
 describe('a choice (P4)', () => {
-  it('says that it may still take effect if the answer of the leader is lost', () => {
+  it('says that it may still take effect if its node does not get the commit', () => {
     const { fleet } = metAgain([3, 2]);
-    fleet.letThrough = ({ type }) => type !== 'chosen';
-    choose(fleet, fleet.at(1), fleet.at(3), keep(fleet.at(0)));
-    fleet.run(7_000);
-    expect(allShown(fleet)).toEqual(['0']);
-    expect(fleet.at(1).effects.findLast(({ type }) => type === 'failed')).toMatchObject({
+    fleet.letThrough = ({ type }, _from, to) => type !== 'chunk' || to !== fleet.at(3);
+    choose(fleet, fleet.at(3), fleet.at(1), keep(fleet.at(0)));
+    fleet.run(20_000);
+    expect(sidesShown(fleet, fleet.at(4))).toBe('0');
+    expect(fleet.at(3).effects.findLast(({ type }) => type === 'failed')).toMatchObject({
       code: 'CLUSTER_QUORUM_UNAVAILABLE',
       reason: expect.stringContaining('may still take effect'),
     });
@@ -40,36 +40,12 @@ describe('a choice (P4)', () => {
 
   it('is rejected without a leader, and changes nothing', () => {
     const { fleet } = metAgain([3, 2]);
-    fleet.lead(undefined, 2);
+    fleet.register.hasLeader = false;
     const id = choose(fleet, fleet.at(1), fleet.at(3), { kind: 'merge' });
-    fleet.run(5_000);
+    fleet.run(7_000);
     expect(resultOf(fleet.at(1), id)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
     expect(fleet.alive.map((site) => sidesShown(fleet, site))).toEqual(['0', '0', '0', '1', '1']);
     for (const site of fleet.alive) expect(waitingAt(site)).toHaveLength(1);
-  });
-
-  it('is rejected if the leader is unreachable, or no longer leads', () => {
-    const { fleet } = metAgain([3, 2]);
-    const [leader, , , asked] = fleet.sites as [Site, Site, Site, Site];
-    fleet.unlink(leader, asked);
-    const first = choose(fleet, asked, fleet.at(1), { kind: 'merge' });
-    expect(resultOf(asked, first)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
-    fleet.meet(leader, asked);
-    fleet.run(100);
-    fleet.give(leader, { type: 'leader', leader: undefined, token: 1 });
-    const second = choose(fleet, asked, leader, { kind: 'merge' });
-    fleet.run(100);
-    expect(resultOf(asked, second)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
-  });
-
-  it('is rejected after a timeout if the leader has no quorum, and has no effect', () => {
-    const { fleet } = metAgain([3, 2]);
-    const leader = fleet.at(0);
-    fleet.letThrough = ({ type }) => type !== 'propose';
-    const id = choose(fleet, fleet.at(1), fleet.at(3), keep(leader));
-    fleet.run(20_000);
-    expect(resultOf(fleet.at(1), id)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
-    expect(fleet.alive.map((site) => sidesShown(fleet, site))).toEqual(['0', '0', '0', '1', '1']);
   });
 
   it('can be made on any node of either side', () => {
@@ -139,103 +115,35 @@ describe('two contradicting choices within 5 ms (P4)', () => {
   );
 });
 
-describe('a leader that fails during a decision (P4)', () => {
-  /** The leader fails at the message number `time` of this type. The next leader gets a contradicting choice. */
-  function dies(type: StoreMessage['type'], time: number, arrives: boolean) {
-    const { fleet } = metAgain([3, 3]);
-    const [leader, next] = [fleet.at(0), fleet.at(1)];
-    let hasDied = false;
-    when(fleet, type, time, () => {
-      hasDied = true;
-      fleet.crash(leader);
-      return arrives;
-    });
-    choose(fleet, fleet.at(2), fleet.at(3), keep(fleet.at(1)));
-    fleet.run(3_000);
-    if (!hasDied) fleet.crash(leader);
-    fleet.run(1_000);
-    fleet.lead(next, 2);
-    fleet.run(STANDS_MS);
-    const id = choose(fleet, fleet.at(4), fleet.at(1), keep(fleet.at(3)));
-    fleet.run(8_000);
-    return { fleet, hasDied, contrary: id === undefined ? 'none' : resultOf(fleet.at(4), id) };
-  }
+describe('a node that fails during a choice (P4)', () => {
+  it.each([
+    ['coordinator', 4],
+    ['executor', 0],
+  ])('as its %s, at any message, lets exactly one choice take effect', (_, index) => {
+    for (let time = 0; hasFailedAt(time); time += 3);
 
-  it.each<[StoreMessage['type'], boolean]>([
-    ['choose', false],
-    ['propose', true],
-    ['propose', false],
-    ['accepted', true],
-    ['accepted', false],
-    ['decree', true],
-    ['decree', false],
-  ])('at any %s (received: %s) lets exactly one choice take effect', (type, arrives) => {
-    for (let time = 0; time < 5; time++) {
-      const { fleet, hasDied, contrary } = dies(type, time, arrives);
-      const [shown, ...others] = allShown(fleet);
-      expect(others).toEqual([]);
-      if (contrary === 'acked') expect(shown).toBe('1');
-      else expect(shown).toBe('0');
+    function hasFailedAt(time: number): boolean {
+      const { fleet } = metAgain([3, 2]);
+      when(fleet, 'choice', time, () => {
+        fleet.crash(fleet.at(index));
+        return true;
+      });
+      choose(fleet, fleet.at(4), fleet.at(0), keep(fleet.at(0)));
+      fleet.run(8_000);
+      const id = choose(fleet, fleet.at(3), fleet.at(1), keep(fleet.at(3)));
+      fleet.run(8_000);
+      expect(allShown(fleet)).toEqual([resultOf(fleet.at(3), id) === 'acked' ? '1' : '0']);
       for (const site of fleet.alive) expect(waitingAt(site)).toEqual([]);
-      if (!hasDied) break;
+      return !fleet.at(index).alive;
     }
-  });
-
-  it('leaves reservations, which exclude other choices until they expire', () => {
-    const { fleet } = metAgain([3, 2]);
-    const [first, second, , , asked] = fleet.sites as [Site, Site, Site, Site, Site];
-    // The next leader knows nothing of the proposal.
-    fleet.letThrough = ({ type }, _from, to) => type !== 'accepted' && (type !== 'propose' || to !== second);
-    choose(fleet, first, asked, keep(first));
-    fleet.run(50);
-    fleet.crash(first);
-    fleet.letThrough = () => true;
-    fleet.lead(second, 2);
-    const early = choose(fleet, asked, second, keep(asked));
-    fleet.run(STANDS_MS + 1_000);
-    expect(resultOf(asked, early)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
-    expect(allShown(fleet)).toEqual(['0', '1']);
-    const late = choose(fleet, asked, second, keep(asked));
-    fleet.run(3_000);
-    expect(resultOf(asked, late)).toBe('acked');
-    expect(allShown(fleet)).toEqual(['1']);
-  });
-
-  it('has not reported success unless a quorum knows the decision', () => {
-    const { fleet } = metAgain([3, 2]);
-    const leader = fleet.at(0);
-    fleet.letThrough = ({ type }) => type !== 'decree';
-    const id = choose(fleet, leader, fleet.at(3), { kind: 'merge' });
-    fleet.run(8_000);
-    expect(resultOf(leader, id)).toBe('CLUSTER_QUORUM_UNAVAILABLE');
-  });
-
-  it('gets no reservations after another node leads (P4, L3)', () => {
-    const { fleet } = metAgain([3, 3]);
-    const [old, next] = [fleet.at(0), fleet.at(1)];
-    fleet.letThrough = ({ type }) => type !== 'propose';
-    const first = choose(fleet, old, fleet.at(3), keep(old));
-    fleet.run(50);
-    fleet.letThrough = () => true;
-    for (const site of fleet.alive.filter((each) => each !== old))
-      fleet.give(site, { type: 'leader', leader: next.info.incarnation, token: 2 });
-    fleet.run(1_000);
-    const second = choose(fleet, fleet.at(4), fleet.at(1), keep(fleet.at(3)));
-    fleet.run(8_000);
-    expect([resultOf(old, first), resultOf(fleet.at(4), second)]).toEqual([
-      'CLUSTER_QUORUM_UNAVAILABLE',
-      'acked',
-    ]);
-    expect(allShown(fleet)).toEqual(['1']);
   });
 });
 
-describe('frequent changes of the leader (P4)', () => {
+describe('choices in quick succession (P4)', () => {
   it('let one of several choices take effect on all nodes', () => {
     for (let seed = 1; seed <= 15; seed++) {
       const { fleet } = metAgain([3, 2], { seed });
-      for (let token = 2; token < 8; token++) {
-        fleet.lead(fleet.at(Math.floor(fleet.random() * 5)), token);
+      for (let count = 0; count < 6; count++) {
         const [at, kept] = [Math.floor(fleet.random() * 5), Math.floor(fleet.random() * 5)];
         choose(fleet, fleet.at(at), fleet.at(at < 3 ? 3 : 0), keep(fleet.at(kept)));
         fleet.run(fleet.random() * 6);
@@ -249,14 +157,13 @@ describe('frequent changes of the leader (P4)', () => {
 });
 
 describe('a choice that was recorded for an earlier partition (P4)', () => {
-  /** One voter records the choice. It is never decided, and the sides merge without it. */
+  /** The register has the choice, but no other node learns of it, and the sides merge without it. */
   const recordedOnly = (choiceOf: (kept: Site) => Choice): Fleet => {
     const { fleet, sides } = metAgain([3, 2]);
-    const [first, second] = fleet.sites as [Site, Site];
-    fleet.letThrough = ({ type }, _, to) => (type === 'propose' ? to === second : type !== 'accepted');
+    const first = fleet.at(0);
+    fleet.letThrough = ({ type }) => type !== 'choice';
     choose(fleet, first, fleet.at(3), choiceOf(first));
-    fleet.run(50);
-    fleet.lead(undefined, 2);
+    fleet.run(7_000);
     toAutomatic(fleet);
     expect(allShown(fleet)).toEqual(['0+1']);
     fleet.give(first, { type: 'recovery', mode: 'manual' });
@@ -268,8 +175,6 @@ describe('a choice that was recorded for an earlier partition (P4)', () => {
     fleet.run(5_000);
     fleet.heal();
     fleet.run(1_500);
-    // The new leader asks the voter with the record.
-    fleet.lead(fleet.at(2), 3);
     return fleet;
   };
   const keys = (fleet: Fleet) =>

@@ -13,7 +13,6 @@ function separated(): { fleet: Fleet; deleter: Site; writer: Site; deleted: stri
   for (const source of [second, first]) fleet.crash(source, true);
   const writer = fleet.start('writer');
   fleet.run(40_000);
-  fleet.lead(writer);
   const [deleted = ''] = Object.keys(fleet.content(writer));
   expect(writer.machine.size).toBeGreaterThan(1);
   expect(writer.machine.size).toBeLessThan(200);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { Fleet, type Site } from '../fleet.fixture.js';
-import type { Choice } from '../message.js';
+import type { Choice } from '../message-parts.js';
 import { waitingAt } from './partitions.fixture.js';
 import { settings } from '../property.fixture.js';
 
@@ -14,7 +14,7 @@ type Move =
   | { readonly kind: 'heal' }
   | { readonly kind: 'choose'; readonly at: number; readonly which: number; readonly keep: number }
   | { readonly kind: 'contradict'; readonly at: number; readonly other: number; readonly ms: number }
-  | { readonly kind: 'lead'; readonly at: number }
+  | { readonly kind: 'lead' }
   | { readonly kind: 'noLeader' }
   | { readonly kind: 'restart'; readonly at: number };
 
@@ -34,7 +34,7 @@ const noise = [
     arbitrary: fc.record({ kind: kind('choose'), at, which: fc.nat({ max: 1 }), keep: fc.nat({ max: 2 }) }),
   },
   { weight: 3, arbitrary: fc.record({ kind: kind('contradict'), at, other: at, ms: fc.nat({ max: 5 }) }) },
-  { weight: 2, arbitrary: fc.record({ kind: kind('lead'), at }) },
+  { weight: 2, arbitrary: fc.record({ kind: kind('lead') }) },
   { weight: 1, arbitrary: fc.record({ kind: kind('noLeader') }) },
   { weight: 1, arbitrary: fc.record({ kind: kind('restart'), at }) },
 ];
@@ -43,7 +43,6 @@ const deletes = { weight: 3, arbitrary: fc.record({ kind: kind('delete'), at, ke
 class Story {
   readonly fleet: Fleet;
   private words = 0;
-  private token = 1;
 
   constructor(seed: number) {
     const options = {
@@ -53,7 +52,6 @@ class Story {
       pullTimeoutMs: 1_000,
     } as const;
     this.fleet = Fleet.ready(COUNT, { seed, options });
-    this.fleet.lead(this.fleet.at(0));
   }
 
   play(moves: readonly Move[]): void {
@@ -105,9 +103,9 @@ class Story {
         fleet.run(move.ms);
         return this.choose(this.alive(move.other), 0, 1);
       case 'lead':
-        return fleet.lead(this.alive(move.at), ++this.token);
       case 'noLeader':
-        return fleet.lead(undefined, this.token);
+        fleet.register.hasLeader = move.kind === 'lead';
+        return;
       case 'restart': {
         const gone = this.alive(move.at);
         const reached = [...gone.links].filter(({ alive }) => alive);

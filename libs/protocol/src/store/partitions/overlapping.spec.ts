@@ -58,10 +58,10 @@ describe('two choices with one side in common (P4)', () => {
     },
   );
 
-  it('both succeed if they keep that side', () => {
+  it('both succeed one after the other if they keep that side', () => {
     const { results, shown } = play(
       [0, 2].map((other) => ({ at: 1, other, kept: 1 })),
-      0,
+      100,
     );
     expect(results).toEqual(['acked', 'acked']);
     expect(new Set(shown.flat())).toEqual(new Set([1]));
@@ -72,6 +72,6 @@ describe('two choices with one side in common (P4)', () => {
       [0, 2].map((at) => ({ at, other: 1, kept: at })),
       0,
     );
-    expect(results).toEqual(['acked', 'CLUSTER_PARTITION_DECIDED']);
+    expect(results).toEqual(['acked', 'CLUSTER_QUORUM_UNAVAILABLE']);
   });
 });

@@ -7,8 +7,6 @@ import type { Core } from '../core.js';
 import type { MergeReport, Partition, Side } from '../machine.js';
 import { isTogether, type Peer } from '../replication/peers.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
-import type { Tally } from '../state/entries.js';
-import { incarnationsOf } from './decrees.js';
 
 export interface PartitionRecord {
   partition: Partition;
@@ -17,8 +15,6 @@ export interface PartitionRecord {
   /** Monotonic time at which the merge is finished, if no peer is pending. */
   quietAt: number;
   report: MergeReport;
-  /** Monotonic time at which the sides met. */
-  readonly metAt: number;
 }
 
 export const NO_REPORT: MergeReport = {
@@ -29,29 +25,6 @@ export const NO_REPORT: MergeReport = {
   conflictKeys: [],
   droppedKeys: [],
 };
-
-/** Counts the changes of a merge in the report. Lists at most `keysMax` keys. */
-export function tallyInto(record: PartitionRecord, keysMax: number): Tally {
-  return {
-    merged: () => (record.report = { ...record.report, merged: record.report.merged + 1 }),
-    deleted: () => (record.report = { ...record.report, deletes: record.report.deletes + 1 }),
-    conflict: (key) => {
-      const { conflicts, conflictKeys } = record.report;
-      const keys = conflictKeys.length < keysMax ? [...conflictKeys, key] : conflictKeys;
-      record.report = { ...record.report, conflicts: conflicts + 1, conflictKeys: keys };
-    },
-  };
-}
-
-/** Whether the choice names all nodes of the other side, except those that have ended. */
-export function isBetween(
-  { sides }: Partition,
-  concerned: ReadonlySet<Incarnation>,
-  { peers }: Core,
-): boolean {
-  const there = sides[1]?.nodes ?? [];
-  return there.every(({ incarnation }) => concerned.has(incarnation) || peers.get(incarnation) === undefined);
-}
 
 /** Removes a node from the other side. */
 export function withoutThere({ sides }: Partition, incarnation: Incarnation): readonly Side[] {
@@ -65,7 +38,7 @@ export function newRecord(
   theirs: Incarnation,
   here: readonly Replica[],
   state: 'waiting' | 'merging',
-  { mono, wall }: Instant,
+  { wall }: Instant,
 ): PartitionRecord {
   const id = [ours, theirs]
     .map((side) => side.slice(0, 8))
@@ -76,7 +49,7 @@ export function newRecord(
     { id: theirs, nodes: [] },
   ];
   const partition: Partition = { id, sides, state, detectedAt: wall };
-  return { partition, pending: new Set(), quietAt: Infinity, report: NO_REPORT, metAt: mono };
+  return { partition, pending: new Set(), quietAt: Infinity, report: NO_REPORT };
 }
 
 /** Adds a node to the other side. Removes it from this side if it was listed there. */
@@ -90,7 +63,7 @@ export function withThere({ sides }: Partition, replica: Replica): readonly Side
   ];
 }
 
-/** The current sides. Replicas may have new generations, and nodes may have changed sides or left. `waiting`: all partitions that wait. */
+/** The current sides. Nodes may have changed sides or left. `waiting`: all partitions that wait. */
 export function sidesNow({ sides }: Partition, waiting: readonly Partition[], core: Core): readonly Side[] {
   const [here, there] = sides as [Side, Side];
   const { self, peers } = core;
@@ -100,7 +73,7 @@ export function sidesNow({ sides }: Partition, waiting: readonly Partition[], co
   };
   const theirs = there.nodes.filter(isApart);
   const elsewhere = waiting.flatMap((partition) => partition.sides[1]?.nodes.filter(isApart) ?? []);
-  const listed = incarnationsOf([elsewhere]);
+  const listed = new Set(elsewhere.map(({ incarnation }) => incarnation));
   // A choice must cover nodes that have joined this side since. A joining node may still copy the other side.
   const joined = peers
     .where((peer) => isTogether(peer) && peer.phase === 'ready')
@@ -110,9 +83,8 @@ export function sidesNow({ sides }: Partition, waiting: readonly Partition[], co
     ({ incarnation }) =>
       !listed.has(incarnation) && (incarnation === self.incarnation || peers.get(incarnation) !== undefined),
   );
-  const now = (side: Side, nodes: readonly Replica[]): Side => ({
-    ...side,
-    nodes: nodes.map((node) => core.current(node)),
-  });
-  return [now(here, ours.sort(compareReplicas)), now(there, theirs)];
+  return [
+    { ...here, nodes: ours.sort(compareReplicas) },
+    { ...there, nodes: theirs },
+  ];
 }

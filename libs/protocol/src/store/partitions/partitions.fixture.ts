@@ -3,7 +3,7 @@
  */
 import { Fleet, type Site } from '../fleet.fixture.js';
 import type { Partition } from '../machine.js';
-import type { Choice } from '../message.js';
+import type { Choice } from '../message-parts.js';
 import type { StoreOptions } from '../options.js';
 
 export interface SeparatedCluster {
@@ -21,7 +21,6 @@ export function metAgain(
     seed: more.seed ?? 1,
     options: { recovery: 'manual', ...more.options },
   });
-  fleet.lead(fleet.at(0));
   for (const key of ['base', 'shared']) fleet.set(fleet.at(0), key, 'b');
   fleet.run(2_000);
   let from = 0;

@@ -21,7 +21,6 @@ const names = (site: Site): string[] =>
 /** Five nodes in sides of 3 and 2. Each side has made changes that the other has not received. */
 function apart(recovery: 'automatic' | 'manual'): { fleet: Fleet; three: Site[]; two: Site[] } {
   const fleet = Fleet.ready(5, { options: { recovery } });
-  fleet.lead(fleet.at(0));
   const three = fleet.sites.slice(0, 3);
   const two = fleet.sites.slice(3);
   const a = fleet.at(0);

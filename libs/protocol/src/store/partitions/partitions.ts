@@ -7,25 +7,22 @@ import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Partition, Side } from '../machine.js';
 import { isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
-import type { Tally } from '../state/entries.js';
 import type { Replica } from '../state/entry.js';
-import type { ChangedKeys } from './changed-keys.js';
-import { incarnationsOf, type Sides } from './decrees.js';
 import { isSideOf, isThere, isThirdSide, findListed, possibleRecords } from './grouping.js';
-import {
-  isBetween,
-  newRecord,
-  sidesNow,
-  tallyInto,
-  withoutThere,
-  withThere,
-  type PartitionRecord,
-} from './partition-record.js';
+import { newRecord, sidesNow, withoutThere, withThere, type PartitionRecord } from './partition-record.js';
 import { Separation } from './separation.js';
 import type { SideMarks } from './side-marks.js';
 
 export class Partitions {
   readonly separated: Separation;
+  /** A choice is in progress with these nodes. Their partitions show this state, and wait again if the choice fails (P4). */
+  chosen:
+    | {
+        readonly kind: 'keep' | 'merge';
+        readonly opposite: readonly Incarnation[];
+        readonly state: 'copying' | 'merging';
+      }
+    | undefined;
   private readonly records = new Map<string, PartitionRecord>();
 
   constructor(
@@ -38,7 +35,18 @@ export class Partitions {
   }
 
   list(): Partition[] {
-    return [...this.records.values()].map(({ partition }) => this.current(partition));
+    return [...this.records.values()].map(({ partition }) => ({
+      ...this.current(partition),
+      state: this.stateOf(partition),
+    }));
+  }
+
+  get isAnyWaiting(): boolean {
+    return this.waiting().length > 0;
+  }
+
+  get isAnyOpen(): boolean {
+    return this.open().length > 0;
   }
 
   get nextDeadline(): number {
@@ -61,7 +69,7 @@ export class Partitions {
   met(peer: Peer, wait: boolean, others: readonly Replica[]): void {
     if (wait) {
       this.separated.add(peer);
-      this.core.relate(peer, 'separated');
+      this.core.relate(peer, 'apart');
     }
     this.record(peer, wait ? 'waiting' : 'merging', others);
     if (!wait) this.admit(peer);
@@ -91,17 +99,6 @@ export class Partitions {
     }
   }
 
-  /** Monotonic time at which these sides met. Undefined if no partition between them waits. */
-  metAt(sides: Sides): number | undefined {
-    const listed = incarnationsOf(sides);
-    const record = [...this.records.values()].find(
-      ({ partition }) =>
-        partition.state === 'waiting' &&
-        partition.sides.every(({ nodes }) => nodes.some(({ incarnation }) => listed.has(incarnation))),
-    );
-    return record?.metAt;
-  }
-
   find(id: string): Partition | undefined {
     const partition = this.records.get(id)?.partition;
     return partition?.state === 'waiting' ? this.current(partition) : undefined;
@@ -115,24 +112,38 @@ export class Partitions {
     return this.open().flatMap(({ partition }) => (partition.state === 'waiting' ? partition : []));
   }
 
-  /** While a partition waits, its nodes may change sides. With old replicas, a new choice would be confused with an earlier one. */
+  /** While a partition waits, its nodes may change sides. */
   private current(partition: Partition): Partition {
     return partition.state === 'waiting'
       ? { ...partition, sides: sidesNow(partition, this.waiting(), this.core) }
       : partition;
   }
 
-  /** Counts the changes of `take` in the report of the current merge. */
-  counting(take: () => void): void {
-    const { entries } = this.core.state;
-    entries.tally = this.tally();
-    take();
-    entries.tally = undefined;
+  private stateOf(partition: Partition): Partition['state'] {
+    const { chosen } = this;
+    const isChosen =
+      partition.state === 'waiting' && chosen?.opposite.some((node) => isThere(partition, node));
+    return chosen && isChosen ? chosen.state : partition.state;
   }
 
-  private tally(): Tally | undefined {
-    const record = [...this.records.values()].find(({ partition }) => partition.state === 'merging');
-    return record && tallyInto(record, this.core.options.reportKeysMax);
+  /** Counts each change of `take` for the side of its writer, or else for that of the peer that sent it (P3). */
+  counting(sender: Peer, take: () => void): void {
+    const { state, options } = this.core;
+    const merging = this.open().filter(({ partition }) => this.stateOf(partition) !== 'waiting');
+    const recordOf = (node: Incarnation): PartitionRecord | undefined =>
+      merging.find(({ partition }) => isThere(partition, node));
+    const ofSender = recordOf(sender.node.incarnation) ?? merging[0];
+    // A `keep` reports only what it has dropped.
+    if (ofSender === undefined || this.chosen?.kind === 'keep') return take();
+    state.entries.tally = (what, key, writer) => {
+      const record = recordOf(writer.incarnation) ?? ofSender;
+      const { report } = record;
+      const isListed = what === 'conflicts' && report.conflictKeys.length < options.reportKeysMax;
+      const conflictKeys = isListed ? [...report.conflictKeys, key] : report.conflictKeys;
+      record.report = { ...report, [what]: report[what] + 1, conflictKeys };
+    };
+    take();
+    state.entries.tally = undefined;
   }
 
   /** The changes of the peer are fetched, or the peer is gone. */
@@ -145,8 +156,7 @@ export class Partitions {
 
   tick(): void {
     for (const record of this.records.values()) {
-      const isOpen = record.partition.state === 'waiting' || record.partition.state === 'copying';
-      if (isOpen && this.isOver(record.partition)) this.heal(record);
+      if (record.partition.state === 'waiting' && this.isOver(record.partition)) this.heal(record);
       // Other peers may have delivered the same changes after a failed transfer.
       for (const peer of record.pending) if (this.isFetched(peer)) this.ended(peer);
       const over = record.partition.state === 'merging' && record.pending.size === 0;
@@ -154,26 +164,21 @@ export class Partitions {
     }
   }
 
-  /** This node starts to copy the kept side (P4). `concerned`: all nodes in the decree. */
-  copying(concerned: ReadonlySet<Incarnation>): void {
-    for (const record of this.records.values())
-      if (record.partition.state === 'waiting' && isBetween(record.partition, concerned, this.core))
-        record.partition = { ...record.partition, state: 'copying' };
-  }
-
-  /** The kept side became unreachable before the copy was complete. The partitions wait for a choice again. */
-  waitAgain(): void {
-    for (const record of this.records.values())
-      if (record.partition.state === 'copying') record.partition = { ...record.partition, state: 'waiting' };
-  }
-
-  /** This node has executed a choice and dropped these keys. It is not separated from the `concerned` nodes any more (P4). */
-  carriedOut(concerned: ReadonlySet<Incarnation>, { total: dropped, keys: droppedKeys }: ChangedKeys): void {
-    for (const incarnation of concerned) this.separated.delete(incarnation);
-    for (const record of this.records.values()) {
-      if (record.partition.state === 'healed' || !isBetween(record.partition, concerned, this.core)) continue;
-      record.report = { ...record.report, dropped, droppedKeys };
-      this.heal(record);
+  /** A choice has taken effect here. It ends partitions that have only `absent` nodes. `changed`: the keys of this side's changes. */
+  resolved(absent: readonly Incarnation[], changed: readonly string[]): void {
+    const { peers, options } = this.core;
+    const isGone = ({ incarnation }: Replica): boolean => {
+      const peer = peers.get(incarnation);
+      return peer === undefined || (absent.includes(incarnation) && !isPresent(peer));
+    };
+    for (const record of this.open()) {
+      if (this.stateOf(record.partition) === 'copying')
+        record.report = {
+          ...record.report,
+          dropped: changed.length,
+          droppedKeys: changed.slice(0, options.reportKeysMax),
+        };
+      if (record.partition.sides[1]?.nodes.every(isGone)) this.heal(record);
     }
   }
 
@@ -196,7 +201,7 @@ export class Partitions {
   private admit(peer: Peer): void {
     peer.mergedAt = this.core.now.mono;
     this.separated.delete(peer.node.incarnation);
-    this.core.relate(peer, 'admitted');
+    if (peer.relation === 'apart') this.core.relate(peer, 'together');
     this.joined(peer);
   }
 

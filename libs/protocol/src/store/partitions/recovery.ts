@@ -1,68 +1,50 @@
 /**
- * The recovery after a partition (P3, P4): the mode, which is the same on all nodes, and the choices for waiting partitions. A
- * node sends a choice to the leader, which decides. Every node forwards a decree once to all others.
+ * The gate between the sides (P1, P3, P4): decides from each clock of a peer whether this node may exchange entries with it. It also
+ * keeps the mode of recovery, which is the same on all nodes.
  */
 import type { Core } from '../core.js';
-import type {
-  Choice,
-  Decree,
-  DecreeRecord,
-  KnownDecree,
-  MessageOf,
-  RecoveryMode,
-  StoreMessage,
-} from '../message.js';
 import type { ClockMessage } from '../replication/clock-exchange.js';
-import { isLinked, type Peer } from '../replication/peers.js';
-import { DecreeRecords, STANDS_MS } from './decree-records.js';
-import { Decision, DECISION_MS, UNDECIDED, type ChoiceRefusal } from './decision.js';
-import { Decrees, incarnationsOf, isOnOne, sideOf, wholeAge, type Learned } from './decrees.js';
+import { isLinked, isTogether, type Peer } from '../replication/peers.js';
+import type { RecoveryMode } from '../message.js';
+import { sameDecrees } from '../protocol-5.js';
 import { wallOf } from '../state/hybrid-time.js';
-import { KnownMerges } from './known-merges.js';
 import type { Partitions } from './partitions.js';
-import { Relations, type JoinListener } from './relations.js';
-import { roleIn, type Role } from './role.js';
+import { SideChoice } from './side-choice.js';
 import type { SideMarks } from './side-marks.js';
 
-interface Asked {
-  readonly id: number;
-  readonly until: number;
+export interface JoinListener {
+  /** Discards a partial copy that contradicts the next source. */
+  restart(): void;
+  /** Asks a peer for its clock. */
+  ask(peer: Peer): void;
 }
 
-export interface RecoveryListener extends JoinListener {
-  /** Called for each new `keep`. */
-  decreed(record: Learned, role: Role): void;
+interface Contact {
+  readonly peer: Peer;
+  readonly message: ClockMessage;
+  /** The first clock on this link, or the peer was joining until now. */
+  readonly isFirst: boolean;
+  readonly isManual: boolean;
 }
+
+/** Maximum lead of a mode's time, in milliseconds (80 years). A mode with a later time could never be changed again. */
+const FAR_MS = 80 * 365 * 86_400_000;
+/** How long after a merge a clock of the peer may be older than the merge, in milliseconds. */
+const MERGED_MS = 10_000;
 
 export class Recovery {
   mode: RecoveryMode;
   time = 0;
-  readonly decrees: Decrees;
-  readonly decision: Decision;
-  private readonly records: DecreeRecords;
-  private readonly relations: Relations;
-  private readonly merges = new KnownMerges();
-  private readonly asked = new Map<number, Asked>();
-  private sequence = 0;
+  private readonly side: SideChoice;
 
   constructor(
     private readonly core: Core,
     private readonly partitions: Partitions,
     private readonly marks: SideMarks,
-    private readonly listener: RecoveryListener,
+    private readonly listener: JoinListener,
   ) {
     this.mode = core.options.recovery;
-    this.decrees = new Decrees(core);
-    this.records = new DecreeRecords(core, this.decrees, partitions);
-    this.decision = new Decision(core, this.records, (decree) =>
-      this.learn({ decree, ageMs: 0, waitedMs: 0 }),
-    );
-    this.relations = new Relations(core, partitions, this.decrees, marks, listener);
-  }
-
-  get nextDeadline(): number {
-    const [first] = this.asked.values();
-    return Math.min(first?.until ?? Infinity, this.decision.nextDeadline);
+    this.side = new SideChoice(core, (peer) => listener.ask(peer));
   }
 
   choose(mode: RecoveryMode): void {
@@ -77,134 +59,140 @@ export class Recovery {
     if (time <= this.time && !isSafer) return;
     this.time = time;
     this.core.time.see(time, this.core.now.wall);
-    this.sendToAll({ type: 'recovery', mode, time });
+    const to = this.core.peers.where(isLinked).map(({ node }) => node.incarnation);
+    if (to.length > 0)
+      this.core.effects.push({ type: 'send', to, message: { type: 'recovery', mode, time } });
     if (mode === this.mode) return;
     this.mode = mode;
     this.core.effects.push({ type: 'recoveryChanged', mode });
     // The nodes may have been separated before.
     if (mode === 'manual') return this.marks.raise('separated');
     this.marks.clear();
-    this.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
+    this.partitions.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
+  }
+
+  /** Merges the peers that need no choice. */
+  tick(): void {
+    const { partitions } = this;
+    if (partitions.chosen !== undefined) return;
+    partitions.merge(partitions.separated.equal());
+    partitions.merge(partitions.separated.bridged());
   }
 
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void {
+    const { core, partitions } = this;
     this.adopt(message.recovery, message.recoveryTime);
-    for (const record of this.decrees.unknownTo(peer))
-      this.core.effects.send(peer.node.incarnation, { type: 'decree', ...record });
-    this.relations.update({ peer, message, isFirst, isManual: this.mode === 'manual' });
-  }
-
-  resolve(id: number, partitionId: string, choice: Choice): void {
-    const { leader, config, now, effects, peers } = this.core;
-    const partition = this.partitions.find(partitionId);
-    if (partition === undefined) return this.refuse(id, this.refusalFor(partitionId));
-    const sides = partition.sides.map(({ nodes }) => nodes);
-    if (choice.kind === 'keep' && sideOf(sides, choice.side) === undefined) {
-      const reason = `no node ${choice.side} is on a side of partition ${partitionId}`;
-      return this.refuse(id, { code: 'CLUSTER_PARTITION_UNKNOWN', reason });
+    const isManual = this.mode === 'manual';
+    const contact = { peer, message, isFirst, isManual };
+    if (!this.followDecrees(contact)) return;
+    if (core.phase === 'joining' && !this.prepareJoin(contact)) return;
+    if (isManual && this.isSideless(contact)) this.release(peer);
+    const wasApart = peer.relation === 'apart';
+    const isMet = this.isMet(contact);
+    if (wasApart || isMet) {
+      if (wasApart) partitions.regroup(peer, message.apart);
+      else partitions.met(peer, isManual, message.apart);
+      if (isManual || peer.relation === 'apart') return;
+    } else if (core.phase === 'joining' && isManual && message.phase === 'ready') {
+      partitions.separated.inherit(message.apart);
     }
-    const request = ++this.sequence;
-    this.asked.set(request, { id, until: now.mono + DECISION_MS });
-    const asked = { partition: partitionId, choice, sides };
-    if (leader.node === config.self.incarnation)
-      return this.decision.request(asked, (refusal) => this.answered(request, refusal));
-    const peer = leader.node === undefined ? undefined : peers.get(leader.node);
-    if (peer === undefined || !isLinked(peer)) return this.answered(request, NO_LEADER);
-    effects.send(peer.node.incarnation, { type: 'choose', request, ...asked });
+    core.relate(peer, 'together');
+    if (isManual && isTogether(peer) && message.phase !== 'joining') this.marks.merge(message.marks);
+    // The peer was joining when it returned, or its side had just been merged.
+    if (isTogether(peer) && partitions.separated.has(peer.node.incarnation)) partitions.merge([peer]);
   }
 
-  /** A request from another node. Only the leader decides it. */
-  choiceRequested(peer: Peer, { request, ...choice }: MessageOf<'choose'>): void {
-    const { leader, config, effects } = this.core;
-    const answer = (refusal: ChoiceRefusal | null): void =>
-      effects.send(peer.node.incarnation, { type: 'chosen', request, refusal });
-    if (leader.node !== config.self.incarnation) return answer(NO_LEADER);
-    // The request may be older than its timeout.
-    if (this.core.pauses.waitedMs(peer) > 0) return answer(UNDECIDED);
-    this.decision.request(choice, answer);
+  /** Returns false for a peer of protocol 5 that carries out a `keep` without this node. Their stores must stay apart. */
+  private followDecrees({ peer, message, isManual }: Contact): boolean {
+    const { core, partitions } = this;
+    const isNew = !sameDecrees(peer.decrees ?? [], message.decrees);
+    if (isNew && peer.decrees !== undefined && isManual && partitions.isAnyWaiting) {
+      if (peer.relation !== 'apart') partitions.met(peer, true, message.apart);
+      return false;
+    }
+    if (isNew || message.phase === 'ready') peer.decrees = message.decrees;
+    if (isNew) this.listener.ask(peer);
+    return true;
   }
 
-  answered(request: number, refusal: ChoiceRefusal | null): void {
-    const asked = this.asked.get(request);
-    if (asked === undefined) return;
-    this.asked.delete(request);
-    if (refusal === null) this.core.effects.push({ type: 'acked', id: asked.id });
-    else this.refuse(asked.id, refusal);
+  /** A joining node is on no side yet. It joins the side of its source. Returns false if it ignores this clock. */
+  private prepareJoin({ peer, message, isFirst, isManual }: Contact): boolean {
+    const { core } = this;
+    const isReady = message.phase === 'ready';
+    if (this.hasSide(peer, isFirst && isManual)) return true;
+    const { isBlank } = core.state;
+    if (isManual && isBlank && isReady) {
+      // The relation may be from the time when both nodes were joining.
+      if (peer.relation === 'together') core.relate(peer, 'unknown');
+      if (!this.side.accepts(peer, message.apart)) return false;
+      this.forgetSide();
+    }
+    const hasLostSide = isManual && this.hasLostSide(peer, message);
+    if (!isBlank && isReady && hasLostSide) {
+      this.listener.restart();
+      return false;
+    }
+    return true;
   }
 
-  decreeReceived(peer: Peer, { decree, ageMs }: DecreeRecord): void {
-    // The other side may cancel a decree that arrives late, so that is no success.
-    if (ageMs === 0) this.decision.confirm(peer, decree.id, 'decided');
-    // A node that was paused may pass on a `merge` after a later choice has replaced it.
-    if (decree.choice.kind === 'keep' || ageMs < STANDS_MS)
-      this.learn({ decree, ageMs, waitedMs: this.core.pauses.waitedMs(peer) });
+  /** Whether all ready peers are on other sides, so none of them may complete this node's copy. */
+  private hasLostSide(sender: Peer, message: ClockMessage): boolean {
+    const isElsewhere = (peer: Peer): boolean =>
+      this.partitions.separated.has(peer.node.incarnation) ||
+      this.marks.isConcurrent(peer.marks) ||
+      (peer === sender && this.isNamed(message));
+    return this.core.peers
+      .where(({ presence, phase }) => presence === 'up' && phase === 'ready')
+      .every(isElsewhere);
   }
 
-  tick(): void {
-    const { mono } = this.core.now;
-    this.merge(this.partitions.separated.equal());
-    this.merge(this.partitions.separated.bridged());
-    this.decision.tick();
-    // The leader may have decided a request that it has not answered.
-    for (const [request, { until }] of this.asked) if (until <= mono) this.answered(request, UNDECIDED);
+  /** A node without entries is separated only from the nodes that its source is separated from. */
+  private forgetSide(): void {
+    const { core } = this;
+    this.marks.clear();
+    this.partitions.separated.clear();
+    for (const peer of core.peers.where(({ relation }) => relation === 'apart')) core.relate(peer, 'unknown');
   }
 
-  list(): KnownDecree[] {
-    return this.decrees.list();
+  /** Whether the peer has no entries, and has not chosen another side. An earlier failure of it needs no choice then. */
+  private isSideless({ peer, message }: Contact): boolean {
+    const isBlank =
+      message.phase === 'joining' && peer.ahead === 0 && peer.clock.every((counter) => counter === 0);
+    return isBlank && !this.isNamed(message) && !this.marks.isConcurrent(message.marks);
   }
 
-  private learn(learned: Learned): void {
-    const { decree, ageMs, waitedMs } = learned;
-    const isNew =
-      decree.choice.kind === 'merge'
-        ? this.merges.add(decree.id, this.core.now.mono)
-        : !this.decrees.has(decree);
-    if (!isNew) return;
-    this.records.decided(decree);
-    this.sendToAll({ type: 'decree', decree, ageMs: wholeAge(ageMs + waitedMs) });
-    if (decree.choice.kind === 'merge') this.carryOutMerge(decree);
-    else this.listener.decreed(learned, roleIn(decree, this.core));
+  private release(peer: Peer): void {
+    this.partitions.separated.delete(peer.node.incarnation);
+    if (peer.relation === 'apart') this.partitions.merge([peer]);
   }
 
-  private carryOutMerge(decree: Decree): void {
-    // The merge replaces an earlier `keep` between the same sides.
-    this.decrees.cancelBetween(decree.sides);
-    if (roleIn(decree, this.core) === 'third') return;
-    const listed = incarnationsOf(decree.sides);
-    const others = this.core.peers.where((peer) => isOnOne(listed, peer));
-    for (const peer of others) peer.mergedAt = this.core.now.mono;
-    this.merge(others.filter(({ relation }) => relation === 'apart'));
+  /** Whether the sender is separated from this node. */
+  private isNamed({ apart }: ClockMessage): boolean {
+    return apart.some(({ incarnation }) => incarnation === this.core.self.incarnation);
   }
 
-  private merge(peers: readonly Peer[]): void {
-    for (const peer of peers) for (const id of this.decrees.contradicting(peer)) this.decrees.cancel(id);
-    this.partitions.merge(peers);
+  /** Whether this clock shows that the peer comes from another side. */
+  private isMet(contact: Contact): boolean {
+    const { core } = this;
+    const { separated } = this.partitions;
+    const { peer, message, isManual, isFirst } = contact;
+    const isOpposite = isManual && isFirst && this.marks.isConcurrent(message.marks);
+    const isSeparated = separated.has(peer.node.incarnation) || isOpposite;
+    separated.forgetFormer(peer);
+    const isNamed = this.isNamed(message) && (!isManual || core.hasStore || !core.state.isBlank);
+    const isElsewhere = isSeparated || isNamed;
+    // The peer may have sent its clock before it learned of a merge.
+    const isMerged = core.now.mono < peer.mergedAt + MERGED_MS;
+    // The peer has learned of the merge, so it is apart from now on only if it says so again.
+    if (!isNamed) peer.mergedAt = -Infinity;
+    // One node may have missed that the other one considered it failed. Both wait, as soon as one of them does.
+    const isMissed = isManual && peer.relation === 'together';
+    return isElsewhere && !isMerged && (isFirst || isMissed);
   }
 
-  private refusalFor(partition: string): ChoiceRefusal {
-    const state = this.partitions.list().find(({ id }) => id === partition)?.state;
-    if (state === 'copying' || state === 'merging')
-      return {
-        code: 'CLUSTER_PARTITION_DECIDED',
-        reason: `a choice for partition ${partition} was already made, and is in progress`,
-      };
-    return { code: 'CLUSTER_PARTITION_UNKNOWN', reason: `no partition ${partition} waits for a choice` };
-  }
-
-  private refuse(id: number, { code, reason }: ChoiceRefusal): void {
-    this.core.effects.push({ type: 'failed', id, code, reason });
-  }
-
-  private sendToAll(message: StoreMessage): void {
-    const to = this.core.peers.where(isLinked).map(({ node }) => node.incarnation);
-    if (to.length > 0) this.core.effects.push({ type: 'send', to, message });
+  /** Whether this joining node had a source before this clock. */
+  private hasSide(sender: Peer, isFirst: boolean): boolean {
+    const isSource = (peer: Peer): boolean => isTogether(peer) && peer.phase === 'ready';
+    return this.core.peers.all().some((peer) => isSource(peer) && !(isFirst && peer === sender));
   }
 }
-
-/** Maximum lead of a mode's time, in milliseconds (80 years). A mode with a later time could never be changed again. */
-const FAR_MS = 80 * 365 * 86_400_000;
-
-const NO_LEADER: ChoiceRefusal = {
-  code: 'CLUSTER_QUORUM_UNAVAILABLE',
-  reason: 'only the leader can decide a choice, and no leader is reachable; choose again when there is one',
-};

@@ -5,7 +5,6 @@ import { choose, keep, waitingAt } from './partitions.fixture.js';
 /** The first two nodes are isolated one after the other. They and the majority write a key each time. */
 function isolatedInTurn(): Fleet {
   const fleet = Fleet.ready(5, { options: { recovery: 'manual' } });
-  fleet.lead(fleet.at(4));
   for (const at of [0, 1]) {
     const isolated = fleet.at(at);
     fleet.split(

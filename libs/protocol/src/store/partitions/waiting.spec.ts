@@ -2,7 +2,6 @@
  * Several choices or modes, one after the other or at the same time (P4).
  */
 import { Fleet, type Site } from '../fleet.fixture.js';
-import type { Decree } from '../message.js';
 import { choose, keep, waitingAt } from './partitions.fixture.js';
 
 function resolveAll(fleet: Fleet, at: Site): (string | undefined)[] {
@@ -26,7 +25,6 @@ function expectOne(fleet: Fleet): void {
 function parted(blinks: boolean): readonly [Fleet, Site, Site, Site] {
   const fleet = Fleet.ready(4, { options: { recovery: 'manual' } });
   const [n0, n1, n2, n3] = fleet.sites as [Site, Site, Site, Site];
-  fleet.lead(n0);
   fleet.split([n0, n1], [n2, n3]);
   fleet.split([n1, n2, n3], [n0]);
   fleet.set(n0, 'k0', 'v', 'local');
@@ -46,6 +44,7 @@ function parted(blinks: boolean): readonly [Fleet, Site, Site, Site] {
 describe('a partition (P4)', () => {
   it('can be resolved after a choice for another partition', () => {
     const [fleet, n0, n1] = parted(true);
+    fleet.run(2_000);
     const id = choose(fleet, n0, n1, keep(n1));
     fleet.run(12_000);
     expect(n0.results.get(id ?? -1)).toBe('acked');
@@ -72,7 +71,6 @@ describe('a partition (P4)', () => {
   it('ends if a choice is cancelled and both sides hold the same entries', () => {
     const fleet = Fleet.ready(2, { size: 1, options: { recovery: 'manual' } });
     const [n0, n1] = fleet.sites as [Site, Site];
-    fleet.lead(n0);
     fleet.set(n0, 'k', 'v', 'local');
     fleet.run(2_000);
     fleet.split([n0], [n1]);
@@ -100,35 +98,5 @@ describe('two recovery modes that are set at the same time (P4)', () => {
     fleet.give(fleet.at(0), { type: 'recovery', mode: 'automatic' });
     fleet.run(1_000);
     for (const { machine } of fleet.sites) expect(machine.status().recovery).toBe('automatic');
-  });
-});
-
-describe('more decrees than a node remembers (P4)', () => {
-  const decree = (number: number, side: Site): Decree => ({
-    id: `1-${number}`,
-    partition: 'p',
-    choice: { kind: 'keep', side: side.info.incarnation },
-    sides: [[], []],
-    voided: [],
-  });
-
-  it('leave the same decrees on all nodes, whatever the order of their arrival', () => {
-    const fleet = Fleet.ready(3, { options: { decreesMax: 2 } });
-    fleet.lead(fleet.at(0));
-    for (const [at, site] of fleet.sites.entries())
-      for (const number of [1, 2, 3]) {
-        const which = 1 + ((number + at) % 3);
-        const from = fleet.at((at + 1) % 3).info.incarnation;
-        fleet.give(site, {
-          type: 'message',
-          from,
-          message: { type: 'decree', decree: decree(which, site), ageMs: 0 },
-        });
-      }
-    fleet.run(5_000);
-    const { sent } = fleet;
-    fleet.run(10_000);
-    expect(fleet.sent - sent).toBeLessThan(60);
-    expectOne(fleet);
   });
 });

@@ -94,7 +94,7 @@ export class Acknowledgements {
 
   /**
    * The highest counter that a quorum of voters holds (S2). Joining nodes do not count, because they may discard a partial copy
-   * after a choice (P4).
+   * of a side that is gone (P4).
    */
   private ackedByQuorum(): number {
     if (this.others <= 0) return Infinity;
@@ -118,12 +118,7 @@ export class Acknowledgements {
   private ackedByAll(): number {
     let lowest = Infinity;
     for (const peer of this.peers.all()) {
-      if (
-        !isObserver(peer.node) &&
-        isPresent(peer) &&
-        peer.relation !== 'apart' &&
-        peer.relation !== 'behind'
-      )
+      if (!isObserver(peer.node) && isPresent(peer) && peer.relation !== 'apart')
         lowest = Math.min(lowest, Math.max(peer.ackedCounter, peer.since));
     }
     return lowest;

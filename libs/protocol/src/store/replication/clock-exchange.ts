@@ -5,7 +5,7 @@
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { KnownDecree, MessageOf, RecoveryMode } from '../message.js';
+import type { MessageOf, RecoveryMode } from '../message.js';
 import type { SideMarks } from '../partitions/side-marks.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import { ReplicaList } from '../state/replica-list.js';
@@ -29,7 +29,6 @@ export interface ClockListener {
   /** Determines the relation to the peer before the rest of its clock is processed (P3, P4). */
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void;
   apart(): readonly Replica[];
-  decrees(): readonly KnownDecree[];
   recovery(): { readonly mode: RecoveryMode; readonly time: number };
 }
 
@@ -103,13 +102,20 @@ export class ClockExchange {
   sendClock(peers: readonly Peer[], reply: boolean, isFull = true): void {
     if (peers.length === 0) return;
     this.stream.sendDeltas();
-    const to = peers.map(({ node }) => node.incarnation);
-    this.core.effects.push({ type: 'send', to, message: this.message(reply, isFull) });
+    const { effects } = this.core;
+    const message = this.message(reply, isFull);
+    const to: Incarnation[] = [];
+    for (const { node, decrees } of peers)
+      if (decrees?.length) effects.send(node.incarnation, { ...message, decrees });
+      else to.push(node.incarnation);
+    if (to.length > 0) effects.push({ type: 'send', to, message });
   }
 
   receive(peer: Peer, message: ClockMessage): void {
     const replica = message.replicas[0];
     if (!isLinked(peer) || replica?.incarnation !== peer.node.incarnation) return;
+    // A peer of protocol 5 is about to discard this store.
+    if (message.phase === 'replacing') return this.core.relate(peer, 'unknown');
     const isNew = peer.replica?.generation !== replica.generation;
     const isFirst = isNew || peer.relation === 'unknown';
     // The first clock was lost. With only its recent changes, the peer would seem to have a smaller store (S7).
@@ -162,7 +168,6 @@ export class ClockExchange {
     peer.marks = message.marks;
     peer.recoveryTime = message.recoveryTime;
     peer.linkedJoiners = new Set(message.linkedJoiners);
-    peer.decrees = new Map(message.decrees.map(({ id, state }) => [id, state]));
   }
 
   private compare(peer: Peer, isFirst: boolean): void {
@@ -249,7 +254,7 @@ export class ClockExchange {
       side: this.side(),
       apart: this.listener.apart(),
       marks: this.marks.list(),
-      decrees: this.listener.decrees(),
+      decrees: [],
       recovery: mode,
       recoveryTime: time,
       reply,

@@ -46,10 +46,11 @@ export class PeerLifecycle {
   opened(node: NodeInfo): void {
     const { core } = this;
     const peer = core.peers.of(node, core.counter);
+    peer.node = node;
     peer.link = 'open';
     peer.inbox.reset();
     peer.lateAt = undefined;
-    core.relate(peer, 'unlinked');
+    core.relate(peer, 'unknown');
   }
 
   closed(incarnation: Incarnation): void {
@@ -78,7 +79,7 @@ export class PeerLifecycle {
   private unlink(peer: Peer, link: LinkState = 'none'): void {
     peer.link = link;
     peer.inbox.reset();
-    this.core.relate(peer, 'unlinked');
+    this.core.relate(peer, 'unknown');
     this.ended(peer);
   }
 

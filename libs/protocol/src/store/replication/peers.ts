@@ -2,7 +2,8 @@
  * The other nodes: their state in membership, their links, and their last messages.
  */
 import { hasVote, type Incarnation, type NodeInfo } from '../../node.js';
-import type { DecreeState, Mark, ReplicaPhase } from '../message.js';
+import type { Mark, ReplicaPhase } from '../message.js';
+import type { KnownDecree } from '../protocol-5.js';
 import type { Replica } from '../state/entry.js';
 import { StreamInbox } from './inbox.js';
 
@@ -17,31 +18,13 @@ export type Presence = 'unknown' | 'up' | 'failed';
 
 /**
  * `unknown`: no clock has arrived on this link. `together`: the replicas exchange entries. `apart`: they are separated and wait
- * for a choice. `behind`: one of them does not know a decree, or has not executed it (P4).
+ * for a choice.
  */
-export type Relation = 'unknown' | 'together' | 'apart' | 'behind';
-
-export type RelationEvent =
-  | 'unlinked'
-  | 'equalDecrees'
-  | 'unequalDecrees'
-  | 'separated'
-  | 'admitted'
-  /** A decree names the peer's side and this one. */
-  | 'decreed';
-
-/** The next relation for each relation and event. */
-export const RELATIONS: Readonly<Record<RelationEvent, Readonly<Record<Relation, Relation>>>> = {
-  unlinked: { unknown: 'unknown', together: 'unknown', apart: 'unknown', behind: 'unknown' },
-  equalDecrees: { unknown: 'together', together: 'together', apart: 'apart', behind: 'together' },
-  unequalDecrees: { unknown: 'behind', together: 'behind', apart: 'apart', behind: 'behind' },
-  separated: { unknown: 'apart', together: 'apart', apart: 'apart', behind: 'apart' },
-  decreed: { unknown: 'unknown', together: 'behind', apart: 'behind', behind: 'behind' },
-  admitted: { unknown: 'unknown', together: 'together', apart: 'together', behind: 'behind' },
-};
+export type Relation = 'unknown' | 'together' | 'apart';
 
 export interface Peer {
-  readonly node: NodeInfo;
+  /** As its last link reported it. */
+  node: NodeInfo;
   /** The peer is a voter (L5). */
   readonly votes: boolean;
   presence: Presence;
@@ -65,7 +48,8 @@ export interface Peer {
   recoveryTime: number;
   /** Voters that are not ready and linked to the peer (S7). */
   linkedJoiners: ReadonlySet<Incarnation>;
-  decrees: ReadonlyMap<string, DecreeState>;
+  /** The list that this node repeats to a peer of protocol 5. Undefined before its first clock. */
+  decrees: readonly KnownDecree[] | undefined;
   /** Its received writes that are not applied yet. */
   readonly inbox: StreamInbox;
   /** The peer receives all new writes of this node. */
@@ -82,8 +66,6 @@ export interface Peer {
   served: number;
   /** Monotonic time of the last failed transfer from the peer. */
   pullFailedAt: number;
-  /** Monotonic time at which the peer last returned from another side. */
-  metAt: number;
   /** Monotonic time of a merge with the peer's side. Reset when the peer's clock shows that it knows of the merge, or when it fails. */
   mergedAt: number;
   /** Monotonic time at which missing writes in its clock become late. Undefined if none are missing. */
@@ -188,7 +170,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     marks: [],
     recoveryTime: 0,
     linkedJoiners: new Set(),
-    decrees: new Map(),
+    decrees: undefined,
     inbox: new StreamInbox(),
     isStreaming: false,
     ackedCounter: 0,
@@ -197,7 +179,6 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     connected: false,
     served: 0,
     pullFailedAt: -Infinity,
-    metAt: -Infinity,
     mergedAt: -Infinity,
     lateAt: undefined,
   };

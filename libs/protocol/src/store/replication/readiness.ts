@@ -1,7 +1,7 @@
 /**
  * Decides when a node is ready (S7). A joining node copies the store of one ready peer, and then catches up with all other
  * reachable ready peers. If there is no ready peer, a quorum of joining voters starts a store together. A single node starts a
- * store only if neither `size` nor voters are configured.
+ * store if it is a quorum, or if neither `size` nor voters are configured.
  *
  *   state        ready peer in reach    source gone or failed    source copied     all goals reached    may begin
  *   discovering  copying                                                                                ready
@@ -107,7 +107,7 @@ export class Readiness {
     this.review();
   }
 
-  /** Chooses a source again, for example after the node has discarded a partial copy with void dots (P4). */
+  /** Chooses a source again, for example after the node has discarded a partial copy (P4). */
   restart(): void {
     if (this.state.type !== 'stopped') this.state = { type: 'discovering', since: this.core.now.mono };
   }
@@ -143,7 +143,7 @@ export class Readiness {
     if (isCopied) return this.withGoals(mono);
     if (!isTogether(source) || source.phase !== 'ready') return { type: 'discovering', since: mono };
     if (!this.receiver.isBusy) this.receiver.want(source);
-    return this.state === state ? state : this.state;
+    return this.state;
   }
 
   private catchUp(state: JoinState & { type: 'catchingUp' }): JoinState {
@@ -164,7 +164,7 @@ export class Readiness {
     }
     const peer = bestSource(open);
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
-    return this.state === state ? state : this.state;
+    return this.state;
   }
 
   private withGoals(copiedAt: number): JoinState {

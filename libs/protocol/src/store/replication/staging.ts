@@ -3,6 +3,7 @@
  */
 import type { Core } from '../core.js';
 import type { BucketPart, KeyState, WireSibling } from '../message-parts.js';
+import type { Comparison } from '../state/comparison.js';
 import type { Sibling } from '../state/entry.js';
 import { bucketOf } from '../state/key-map.js';
 import type { Origins } from '../state/origins.js';
@@ -26,6 +27,8 @@ export class Staging {
     private readonly core: Core,
     private readonly target: StoreState,
     private readonly sender: Peer,
+    /** Gets the keys in place of the store (P4). */
+    private readonly comparison: Comparison | undefined,
   ) {}
 
   push(states: readonly KeyState[], numbers: readonly number[]): void {
@@ -46,10 +49,11 @@ export class Staging {
     const had = target.entries.table.bucketSize(part.bucket) > 0;
     const theirs = had ? dotsOf(dots.all, this.staged) : undefined;
     this.merge(context, part.bucket);
+    this.dots = undefined;
+    if (this.comparison) return this.comparison.takeBucket(part.bucket, theirs, known, core.now.wall);
     if (theirs !== undefined && sender.replica !== undefined)
       target.entries.prune(part.bucket, theirs, context, sender.replica, core.now.wall);
     target.knowledge.raiseBucket(part.bucket, known);
-    this.dots = undefined;
   }
 
   /** Ignores siblings that the sender does not know, and keys of other buckets (I1). */
@@ -73,7 +77,12 @@ export class Staging {
     const { entries } = this.target;
     const { wall } = core.now;
     const only = siblings[0];
-    if (siblings.length === 1 && only !== undefined && !entries.table.hasIn(bucket, key)) {
+    if (
+      siblings.length === 1 &&
+      only !== undefined &&
+      !this.comparison &&
+      !entries.table.hasIn(bucket, key)
+    ) {
       const origin = numbers[only.origin] ?? 0;
       if (!context.has(origin, only.counter)) return;
       core.time.see(only.time, wall);
@@ -82,6 +91,7 @@ export class Staging {
     const theirs = siblings
       .map((sibling) => siblingOf(sibling, numbers))
       .filter(({ origin, counter }) => context.has(origin, counter));
+    if (this.comparison) return this.comparison.takeKey(key, bucket, theirs, context, wall);
     for (const { time } of theirs) core.time.see(time, wall);
     entries.mergeKey(key, bucket, theirs, context, sender.replica ?? core.self, wall);
   }

@@ -156,12 +156,6 @@ export class Stream {
     };
     effects.push({ type: 'send', to, message });
   }
-
-  /** Discards pending writes to a store that was replaced (P4). */
-  discard(): void {
-    this.outbox = [];
-    this.outboxBytes = 0;
-  }
 }
 
 const RESUME = { type: 'resume' } as const;

@@ -54,6 +54,8 @@ const maySend = ({ source, seq, taken }: Transfer): boolean =>
 
 export class TransferSender {
   private readonly transfers = new Map<Peer, Transfer>();
+  /** Requests that arrived in the middle of a change. */
+  private readonly deferred = new Map<Peer, MessageOf<'pull'>>();
 
   constructor(
     private readonly core: Core,
@@ -61,11 +63,16 @@ export class TransferSender {
   ) {}
 
   get nextDeadline(): number {
+    if (this.core.isMidway) return Infinity;
+    if (this.deferred.size > 0) return this.core.now.mono;
     for (const transfer of this.transfers.values()) if (maySend(transfer)) return this.core.now.mono;
     return Infinity;
   }
 
-  begin(peer: Peer, { session, replicas, clock, isBlank }: MessageOf<'pull'>): void {
+  begin(peer: Peer, pull: MessageOf<'pull'>): void {
+    if (this.core.isMidway) return void this.deferred.set(peer, pull);
+    this.deferred.delete(peer);
+    const { session, replicas, clock, isBlank } = pull;
     // A repeated request must not restart the transfer. Its parts would come from different states of the store.
     if (session <= peer.served) return;
     peer.served = session;
@@ -113,17 +120,12 @@ export class TransferSender {
   /** Sends one part of each transfer per tick. A whole window at once would block the node (S7). */
   work(): void {
     for (const peer of this.transfers.keys()) this.send(peer);
+    for (const [peer, pull] of this.deferred) this.begin(peer, pull);
   }
 
   end(peer: Peer): void {
+    this.deferred.delete(peer);
     this.transfers.delete(peer);
-  }
-
-  /** Ends all transfers after the store was replaced (P4). */
-  endAll(): void {
-    for (const [peer, { session }] of this.transfers)
-      this.core.effects.send(peer.node.incarnation, { type: 'unable', session });
-    this.transfers.clear();
   }
 
   /** The clocks of the receivers in their requests. */
@@ -137,7 +139,7 @@ export class TransferSender {
 
   private send(peer: Peer): void {
     const transfer = this.transfers.get(peer);
-    if (transfer === undefined || !maySend(transfer)) return;
+    if (transfer === undefined || !maySend(transfer) || this.core.isMidway) return;
     const { source } = transfer;
     this.stream.sendDeltas();
     const message = source.kind === 'recent' ? this.recent(transfer, source) : this.chunk(transfer, source);

@@ -45,9 +45,9 @@ export function lacksHolder(core: Core): boolean {
   return isQuorumUnmerged(core) && awaitsVoter(core);
 }
 
-/** Whether the peer's clock is unknown, or its store cannot be merged yet. */
+/** Whether the peer's clock is unknown. */
 function cannotBeMergedYet({ relation }: Peer): boolean {
-  return relation === 'unknown' || relation === 'behind';
+  return relation === 'unknown';
 }
 
 /** This node counts among the unmerged voters, because its previous process may have been part of a quorum. */

@@ -19,7 +19,21 @@ interface Clearing {
 /** Number of keys that a `clear` inspects per tick. */
 const CLEARS_PER_TICK = 512;
 
+const DROPPED = 'an operator keeps another side of the partition, which drops this write';
+
+interface Held {
+  readonly id: number;
+  readonly until: number;
+  readonly repeat: () => void;
+}
+
 export class Writing {
+  /**
+   * During a `keep`, the dropped side refuses writes. The kept side holds them back, because they would be concurrent with the values
+   * that the executor writes again (P4).
+   */
+  private mode: 'open' | 'holding' | 'refusing' = 'open';
+  private held: Held[] = [];
   /** Voters that are up, including this node. */
   up = 1;
   private clearing: Clearing[] = [];
@@ -35,12 +49,14 @@ export class Writing {
 
   write(id: number, key: string, value: StoredValue, ttlMs: number, ack: AckLevel): void {
     if (this.refuses(id)) return;
+    if (this.mode === 'holding') return this.hold(id, this.write.bind(this, id, key, value, ttlMs, ack));
     this.stream.write(id, key, value, ttlMs, ack);
   }
 
   /** Deleting a missing key creates no dot. The call still waits for the requested acknowledgements of earlier writes. */
   delete(id: number, key: string, ack: AckLevel): void {
     if (this.refuses(id)) return;
+    if (this.mode === 'holding') return this.hold(id, this.delete.bind(this, id, key, ack));
     const { state, acks, now } = this.core;
     if (state.entries.table.has(key)) return this.stream.write(id, key, undefined, 0, ack);
     acks.add(id, this.core.counter, ack, now.mono);
@@ -49,12 +65,21 @@ export class Writing {
 
   clear(id: number, ack: AckLevel): void {
     if (this.refuses(id)) return;
+    if (this.mode === 'holding') return this.hold(id, this.clear.bind(this, id, ack));
     const { entries, knowledge } = this.core.state;
     this.clearing.push({ id, ack, entries: entries.table[Symbol.iterator](), known: knowledge.highest() });
     this.work();
   }
 
   work(): void {
+    for (let [first] = this.held; first && first.until <= this.core.now.mono; [first] = this.held) {
+      this.held.shift();
+      this.fail(
+        first.id,
+        'CLUSTER_STORE_NOT_READY',
+        'a choice for a partition is in progress; nothing was written',
+      );
+    }
     const [clearing] = this.clearing;
     if (clearing === undefined) return;
     for (let count = 0; count < CLEARS_PER_TICK; count++) {
@@ -68,10 +93,22 @@ export class Writing {
     }
   }
 
-  /** Fails pending calls, because the store is being replaced (P4). */
-  discard(reason: string): void {
-    for (const { id } of this.clearing) this.fail(id, 'CLUSTER_QUORUM_UNAVAILABLE', reason);
-    this.clearing = [];
+  pause(mode: 'holding' | 'refusing'): void {
+    this.mode = mode;
+    if (mode === 'refusing') this.core.acks.failAll(DROPPED);
+    // A `clear` would take the values that are written again for later writes, so it starts again.
+    for (const { id, ack } of this.clearing.splice(0))
+      if (mode === 'holding') this.clear(id, ack);
+      else this.fail(id, 'CLUSTER_QUORUM_UNAVAILABLE', DROPPED);
+  }
+
+  resume(): void {
+    this.mode = 'open';
+    for (const { repeat } of this.held.splice(0)) repeat();
+  }
+
+  private hold(id: number, repeat: () => void): void {
+    this.held.push({ id, repeat, until: this.core.now.mono + this.core.options.writeTimeoutMs });
   }
 
   private cleared(clearing: Clearing): void {
@@ -85,13 +122,13 @@ export class Writing {
     const { acks, options, phase } = this.core;
     if (phase === 'joining')
       return this.fail(id, 'CLUSTER_STORE_NOT_READY', 'this node has not copied the store yet');
-    if (phase === 'replacing')
+    if (this.mode === 'refusing')
       return this.fail(
         id,
         'CLUSTER_STORE_NOT_READY',
         'this node is copying the kept side of the partition, and accepts writes when the copy is complete',
       );
-    if (acks.size + this.clearing.length >= options.writesMax)
+    if (acks.size + this.clearing.length + this.held.length >= options.writesMax)
       return this.fail(
         id,
         'CLUSTER_STORE_BUSY',
@@ -105,7 +142,7 @@ export class Writing {
   /** Voters that are up and on this node's side. */
   private onThisSide(): number {
     const isElsewhere = this.core.voters(
-      ({ presence, relation }) => presence === 'up' && (relation === 'apart' || relation === 'behind'),
+      ({ presence, relation }) => presence === 'up' && relation === 'apart',
     );
     return this.up - isElsewhere.length;
   }

@@ -2,7 +2,7 @@
  * The entries of a replica, and all operations that change them: own writes, writes of peers, states from transfers, and expiry.
  * Each change of a visible value is reported exactly once (S6).
  */
-import type { Resolver, StoreEffect } from '../machine.js';
+import type { ChangedEntry, Resolver, StoreEffect } from '../machine.js';
 import { Digests } from './digests.js';
 import {
   siblingsOf,
@@ -18,16 +18,12 @@ import { EntryTable } from './entry-table.js';
 import { bucketOf } from './key-map.js';
 import type { Knowledge } from './knowledge.js';
 import { merge } from './merge.js';
-import type { Origins } from './origins.js';
-import { earliestExpiry, hasExpired, resolve, sameDots } from './resolve.js';
+import type { Origin, Origins } from './origins.js';
+import { earliestExpiry, hasExpired, resolve, resolvedExpiry, sameDots } from './resolve.js';
 import type { DotContext } from './version-vector.js';
 
 /** Counts the changes of a merge for the report of a recovery (P3). */
-export interface Tally {
-  merged(key: string): void;
-  conflict(key: string): void;
-  deleted(key: string): void;
-}
+export type Tally = (what: 'merged' | 'conflicts' | 'deletes', key: string, writer: Replica) => void;
 
 /** The origin of a change, as reported to the application. */
 export interface Cause {
@@ -53,8 +49,7 @@ export class Entries {
   constructor(
     private readonly origins: Origins,
     private readonly knowledge: Knowledge,
-    /** Replaced when a copy beside the store takes its place (P4). */
-    public emit: (effect: StoreEffect) => void,
+    private readonly emit: (effect: StoreEffect) => void,
     private readonly isObserved: () => boolean,
     private readonly resolver: Resolver | undefined,
     private readonly siblingsMax: number,
@@ -73,6 +68,30 @@ export class Entries {
     if (entry !== undefined) return this.replace(key, bucket, entry, sibling, cause);
     this.create(key, bucket, sibling, sibling.origin, cause);
     return key;
+  }
+
+  /** Gives the visible value of a key the next dot of this origin. Its time and expiry stay, and nothing is reported (P4). */
+  rewrite(key: string, origin: Origin): void {
+    const bucket = bucketOf(key);
+    const entry = this.table.getIn(bucket, key);
+    if (entry === undefined || entry.origin === origin.index) return;
+    this.origins.raise(origin, origin.counter + 1);
+    const { value, time } = entry;
+    const sibling = {
+      origin: origin.index,
+      counter: origin.counter,
+      value,
+      time,
+      expiresAt: resolvedExpiry(entry),
+    };
+    this.install(key, bucket, entry, [sibling], this.causeOf(origin.index), false);
+  }
+
+  /** What a node with these siblings shows. */
+  describe(key: string, siblings: readonly Sibling[]): ChangedEntry {
+    const value =
+      siblings.length === 0 ? undefined : resolve(key, siblings, this.resolver, this.origins).value;
+    return { key, value, expiresAt: earliestExpiry(siblings) };
   }
 
   /** A delete by this node. It removes all known siblings. */
@@ -113,7 +132,7 @@ export class Entries {
   /** Merges a key with one sibling on another node and no entry here. Nearly all keys of a first copy are of this kind. */
   mergeNew(key: string, bucket: number, write: Write, origin: number, wall: number): void {
     if (this.knowledge.has(bucket, origin, write.counter) || hasExpired(write, wall)) return;
-    this.tally?.merged(key);
+    this.tally?.('merged', key, this.at(origin));
     this.merges++;
     this.create(key, bucket, write, origin, this.causeOf(origin));
   }
@@ -139,7 +158,8 @@ export class Entries {
     const expired =
       merged.removed.every((sibling) => this.mayHaveExpired(sibling, wall)) ||
       fresh.length < merged.added.length;
-    if (latest !== undefined || !expired) this.tally?.merged(key);
+    if (latest !== undefined || !expired)
+      this.tally?.('merged', key, latest ? this.at(latest.origin) : source);
     if (latest !== undefined || merged.removed.some(({ expiresAt }) => expiresAt === 0)) this.merges++;
     const cause =
       latest === undefined ? { node: source, local: false, expired } : this.causeOf(latest.origin);
@@ -155,7 +175,7 @@ export class Entries {
       );
       if (kept.length === mine.length) continue;
       const expired = mine.every((sibling) => kept.includes(sibling) || this.mayHaveExpired(sibling, wall));
-      if (!expired) this.tally?.merged(key);
+      if (!expired) this.tally?.('merged', key, source);
       if (mine.some((sibling) => sibling.expiresAt === 0 && !kept.includes(sibling))) this.merges++;
       const live = kept.filter((sibling) => !hasExpired(sibling, wall));
       this.install(key, bucket, entry, live, { node: source, local: false, expired }, false);
@@ -205,7 +225,7 @@ export class Entries {
     this.forgetDots(bucket, entry);
     this.table.delete(bucket, key);
     this.expiry.change(key, entry.expiresAt, 0);
-    if (!cause.expired) this.tally?.deleted(key);
+    if (!cause.expired) this.tally?.('deletes', key, cause.node);
     if (!this.isObserved()) return;
     const { node, local, expired } = cause;
     const change = { type: 'deleted', key, previous: entry.value, node, local, expired } as const;
@@ -247,7 +267,7 @@ export class Entries {
     if (!isShown) this.written(key, value, previous, writer);
     if (!isConflict) return;
     this.conflicts++;
-    this.tally?.conflict(key);
+    this.tally?.('conflicts', key, cause.node);
     this.emit({ type: 'conflict', key, siblings: siblings.length, threw });
   }
 

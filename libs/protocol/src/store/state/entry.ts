@@ -29,13 +29,13 @@ export function storedBytes(key: string, valueBytes: number): number {
   return OVERHEAD_BYTES + key.length + valueBytes;
 }
 
-/** A writer of dots: one copy of the store of one process. A `keep` creates a new generation (P4). */
+/** A writer of dots: one copy of the store of one process, or a choice that the process has committed (P4). */
 export interface Replica {
   /** Name of the node. */
   readonly name: NodeName;
   /** Incarnation of the node. */
   readonly incarnation: Incarnation;
-  /** Number of earlier replicas of this incarnation. */
+  /** Distinguishes the replicas of one incarnation. */
   readonly generation: number;
 }
 

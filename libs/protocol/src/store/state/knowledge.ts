@@ -105,7 +105,7 @@ export class Knowledge {
     return pairs.map((part, at) => (at % 2 === 0 ? this.origins.at(part).hash : hashText(String(part))));
   }
 
-  /** The highest known counters of all buckets, for the check of a decree (P4). */
+  /** The highest known counters of all buckets. */
   highest(): VersionVector {
     let highest = this.origins.vector();
     for (const vector of new Set(this.ahead)) if (vector !== undefined) highest = union(highest, vector);

@@ -1,5 +1,5 @@
 /**
- * One copy of the store: origins, known dots, and entries. During a `keep`, a replica fills a second copy beside the first (P4).
+ * One copy of the store: origins, known dots, and entries.
  *
  * Invariants. The simulator checks I1 in every step, I2 by what clients see, and I3 after each recovery:
  *   I1  The dot of each sibling is known in its bucket.

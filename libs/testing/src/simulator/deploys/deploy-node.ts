@@ -77,7 +77,15 @@ export class DeployNode {
       isCounted: deployment.size !== undefined,
     });
     this.replica = new ReplicaDriver(
-      { self, machine: this.store, links, options, voters: undefined, runtime },
+      {
+        self,
+        machine: this.store,
+        links,
+        options,
+        voters: undefined,
+        runtime,
+        callRegister: () => failed(new Error('deploys make no choices for partitions')),
+      },
       { carryOut: (news) => this.ofStore(news), failed },
     );
     this.discoveryWait = new DiscoveryWait(
@@ -218,7 +226,6 @@ export class DeployNode {
   }
 
   private leaderKnown(leader: Incarnation | undefined, token = 0): void {
-    this.replica.leads(leader, token);
     this.registers.leads(leader, token);
   }
 

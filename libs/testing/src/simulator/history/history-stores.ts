@@ -27,6 +27,7 @@ export class HistoryStores implements Checker {
   private readonly nodes = new Map<Process, StoreNode>();
   private readonly outcomes = new Map<number, Outcome>();
   private readonly network: Network;
+  private readonly registerNetwork: Network;
   private readonly random: Random;
   private lastId = 0;
 
@@ -36,6 +37,7 @@ export class HistoryStores implements Checker {
     private readonly options: StoreOptions,
   ) {
     this.network = new Network(world.scheduler, world.conditions);
+    this.registerNetwork = new Network(world.scheduler, world.conditions, true);
     this.random = seededRandom(world.settings.seed);
   }
 
@@ -52,6 +54,7 @@ export class HistoryStores implements Checker {
     const node = new StoreNode(process, machine, {
       scheduler: world.scheduler,
       network,
+      registerNetwork: this.registerNetwork,
       isDiscoveryComplete: implementation.isDiscoveryComplete,
       options,
       voters: voters && new Set(voters),

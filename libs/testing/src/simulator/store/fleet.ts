@@ -27,6 +27,7 @@ export class StoreFleet implements Checker {
   readonly random: Random;
   readonly settings: FleetSettings;
   readonly network: Network;
+  private readonly registerNetwork: Network;
   phase: Phase;
   /** The latest time of any wall clock so far. Any node may have removed entries that expired before it. */
   wallMax = 0;
@@ -43,6 +44,7 @@ export class StoreFleet implements Checker {
     this.settings = drawSettings(this.random, world.settings.network.loss > 0, isStrict);
     this.phase = new Phase(0, this.settings.union);
     this.network = new Network(world.scheduler, world.conditions);
+    this.registerNetwork = new Network(world.scheduler, world.conditions, true);
     world.trace?.fault(0, `store ${JSON.stringify(this.settings)}`);
     this.look();
   }
@@ -79,6 +81,7 @@ export class StoreFleet implements Checker {
     const node: StoreNode = new StoreNode(process, machine, {
       scheduler: world.scheduler,
       network,
+      registerNetwork: this.registerNetwork,
       trace: world.trace,
       isDiscoveryComplete: implementation.isDiscoveryComplete,
       options: settings.options,
@@ -192,8 +195,11 @@ export class StoreFleet implements Checker {
       for (const checker of this.checkers) checker.changed?.(node, change);
       return;
     }
-    if (effect.type === 'replaced') this.memoryOf(node).drop();
-    if (effect.type === 'ready' || effect.type === 'replaced') this.remember(node);
+    if (effect.type === 'dropped' && effect.isOwn) this.memoryOf(node).drop();
+    else if (effect.type === 'dropped')
+      for (const { key } of effect.dropped.entries)
+        for (const word of this.visible(node, key)) this.phase.restored.add(word);
+    if (effect.type === 'ready' || effect.type === 'dropped') this.remember(node);
     if (effect.type === 'acked' || effect.type === 'failed') {
       const operation = this.operations.byId.get(effect.id);
       if (operation === undefined) for (const checker of this.checkers) checker.effect?.(node, effect);

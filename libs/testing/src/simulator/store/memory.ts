@@ -21,7 +21,7 @@ export class Memory {
     }
   }
 
-  /** The store was replaced. */
+  /** A `keep` has dropped the side of this node. */
   drop(): void {
     this.held.clear();
     this.heldSince.clear();

@@ -4,6 +4,8 @@ export class Phase {
   wasCleared = false;
   /** A scenario made a choice, so the writes of a side may be dropped (P4). */
   wasChosen = false;
+  /** Words that a `keep` has written again over changes of the dropped side. No earlier operation has seen that write (P4). */
+  readonly restored = new Set<string>();
   /** The network lost, duplicated or delayed frames for other reasons than a partition. */
   hadFaults = false;
 

@@ -4,6 +4,7 @@
  */
 import { ReplicaDriver, DiscoveryWait, messageOf } from '@nest-cluster/core/internal';
 import type { DrivenReplica, ReplicaNews } from '@nest-cluster/core/internal';
+import { createRegisters, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
 import type {
   Incarnation,
   NodeEvent,
@@ -18,6 +19,7 @@ import type { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { Trace } from '../trace.js';
 import { DataLinks, HOP_MS } from '../data-links.js';
+import { RegisterNode } from '../registers/register-node.js';
 import type { Snapshot } from './store-checker.js';
 import type { StoreImplementation } from './store-implementation.js';
 
@@ -28,6 +30,8 @@ const STALLED_TICKS = 2_000;
 export interface StoreContext {
   readonly scheduler: Scheduler;
   readonly network: Network;
+  /** The registers need links that lose no frames. */
+  readonly registerNetwork: Network;
   readonly trace?: Trace | undefined;
   readonly isDiscoveryComplete: StoreImplementation['isDiscoveryComplete'];
   readonly options: StoreOptions;
@@ -41,7 +45,7 @@ export class StoreNode {
   ended = false;
   /** Time of the `ready` event. */
   readyAt: number | undefined;
-  /** Number of times that a copy of a kept side replaced the store. */
+  /** Number of times that a `keep` dropped the side of this node. */
   drops = 0;
   /** Peers that were reported as connected, with the time of the event. */
   readonly connected = new Map<Incarnation, number>();
@@ -49,6 +53,7 @@ export class StoreNode {
   private readonly linked = new Map<Incarnation, NodeInfo>();
   readonly links: DataLinks;
   private readonly replica: ReplicaDriver;
+  private readonly registers: RegisterNode;
   private readonly discoveryWait: DiscoveryWait;
   private ticksInVain = 0;
   private snapshot: Snapshot | undefined;
@@ -61,8 +66,25 @@ export class StoreNode {
     const { options, voters } = context;
     const { info, main } = process;
     this.links = new DataLinks(process, context.network, (rule, what) => context.violation(rule, what));
+    this.registers = new RegisterNode(process, {
+      scheduler: context.scheduler,
+      network: context.registerNetwork,
+      createRegisters,
+      options: REGISTER_DEFAULTS,
+      voters: voters && [...voters],
+      answered: () => undefined,
+      violation: (rule, what) => context.violation(rule, what),
+    });
     this.replica = new ReplicaDriver(
-      { self: info, machine: this.driven(), links: this.links.links, options, voters, runtime: main.thread },
+      {
+        self: info,
+        machine: this.driven(),
+        links: this.links.links,
+        options,
+        voters,
+        runtime: main.thread,
+        callRegister: (operation, _timeoutMs, settle) => this.registers.call(operation, settle),
+      },
       {
         carryOut: (news) => this.carryOut(news),
         failed: (error) => context.violation('throws', error.stack ?? error.message),
@@ -114,6 +136,7 @@ export class StoreNode {
 
   start(): void {
     this.links.start();
+    this.registers.start();
     this.replica.start();
     this.count();
     this.discoveryWait.start(DISCOVERY_MS);
@@ -121,14 +144,13 @@ export class StoreNode {
 
   /** Passes an event of the control plane to the main thread, in order and with a short delay. The view is updated first. */
   event(event: NodeEvent): void {
+    this.registers.event(event);
     this.context.scheduler.in(HOP_MS, () =>
       this.process.main.run(() => {
         this.count();
         this.discoveryWait.check();
         this.replica.event(event);
         this.links.event(event);
-        if (event.type === 'leaderChanged')
-          this.replica.leads(event.leader?.node.incarnation, event.leader?.token ?? 0);
       }),
     );
   }
@@ -142,6 +164,7 @@ export class StoreNode {
     this.ended = true;
     this.discoveryWait.stop();
     this.replica.end();
+    this.registers.end();
     this.links.end();
   }
 
@@ -160,7 +183,7 @@ export class StoreNode {
     if (news.type === 'connected') this.connected.set(news.node.incarnation, this.context.scheduler.now);
     if (news.type === 'disconnected') this.connected.delete(news.node.incarnation);
     if (news.type === 'ready') this.readyAt ??= this.context.scheduler.now;
-    if (news.type === 'replaced') this.drops++;
+    if (news.type === 'dropped' && news.isOwn) this.drops++;
     this.context.effect(this, news);
   }
 

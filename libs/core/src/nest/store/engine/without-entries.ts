@@ -8,7 +8,7 @@ export function withoutEntries(listener: StoreProviderListener): StoreProviderLi
     changed: ignore,
     missed: ignore,
     ready: ignore,
-    replaced: ignore,
+    dropped: ignore,
     lagging: ignore,
     conflict: ignore,
     recoveryChanged: ignore,

@@ -16,7 +16,7 @@ interface Side {
   readonly shown: Words;
 }
 
-/** A decided choice is valid for at least this time. Later, a cancelled one may be replaced. */
+/** A decided choice is valid for at least this time. Later, an interrupted one may be replaced. */
 const DECIDED_MS = 3_000;
 /** Below the ids of all other calls. */
 const FIRST_ID = -1_000;
@@ -76,7 +76,11 @@ export class Outcomes implements StoreChecker {
     const [node] = fleet.living;
     if (sides.length === 0 || node === undefined) return;
     const shown = this.counted(node);
-    const outcomes = this.choices().map((chosen) => this.merged(chosen));
+    // The writes of a `keep` may have ended with its executor.
+    const outcomes = this.choices().flatMap((chosen) => [
+      this.merged(chosen),
+      this.merged(chosen, fleet.phase.restored),
+    ]);
     if (outcomes.some((outcome) => this.isSame(shown, outcome))) return;
     const all = this.merged(sides);
     const missing = [...all.keys()].filter((key) => !shown.has(key));
@@ -101,13 +105,14 @@ export class Outcomes implements StoreChecker {
   }
 
   /** The words of these sides that none of them has replaced. */
-  private merged(sides: readonly Side[]): Words {
+  private merged(sides: readonly Side[], restored?: ReadonlySet<string>): Words {
     const gone = this.followedBy(new Set(sides.flatMap(({ nodes }) => nodes)));
     const merged = new Map<string, Set<string>>();
     for (const { shown } of sides)
       for (const [key, words] of shown)
         for (const word of words)
-          if (!gone.has(word)) merged.set(key, (merged.get(key) ?? new Set<string>()).add(word));
+          if (!gone.has(word) || restored?.has(word))
+            merged.set(key, (merged.get(key) ?? new Set<string>()).add(word));
     return merged;
   }
 

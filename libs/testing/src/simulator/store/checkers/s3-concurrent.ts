@@ -10,7 +10,8 @@ export function concurrent(fleet: StoreFleet): StoreChecker {
 
   /** A word that replaced another one in the list. */
   function follower(words: readonly string[]): string | undefined {
-    return words.find((word) => words.some((other) => fleet.operations.follows(word, other)));
+    const replaceable = words.filter((word) => !fleet.phase.restored.has(word));
+    return words.find((word) => replaceable.some((other) => fleet.operations.follows(word, other)));
   }
 
   return {

@@ -41,6 +41,9 @@ export function deleted(fleet: StoreFleet): StoreChecker {
         else known.push(operation);
       }
     },
+    effect(_node, { type }) {
+      if (type === 'dropped') for (const word of fleet.phase.restored) deletes.delete(word);
+    },
     acked(operation) {
       if (operation.kind === 'write' || operation.seen.length === 0 || operation.ack !== 'quorum') return;
       acknowledged.set(operation, new Map(fleet.living.map((node) => [node, node.drops])));

@@ -6,23 +6,11 @@ import type { StoreFleet } from '../fleet.js';
 import type { Snapshot, StoreChecker } from '../store-checker.js';
 import type { StoreNode } from '../store-node.js';
 
-interface Past {
-  /** Valid for this value of `drops`. */
-  readonly drops: number;
-  readonly words: Set<string>;
-}
-
 export function changes(fleet: StoreFleet): StoreChecker {
   const report = new Map<StoreNode, Map<string, string>>();
   /** Words that a reported word has replaced. */
-  const past = new Map<StoreNode, Past>();
+  const past = new Map<StoreNode, Set<string>>();
   const compared = new WeakSet<Snapshot>();
-
-  function pastOf(node: StoreNode): Past {
-    let known = past.get(node);
-    if (known?.drops !== node.drops) past.set(node, (known = { drops: node.drops, words: new Set() }));
-    return known;
-  }
 
   return {
     started: (node) => void report.set(node, new Map()),
@@ -49,9 +37,10 @@ export function changes(fleet: StoreFleet): StoreChecker {
       else known.set(key, after);
       // A joining node may start its copy again, from a source with fewer entries.
       if (after === undefined || !node.ready || !fleet.phase.isCurrent(key)) return;
-      const { words } = pastOf(node);
+      const words = past.get(node) ?? new Set<string>();
+      past.set(node, words);
       for (const word of after.split(' ')) {
-        if (words.has(word))
+        if (words.has(word) && !fleet.phase.restored.has(word))
           fleet.violate('S6', `${node.name} reports ${word} of ${key} after a later write`);
         fleet.operations.extend(words, fleet.operations.seenBy(word));
       }

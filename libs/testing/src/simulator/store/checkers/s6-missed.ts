@@ -5,7 +5,7 @@ import type { StoreNode } from '../store-node.js';
 
 interface Reports {
   readonly words: Set<string>;
-  /** True time of the last report of missed writes, or of a replaced store. */
+  /** True time of the last report of missed writes. */
   missedAt: number;
   /** A word that was skipped and needs such a report. */
   skipped: string | undefined;
@@ -24,7 +24,7 @@ export function missed(fleet: StoreFleet): StoreChecker {
     },
     effect(node, { type }) {
       const known = reports.get(node);
-      if (known === undefined || (type !== 'missed' && type !== 'replaced')) return;
+      if (known === undefined || type !== 'missed') return;
       known.missedAt = fleet.world.scheduler.now;
       known.skipped = undefined;
     },

@@ -5,6 +5,7 @@ import type { StoreCheckers } from '../checkers/index.js';
 import type { StoreFleet } from '../fleet.js';
 import { contradiction, keepSteps, rollingRestart, successor, threeSides } from './choices.js';
 import { lateLeader, restartsOnBothSides } from './interruptions.js';
+import { keepScenarios } from './keeps.js';
 import { interruptedCopy } from './copies.js';
 import { manualRecovery, automaticMerge } from './partitions.js';
 import { secondChoice } from './second-choice.js';
@@ -51,6 +52,7 @@ export function storeScenarios(
     lateLeader(fleet, clients, outcomes, apart, weight / 2),
     restartsOnBothSides(fleet, clients, outcomes, weight / 2),
     secondChoice(fleet, clients, outcomes, weight / 2),
+    ...keepScenarios(fleet, clients, outcomes, weight / 2),
     keepAfterShortCut(fleet, clients, weight / 2),
     shortCut(fleet, clients, weight / 2),
   ];

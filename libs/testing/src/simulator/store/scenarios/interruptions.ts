@@ -10,7 +10,7 @@ import { choose, keep, leaderAfter, manual, untilAll, SETTLE_MS } from './choice
 import { cutInto } from './groups.js';
 import { isWaiting } from './partitions.js';
 
-/** The reservations have expired after the first time. The leader continues after the second one. */
+/** The register of the choice has expired after the first time. The leader continues after the second one. */
 const EXPIRED_MS = 12_000;
 const STOPPED_MS = 30_000;
 

@@ -19,7 +19,7 @@ type Side = readonly StoreNode[];
 const CHOICE_MS = 2_000;
 const WRITES = 40;
 
-/** The sides disagree about the first `keep` if one has applied it and the other has cancelled it. */
+/** The sides disagree about the first `keep` if one has applied it and the other has given up. */
 export const secondChoice = (
   fleet: StoreFleet,
   clients: Clients,

@@ -111,7 +111,7 @@ function* keepOneSide(world: World, fleet: StoreFleet): Wait {
   yield* write(world, fleet, 10, 4);
   yield CHOICE_MS;
   const replaced = kept.find((node, index) => node.drops !== drops[index]);
-  if (replaced !== undefined) fleet.violate('P4', `${replaced.name} of the kept side replaced its store`);
+  if (replaced !== undefined) fleet.violate('P4', `${replaced.name} of the kept side was dropped`);
   for (const node of kept) checkCopies(fleet, node);
 }
 

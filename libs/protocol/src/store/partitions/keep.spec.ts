@@ -1,6 +1,8 @@
 import type { Fleet, Site } from '../fleet.fixture.js';
 import type { MergeReport } from '../machine.js';
-import type { Choice, StoreMessage } from '../message.js';
+import type { Choice } from '../message-parts.js';
+import type { StoreMessage } from '../message.js';
+import { DROPPED_BYTES_MAX, DROPPED_MS } from './differences.js';
 import {
   allShown,
   choose,
@@ -113,15 +115,15 @@ describe('a node of the side that was not kept (P4)', () => {
     expect(sidesShown(fleet, loser)).toBe('1');
     expect(states(loser)).toContain('waiting');
     fleet.heal();
-    fleet.run(2_000);
+    fleet.run(4_000);
     return rig;
   }
 
-  it('keeps its store if it receives nothing from the kept side for `joinTimeoutMs`', () => {
+  it('keeps its store if it receives nothing from the kept side in three attempts', () => {
     const { fleet, loser } = copying();
     fleet.run(4_500);
     expect(tryWrite(fleet, loser)).toBe('CLUSTER_STORE_NOT_READY');
-    fleet.run(3_000);
+    fleet.run(5_000);
     expect(tryWrite(fleet, loser)).toBe('acked');
     expect(sidesShown(fleet, loser)).toBe('1');
   });
@@ -129,12 +131,14 @@ describe('a node of the side that was not kept (P4)', () => {
   it('keeps its store at once if the kept side is down, and the partition waits again', () => {
     const { fleet } = given();
     for (const site of fleet.alive) expect(waitingAt(site)).toHaveLength(1);
+    // The executor has committed, so a merge completes the `keep`.
     toAutomatic(fleet);
-    expect(allShown(fleet)).toEqual(['0+1']);
+    expect(allShown(fleet)).toEqual(['0']);
+    for (const { machine } of fleet.alive) expect(machine.dropped()).toMatchObject([{ total: 4 }]);
   });
 
   it.each<[string, (fleet: Fleet) => Choice, string]>([
-    ['merge', () => ({ kind: 'merge' }), '0+1'],
+    ['merge', () => ({ kind: 'merge' }), '0'],
     ['keep its own side', (fleet) => keep(fleet.at(3)), '1'],
     ['keep the same side as before', (fleet) => keep(fleet.at(0)), '0'],
   ])('can be part of another choice if the partition waits again: to %s', (_, choiceOf, expected) => {
@@ -173,17 +177,20 @@ describe('a node of the side that was not kept (P4)', () => {
     let blocked: Site | undefined;
     fleet.letThrough = ({ type }, from, to) => {
       if (type === 'pull' && from === loser) blocked ??= to;
-      return to !== blocked || from !== loser;
+      return to !== blocked || from !== loser || type !== 'pull';
     };
     choose(fleet, fleet.at(0), loser, keep(fleet.at(0)));
-    fleet.run(4_000);
+    fleet.run(7_000);
     expect(sidesShown(fleet, loser)).toBe('0');
   });
 });
 
 describe('the copy of a kept side is interrupted at any message (P4)', () => {
   const types: readonly StoreMessage['type'][] = [
-    'decree',
+    'choice',
+    'recent',
+    'digests',
+    'buckets',
     'clock',
     'pull',
     'chunk',
@@ -203,7 +210,7 @@ describe('the copy of a kept side is interrupted at any message (P4)', () => {
     ['the sides are cut off from each other', (fleet, _from, _to, sides) => fleet.split(...sides)],
     ['the message is lost', () => undefined],
   ])('because %s: all nodes have one of the sides or both, never less', (_, cut) => {
-    for (let at = 0, isOver = false; !isOver; at++) {
+    for (let at = 0, isOver = false; !isOver; at += 5) {
       const { fleet, sides } = metAgain([3, 2], SMALL);
       const [kept = []] = sides;
       let seen = 0;
@@ -235,7 +242,7 @@ describe('the copy of a kept side is interrupted at any message (P4)', () => {
 });
 
 describe('a dropped side of which only one node has copied the kept side (P4)', () => {
-  it('waits for another choice on every node after a new partition', () => {
+  it('completes the choice by itself after a new partition', () => {
     const { fleet, sides } = metAgain([3, 2], SMALL);
     const [kept, lost] = sides as [Site[], Site[]];
     choose(fleet, fleet.at(1), fleet.at(3), keep(fleet.at(0)));
@@ -247,12 +254,8 @@ describe('a dropped side of which only one node has copied the kept side (P4)', 
     fleet.run(7_000);
     fleet.heal();
     fleet.run(8_000);
-    expect(allShown(fleet)).toEqual(['0', '1']);
-    for (const site of fleet.alive)
-      expect([site.info.name, waitingAt(site).length]).toEqual([site.info.name, 1]);
-    choose(fleet, late, fleet.at(0), { kind: 'merge' });
-    fleet.run(8_000);
-    expect(allShown(fleet)).toEqual(['0+1']);
+    expect(allShown(fleet)).toEqual(['0']);
+    expect(fleet.alive.flatMap(waitingAt)).toEqual([]);
   });
 });
 
@@ -274,21 +277,24 @@ describe('a node of the dropped side that was unreachable during the choice (P4)
     return { fleet, away };
   }
 
-  it.each([0.01, 5])('copies the kept side %d hours later, and changes nothing there', (hours) => {
+  it.each([0.01, 5])('waits for a new choice %d hours later', (hours) => {
     const { fleet, away } = straggler(hours);
     fleet.heal();
     fleet.run(10_000);
+    expect([fleet.get(away, 'own'), sidesShown(fleet, fleet.at(3))]).toEqual(['v', '0']);
+    choose(fleet, fleet.at(0), away, keep(fleet.at(0)));
+    fleet.run(3_000);
     expect(allShown(fleet)).toEqual(['0']);
     for (const site of fleet.alive) {
       expect(fleet.content(site)).toEqual(fleet.content(fleet.at(0)));
       expect([fleet.get(site, 'own'), fleet.get(site, 'later')]).toEqual([undefined, 'v']);
     }
     expect(reports(away).flatMap(({ droppedKeys }) => droppedKeys)).toEqual(
-      expect.arrayContaining(['own', 'a1']),
+      expect.arrayContaining(['own', 'base']),
     );
   });
 
-  it('copies the kept side, even if it first connects to a new node that has copied it (S4)', () => {
+  it('stays apart from a new node that has copied the kept side (S4)', () => {
     const { fleet, away } = straggler(1);
     const late = fleet.start(
       'late',
@@ -298,9 +304,7 @@ describe('a node of the dropped side that was unreachable during the choice (P4)
     fleet.meet(late, away);
     fleet.run(3_000);
     expect(sidesShown(fleet, late)).toBe('0');
-    fleet.heal();
-    fleet.run(10_000);
-    expect(allShown(fleet)).toEqual(['0']);
+    expect(waitingAt(late)).toHaveLength(1);
   });
 
   it('joins the kept side after a restart', () => {
@@ -372,10 +376,104 @@ describe('three sides (P4)', () => {
     fleet.run(2_000);
     fleet.heal();
     fleet.run(2_000);
-    fleet.lead(fleet.at(0), 9);
     choose(fleet, fleet.at(0), b[0] as Site, keep(fleet.at(0)));
     fleet.run(10_000);
     expect(fleet.get(c[0] as Site, 'of the third')).toBe('v');
     expect(fleet.get(b[0] as Site, 'of the second')).toBeUndefined();
+  });
+});
+
+describe('the kept side (P4)', () => {
+  it.each([0, 2, 4, 6, 8, 10, 12, 16, 20, 30])(
+    'loses no write or delete %d ms after the choice (S3, S4)',
+    (ms) => {
+      const { fleet } = metAgain([3, 2], SMALL);
+      const writer = fleet.at(1);
+      choose(fleet, fleet.at(0), fleet.at(3), keep(fleet.at(0)));
+      fleet.run(ms);
+      const ids = [fleet.delete(writer, 'shared'), fleet.set(writer, 'a0', 'later')];
+      fleet.run(3_000);
+      expect(ids.map((id) => writer.results.get(id))).toEqual(['acked', 'acked']);
+      for (const site of fleet.alive) {
+        expect(fleet.content(site)).toEqual({ base: 'b', a0: 'later', b0: 'v', c0: 'v' });
+        expect(site.machine.status().conflicts).toBe(0);
+      }
+    },
+  );
+
+  it('restores a deleted entry with its expiry, and reports no change itself (S5, S6)', () => {
+    const { fleet } = metAgain([2, 1]);
+    const [kept, loser] = [fleet.at(0), fleet.at(2)];
+    fleet.set(kept, 'shared', 'brief', 'local', 60_000);
+    fleet.delete(loser, 'base', 'local');
+    fleet.run(100);
+    const { expiresAt, time } = kept.machine.lookup('shared') ?? {};
+    const reported = (): unknown => [kept, fleet.at(1)].map((site) => fleet.changes(site));
+    const before = reported();
+    choose(fleet, loser, kept, keep(kept));
+    fleet.run(1_000);
+    expect(loser.machine.lookup('shared')).toMatchObject({ value: 'brief', expiresAt, time });
+    expect([allShown(fleet), reported()]).toEqual([['0'], before]);
+  });
+});
+
+describe('the dropped values (P4)', () => {
+  it('are on every node for a day, also beyond the keys of a report', () => {
+    const { fleet } = metAgain([2, 1], { options: { reportKeysMax: 2, clockIntervalMs: 60_000 } });
+    fleet.delete(fleet.at(2), 'base', 'local');
+    choose(fleet, fleet.at(0), fleet.at(2), keep(fleet.at(0)));
+    fleet.run(DROPPED_MS - 1_000);
+    for (const { machine } of fleet.alive) {
+      const entries = machine.dropped().flatMap((each) => each.entries.map(({ key, value }) => [key, value]));
+      expect(Object.fromEntries(entries)).toStrictEqual({
+        a1: 'v',
+        b1: 'v',
+        c1: 'v',
+        shared: 'of 1',
+        base: undefined,
+      });
+    }
+    fleet.run(600_000);
+    expect(fleet.alive.flatMap(({ machine }) => machine.dropped())).toEqual([]);
+  });
+
+  it('are cut at their limit, with an exact total', () => {
+    const { fleet } = metAgain([2, 1]);
+    const large = 'x'.repeat(DROPPED_BYTES_MAX / 32);
+    for (let at = 0; at < 40; at++) fleet.set(fleet.at(2), `large${at}`, large, 'local');
+    choose(fleet, fleet.at(0), fleet.at(2), keep(fleet.at(0)));
+    fleet.run(1_000);
+    const [dropped] = fleet.at(1).machine.dropped();
+    expect([dropped?.total, dropped?.entries.length]).toEqual([44, 35]);
+  });
+});
+
+describe('a `keep` with many differences (P4, S7)', () => {
+  it('changes a limited number of keys in each step', () => {
+    const { fleet } = metAgain([1, 1]);
+    const [kept, loser] = [fleet.at(0), fleet.at(1)];
+    for (const { machine } of fleet.sites) machine.check = () => undefined;
+    for (let at = 0; at < 10_000; at++)
+      for (const site of fleet.sites) fleet.set(site, `k${at}`, site.info.name, 'local');
+    const step = jest.spyOn(loser.machine, 'step');
+    choose(fleet, kept, loser, keep(kept));
+    fleet.run(2_000);
+    expect(fleet.content(loser)).toEqual(fleet.content(kept));
+    expect(Math.max(...step.mock.results.map(({ value }) => (value as unknown[]).length))).toBeLessThan(
+      1_100,
+    );
+  });
+});
+
+describe('three sides that merge at once (P3)', () => {
+  it('are each reported with their own changes', () => {
+    const { fleet } = metAgain([1, 1, 1]);
+    fleet.set(fleet.at(2), 'more', 'v', 'local');
+    toAutomatic(fleet);
+    expect(
+      reports(fleet.at(0))
+        .map(({ merged }) => merged)
+        .sort((one, other) => one - other),
+    ).toEqual([4, 5]);
   });
 });

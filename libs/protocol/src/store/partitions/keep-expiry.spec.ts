@@ -7,7 +7,6 @@ const TTL_MS = 60_000;
 function expiredDuringCopy(): { fleet: Fleet; loser: Site; reported: string[] } {
   const fleet = Fleet.ready(3, { options: { recovery: 'manual', batchBytesMax: 4 } });
   const [kept, loser] = [fleet.at(0), fleet.at(2)];
-  fleet.lead(kept);
   fleet.set(kept, 'both', 'value', 'all', TTL_MS);
   for (let at = 0; at < 50; at++) fleet.set(kept, `lasting${at}`, 'value');
   fleet.run(2_000);
@@ -38,7 +37,7 @@ function expiredDuringCopy(): { fleet: Fleet; loser: Site; reported: string[] } 
 describe('an entry that expires while a node copies the kept side (S5, P4)', () => {
   it('is reported as expired once, and is not reported as written', () => {
     const { fleet, loser, reported } = expiredDuringCopy();
-    expect(loser.effects.filter(({ type }) => type === 'replaced')).toHaveLength(1);
+    expect(loser.effects.filter(({ type }) => type === 'dropped')).toHaveLength(1);
     expect(reported.sort()).toEqual(['expired both', 'expired dropped']);
     expect(fleet.heard(loser)).toEqual(fleet.content(loser));
   });
