@@ -1,4 +1,5 @@
 /** Commands of an operator on the page, by mouse and by keyboard. */
+import { readFileSync } from 'node:fs';
 import { DemoCluster } from '../support/demo-cluster.js';
 import type { DemoNode } from '../support/demo-node.js';
 import { INPUT_DEVICES, focused } from '../support/input-device.js';
@@ -165,6 +166,13 @@ describe.each(INPUT_DEVICES)('a partition on the page, by $name', (hand) => {
     await hand.press(waiting.getByRole('button', { name: 'Compare' }));
     await opened.says('.difference', keys[0] ?? '');
     expect(await opened.accessibility()).toEqual([]);
+    const downloaded = async (name: string): Promise<string> => {
+      const download = page.waitForEvent('download');
+      await hand.press(page.getByRole('button', { name }).first());
+      return readFileSync(await (await download).path(), 'utf8');
+    };
+    const entry = `"key":"${keys[0]}","deleted":false,"value":1`;
+    expect(await downloaded('Download changes')).toContain(entry);
     const keep = waiting.getByRole('button', { name: 'Keep n3@test…' });
     await hand.press(keep);
     await opened.says('dialog', /will be lost, on every node/);
@@ -184,6 +192,7 @@ describe.each(INPUT_DEVICES)('a partition on the page, by $name', (hand) => {
     await waiting.waitFor({ state: 'detached' });
     await opened.says('#partition-list', 'is over');
     expect(await focused(page)).toBe('partitions');
+    expect((await downloaded('Download dropped values')).includes(entry)).toBe(choice === 'keep');
     const expected = choice === 'merge' ? 200 : 404;
     await until('all nodes hold what was chosen', async () => {
       const found = await Promise.all(

@@ -98,6 +98,10 @@ const acts = {
     isLoading = false;
     await Promise.all(loads);
   },
+  set: (key, value, ack) => store.set(key, value, { ack }),
+  waiting: () => store.partitions().filter(({ state }) => state === 'waiting'),
+  resolve: (id, choice) => store.resolve(id, choice),
+  recovery: (mode) => store.setRecovery(mode),
   create: (key, value) => store.update(key, () => value),
   read: async (key) => (await store.read(key)).value,
   values: (keys) => Promise.all(keys.map((key) => store.get(key))),

@@ -97,22 +97,22 @@ describe('P3', () => {
 });
 
 describe('a quorum write that the kept side lacks (S2, P4)', () => {
-  const lost = (t: number, lasts: number, status: number, choiceMs: number) =>
+  const lost = (t: number, lasts: number, status: number, isUncertain = false) =>
     new HistoryBuilder()
       .write('2.1', 'a', 'v1', t, { lasts })
       .stop(1, 3, 7)
-      .choose(8, 'n1', [['n1'], ['n2', 'n3']], status, choiceMs)
+      .choose(8, 'n1', [['n1'], ['n2', 'n3']], status, isUncertain)
       .settle(20, ALL, {})
       .by('s2');
 
   it('may be lost if it was in progress when the sides parted, but not if it had ended', () => {
-    expect(lost(2.99, 0.02, 200, 1)).toEqual([]);
-    expect(lost(2.9, 0.02, 200, 1)).toHaveLength(1);
+    expect(lost(2.99, 0.02, 200)).toEqual([]);
+    expect(lost(2.9, 0.02, 200)).toHaveLength(1);
   });
 
-  it('may be lost after a choice that timed out, but not after one that was refused', () => {
-    expect(lost(4, 0.02, 503, 6_001)).toEqual([]);
-    expect(lost(4, 0.02, 503, 1)).toHaveLength(1);
+  it('may be lost after a choice that was interrupted, but not after one that was refused', () => {
+    expect(lost(4, 0.02, 503, true)).toEqual([]);
+    expect(lost(4, 0.02, 503)).toHaveLength(1);
   });
 });
 

@@ -7,7 +7,7 @@ import type { ChaosCluster } from '../lab/cluster.js';
 import type { NodeProcess } from '../lab/node-process.js';
 import type { Random } from '../random.js';
 import { now, within } from '../until.js';
-import { call } from './http.js';
+import { call, textOf } from './http.js';
 import { snapshotOf, type PartitionSnapshot } from './snapshots.js';
 
 const TIMEOUT_MS = 30_000;
@@ -42,6 +42,7 @@ export async function choose(
     t1: answer.t1,
     status: answer.status,
     code: answer.code,
+    isUncertain: textOf(answer.body, 'message').includes('may still take effect'),
   });
   return answer.status;
 }
@@ -65,7 +66,7 @@ export async function settlePartitions(
           .filter(({ state }) => state === 'waiting')
           .flatMap((partition) => (one === undefined ? [] : [{ node: one.node, partition }])),
       );
-      if (waiting.length === 0) return seen.every((one) => one !== undefined);
+      if (waiting.length === 0) return seen.every((one) => one?.partitions.every(({ state }) => state === 'healed'));
       const deciders = random.chance(0.3) ? 2 : 1;
       await Promise.all(
         random

@@ -77,7 +77,7 @@ export class HistoryBuilder {
     return this.add({ type: 'received', t: t * MS, node, event, data });
   }
 
-  choose(t: number, side: string, sides: readonly (readonly string[])[], status = 200, lastsMs = 1): this {
+  choose(t: number, side: string, sides: readonly (readonly string[])[], status = 200, isUncertain = false): this {
     return this.add({
       type: 'choice',
       node: '1.1',
@@ -87,8 +87,9 @@ export class HistoryBuilder {
       side,
       sides,
       t0: t * MS,
-      t1: t * MS + lastsMs,
+      t1: t * MS + 1,
       status,
+      isUncertain,
       code: '',
     });
   }

@@ -11,12 +11,9 @@ export interface KeepWindow {
   readonly choices: readonly Choice[];
 }
 
-/** A choice times out after this many milliseconds. Its answer then says that it may still take effect. */
-const CHOICE_TIMEOUT_MS = 6_000;
-
 /** True if the choice was or may have been carried out. */
-export function mayCount({ status, t0, t1 }: Choice): boolean {
-  if (status === 503) return t1 - t0 >= CHOICE_TIMEOUT_MS;
+export function mayCount({ status, isUncertain }: Choice): boolean {
+  if (status === 503) return isUncertain === true;
   return status === 200 || status === 202 || status === 0;
 }
 

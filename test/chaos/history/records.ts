@@ -166,6 +166,8 @@ export interface Choice {
   readonly t1: number;
   readonly status: number;
   readonly code: string;
+  /** The answer says that the choice may still take effect. */
+  readonly isUncertain?: boolean;
 }
 
 /** Start or end of a fault, for readers of the history. */

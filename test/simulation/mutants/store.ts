@@ -235,8 +235,8 @@ export const STORE_MUTANTS = [
     fault: 'a dry run counts only written keys',
     breaks: ['P4'],
     file: 'store/partitions/differences.js',
-    find: 'total: message.total }],',
-    replace: 'total: written.length - 1 }],',
+    find: 'total: there.length }],',
+    replace: 'total: lists.written.length - 1 }],',
     scenarios: ['manualRecovery'],
   },
   {

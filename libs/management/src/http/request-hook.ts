@@ -55,6 +55,8 @@ export class RequestHook {
 
   private meetFastify(instance: FastifyLike): void {
     instance.addHook('onRoute', (route) => {
+      // The wildcard of this path belongs to `diff`. Ids of partitions are short.
+      if (route.url.endsWith('/partitions/:id/changes')) return;
       // In Fastify, the length of a parameter is limited, but not that of a wildcard. A wildcard has no name.
       if (this.isOurs(route.url)) route.url = route.url.replace(/(\/:\w+)+(\/\w+)?$|\/\*\w+$/, '/*');
     });

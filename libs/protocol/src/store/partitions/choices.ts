@@ -43,7 +43,7 @@ const REGISTER_TTL_MS = 4_000;
 const REQUEST_MS = 6_000;
 /** Limit of a whole choice, because `keep` pauses writes. */
 const CHOICE_MS_MAX = 60_000;
-const FETCHES_MAX = 3;
+const FAILURES_MAX = 3;
 const CALLERS_MAX = 64;
 
 interface Refusal {
@@ -71,7 +71,8 @@ interface Running extends Asked {
   step: Step;
   compared: { readonly source: Peer; readonly comparison: Comparison } | undefined;
   roundAt: number;
-  fetches: number;
+  /** Number of failed transfers at the start. */
+  readonly failures: number;
 }
 
 type State = { readonly type: 'idle' } | (Asked & { readonly type: 'claiming' }) | Running;
@@ -173,6 +174,7 @@ export class Choices {
     if (state.step.stage === 'applied') return this.reunite(state, active, knowing);
     if (counter > 0) return this.applied(state);
     if (core.isMidway) return;
+    if (this.receiver.failures - state.failures >= FAILURES_MAX) return this.end(INTERRUPTED);
     const source = bestSource(knowing.filter((peer) => active.includes(peer) && peer.phase === 'ready'));
     if (source !== undefined) return this.fetch(state, source);
     const isThere = (node: Incarnation): boolean =>
@@ -236,7 +238,7 @@ export class Choices {
       step,
       compared: undefined,
       roundAt,
-      fetches: 0,
+      failures: this.receiver.failures,
     };
     this.state = state;
     this.lastId = replicaId(resolution.origin);
@@ -305,8 +307,7 @@ export class Choices {
   /** A joining node gets the commit from its own source. */
   private fetch(state: Running, source: Peer): void {
     if (!this.core.hasStore || this.receiver.isBusy || this.stageOf(state, source) === 'writing') return;
-    if (++state.fetches > FETCHES_MAX) this.end(INTERRUPTED);
-    else this.receiver.fetchAcross(source);
+    this.receiver.fetchAcross(source);
   }
 
   private applied(state: Running): void {

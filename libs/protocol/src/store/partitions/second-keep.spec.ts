@@ -4,7 +4,7 @@ import { allShown, choose, keep, metAgain, waitingAt } from './partitions.fixtur
 const detections = (site: Site): number =>
   site.effects.filter(({ type }) => type === 'partitionDetected').length;
 
-/** Nodes 0 to 2 have applied a `keep` of their side. Nodes 3 and 4 have cancelled it. The sides wait for a new choice. */
+/** Node 0 has committed a `keep` of its side, which has not reached nodes 3 and 4. The sides wait for a new choice. */
 function contradicting(seed: number): Fleet {
   const { fleet, sides } = metAgain([3, 2], { seed, options: { joinTimeoutMs: 5_000 } });
   fleet.letThrough = ({ type }) => type !== 'chunk';

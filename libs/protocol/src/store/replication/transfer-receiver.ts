@@ -78,6 +78,8 @@ export class TransferReceiver {
   private current: TransferSession | undefined;
   private readonly wanted = new Set<Peer>();
   private number = 0;
+  /** Number of failed transfers. */
+  failures = 0;
   private readonly comparisons: { readonly peer: Peer; readonly done: Compared }[] = [];
 
   constructor(
@@ -331,6 +333,7 @@ export class TransferReceiver {
 
   private fail(): void {
     const failed = this.current;
+    this.failures++;
     if (failed !== undefined) failed.peer.pullFailedAt = this.core.now.mono;
     this.end(false);
     if (failed !== undefined) this.listener.pullFailed(failed.peer);

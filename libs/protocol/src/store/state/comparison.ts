@@ -27,6 +27,8 @@ export class Comparison {
   /** The entries of the other side for all keys that a merge would change here. */
   readonly there = new Map<string, ChangedEntry>();
   readonly conflicts = new Set<string>();
+  /** Keys that the other side has deleted, or that have only expired by its clock (S5). They do not count as changes. */
+  private readonly lapsed = new Set<string>();
   /** The clock of the other side, and what it knew in each bucket that it sent. */
   private clock: VersionVector = [];
   private readonly buckets = new Map<number, VersionVector>();
@@ -67,8 +69,9 @@ export class Comparison {
       !isHeld(one) && one.counter <= counterIn(known, one.origin) && !hasExpired(one, wall);
     for (const [key, entry] of entries.table.bucket(bucket)) {
       const mine = entry.siblings ?? [entry];
-      if (mine.some(isRemoved) && !this.there.has(key))
-        this.there.set(key, entries.describe(key, mine.filter(isHeld)));
+      if (!mine.some(isRemoved) || this.there.has(key)) continue;
+      if (mine.filter(isRemoved).every((one) => entries.mayHaveExpired(one, wall))) this.lapsed.add(key);
+      else this.there.set(key, entries.describe(key, mine.filter(isHeld)));
     }
   }
 
@@ -106,7 +109,7 @@ export class Comparison {
   *overwrite(writer: Replica): Work {
     const { entries, origins, knowledge } = this.state;
     const origin = origins.of(writer);
-    for (const changes of [this.there, this.here])
+    for (const changes of [this.there, this.here, this.lapsed])
       for (const key of changes.keys()) {
         entries.rewrite(key, origin);
         yield;

@@ -272,7 +272,7 @@ export class Entries {
   }
 
   /** Whether a sibling may have expired on another node. Expiry creates no dot (S5). */
-  private mayHaveExpired(sibling: Sibling, wall: number): boolean {
+  mayHaveExpired(sibling: Sibling, wall: number): boolean {
     return hasExpired(sibling, wall + this.skewMaxMs);
   }
 
