@@ -63,7 +63,10 @@ const waitingAt = (node: StoreDriver): Promise<PartitionView> =>
 async function separate(key: string): Promise<void> {
   at(2).signal('SIGSTOP');
   for (const node of [at(0), at(1)])
-    await until('it is down', async () => (await node.ask<{ protocols: unknown[] }>('status')).protocols.length === 2);
+    await until(
+      'it is down',
+      async () => (await node.ask<{ protocols: unknown[] }>('status')).protocols.length === 2,
+    );
   await at(0).ask('set', key, 'majority', 'quorum');
   at(2).signal('SIGCONT');
   await Promise.all(nodes.map(waitingAt));
@@ -80,7 +83,9 @@ async function allHave(entries: Readonly<Record<string, unknown>>): Promise<void
   await green(nodes);
   for (const node of nodes)
     await until('it has the entries', async () => {
-      return (await node.ask<unknown[]>('values', Object.keys(entries))).join() === Object.values(entries).join();
+      return (
+        (await node.ask<unknown[]>('values', Object.keys(entries))).join() === Object.values(entries).join()
+      );
     });
 }
 
@@ -99,7 +104,10 @@ describe('a cluster of the release eb46a5f0 with manual recovery', () => {
     await Promise.all(nodes.map((node) => node.ask('rest')));
     const written = [...journal().matchAll(/"written","by":"(\w+)","value":(\d+)/g)];
     expect(new Set(written.map(([, by]) => by)).size).toBe(6);
-    await allHave({ before: 'majority', ...Object.fromEntries(written.map(([, by, value]) => [`${by}:${value}`, value])) });
+    await allHave({
+      before: 'majority',
+      ...Object.fromEntries(written.map(([, by, value]) => [`${by}:${value}`, value])),
+    });
     await separate('after');
     await keepSideOf(at(0));
     await allHave({ before: 'majority', after: 'majority' });

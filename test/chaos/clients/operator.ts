@@ -66,7 +66,8 @@ export async function settlePartitions(
           .filter(({ state }) => state === 'waiting')
           .flatMap((partition) => (one === undefined ? [] : [{ node: one.node, partition }])),
       );
-      if (waiting.length === 0) return seen.every((one) => one?.partitions.every(({ state }) => state === 'healed'));
+      if (waiting.length === 0)
+        return seen.every((one) => one?.partitions.every(({ state }) => state === 'healed'));
       const deciders = random.chance(0.3) ? 2 : 1;
       await Promise.all(
         random

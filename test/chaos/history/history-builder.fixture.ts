@@ -77,7 +77,13 @@ export class HistoryBuilder {
     return this.add({ type: 'received', t: t * MS, node, event, data });
   }
 
-  choose(t: number, side: string, sides: readonly (readonly string[])[], status = 200, isUncertain = false): this {
+  choose(
+    t: number,
+    side: string,
+    sides: readonly (readonly string[])[],
+    status = 200,
+    isUncertain = false,
+  ): this {
     return this.add({
       type: 'choice',
       node: '1.1',

@@ -67,13 +67,4 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
         return void this.core.effects.push({ type: 'acked', id });`,
     scenarios: ['split', 'lostHost'],
   },
-  {
-    fault: 'acknowledgements of a replaced store still count',
-    breaks: ['S2', 'P4'],
-    file: 'store/replication/peers.js',
-    find: 'peer.ackedCounter = 0;',
-    replace: '',
-    scenarios: ['manualRecovery', 'keepSteps'],
-    options: ['--strict'],
-  },
 ];

@@ -49,7 +49,7 @@ export const STORE_MUTANTS = [
     file: 'store/replication/transfer-receiver.js',
     find: 'session.floor ??= session.vector;',
     replace: `session.floor ??= session.vector;
-        session.target.knowledge.raiseAll(session.vector);`,
+        this.core.state.knowledge.raiseAll(session.vector);`,
     scenarios: ['oneByOne', 'split'],
   },
   {
@@ -146,7 +146,7 @@ export const STORE_MUTANTS = [
     fault: 'the dots that a transfer skips are not counted',
     breaks: ['S6'],
     file: 'store/replication/transfer-receiver.js',
-    find: 'session.missed.raising(floor ?? []);',
+    find: 'session.missed.raising(floor);',
     replace: '',
     scenarios: ['congestion', 'split'],
   },
@@ -219,7 +219,7 @@ export const STORE_MUTANTS = [
     fault: 'a report does not count conflicts',
     breaks: ['P3'],
     file: 'store/state/entries.js',
-    find: 'this.tally?.conflict(key);',
+    find: "this.tally?.('conflicts', key, cause.node);",
     replace: '',
     scenarios: ['automaticMerge'],
   },

@@ -28,14 +28,18 @@ describe('a peer of wire protocol 5', () => {
   it('is kept apart if it carries out a choice without this node (P4)', () => {
     const { fleet } = metAgain([2, 1]);
     expect(decree(fleet, fleet.at(1)).get(fleet.at(1))).toEqual([]);
-    expect(fleet.at(0).effects.findLast(({ type }) => type === 'disconnected')).toMatchObject({ node: { name: 'n1' } });
+    expect(fleet.at(0).effects.findLast(({ type }) => type === 'disconnected')).toMatchObject({
+      node: { name: 'n1' },
+    });
   });
 
   it('makes this node refuse choices (P4)', () => {
     const { fleet } = metAgain([2, 1]);
     Object.assign(fleet.at(1).info, { protocol: 5 });
     choose(fleet, fleet.at(0), fleet.at(2), keep(fleet.at(0)));
-    expect(fleet.at(0).effects.at(-1)).toMatchObject({ reason: expect.stringContaining('finish the upgrade') });
+    expect(fleet.at(0).effects.at(-1)).toMatchObject({
+      reason: expect.stringContaining('finish the upgrade'),
+    });
     expect(waitingAt(fleet.at(0))).toHaveLength(1);
   });
 });

@@ -104,7 +104,7 @@ export class Recovery {
 
   /** Returns false for a peer of protocol 5 that carries out a `keep` without this node. Their stores must stay apart. */
   private followDecrees({ peer, message, isManual }: Contact): boolean {
-    const { core, partitions } = this;
+    const { partitions } = this;
     const isNew = !sameDecrees(peer.decrees ?? [], message.decrees);
     if (isNew && peer.decrees !== undefined && isManual && partitions.isAnyWaiting) {
       if (peer.relation !== 'apart') partitions.met(peer, true, message.apart);

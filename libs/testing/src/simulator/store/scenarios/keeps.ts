@@ -32,6 +32,7 @@ export function keepScenarios(
       for (const from of fleet.living)
         for (const to of fleet.living) slow(world, from.process, to.process, between(world, 1, 10));
       choose(fleet, pick(fleet.living, world.random), keep(kept));
+      yield between(world, 0, 100);
       for (const key of KEYS) {
         fleet.ask(pick(kept, world.random), 'delete', key, 'local');
         for (const node of dropped)
