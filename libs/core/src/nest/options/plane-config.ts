@@ -66,7 +66,7 @@ function sharedSettings({ role, leadershipProvider, storeEngine }: ResolvedOptio
 }
 
 /** Parts of the application that outlive an incarnation of the node. */
-export interface DataPlaneParts extends Pick<DataPlaneConfig, 'machines' | 'leads'> {
+export interface DataPlaneParts extends Pick<DataPlaneConfig, 'registers' | 'machines' | 'leads'> {
   readonly handlers: TopicHandlers;
 }
 
@@ -74,7 +74,7 @@ export function dataPlaneConfig(
   options: ResolvedOptions,
   facts: StrategyFacts,
   resolver: ConflictResolver | undefined,
-  { handlers, machines, leads }: DataPlaneParts,
+  { handlers, registers, machines, leads }: DataPlaneParts,
 ): DataPlaneConfig {
   const { cluster, bind, security, store, bus, transport, recovery, minority } = options;
   return {
@@ -98,6 +98,7 @@ export function dataPlaneConfig(
     },
     ...(resolver && { resolve: (key, writes) => resolver.resolve(key, writes) }),
     bus: { ...bus, handlers, traceparent },
+    registers,
     machines,
     leads,
     runtime: runtimeOf(options),

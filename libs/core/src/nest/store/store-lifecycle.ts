@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, isUp, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
-import type { createDataPlane, DataPlane } from '../../planes/index.js';
+import { Registers, type createDataPlane, type DataPlane } from '../../planes/index.js';
 import type { ClusterView } from '../../ports/control-plane.js';
 import type { StrategyFacts } from '../options/strategy-facts.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
@@ -49,6 +49,7 @@ export class StoreLifecycle {
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
+    @Inject(Registers) private readonly registers: Registers,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     node.register('store', {
@@ -83,6 +84,7 @@ export class StoreLifecycle {
     const { options, bus, node, leadership } = this;
     const config = dataPlaneConfig(options, facts, resolver, {
       handlers: bus.handlers,
+      registers: this.registers,
       machines: node.parts.flatMap(({ machine }) => machine ?? []),
       leads: (token) => leadership.holds(token),
     });

@@ -1,5 +1,5 @@
 /** Configuration of a data plane. Options are already validated. */
-import type { ListOptions, StoreOptions } from '@nest-cluster/protocol';
+import type { ListOptions, RegisterOperation, RegisterOutcome, StoreOptions } from '@nest-cluster/protocol';
 import type { ResolveConflict } from '../../ports/store-provider.js';
 import type { TopicHandlers } from '../bus/topic-handlers.js';
 import type { LinkSecurity } from '../../wire/index.js';
@@ -34,6 +34,8 @@ export interface DataPlaneConfig {
     /** W3C `traceparent` of the current span; empty without one. */
     readonly traceparent: () => string;
   };
+  /** A choice for a partition needs a register (P4). */
+  readonly registers: { call(operation: RegisterOperation, timeoutMs: number): Promise<RegisterOutcome> };
   readonly machines: readonly PlaneMachine[];
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
