@@ -26,6 +26,8 @@ export interface VoterList {
   readonly author: Incarnation | null;
   /** Empty after the last node has shut down. */
   readonly voters: readonly Seat[];
+  /** After new nodes have made up a quorum of `size`: the voters before that, whose state the leader still looks for (K3). */
+  readonly former?: readonly Seat[];
   /** No lock that is held has a longer time to live, in milliseconds. */
   readonly lockMs: number;
 }

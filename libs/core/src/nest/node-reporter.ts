@@ -1,6 +1,6 @@
 /** Reports changes that the control plane observed: one log line and one typed event per change. */
 import { Inject, Injectable } from '@nestjs/common';
-import { isObserver, type ClusterState, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
+import { hasSeat, isObserver, type ClusterState, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
 import type { ClusterView } from '../ports/control-plane.js';
 import type { RejectReason } from '../ports/transport.js';
 import {
@@ -160,6 +160,10 @@ export class NodeReporter {
       return 'this node has left the cluster';
     if (this.node.has('otherVersion')) return 'this node cannot join nodes of another release';
     if (state !== 'red') return `${this.count()}${this.lag(state)}`;
+    const voters = this.view().voting?.list?.voters ?? [];
+    const seated = members.filter((member) => isCounted(member) && hasSeat(voters, member.node.incarnation));
+    if (voters.length > 0 && members.filter(isCounted).length >= quorum)
+      return `no quorum: ${seated.length} of ${voters.length} voters are up, and a new or restarted node has no vote yet`;
     return quorum === Infinity
       ? `${this.count()}; without a size this node waits for a stable view before it relies on a quorum`
       : `no quorum: ${this.count()}, ${quorum} are needed${this.remedy(quorum)}`;

@@ -9,6 +9,7 @@ import { isLeadershipMessage, type LeadershipMessage, type VoterConfiguration } 
 import { bySeniority, isObserver, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
 import type { LeadershipOptions, LostMajority, SearchOptions } from '../options.js';
 import type { Random } from '../random.js';
+import type { Seat } from '../voter-list.js';
 import { arrivals, LiveMembers, departures, withoutObservers } from './live-members.js';
 import { isImplausible } from './lease/ballot.js';
 import { Candidate } from './candidate.js';
@@ -94,12 +95,8 @@ export class Leadership {
     this.changes = new VoterChanges({ self, electorate, listed, members, voters, voter, candidate, effects });
     this.contacts = new Contacts(members);
     this.search = config.search && new Search(config.search, this.contacts, now.mono);
-    this.lostMajority = new LostMajorityWatch(
-      self.incarnation,
-      this.contacts,
-      config.lostMajority ?? 'operator',
-      options.leaseMs,
-    );
+    const seats = (): readonly Seat[] | undefined => listed?.record?.list.voters;
+    this.lostMajority = new LostMajorityWatch(config, members, this.contacts, seats);
   }
 
   get guarantee(): Guarantee {
@@ -147,6 +144,7 @@ export class Leadership {
   observe(changed: readonly Member[], now: Instant): NodeEffect[] {
     const view = this.members.update(changed);
     this.electorate.observe(withoutObservers(view), now.mono);
+    this.lostMajority.observe(view, now.mono);
     for (const { is } of view.changes) this.voters.count(is);
     if (!this.members.has(this.self.incarnation)) this.candidate.endTerm('nameTaken');
     const leader = this.hint.current?.node.incarnation;
@@ -165,7 +163,6 @@ export class Leadership {
         break;
       case 'contacts':
         this.contacts.found(input.addresses, input.isAnswer === true, now.mono);
-        if (input.isAnswer) this.reviewMajority(now);
         break;
       case 'dialAnswered':
         this.contacts.dialled(input.address, input.by ?? 'vacant');
@@ -185,8 +182,10 @@ export class Leadership {
       case 'dialFailed':
         this.contacts.dialled(input.address, input.refused ? 'vacant' : 'silent');
         if (!input.refused) break;
-        for (const node of this.members.endedAt(input.address, this.self))
+        for (const node of this.members.endedAt(input.address, this.self)) {
           this.electorate.processEnded(node, now.mono);
+          this.lostMajority.processEnded(node);
+        }
         break;
       case 'mainThread':
         this.candidate.lag(input.lagMs);
@@ -218,6 +217,7 @@ export class Leadership {
       this.electorate.nextDeadline(),
       this.voters.abstaining.nextDeadline(),
       this.hint.nextDeadline(),
+      this.lostMajority.nextDeadline(now),
       this.search?.nextDeadline(now) ?? Infinity,
       this.leaderlessAt > now ? this.leaderlessAt : Infinity,
     );
@@ -225,7 +225,7 @@ export class Leadership {
 
   /** The voters that prevent a quorum. A list in another system needs no recovery (V7). */
   private get missing(): readonly NodeName[] {
-    const isLost = this.votersUp < this.quorum && !this.leader && this.listed?.external === undefined;
+    const isLost = !this.leader && this.votersUp < this.quorum && this.listed?.external === undefined;
     return isLost && this.members.has(this.self.incarnation) && !isObserver(this.self)
       ? this.electorate.missing()
       : [];
@@ -235,10 +235,9 @@ export class Leadership {
   private reviewMajority(now: Instant): void {
     const { missing, members, self } = this;
     if (missing.length === 0) return this.lostMajority.reset();
-    const isReplaced = members.view.upCount >= (this.listed?.record?.list.voters.length ?? Infinity);
-    if (!this.lostMajority.answered(isReplaced, now.mono)) return;
-    if (members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
-      this.changes.recover(missing, now.mono);
+    const rule = this.lostMajority.review(now.mono);
+    if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
+      this.changes.recover(missing, now.mono, rule === 'sized');
   }
 
   /** Time from which there has been no leader for long. */
@@ -308,8 +307,9 @@ export class Leadership {
     if (this.leader) this.electionTimer.setResigned(undefined);
     if (this.leader) {
       this.ledAt = now.mono;
-      this.lostMajority.reset();
+      this.lostMajority.led(now.mono);
     }
+    this.reviewMajority(now);
     this.electorate.leaderless(now.mono >= this.leaderlessAt);
     this.voters.recount(this.members);
     this.settleVoters(now);

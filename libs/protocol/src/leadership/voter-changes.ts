@@ -45,10 +45,10 @@ export class VoterChanges {
     return false;
   }
 
-  /** Continues without these voters, on all nodes in contact. */
-  recover(names: readonly NodeName[], now: number): void {
+  /** Continues without these voters, on all nodes in contact. `mayRun`: some of them may only be cut off. */
+  recover(names: readonly NodeName[], now: number, mayRun = false): void {
     const { listed, self, members } = this.parts;
-    const record = listed?.record && listed.recovered(listed.record, self);
+    const record = listed?.record && listed.recovered(listed.record, self, mayRun);
     if (listed && record) this.adopt(listed, record, now);
     else this.ended(names, now);
     for (const { node } of members.up())

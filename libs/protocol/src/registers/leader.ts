@@ -225,8 +225,9 @@ export class RegisterLeader {
     const { context } = this;
     const { table, seats, self } = context;
     const { position, lineage = survey.lineage ?? ORIGINAL } = table;
+    const mayLack = isDoubtful || seats.mayBeOld || seats.list?.author === null;
     if (position === undefined) table.lineage = founded(self, term);
-    else table.lineage = isDoubtful || seats.mayBeOld ? forked({ position, lineage }, self, term) : lineage;
+    else table.lineage = mayLack ? forked({ position, lineage }, self, term) : lineage;
     // Without a state and a list, a restart of all nodes looks like the first start.
     if (position === undefined && seats.version > 0) context.report({ cause: 'restarted', conflicts: [] });
     else if (position !== undefined && isDoubtful) context.report({ cause: 'votersLost', conflicts: [] });

@@ -47,6 +47,8 @@ export const REGISTER_DEFAULTS: RegisterOptions = {
 
 /** Settings of the list of voters (V1). */
 export interface ListOptions {
+  /** The expected number of nodes, if it is known. */
+  readonly size?: number | undefined;
   /** The smallest quorum. */
   readonly sizeMin: number;
   /** Most voters. */

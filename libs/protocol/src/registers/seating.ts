@@ -88,7 +88,7 @@ export class Seating {
   }
 
   private next(current: readonly Seat[], gone: readonly Seat[]): readonly Seat[] {
-    const { sizeMin, engineLeaseMs } = this.options;
+    const { size = 0, sizeMin, engineLeaseMs } = this.options;
     const { seats, self } = this.context;
     const leaving = current.filter(({ incarnation }) => seats.wishes.get(incarnation) === 'never');
     const staying = current.filter((seat) => !gone.includes(seat) && !leaving.includes(seat));
@@ -97,12 +97,13 @@ export class Seating {
     const added = wanted.slice(staying.length);
     const areEnough = wanted.length >= sizeMin || !seats.hasRoom(wanted);
     if (current.length === 0) return areEnough ? wanted : current;
-    // Too few to decide must not take the seats of those that may be only cut off.
-    const removed = areEnough ? gone : [];
-    // Another system replaces the list in one atomic step.
-    if (engineLeaseMs) return removed.length < gone.length ? current : wanted;
+    // Another system replaces the list in one atomic step. Too few to decide must not take the seats of those that may be cut off.
+    if (engineLeaseMs) return gone.length > 0 && !areEnough ? current : wanted;
     const without = (seat: Seat | undefined): Seat[] => current.filter((other) => other !== seat);
-    if (removed.length > 0 && current.length > 1) return without(removed[0]);
+    // A shorter list would need as many votes, and a voter that is only cut off could not help with them when it returns.
+    const isShortest = current.length + added.length <= Math.min(size, 2 * sizeMin - 1);
+    const removes = leaving.length > 0 || (areEnough && !isShortest);
+    if (removes && gone.length > 0 && current.length > 1) return without(gone[0]);
     if (added.length > 0) return [...current, ...added.slice(0, 1)];
     const rest = without(leaving.find(({ incarnation }) => incarnation !== self) ?? leaving[0]);
     return rest.length > 2 * gone.length ? rest : current;

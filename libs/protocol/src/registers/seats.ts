@@ -121,8 +121,10 @@ export class Seats {
     }
   }
 
-  /** A leader of an earlier version counts the voters. */
   followed(leader: Incarnation): void {
+    // The link may have been replaced, and only the leader has seen it close.
+    this.tellWish([leader]);
+    // A leader of an earlier version counts the voters.
     const node = this.context.peers.get(leader);
     if (node && !speaks(node, VOTERS_PROTOCOL)) this.last = undefined;
   }

@@ -133,10 +133,16 @@ export class Survey {
     return answers.length - withState >= needed && now.mono >= this.until ? finding : 'open';
   }
 
-  private amongListed({ voters, author }: VoterList): Finding {
-    const { self, peers, config, now } = this.context;
+  private amongListed({ voters, author, former }: VoterList): Finding {
+    const { self, peers, config, now, voterCount } = this.context;
     const hasAnswered = (node: Incarnation): boolean => node === self || this.answers.has(node);
     const missing = voters.filter(({ incarnation }) => !hasAnswered(incarnation));
+    if (former !== undefined) {
+      const hasHalf = former.length > 0 && 2 * former.filter(({ incarnation }) => hasAnswered(incarnation)).length >= former.length;
+      // A list of `size` changes only for an additional node, so it was the last one.
+      if (hasHalf && former.length >= voterCount) return 'certain';
+      if (!hasHalf && this.amongCounted() === 'open') return 'open';
+    }
     if (2 * missing.length <= voters.length) return author === null ? 'doubtful' : 'certain';
     if (author !== null && hasAnswered(author)) return 'certain';
     if (this.lostAt === Infinity) return 'open';

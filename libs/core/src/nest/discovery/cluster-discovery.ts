@@ -131,6 +131,12 @@ export class ClusterDiscovery {
     this.schedule(0);
   }
 
+  /** @internal Asks as often as after the start, because a recovery waits for the next answers (V8). */
+  hurry(): void {
+    this.answersSinceStart = 0;
+    if (this.task !== undefined && this.failuresInARow === 0) this.wake();
+  }
+
   /** @internal Stops discovering and announcing (D4). */
   async stop(): Promise<void> {
     const { task, runner } = this;
@@ -188,9 +194,7 @@ export class ClusterDiscovery {
         this.known = [...new Set([...this.known, ...contacts])].slice(-CONTACTS_MAX);
         task.found(contacts);
       }),
-      wake: whileRunning(() => {
-        if (this.round === undefined && this.due > this.runtime.mono() + WAKE_MS) this.schedule(WAKE_MS);
-      }),
+      wake: whileRunning(() => this.wake()),
       rejected: whileRunning((reason: StrategyRejection, detail: string) => {
         this.rejected[reason] = (this.rejected[reason] ?? 0) + 1;
         const text = `strategy ${task.strategy.name} rejected input (${reason}): ${detail}`;
@@ -223,6 +227,10 @@ export class ClusterDiscovery {
     const regular = isComplete() ? intervalMs * CALM : Math.min(intervalMs, warmUp);
     const pause = this.failuresInARow > 0 ? Math.min(retry, RETRY_MAX_MS) : regular;
     this.schedule(pause * (1 - JITTER + 2 * JITTER * this.runtime.random()));
+  }
+
+  private wake(): void {
+    if (this.round === undefined && this.due > this.runtime.mono() + WAKE_MS) this.schedule(WAKE_MS);
   }
 
   private schedule(ms: number): void {

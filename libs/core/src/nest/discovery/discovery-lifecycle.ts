@@ -3,7 +3,7 @@
  * application differs (N7). Discovery starts again when the address of this host changes (T4).
  */
 import { Inject, Injectable } from '@nestjs/common';
-import type { Address, NodeInfo } from '@nest-cluster/protocol';
+import { isUp, type Address, type NodeInfo } from '@nest-cluster/protocol';
 import { parseContactPoint } from '../../ports/contact-point.js';
 import { AddressWatch } from '../warnings/address-watch.js';
 import { attempt } from '../node/attempt.js';
@@ -28,6 +28,8 @@ export class DiscoveryLifecycle {
   private others: OtherApplications | undefined;
   /** Undefined if the address is configured. */
   private addresses: AddressWatch | undefined;
+  /** Number of live members while a majority is lost; 0 otherwise. */
+  private survivors = 0;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -46,9 +48,17 @@ export class DiscoveryLifecycle {
         if (event.type === 'nodeUp' && event.node.incarnation !== node.running?.plane.view().self.incarnation)
           this.others?.met(event.node.name);
       },
+      viewed: () => this.countSurvivors(),
       closing: () => this.noPeersWarning.stop(),
       release: () => this.stop(),
     });
+  }
+
+  private countSurvivors(): void {
+    const view = this.node.running?.plane.view();
+    const survivors = view?.voting?.missing.length ? view.members.filter(isUp).length : 0;
+    if (survivors > this.survivors) this.discovery.hurry();
+    this.survivors = survivors;
   }
 
   private watch({ plane, facts, keepsName }: RunningNode): void {

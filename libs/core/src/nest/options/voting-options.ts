@@ -7,8 +7,8 @@ import type { ClusterOptions } from './cluster-options.js';
 import type { OptionReader } from './option-reader.js';
 
 const VOTERS_MAX = 7;
-/** More voters do not fit into the lease of an engine. With a larger `size`, the nodes are counted. */
-const ENGINE_VOTERS_MAX = 64;
+/** More voters fit neither into the lease of an engine, nor into each request for votes. With a larger `size`, the nodes are counted. */
+const LISTED_SIZE_MAX = 64;
 
 const LISTS_ALL =
   'Discovery must list every running node. Nodes that miss the others in it, or cannot reach them for their first 30 s, found a second cluster.';
@@ -42,7 +42,12 @@ export function listOptions(options: VotingOptions, facts: StrategyFacts): ListO
     sizeMin = Math.floor(size / 2) + 1,
     votersMax = Math.max(VOTERS_MAX, size, sizeMin),
   } = options;
-  return { sizeMin, votersMax, engineLeaseMs: options.leadershipProvider?.listKeeper?.leaseMs };
+  return {
+    size: options.size,
+    sizeMin,
+    votersMax,
+    engineLeaseMs: options.leadershipProvider?.listKeeper?.leaseMs,
+  };
 }
 
 export function votingConfig(
@@ -59,6 +64,7 @@ export function votingConfig(
     lostMajority: recoversByDiscovery(options, facts) ? 'discovery' : 'operator',
     search: {
       listenMs: facts.listenMs ?? 0,
+      listsAll: facts.listsAll === true,
       needsAnswer: isOwnList && size === undefined,
       nodesMin: isOwnList && size !== undefined ? size - sizeMin + 1 : 0,
     },
@@ -67,7 +73,9 @@ export function votingConfig(
 
 /** What the guarantee of the nodes' own votes depends on. */
 export function assumptionsOf(options: VotingOptions, facts: StrategyFacts): string[] {
-  const ofList = options.size === undefined ? [LISTS_ALL, REPLACED] : [REPLACED];
+  const { size, sizeMin = Infinity } = options;
+  // Among `size` nodes, two quorums with a majority of them overlap, whatever discovery lists.
+  const ofList = size === undefined ? [LISTS_ALL, REPLACED] : 2 * sizeMin > size ? [] : [REPLACED];
   return [
     ...(hasList(options, facts) ? ofList : []),
     ...(recoversByDiscovery(options, facts) ? [BY_DISCOVERY] : []),
@@ -77,7 +85,7 @@ export function assumptionsOf(options: VotingOptions, facts: StrategyFacts): str
 /** Log lines about given options that have no effect. */
 export function unusedVotingOptions(options: VotingOptions, facts: StrategyFacts): string[] {
   const needed = options.leadershipProvider
-    ? `a provider from registerLease(), and a size of at most ${ENGINE_VOTERS_MAX}`
+    ? `a provider from registerLease(), and a size of at most ${LISTED_SIZE_MAX}`
     : 'size, or a strategy that lists all nodes';
   const why = (need: string): string =>
     areNamed(facts) ? 'the strategy names the voters' : `it needs ${need}`;
@@ -100,8 +108,9 @@ function hasList(
 ): boolean {
   if (areNamed(facts)) return false;
   if (leadershipProvider !== undefined)
-    return leadershipProvider.listKeeper !== undefined && (size ?? sizeMin ?? 0) <= ENGINE_VOTERS_MAX;
-  return size === undefined ? facts.listsAll === true : (sizeMin ?? votersMax) !== undefined;
+    return leadershipProvider.listKeeper !== undefined && (size ?? sizeMin ?? 0) <= LISTED_SIZE_MAX;
+  if (size === undefined) return facts.listsAll === true;
+  return size <= LISTED_SIZE_MAX || (sizeMin ?? votersMax) !== undefined;
 }
 
 /** Gossip lists exactly the nodes of one side of a partition. */

@@ -69,7 +69,7 @@ export class VoterLifecycle {
   private viewed(): void {
     const { running } = this.node;
     const nodesMin = running && votingConfig(this.options, running.facts).search?.nodesMin;
-    this.voterWarnings.review(running?.plane.view().voting, nodesMin ?? 0, this.status.isReady);
+    this.voterWarnings.review(running?.plane.view(), nodesMin ?? 0, this.status.isReady);
     for (const check of this.waits) check();
   }
 

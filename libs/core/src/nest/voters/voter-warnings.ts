@@ -1,5 +1,6 @@
 /** Says why a cluster is not founded (V4), and how to end a lost majority (V8). */
-import type { Voting } from '@nest-cluster/protocol';
+import { isUp, type Member } from '@nest-cluster/protocol';
+import type { ClusterView } from '../../ports/control-plane.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterWarnings, WarningCode } from '../warnings/warnings.js';
 
@@ -16,12 +17,12 @@ export class VoterWarnings {
   ) {}
 
   /** `nodesMin`: the number of nodes that a founding needs. `isReady`: this node has joined a cluster. */
-  review(voting: Voting | undefined, nodesMin: number, isReady: boolean): void {
-    const { awaited, missing = [] } = voting ?? {};
+  review(view: ClusterView | undefined, nodesMin: number, isReady: boolean): void {
+    const { awaited, missing = [] } = view?.voting ?? {};
     this.set('CLUSTER_FOUNDING_WAITS', awaited && !isReady ? waitsFor(awaited, nodesMin) : undefined);
     this.set(
       'CLUSTER_MAJORITY_LOST',
-      missing.length > 0 ? remedyFor([...new Set(missing)].sort()) : undefined,
+      missing.length > 0 ? remedyFor([...new Set(missing)].sort(), view?.members ?? []) : undefined,
     );
   }
 
@@ -47,9 +48,13 @@ function waitsFor(silent: readonly string[], nodesMin: number): string {
   return `${start} up to 30 s for a response from ${silent.toSorted().slice(0, ADDRESSES_MAX).join(', ')}${more}`;
 }
 
-function remedyFor(ended: readonly string[]): string {
+function remedyFor(ended: readonly string[], members: readonly Member[]): string {
+  const haveRestarted = members.some((member) => isUp(member) && ended.includes(member.node.name));
+  const condition = haveRestarted
+    ? 'They have restarted, but discovery fails or lists an address that does not respond. If no further node runs'
+    : 'If their processes have ended, and are not only cut off';
   return (
-    'too many voters are missing for a quorum. If their processes have ended, and are not only cut off, call cluster.recover() ' +
+    `too many voters are missing for a quorum. ${condition}, call cluster.recover() ` +
     `or POST /cluster/recover ${JSON.stringify({ ended })}`
   );
 }

@@ -8,11 +8,10 @@ import type { Incarnation, NodeInfo, NodeName } from '../../node.js';
 import type { View } from '../live-members.js';
 import { NamedElectorate } from './named-electorate.js';
 import { ObservedElectorate } from './observed-electorate.js';
-import { SizedElectorate } from './sized-electorate.js';
+import { SizedElectorate } from '../compatibility/sized-electorate.js';
 
 export { majority } from './majority.js';
 export { ObservedElectorate } from './observed-electorate.js';
-export { SizedElectorate } from './sized-electorate.js';
 
 export interface Electorate {
   readonly guarantee: Guarantee;

@@ -16,7 +16,6 @@ export interface Act {
   run(platform: Platform): Steps;
 }
 
-const hasList = ({ deployment }: Platform): boolean => deployment.sizeMin !== undefined;
 const isSmall = ({ nodes }: Platform): boolean => nodes.length <= NODES_MAX / 2;
 
 function* resize(platform: Platform, count: number): Steps {
@@ -90,12 +89,11 @@ export const ACTS: readonly Act[] = [
   {
     name: 'majorityReplaced',
     harm: 'loss',
-    applies: (platform) =>
-      platform.nodes.length > 1 && (hasList(platform) || platform.nodes.length === platform.deployment.size),
+    applies: (platform) => platform.nodes.length > 1,
     *run(platform) {
       const victims = platform.some(platform.nodes.length - 1);
       platform.kill(victims);
-      yield between(platform.world, hasList(platform) ? 0 : 15_000, 15_000);
+      yield between(platform.world, 0, 15_000);
       platform.start(victims.length);
     },
   },
@@ -117,7 +115,6 @@ export const ACTS: readonly Act[] = [
   {
     name: 'changeInCut',
     harm: 'cut',
-    applies: hasList,
     *run(platform) {
       const { world, deployment } = platform;
       const isFull = deployment.votersMax === 3;
@@ -137,7 +134,6 @@ export const ACTS: readonly Act[] = [
   {
     name: 'removedVoterReturns',
     harm: 'cut',
-    applies: hasList,
     *run(platform) {
       yield* resize(platform, 3);
       const former = platform.some(2);
@@ -199,7 +195,6 @@ export const ACTS: readonly Act[] = [
     name: 'turmoil',
     harm: 'loss',
     needsOperator: true,
-    applies: hasList,
     *run(platform) {
       const { world } = platform;
       const [keeper] = platform.some(1);

@@ -15,16 +15,15 @@ const HOSTS = 3 * NODES_MAX;
 
 export interface Deployment {
   readonly size: number | undefined;
-  /** Undefined if the nodes are counted. */
-  readonly sizeMin: number | undefined;
+  readonly sizeMin: number;
   readonly hasEngine: boolean;
   readonly votersMax: number;
   readonly lostMajority: 'operator' | 'discovery';
 }
 
 const KINDS = [
-  { size: 3, sizeMin: undefined, hasEngine: false },
-  { size: 1, sizeMin: undefined, hasEngine: false },
+  { size: 3, sizeMin: 2, hasEngine: false },
+  { size: 1, sizeMin: 1, hasEngine: false },
   { size: 3, sizeMin: 1, hasEngine: false },
   { size: undefined, sizeMin: 1, hasEngine: false },
   { size: undefined, sizeMin: 2, hasEngine: false },
@@ -53,17 +52,15 @@ export function machineConfig(
   config: NodeMachineConfig,
 ): NodeMachineConfig {
   const base = { ...config, votes: !hasEngine, leadership: { ...config.leadership, candidate: !hasEngine } };
-  const nodesMin = size === undefined || sizeMin === undefined || hasEngine ? 0 : size - sizeMin + 1;
+  const nodesMin = size === undefined || hasEngine ? 0 : size - sizeMin + 1;
   return {
     ...base,
-    ...(sizeMin && { sizeMin }),
+    sizeMin,
     lostMajority,
-    search: { listenMs: 0, needsAnswer: size === undefined, nodesMin },
+    search: { listenMs: 0, listsAll: true, needsAnswer: size === undefined, nodesMin },
   };
 }
 
-export function listOptions({ sizeMin, votersMax, hasEngine }: Deployment): ListOptions | undefined {
-  return sizeMin === undefined
-    ? undefined
-    : { sizeMin, votersMax, engineLeaseMs: hasEngine ? (): number => ENGINE_LEASE_MS : undefined };
+export function listOptions({ size, sizeMin, votersMax, hasEngine }: Deployment): ListOptions {
+  return { size, sizeMin, votersMax, engineLeaseMs: hasEngine ? (): number => ENGINE_LEASE_MS : undefined };
 }

@@ -54,7 +54,7 @@ export class Platform implements Checker {
 
   /** The fewest nodes that the deployment allows. */
   get fewest(): number {
-    return this.deployment.sizeMin ?? this.deployment.size ?? 1;
+    return this.deployment.sizeMin;
   }
 
   started(process: Process): void {

@@ -1,7 +1,7 @@
 import type { VoterConfiguration } from '../../message.js';
 import type { Incarnation } from '../../node.js';
 import { SizedElectorate } from './sized-electorate.js';
-import { all, member, watching } from './views.fixture.js';
+import { all, member, watching } from '../electorate/views.fixture.js';
 
 const OUTLAST_MS = 2_041;
 

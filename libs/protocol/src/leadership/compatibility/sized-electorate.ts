@@ -1,4 +1,7 @@
 /**
+ * How protocol 5 elects with a `size`. It decides until the leader has written the first list of voters, which waits for the last
+ * node of protocol 5.
+ *
  * The electorate if only the number of nodes is known. Any node may vote (L5). More nodes than that raise the
  * quorum at once. It shrinks one node at a time. A node that left stops counting when all leases that it
  * voted for have expired. The leader removes a dead node with a majority of the previous voters. The
@@ -10,9 +13,9 @@
 import type { VoterConfiguration } from '../../message.js';
 import { isObserver, isUp, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
 import { arrivals, type View } from '../live-members.js';
-import type { Electorate } from './electorate.js';
+import type { Electorate } from '../electorate/electorate.js';
 import { KnownNodes } from './known-nodes.js';
-import { majority } from './majority.js';
+import { majority } from '../electorate/majority.js';
 import { NEXT_PHASE, type ConfigurationEvent, type Phase } from './configuration-phase.js';
 import { BLANK, isNewer, isSameVersion, FIRST_VERSION, type Version } from './voter-configuration.js';
 import { VoterReports } from './voter-reports.js';
