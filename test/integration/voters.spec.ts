@@ -21,7 +21,7 @@ let cluster: ClusterTestingModule;
 /** What discovery lists. */
 let listed: readonly string[];
 
-const addressOf = (name: string): string => `127.0.0.${'abcde'.indexOf(name) + 1}:20001`;
+const addressOf = (name: string): string => `127.0.0.${'abcdefg'.indexOf(name) + 1}:20001`;
 const node = (name: string): TestNode => cluster.node(name);
 const votersAt = (name: string): string =>
   node(name)
@@ -224,6 +224,85 @@ describe.each([
     await cluster.advance(29_000);
     expect(node('c').cluster.state).toBe('red');
     await cluster.eventually('c leads', () => node('c').isLeader);
+  });
+});
+
+describe.each([true, false])('size alone, with listsAll %s', (listsAll) => {
+  afterEach(() => cluster.close());
+
+  const startSized = (names: string, options: ClusterOptions): Promise<void> =>
+    start(names, {
+      ...options,
+      strategy: { name: 'list', listsAll, discover: async () => (listsAll ? listed : ['a']).map(addressOf) },
+    });
+
+  /** The others do not see them leave. */
+  async function kill(...names: string[]): Promise<void> {
+    cluster.split(
+      listed.filter((name) => !names.includes(name)),
+      ...names.map((name) => [name]),
+    );
+    await stop(...names);
+    await cluster.advance(15_000);
+    cluster.heal();
+  }
+
+  it('V8: two of three are killed; one restart brings a leader, and both bring a report and a wait for locks', async () => {
+    await startSized('abc', { size: 3 });
+    await Promise.all([claim('b', 'seat'), lock('b', 'import')]);
+    await kill('b', 'c');
+    await node('b').start();
+    await cluster.eventually('a node leads', () => node('a').isLeader || node('b').isLeader, 5_000);
+    await cluster.finish(node('a').store.set('plain', 1));
+    await expect(claim('a', 'other')).rejects.toThrow(/leader/);
+    await node('c').start();
+    await joined('c');
+    expect([await read('c', 'seat'), causesAt('a'), await lock('a', 'export')]).toEqual([
+      'b',
+      ['votersLost'],
+      null,
+    ]);
+    await cluster.advance(62_000);
+    expect(await lock('a', 'export')).not.toBeNull();
+  });
+
+  it('K3: one of two is killed and restarts, which loses nothing and bars no lock', async () => {
+    await startSized('ab', { size: 2 });
+    await Promise.all([claim('b', 'seat'), lock('b', 'import')]);
+    await kill('b');
+    await node('b').start();
+    await joined('b');
+    expect([await read('b', 'seat'), causesAt('a')]).toEqual(['b', []]);
+    expect(await lock('a', 'export')).not.toBeNull();
+  });
+
+  it('L5: a voter that was cut off makes a quorum as soon as it returns', async () => {
+    await startSized('abc', { size: 3 });
+    cluster.split(['a', 'b'], ['c']);
+    await cluster.advance(20_000);
+    await claim('a', 'seat');
+    cluster.heal();
+    cluster.split(['a'], ['b', 'c']);
+    await cluster.advance(20_000);
+    expect([await read('c', 'seat'), causesAt('c')]).toEqual(['a', []]);
+  });
+
+  it('L1: nodes without a seat do not replace voters that are cut off', async () => {
+    await startSized('abcdefg', { size: 3, votersMax: 3 });
+    const voters = votersAt('a').replace('a', '').slice(0, 2).split('');
+    const others = listed.filter((name) => !voters.includes(name));
+    cluster.split(voters, others);
+    await cluster.advance(60_000);
+    expect(others.filter((name) => node(name).cluster.state !== 'red')).toEqual([]);
+  });
+
+  it('V8: the remedy leaves out a voter that has restarted, and the log counts voters', async () => {
+    await startSized('abcde', { size: 3 });
+    await kill('b', 'c', 'd', 'e');
+    await node('b').start();
+    await cluster.advance(20_000);
+    expect(warningAt('b', 'CLUSTER_MAJORITY_LOST')).toContain('{"ended":["c","d","e"]}');
+    expect(warningAt('a', 'CLUSTER_NOT_GREEN')).toContain('no quorum: 1 of 5 voters');
   });
 });
 

@@ -42,9 +42,24 @@ export interface KeptList {
   readonly mayBeOld?: boolean;
 }
 
+/** The voters that a leader intends to list next. */
+export interface Proposal {
+  /** Grows with each proposal of a node. */
+  readonly id: number;
+  /** Version of the current list. Any later list ends the proposal. */
+  readonly after: number;
+  /** The next voters. */
+  readonly voters: readonly Seat[];
+}
+
 /** True if the process is one of these voters. */
 export function hasSeat(voters: readonly Seat[], incarnation: string): boolean {
   return voters.some((seat) => seat.incarnation === incarnation);
+}
+
+/** True if both lists have the same processes. */
+export function areSameSeats(one: readonly Seat[], other: readonly Seat[]): boolean {
+  return one.length === other.length && one.every(({ incarnation }) => hasSeat(other, incarnation));
 }
 
 /** The highest number that a majority of these voters has reached. */

@@ -1,6 +1,12 @@
 /** Reports changes that the control plane observed: one log line and one typed event per change. */
 import { Inject, Injectable } from '@nestjs/common';
-import { hasSeat, isObserver, type ClusterState, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
+import {
+  hasSeat,
+  isObserver,
+  type ClusterState,
+  type NodeEvent,
+  type NodeInfo,
+} from '@nest-cluster/protocol';
 import type { ClusterView } from '../ports/control-plane.js';
 import type { RejectReason } from '../ports/transport.js';
 import {
@@ -162,7 +168,7 @@ export class NodeReporter {
     if (state !== 'red') return `${this.count()}${this.lag(state)}`;
     const voters = this.view().voting?.list?.voters ?? [];
     const seated = members.filter((member) => isCounted(member) && hasSeat(voters, member.node.incarnation));
-    if (voters.length > 0 && members.filter(isCounted).length >= quorum)
+    if (voters.length > 0 && members.filter(isCounted).length > seated.length)
       return `no quorum: ${seated.length} of ${voters.length} voters are up, and a new or restarted node has no vote yet`;
     return quorum === Infinity
       ? `${this.count()}; without a size this node waits for a stable view before it relies on a quorum`

@@ -84,7 +84,7 @@ export class Candidate {
       if (now.mono >= this.term.renewAt && this.mayRenew()) this.proposer.renew(now);
 
       // A single voter accepts each change at once.
-      while (this.mayChange()) this.proposer.renew(now);
+      while (this.mayChange()) this.proposer.change(now);
     } else if (leader || !this.mayRun(now)) {
       this.electionTimer.stop();
     } else if (!this.proposer.isPolling && this.electionTimer.isDue(now.mono)) {
@@ -137,14 +137,11 @@ export class Candidate {
     );
   }
 
-  /** After a rejection, a change of the list waits for the next regular renewal. */
   private mayChange(): boolean {
-    const { isPolling, isContested } = this.proposer;
     return (
       this.electorate.hasChange === true &&
       this.term !== undefined &&
-      !isPolling &&
-      !isContested &&
+      !this.proposer.isPolling &&
       this.mayRenew()
     );
   }
@@ -167,6 +164,11 @@ export class Candidate {
       this.voter.acceptor.grantedUntil(this.self, now.mono) === 0 &&
       this.voters.voting >= this.electorate.quorum
     );
+  }
+
+  /** This node has met a running cluster, and may not know its leader yet. A higher ballot would disturb the next renewal. */
+  awaitLeader(now: number): void {
+    this.yieldsUntil = Math.max(this.yieldsUntil, now + this.options.renewMs);
   }
 
   private yieldToOthers(now: Instant): void {

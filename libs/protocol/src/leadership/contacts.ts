@@ -4,6 +4,8 @@ import type { LiveMembers } from './live-members.js';
 
 /** More than discovery passes on (W5). */
 const LISTED_MAX = 2_048;
+/** A dial that fails has done so within this time, in milliseconds. */
+const DIAL_MS = 5_000;
 
 /** The result of the last dial. `vacant`: no node of this cluster listens there. */
 type Outcome = Incarnation | 'vacant' | 'silent';
@@ -12,8 +14,13 @@ export class Contacts {
   /** Monotonic time of the last complete answer of discovery. */
   answeredAt: number | undefined;
   private listed = new Map<Address, Outcome>();
+  /** Monotonic times since which addresses are listed without any result of a dial. */
+  private readonly untoldSince = new Map<Address, number>();
 
-  constructor(private readonly members: LiveMembers) {}
+  constructor(
+    private readonly self: Incarnation,
+    private readonly members: LiveMembers,
+  ) {}
 
   /** An answer replaces the list. Contact points that arrive between answers extend it. */
   found(addresses: readonly Address[], isAnswer: boolean, now: number): void {
@@ -22,26 +29,43 @@ export class Contacts {
       this.listed = new Map();
       this.answeredAt = now;
     }
-    for (const address of addresses)
-      if (this.listed.size < LISTED_MAX) this.listed.set(address, before.get(address) ?? 'silent');
+    for (const address of addresses) {
+      if (this.listed.size >= LISTED_MAX) break;
+      if (!before.has(address)) this.untoldSince.set(address, now);
+      this.listed.set(address, before.get(address) ?? 'silent');
+    }
+    for (const address of this.untoldSince.keys())
+      if (!this.listed.has(address)) this.untoldSince.delete(address);
   }
 
   dialled(address: Address, outcome: Outcome): void {
+    this.untoldSince.delete(address);
     if (this.listed.has(address)) this.listed.set(address, outcome);
   }
 
   /** Listed addresses at which a node may run that this one has no contact with. */
-  silent(): Address[] {
-    return [...this.resolved()].flatMap(([address, outcome]) => (outcome === 'silent' ? address : []));
+  silent(now: number): Address[] {
+    const resolved = this.resolved();
+    const silent = [...resolved].flatMap(([address, outcome]) => (outcome === 'silent' ? address : []));
+    // A transport need not say whom a dial has reached. Dials that did not fail led to the members that advertise other addresses.
+    const untold = new Set(
+      silent.filter((address) => now >= (this.untoldSince.get(address) ?? Infinity) + DIAL_MS),
+    );
+    if (untold.size === 0) return silent;
+    const found = new Set(resolved.values());
+    const elsewhere = this.members
+      .up()
+      .filter(({ node }) => node.incarnation !== this.self && !found.has(node.incarnation));
+    return untold.size <= elsewhere.length ? silent.filter((address) => !untold.has(address)) : silent;
   }
 
   /** Discovery lists the live members, and nothing else. It may leave out this node and observers. */
-  listsExactlyMembers(self: Incarnation): boolean {
+  listsExactlyMembers(): boolean {
     const found = new Set(this.resolved().values());
     if (found.has('silent') || found.has('vacant')) return false;
     return this.members
       .up()
-      .every(({ node }) => node.incarnation === self || isObserver(node) || found.has(node.incarnation));
+      .every(({ node }) => node.incarnation === this.self || isObserver(node) || found.has(node.incarnation));
   }
 
   private resolved(): Map<Address, Outcome> {

@@ -93,7 +93,7 @@ export class Leadership {
     const { electorate, members, voters, voter, candidate, effects } = this;
     const listed = config.votes === false ? undefined : this.listed;
     this.changes = new VoterChanges({ self, electorate, listed, members, voters, voter, candidate, effects });
-    this.contacts = new Contacts(members);
+    this.contacts = new Contacts(self.incarnation, members);
     this.search = config.search && new Search(config.search, this.contacts, now.mono);
     const seats = (): readonly Seat[] | undefined => listed?.record?.list.voters;
     this.lostMajority = new LostMajorityWatch(config, members, this.contacts, seats);
@@ -225,6 +225,9 @@ export class Leadership {
 
   /** The voters that prevent a quorum. A list in another system needs no recovery (V7). */
   private get missing(): readonly NodeName[] {
+    // New nodes have made up a quorum, but its leader still waits for the state of these voters (K3).
+    const former = this.listed?.list?.former;
+    if (former && this.leader && !isObserver(this.self)) return this.listed?.missing(former) ?? [];
     const isLost = !this.leader && this.votersUp < this.quorum && this.listed?.external === undefined;
     return isLost && this.members.has(this.self.incarnation) && !isObserver(this.self)
       ? this.electorate.missing()
@@ -235,7 +238,7 @@ export class Leadership {
   private reviewMajority(now: Instant): void {
     const { missing, members, self } = this;
     if (missing.length === 0) return this.lostMajority.reset();
-    const rule = this.lostMajority.review(now.mono);
+    const rule = this.lostMajority.review(now.mono, this.leader !== null);
     if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
       this.changes.recover(missing, now.mono, rule === 'sized');
   }

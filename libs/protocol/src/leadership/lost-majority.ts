@@ -22,7 +22,6 @@ const MEETING_MS = 250;
 export type RecoveryRule = 'sized' | 'full' | 'replaced' | 'alone';
 
 export interface LostMajorityConfig {
-  readonly self: NodeInfo;
   readonly size?: number;
   readonly sizeMin?: number;
   readonly search?: SearchOptions;
@@ -74,13 +73,18 @@ export class LostMajorityWatch {
     if (this.dueAt.size > 0) this.dueAt.clear();
   }
 
-  /** Called without a quorum. Returns the rule by which the missing voters count as ended. */
-  review(now: number): RecoveryRule | undefined {
+  /** Returns the rule by which the missing voters count as ended. `isLed`: after `sized`, only their state is still missing. */
+  review(now: number, isLed: boolean): RecoveryRule | undefined {
     const { contacts, config, dueAt } = this;
-    const { size = 0, sizeMin = 1, search, self } = config;
-    const [voters, silent, up] = [this.voters(), contacts.silent().length, this.upSince.size];
+    const { size = 0, sizeMin = 1, search } = config;
+    const [voters, silent, up] = [
+      isLed ? undefined : this.voters(),
+      contacts.silent(now).length,
+      this.upSince.size,
+    ];
     const fits = voters !== undefined && 2 * sizeMin > size && Math.max(voters.length, this.peak) <= size;
-    const isAlone = config.lostMajority === 'discovery' && contacts.listsExactlyMembers(self.incarnation);
+    const trustsDiscovery = config.lostMajority === 'discovery' || (isLed && search?.listsAll === true);
+    const isAlone = trustsDiscovery && contacts.listsExactlyMembers();
     const answeredAt = contacts.answeredAt ?? -Infinity;
     const knownAt = search?.listsAll ? answeredAt : now;
     const rules: readonly [rule: RecoveryRule, holds: boolean, forMs: number, until: number][] = [
@@ -105,10 +109,10 @@ export class LostMajorityWatch {
   /** Nodes that ran beside the voters replace none, or a large cluster would have enough of them on each side of a partition. */
   private areReplaced(voters: readonly Seat[] | undefined): boolean {
     if (voters === undefined) return false;
-    const { size, search, options, self } = this.config;
+    const { size, search, options } = this.config;
     // A leader is known for a lease after its quorum is gone. Without a full list, that doubt must count against a new node.
     const lostAt = this.ledAt - (search?.listsAll ? 2 * options.leaseMs : 0);
-    const areAll = search?.listsAll === true && this.contacts.listsExactlyMembers(self.incarnation);
+    const areAll = search?.listsAll === true && this.contacts.listsExactlyMembers();
     const fresh = [...this.upSince].filter(
       ([node, since]) => !hasSeat(voters, node) && (areAll || since > lostAt),
     );

@@ -13,6 +13,7 @@ export class Search {
   /** The addresses that this node waits for; undefined after the search. */
   awaited: readonly Address[] | undefined = [];
   private answeredAt = Infinity;
+  private isAlone = true;
 
   constructor(
     private readonly options: SearchOptions,
@@ -28,7 +29,8 @@ export class Search {
   review(upCount: number, now: number): void {
     if (this.awaited === undefined) return;
     this.answeredAt = Math.min(this.answeredAt, this.contacts.answeredAt ?? Infinity);
-    this.awaited = this.contacts.silent();
+    this.isAlone = upCount <= 1;
+    this.awaited = this.contacts.silent(now);
     if (upCount >= this.options.nodesMin && now >= this.endsAt) this.end();
   }
 
@@ -39,6 +41,8 @@ export class Search {
   private get endsAt(): number {
     const { answeredAt, options } = this;
     if (answeredAt === Infinity) return options.needsAnswer ? Infinity : this.startedAt + SILENT_MS;
-    return answeredAt + (this.awaited?.length === 0 ? options.listenMs : SILENT_MS);
+    // The only node of a running cluster may be busy, and a pause of one second must have no effect (L8).
+    const listenMs = this.isAlone ? 2 * options.listenMs : options.listenMs;
+    return answeredAt + (this.awaited?.length === 0 ? listenMs : SILENT_MS);
   }
 }

@@ -77,6 +77,7 @@ export class VoterChanges {
     if (record.isFirst) return;
     if (before && !isSameGeneration(before, record)) voter.pause(now);
     if (list !== undefined) return;
+    if (before === undefined) candidate.awaitLeader(now);
     voter.listed();
     for (const member of members.up()) voters.count(member);
     if (voter.voterId !== undefined) effects.sendToAll(voter.statement(now));

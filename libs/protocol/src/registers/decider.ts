@@ -32,14 +32,14 @@ export class Decider {
   /** Monotonic time of the next message to peers that have not followed yet. */
   private repeatAt = Infinity;
 
-  /** `late`: the lease is late, and an answer is due. `barMs`: time for which unknown locks may be held. */
+  /** `late`: the lease is late, and an answer is due. `isDoubtful`: locks and elections may have unknown holders. */
   constructor(
     private readonly context: RegisterContext,
     private readonly token: number,
     private term: number,
     answer: AnswerCall,
     private readonly late: () => void,
-    barMs: number,
+    isDoubtful: boolean,
   ) {
     const { table } = context;
     this.base = table.position ?? null;
@@ -55,7 +55,9 @@ export class Decider {
         answer(to, id, outcome, 'version' in outcome && followers.needs(to, outcome.version)),
     );
     this.lead([...context.peers.keys()]);
+    const barMs = isDoubtful ? (context.seats.list?.lockMs ?? 0) : 0;
     if (barMs > 0) this.operations.barLocks(barMs);
+    if (isDoubtful) this.operations.barElections();
     const probe = (): void => this.append({ key: PROBE, register: undefined });
     this.seating = context.config.list && new Seating(context, context.config.list, token, followers, probe);
     this.seating?.review();

@@ -6,6 +6,9 @@ const BARRED = 'barred:';
 /** While this register exists, no lock is granted. */
 export const ALL_LOCKS_BAR = BARRED;
 
+/** While this register exists, no election by name gets another leader. */
+export const ELECTIONS_BAR = `${BARRED}election:`;
+
 /** No register has this key, so its deletion changes only the version. */
 export const PROBE = 'probe:';
 
@@ -20,6 +23,15 @@ export const ENTRY_PREFIX = 'store:';
 
 export function isEntry(key: string): boolean {
   return key.startsWith(ENTRY_PREFIX);
+}
+
+export function isElection(key: string): boolean {
+  return key.startsWith('election:');
+}
+
+/** A node leads its elections for as long as its session lives. */
+export function isSession(key: string): boolean {
+  return key.startsWith('session:');
 }
 
 export function isLock(key: string): boolean {

@@ -233,9 +233,8 @@ export class RegisterLeader {
     else if (position !== undefined && isDoubtful) context.report({ cause: 'votersLost', conflicts: [] });
     if (isDoubtful) seats.doubted = seats.version;
     context.since = 'nothing';
-    const barMs = isDoubtful ? (seats.list?.lockMs ?? 0) : 0;
     // The lease may only be late. Otherwise, membership reports the next leader.
-    const decider = new Decider(this.context, token, term, this.answer, () => this.start(token), barMs);
+    const decider = new Decider(this.context, token, term, this.answer, () => this.start(token), isDoubtful);
     this.state = { type: 'deciding', token, term, decider };
   }
 }

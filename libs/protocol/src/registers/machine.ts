@@ -17,7 +17,7 @@ import type {
   RegisterOutcome,
   SeatWish,
 } from './message.js';
-import type { KeptList, VoterList } from '../voter-list.js';
+import type { KeptList, Proposal, VoterList } from '../voter-list.js';
 
 /** Limits and intervals of the registers. */
 export interface RegisterOptions {
@@ -107,6 +107,8 @@ export type RegisterInput =
   /** The list that is kept with the lease. For a term of this node, it precedes `leader`. */
   | { readonly type: 'listed'; readonly kept: KeptList }
   | { readonly type: 'seat'; readonly wish: SeatWish }
+  /** The answer of the store to `prepare`. */
+  | { readonly type: 'prepared'; readonly proposal: Proposal }
   /** While this node looks for a running cluster, it does not begin without a state (V4). */
   | { readonly type: 'searching'; readonly isSearching: boolean }
   /** The quorum falls, because missing voters were declared as ended (V8). */
@@ -145,6 +147,8 @@ export type RegisterEffect =
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
   /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */
   | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
+  /** Pass this to the store of this node. */
+  | { readonly type: 'prepare'; readonly proposal: Proposal }
   /** The list in another system has changed. The quorum of the store follows it. */
   | { readonly type: 'useList'; readonly list: VoterList | undefined }
   /** This node reaches too few voters. Another one should lead. */

@@ -4,7 +4,7 @@
  * Every list has a limit (W5). The codec drops messages that exceed one.
  */
 import type { Incarnation } from '../node.js';
-import type { VoterList } from '../voter-list.js';
+import type { Proposal, VoterList } from '../voter-list.js';
 
 /** A value as the driver encoded it, with one byte per character. */
 export type RegisterValue = string;
@@ -237,6 +237,12 @@ export type RegisterMessage =
   | { readonly type: 'seat'; readonly wish: SeatWish }
   /** The list of the leader; null if its lease cannot keep one. */
   | { readonly type: 'voters'; readonly list: VoterList | null }
+  /** The leader intends to change the list. Repeated until the answer `consent`. */
+  | { readonly type: 'propose'; readonly proposal: Proposal }
+  /** The plain entries of the sender are safe with the proposed voters. */
+  | { readonly type: 'consent'; readonly id: number }
+  /** The leader knows that the receiver shuts down. It has no seat, and none is on its way. */
+  | { readonly type: 'unseated' }
   | { readonly type: 'lost'; readonly loss: Loss }
   /** Asks any node what it has for these keys of the store. */
   | { readonly type: 'compare'; readonly round: number; readonly keys: readonly string[] }

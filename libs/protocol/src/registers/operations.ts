@@ -11,7 +11,17 @@ import type { Register, RegisterChange, RegisterOutcome } from './message.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
 import { FILL_MAX, isCrowded, kindOf } from './room.js';
-import { ALL_LOCKS_BAR, BAR_VALUE, barOf, isBar, isEntry, isLock } from './keys.js';
+import {
+  ALL_LOCKS_BAR,
+  BAR_VALUE,
+  barOf,
+  ELECTIONS_BAR,
+  isBar,
+  isElection,
+  isSession,
+  isEntry,
+  isLock,
+} from './keys.js';
 
 interface Answer {
   readonly from: Incarnation;
@@ -89,10 +99,22 @@ export class Operations {
 
   /** Grants no lock for this time, because unknown ones may be held (V7). */
   barLocks(ttlMs: number): void {
+    this.bar(ALL_LOCKS_BAR, ttlMs);
+  }
+
+  /** The same for elections by name. All sessions have the same time to live, and a new election waits by itself. */
+  barElections(): void {
+    let longestMs = 0;
+    for (const [key, { ttlMs }] of this.context.table.all)
+      if (isSession(key)) longestMs = Math.max(longestMs, ttlMs);
+    if (longestMs > 0) this.bar(ELECTIONS_BAR, longestMs);
+  }
+
+  private bar(key: string, ttlMs: number): void {
     const { table, now } = this.context;
     const register: Register = { value: BAR_VALUE, ttlMs, revision: table.current.version + 1 };
-    this.append({ key: ALL_LOCKS_BAR, register });
-    this.expiries.add(ALL_LOCKS_BAR, register, now.mono);
+    this.append({ key, register });
+    this.expiries.add(key, register, now.mono);
   }
 
   /** Sends answers in order while `acknowledged` has their version: the version that a quorum has, for this caller. */
@@ -201,6 +223,7 @@ export class Operations {
 
   private isBarred(key: string): boolean {
     const { all } = this.context.table;
+    if (isElection(key)) return all.has(ELECTIONS_BAR);
     return isLock(key) && (all.has(ALL_LOCKS_BAR) || all.has(barOf(key)));
   }
 

@@ -94,7 +94,7 @@ class Registers implements RegisterMachine {
         return calls.opened(input.peer.incarnation);
       case 'linkClosed':
         context.peers.delete(input.incarnation);
-        context.seats.wishes.delete(input.incarnation);
+        context.seats.closed(input.incarnation);
         if (context.since === 'nothing') context.since = 'peerLost';
         replica.closed(input.incarnation);
         leader.closed(input.incarnation);
@@ -112,6 +112,9 @@ class Registers implements RegisterMachine {
         return leader.review();
       case 'seat':
         context.seats.setWish(input.wish);
+        return leader.review();
+      case 'prepared':
+        context.seats.prepared(input.proposal);
         return leader.review();
       case 'searching':
         context.isSearching = input.isSearching;
@@ -171,10 +174,19 @@ class Registers implements RegisterMachine {
       case 'ack':
         return leader.acked(from, message);
       case 'seat':
-        context.seats.wishes.set(from, message.wish);
+        context.seats.wished(from, message.wish);
         return leader.review();
       case 'voters':
         if (from === context.leader) context.seats.told(message.list);
+        return;
+      case 'propose':
+        if (from === context.leader) context.seats.prepare(from, message.proposal);
+        return;
+      case 'consent':
+        context.seats.consents.set(from, message.id);
+        return leader.review();
+      case 'unseated':
+        if (from === context.leader) context.seats.unseated();
         return;
       case 'lost':
         return context.emit(message);

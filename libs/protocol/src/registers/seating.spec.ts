@@ -5,7 +5,7 @@ import { REGISTER_DEFAULTS } from './machine.js';
 import { Seating } from './seating.js';
 
 const TOKEN = 7;
-const nodeOf = (name: string) => ({ name, incarnation: name }) as NodeInfo;
+const nodeOf = (name: string) => ({ name, incarnation: name, protocol: 6 }) as NodeInfo;
 const [a, b, c, spare] = [nodeOf('a'), nodeOf('b'), nodeOf('c'), nodeOf('spare')];
 
 /** The voters are a, b and c. The first one leads, with a lease in an engine. */
@@ -25,9 +25,19 @@ function leader(...linked: NodeInfo[]) {
   append();
   const followers = new Followers(context);
   const seating = new Seating(context, options, TOKEN, followers, append);
+  /** The nodes whose stores consent to each proposal. */
+  const prepared = new Set([a, ...linked]);
+  const dismissed: string[] = [];
   const review = () => {
     seating.review();
-    return context.take().map(({ type }) => type);
+    for (const { incarnation } of prepared) seats.consents.set(incarnation, seats.proposalId);
+    seating.review();
+    const effects = context.take();
+    for (const effect of effects)
+      if (effect.type === 'send' && effect.message.type === 'unseated') dismissed.push(...effect.to);
+    return [...new Set(effects.map(({ type }) => type))].filter(
+      (type) => type !== 'send' && type !== 'prepare',
+    );
   };
   const ack = (...nodes: NodeInfo[]) => {
     for (const { incarnation } of nodes) followers.ack(incarnation, version);
@@ -48,7 +58,7 @@ function leader(...linked: NodeInfo[]) {
     review();
   };
   review();
-  return { seats, review, ack, lose, settle };
+  return { prepared, dismissed, seats, review, ack, lose, settle };
 }
 
 it('V7: a leader steps down if it loses the voters before it has written the list', () => {
@@ -73,4 +83,27 @@ it('V2: a voter leaves the list only after those that stay have answered again',
   seats.wishes.set(a.incarnation, 'never');
   expect([...review(), ...ack(b)]).toEqual([]);
   expect(ack(c)).toEqual(['keepList']);
+});
+
+it('S2: the list changes only after most voters have brought their plain entries to the next ones', () => {
+  const { seats, prepared, review, ack, settle } = leader(b, c);
+  settle();
+  for (const node of [b, c]) prepared.delete(node);
+  seats.wished(c.incarnation, 'never');
+  expect([...review(), ...ack(b, c)]).toEqual([]);
+  prepared.add(b);
+  expect([...review(), ...ack(b, c)]).toEqual(['keepList']);
+});
+
+it('V2: a node that shuts down while its seat is on its way may go only after it has lost that seat', () => {
+  const { seats, dismissed, review, ack, lose, settle } = leader(b, c, spare);
+  seats.wished(spare.incarnation, 'now');
+  settle();
+  expect([...lose(c), ...ack(b, spare)]).toEqual(['keepList']);
+  seats.wished(spare.incarnation, 'never');
+  review();
+  settle();
+  expect([seats.list?.voters.length, dismissed]).toEqual([3, []]);
+  settle();
+  expect([seats.list?.voters.length, dismissed]).toEqual([2, ['spare']]);
 });

@@ -2,24 +2,28 @@
  * The leader changes the list of voters (V1, V2, V7). It holds its answers back, waits until a majority of the new list has all that
  * it has answered, and then lets its lease keep the list. So the next leader finds the last state, with the old list or the new one.
  *
- *   state      the list must change   a majority of the new list has the state   the lease has kept it
- *   settled    copying
- *   copying                           pending
- *   pending                                                                      settled
+ *   state      the list must change   the voters consent   a majority of the new list has the state   the lease has kept it
+ *   settled    proposing
+ *   proposing                         copying
+ *   copying                                                pending
+ *   pending                                                                                           settled
  */
 import type { Incarnation } from '../node.js';
-import { hasSeat, reachedByMajority, type Seat } from '../voter-list.js';
+import { areSameSeats, hasSeat, reachedByMajority, type Seat } from '../voter-list.js';
 import type { RegisterContext } from './context.js';
 import type { Followers } from './followers.js';
 import { isBar, isLock } from './keys.js';
 import type { ListOptions } from './machine.js';
+import { Proposals } from './proposals.js';
 import { startOf } from './replica.js';
 
 /** A voter keeps its seat for this time without a link, because links are replaced now and then, in milliseconds. */
 const UNLINKED_MS = 500;
 
 export class Seating {
-  nextDeadline = Infinity;
+  private readonly proposals: Proposals;
+  /** Monotonic time at which the next voter without a link counts as gone. */
+  private goneAt = Infinity;
   /** While copying: the version that the new list needs. */
   private goal: number | undefined;
   /** The longest time to live of a lock in this term, in milliseconds. */
@@ -36,8 +40,13 @@ export class Seating {
     /** Appends a change without effect. A follower that acknowledges it was in contact afterwards. */
     private readonly probe: () => void,
   ) {
+    this.proposals = new Proposals(context, token);
     for (const [key, { ttlMs }] of context.table.all)
       if (isLock(key) || isBar(key)) this.lockMs = Math.max(this.lockMs, Math.ceil(ttlMs));
+  }
+
+  get nextDeadline(): number {
+    return Math.min(this.goneAt, this.proposals.nextDeadline);
   }
 
   get isSettled(): boolean {
@@ -52,21 +61,28 @@ export class Seating {
   }
 
   review(): void {
-    const { context, token, lockMs } = this;
+    const { context, token, lockMs, proposals } = this;
     const { seats, self, table } = context;
     const current = seats.list?.voters ?? [];
     const gone = this.goneAmong(current);
     this.hadVoters ||= seats.writtenIn === token || 2 * this.unlinkedSince.size <= current.length;
-    if (seats.pending !== undefined) return;
-    const voters = seats.isListing ? this.next(current, gone) : current;
-    const isSame = voters.length === current.length && voters.every((seat) => current.includes(seat));
-    const isWritten = seats.list === undefined || (seats.writtenIn === token && seats.list.lockMs >= lockMs);
+    if (seats.pending !== undefined) return proposals.rest();
+    if (seats.writtenIn === token) seats.dismissLeavers();
+    const wanted = seats.isListing ? this.next(current, gone) : current;
+    const isChange = !areSameSeats(wanted, current);
+    const asks = isChange && current.length > 0 && context.config.leads(token);
+    if (!asks) proposals.rest();
+    const voters = current.length === 0 || (asks && proposals.ask(current, wanted)) ? wanted : current;
+    const isSame = !isChange || voters === current;
+    const isAbandoned = !isChange && proposals.isOpen;
+    const isWritten =
+      seats.list === undefined || (seats.writtenIn === token && seats.list.lockMs >= lockMs && !isAbandoned);
     // A link can look open for seconds after a cut, while other nodes acknowledge plain writes that this voter lacks.
     if (!isSame && this.goal === undefined && current.length > 0) this.probe();
     this.goal = isSame && isWritten ? undefined : (this.goal ?? table.position?.version ?? 0);
     if (!context.config.leads(token)) return;
     // The others may be a majority behind a partition. If none of them takes the lease, the next term continues without them.
-    const reached = voters.filter((seat) => !gone.includes(seat));
+    const reached = wanted.filter((seat) => !gone.includes(seat));
     const isOutnumbered = 2 * gone.length > current.length && 2 * reached.length < current.length;
     if (isOutnumbered && this.hadVoters && this.options.engineLeaseMs)
       return context.emit({ type: 'stepDown' });
@@ -127,7 +143,7 @@ export class Seating {
     const unlinked = voters.filter(({ incarnation }) => incarnation !== self && !peers.has(incarnation));
     const sinceOf = ({ incarnation }: Seat): number => this.unlinkedSince.get(incarnation) ?? now.mono;
     this.unlinkedSince = new Map(unlinked.map((seat) => [seat.incarnation, sinceOf(seat)]));
-    this.nextDeadline = Math.min(
+    this.goneAt = Math.min(
       ...unlinked.map((seat) => sinceOf(seat) + UNLINKED_MS).filter((at) => at > now.mono),
     );
     return unlinked.filter((seat) => sinceOf(seat) + UNLINKED_MS <= now.mono);

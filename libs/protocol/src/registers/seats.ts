@@ -1,6 +1,13 @@
 /** What this node knows about the list of voters, and about the nodes that want a seat (V1 to V3). */
 import { isObserver, speaks, type Incarnation } from '../node.js';
-import { hasSeat, VOTERS_PROTOCOL, type KeptList, type Seat, type VoterList } from '../voter-list.js';
+import {
+  hasSeat,
+  VOTERS_PROTOCOL,
+  type KeptList,
+  type Proposal,
+  type Seat,
+  type VoterList,
+} from '../voter-list.js';
 import type { RegisterContext } from './context.js';
 import type { SeatWish } from './message.js';
 
@@ -20,6 +27,15 @@ export class Seats {
   doubted: number | undefined;
   /** The wishes of this node, and of linked peers that use a list. */
   readonly wishes = new Map<Incarnation, SeatWish>();
+  /** The last proposal of this node, and the one to which each node has last consented. */
+  proposalId = 0;
+  readonly consents = new Map<Incarnation, number>();
+  /** The proposal that the store of this node prepares. */
+  private preparing: { readonly from: Incarnation; readonly proposal: Proposal } | undefined;
+  /** Nodes that shut down, and have not heard from this one that they may go. */
+  private readonly leavers = new Set<Incarnation>();
+  /** This node has asked for a seat, so one may be on its way. */
+  private hasApplied = false;
   private last: VoterList | undefined;
   private token = 0;
   private isUnsupported = false;
@@ -68,7 +84,8 @@ export class Seats {
   /** With the nodes' own votes, the last voter keeps its seat. */
   get isNeeded(): boolean {
     const { list, context } = this;
-    if (list === undefined || !hasSeat(list.voters, context.self)) return false;
+    if (list === undefined) return false;
+    if (!hasSeat(list.voters, context.self)) return this.hasApplied;
     if (list.voters.length > 1 || context.config.list?.engineLeaseMs) return true;
     return [...this.wishes.values()].some((wish) => wish !== 'never');
   }
@@ -83,8 +100,46 @@ export class Seats {
 
   setWish(wish: SeatWish): void {
     if (this.wish === 'never' || this.wish === wish) return;
-    this.wishes.set(this.context.self, wish);
+    this.hasApplied ||= wish === 'now';
+    this.wished(this.context.self, wish);
     this.tellWish([...this.context.peers.keys()]);
+  }
+
+  wished(node: Incarnation, wish: SeatWish): void {
+    this.wishes.set(node, wish);
+    if (wish === 'never') this.leavers.add(node);
+  }
+
+  closed(peer: Incarnation): void {
+    this.wishes.delete(peer);
+    this.consents.delete(peer);
+    this.leavers.delete(peer);
+  }
+
+  /** Called by a leader without a pending change. A voter that left unnoticed would cost the cluster its margin (V2). */
+  dismissLeavers(): void {
+    for (const node of this.leavers) {
+      if (hasSeat(this.list?.voters ?? [], node)) continue;
+      this.leavers.delete(node);
+      if (node === this.context.self) this.unseated();
+      else this.context.sendNew([node], { type: 'unseated' });
+    }
+  }
+
+  unseated(): void {
+    if (this.wish === 'never') this.hasApplied = false;
+  }
+
+  prepare(from: Incarnation, proposal: Proposal): void {
+    this.preparing = { from, proposal };
+    this.context.emit({ type: 'prepare', proposal });
+  }
+
+  prepared({ id, after }: Proposal): void {
+    const { preparing, context } = this;
+    if (preparing?.proposal.id !== id || preparing.proposal.after !== after) return;
+    if (preparing.from === context.self) this.consents.set(context.self, id);
+    else context.sendNew([preparing.from], { type: 'consent', id });
   }
 
   tellWish(to: readonly Incarnation[]): void {

@@ -138,13 +138,17 @@ export class Survey {
     const hasAnswered = (node: Incarnation): boolean => node === self || this.answers.has(node);
     const missing = voters.filter(({ incarnation }) => !hasAnswered(incarnation));
     if (former !== undefined) {
-      const hasHalf = former.length > 0 && 2 * former.filter(({ incarnation }) => hasAnswered(incarnation)).length >= former.length;
+      const hasHalf =
+        2 * former.filter(({ incarnation }) => hasAnswered(incarnation)).length >= former.length;
       // A list of `size` changes only for an additional node, so it was the last one.
       if (hasHalf && former.length >= voterCount) return 'certain';
       if (!hasHalf && this.amongCounted() === 'open') return 'open';
     }
-    if (2 * missing.length <= voters.length) return author === null ? 'doubtful' : 'certain';
-    if (author !== null && hasAnswered(author)) return 'certain';
+    // If the engine has lost a later list, any missing voter may have been its only one.
+    const best =
+      author === null || (this.context.seats.mayBeOld && missing.length > 0) ? 'doubtful' : 'certain';
+    if (2 * missing.length <= voters.length) return best;
+    if (author !== null && hasAnswered(author)) return best;
     if (this.lostAt === Infinity) return 'open';
     // A name has one process at a time (T1), so these voters will never answer.
     const present = [config.self, ...peers.values()];

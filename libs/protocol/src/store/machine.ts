@@ -15,7 +15,7 @@ import type { RegisterOperation, RegisterOutcome } from '../registers/message.js
 import type { Choice } from './message-parts.js';
 import type { RecoveryMode, StoreMessage } from './message.js';
 import type { StoreOptions } from './options.js';
-import type { Seat } from '../voter-list.js';
+import type { Proposal, Seat } from '../voter-list.js';
 
 /** Which nodes must hold a write before it resolves (S1): this node, a quorum of voters, or all nodes that are up. */
 export type AckLevel = 'local' | 'quorum' | 'all';
@@ -79,7 +79,10 @@ export type StoreInput =
       readonly up: number;
       /** A quorum includes a majority of these (V1). */
       readonly listed?: readonly Seat[] | undefined;
+      readonly listVersion?: number;
     }
+  /** The list of voters is about to change. Repeat it until the effect `prepared` (V1). */
+  | { readonly type: 'prepare'; readonly proposal: Proposal }
   /** This node is about to leave. Repeat it until the effect `handedOver` (V2). */
   | { readonly type: 'handOver' }
   /** The result of the effect `register`. */
@@ -237,6 +240,8 @@ export type StoreEffect =
   | { readonly type: 'missed'; readonly count: number }
   /** The node lags behind other nodes by several seconds, or has caught up (M7). */
   | { readonly type: 'lagging'; readonly isLagging: boolean }
+  /** A majority of the proposed voters has the writes of this node, and gets each further one before it is acknowledged. */
+  | { readonly type: 'prepared'; readonly proposal: Proposal }
   /** The linked peers have all writes that this node had at the first `handOver`. */
   | { readonly type: 'handedOver' }
   /** Replication with this node starts or stops. */

@@ -15,6 +15,7 @@ import type {
 import type { StoreMessage } from './message.js';
 import { Handover } from './replication/handover.js';
 import { MIXED_RELEASES, type Protocol5Message } from './protocol-5.js';
+import { NextVoters } from './replication/next-voters.js';
 import { Parts } from './parts.js';
 import { isLinked, isTogether } from './replication/peers.js';
 import type { EntryView, ReadValue, StoredValue } from './state/entry.js';
@@ -32,11 +33,13 @@ class StoreReplica implements StoreMachine {
   private readonly parts: Parts;
   private readonly core: Core;
   private readonly handover: Handover;
+  private readonly nextVoters: NextVoters;
 
   constructor(config: ReplicaConfig) {
     this.parts = new Parts(config);
     this.core = this.parts.core;
     this.handover = new Handover(this.core);
+    this.nextVoters = new NextVoters(this.core);
   }
 
   get bytes(): number {
@@ -69,6 +72,7 @@ class StoreReplica implements StoreMachine {
     this.core.state.origins.counterMax = plausibleMax(now.wall);
     if (input.type !== 'tick') this.parts.clocks.wake();
     this.handle(input);
+    this.nextVoters.review();
     this.parts.writeResolved();
     this.parts.skipForgedCounters();
     return this.core.effects.take();
@@ -123,6 +127,8 @@ class StoreReplica implements StoreMachine {
         if (lacking.length === 0) core.effects.push({ type: 'handedOver' });
         return this.parts.clocks.sendClock(lacking, true);
       }
+      case 'prepare':
+        return this.parts.clocks.sendClock(this.nextVoters.propose(input.proposal), true);
       case 'flush':
         return this.parts.stream.flush();
       case 'tick':
@@ -153,6 +159,7 @@ class StoreReplica implements StoreMachine {
       case 'quorum':
         core.acks.needed = input.needed;
         core.acks.listed = input.listed ?? [];
+        this.nextVoters.listed(input.listVersion ?? 0);
         core.voterCount = input.voters;
         this.parts.writing.up = input.up;
         core.acks.review();

@@ -47,6 +47,8 @@ export class VoterLifecycle {
       },
       viewed: () => this.viewed(),
       unseat: (timeoutMs) => this.giveUpSeat(timeoutMs),
+      // A leader that could not leave the list in time waits for its successor to remove it.
+      settle: (timeoutMs) => this.giveUpSeat(timeoutMs),
       closed: () => this.viewed(),
     });
   }

@@ -77,6 +77,8 @@ export class DataPlane {
       {
         carryOut: (effect) => {
           if (effect.type === 'handedOver') return void (this.isHandedOver = true);
+          if (effect.type === 'prepared')
+            return this.config.machines.forEach((machine) => machine.storePrepared?.(effect.proposal));
           store.carryOut(effect);
           if (effect.type === 'ready') for (const machine of this.config.machines) machine.storeReady?.();
         },

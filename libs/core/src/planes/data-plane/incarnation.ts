@@ -3,6 +3,7 @@ import {
   createReplica,
   type NodeEvent,
   type NodeInfo,
+  type Proposal,
   type RecoveryMode,
   type StoreMachine,
 } from '@nest-cluster/protocol';
@@ -68,10 +69,11 @@ export class DataPlaneIncarnation {
   start(): void {
     const { self } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
+    const prepareStore = (proposal: Proposal): void => this.replica.feed({ type: 'prepare', proposal });
     const { leads, voters, list } = this.config;
     const runtime = runtimeOf(this.config);
     for (const machine of this.config.machines)
-      machine.start({ self, links: this.links, voters, list, leads, runtime, failed });
+      machine.start({ self, links: this.links, voters, list, leads, runtime, prepareStore, failed });
     this.links.start(self);
     this.replica.start();
   }

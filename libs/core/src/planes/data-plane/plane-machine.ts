@@ -1,5 +1,5 @@
 /** How a feature runs its state machine over the links of the data plane. */
-import type { Incarnation, ListOptions, NodeEvent, NodeInfo, Voting } from '@nest-cluster/protocol';
+import type { Incarnation, ListOptions, NodeEvent, NodeInfo, Proposal, Voting } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import type { Links } from './links.js';
 
@@ -13,6 +13,8 @@ export interface MachineLife {
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
   readonly runtime: Runtime;
+  /** Prepares the store for the next voters. Ends with `storePrepared` (V1). */
+  readonly prepareStore: (proposal: Proposal) => void;
   readonly failed: (error: Error) => void;
 }
 
@@ -23,6 +25,7 @@ export interface PlaneMachine {
   counted?(needed: number, voters: number, voting?: Voting): void;
   leaderKnown?(leader: Incarnation | undefined, token: number): void;
   storeReady?(): void;
+  storePrepared?(proposal: Proposal): void;
   stop(why: string): void;
   /** Ends all reports, because the application closes. */
   close(): void;

@@ -114,7 +114,11 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
       return;
     this.listVersion = list?.version;
     this.quorum = { needed, voters, up };
-    this.feed({ type: 'quorum', ...this.quorum, ...(list && { listed: list.voters }) });
+    this.feed({
+      type: 'quorum',
+      ...this.quorum,
+      ...(list && { listed: list.voters, listVersion: list.version }),
+    });
   }
 
   /** The replica was notified that this member is up. */

@@ -92,7 +92,7 @@ export class ReplicatedStore implements StoreProvider {
     if (this.ready) this.listener?.ready(isNameTaken ? 'stopped' : 'complete');
   }
 
-  carryOut(effect: Exclude<ReplicaNews, { readonly type: 'handedOver' }>): void {
+  carryOut(effect: Exclude<ReplicaNews, { readonly type: 'handedOver' | 'prepared' }>): void {
     const { listener } = this;
     switch (effect.type) {
       case 'acked':

@@ -65,7 +65,7 @@ export class EphemeralEntries implements PlaneMachine {
   }
 
   /** Starts a new incarnation. `links` must not be started yet. */
-  start({ self, links, runtime, failed }: Omit<MachineLife, 'leads'>): void {
+  start({ self, links, runtime, failed }: Omit<MachineLife, 'leads' | 'prepareStore'>): void {
     const machine = createEphemeral({ self, options: EPHEMERAL_DEFAULTS });
     const driver = new EphemeralDriver(
       machine,

@@ -29,7 +29,7 @@ const CODEC = {
 /** Effects of the registers about the voters and the state as a whole. */
 export type VoterNews = Exclude<
   RegisterNews,
-  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' }
+  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' | 'prepare' }
 >;
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews> {

@@ -9,6 +9,7 @@ import {
   TransientMap,
   type Incarnation,
   type KeptList,
+  type Proposal,
   type Register,
   type RegisterMachine,
   type RegisterOperation,
@@ -29,7 +30,7 @@ interface Call {
 }
 
 /** News about the registers as a whole. */
-type News = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'compared' }>;
+type News = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'prepare' | 'compared' }>;
 
 export class Registers implements PlaneMachine {
   /** Called for each change on this node, by the first part of the key. */
@@ -46,7 +47,7 @@ export class Registers implements PlaneMachine {
     this.subscribers.push(subscriber);
   }
 
-  start({ self, links, voters, list, leads, runtime, failed }: MachineLife): void {
+  start({ self, links, voters, list, leads, runtime, prepareStore, failed }: MachineLife): void {
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
@@ -57,7 +58,10 @@ export class Registers implements PlaneMachine {
     const driver = new RegisterDriver(
       machine,
       links,
-      { carryOut: (news) => this.carryOut(news), failed },
+      {
+        carryOut: (news) => (news.type === 'prepare' ? prepareStore(news.proposal) : this.carryOut(news)),
+        failed,
+      },
       runtime,
     );
     this.life = { machine, driver };
@@ -121,6 +125,10 @@ export class Registers implements PlaneMachine {
 
   storeReady(): void {
     this.wishSeat('now');
+  }
+
+  storePrepared(proposal: Proposal): void {
+    this.life?.driver.feed({ type: 'prepared', proposal });
   }
 
   wishSeat(wish: SeatWish): void {
@@ -199,7 +207,7 @@ export class Registers implements PlaneMachine {
     this.life?.driver.feed({ type: 'cancel', id });
   }
 
-  private carryOut(news: RegisterNews): void {
+  private carryOut(news: Exclude<RegisterNews, { readonly type: 'prepare' }>): void {
     if (news.type === 'changed') {
       const { key } = news.change;
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);

@@ -31,6 +31,9 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'lost',
   'compare',
   'compared',
+  'propose',
+  'consent',
+  'unseated',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];

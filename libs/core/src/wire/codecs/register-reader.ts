@@ -32,7 +32,7 @@ import {
 } from './register-format.js';
 import { isValue } from './value-check.js';
 import { VALUE_BYTES_CAP } from './value-format.js';
-import { readVoterList } from './voter-codec.js';
+import { readSeats, readVoterList } from './voter-codec.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
 export function decodeRegisters(bytes: Uint8Array, protocol?: number): RegisterMessage | undefined {
@@ -70,6 +70,9 @@ class RegisterReader extends ByteReader {
         return { type, id: this.uint() };
       case 'seat':
       case 'voters':
+      case 'propose':
+      case 'consent':
+      case 'unseated':
       case 'lost':
         return this.protocol < 6 ? undefined : this.aboutVoters(type);
       case undefined:
@@ -122,8 +125,14 @@ class RegisterReader extends ByteReader {
     return position.term === 0 && position.version === 0 ? null : position;
   }
 
-  private aboutVoters(type: 'seat' | 'voters' | 'lost'): RegisterMessage | undefined {
+  private aboutVoters(
+    type: 'seat' | 'voters' | 'propose' | 'consent' | 'unseated' | 'lost',
+  ): RegisterMessage | undefined {
     if (type === 'voters') return { type, list: this.flag() ? readVoterList(this) : null };
+    if (type === 'propose')
+      return { type, proposal: { id: this.uint(), after: this.uint(), voters: readSeats(this) } };
+    if (type === 'consent') return { type, id: this.uint() };
+    if (type === 'unseated') return { type };
     if (type === 'seat') {
       const wish = WISHES[this.byte()];
       return wish && { type, wish };

@@ -28,7 +28,7 @@ import {
   TYPES,
   WISHES,
 } from './register-format.js';
-import { writeVoterList } from './voter-codec.js';
+import { writeSeats, writeVoterList } from './voter-codec.js';
 
 export function encodeRegisters(message: RegisterMessage, protocol?: number): Uint8Array {
   writer.start(protocol).message(message);
@@ -98,6 +98,14 @@ class RegisterWriter extends ByteWriter {
       case 'voters':
         this.flag(message.list !== null);
         if (message.list) writeVoterList(this, message.list);
+        return;
+      case 'propose':
+        this.uint(message.proposal.id);
+        this.uint(message.proposal.after);
+        return writeSeats(this, message.proposal.voters);
+      case 'consent':
+        return this.uint(message.id);
+      case 'unseated':
         return;
       case 'lost':
         return this.loss(message.loss);

@@ -95,15 +95,14 @@ export class ListedElectorate implements Electorate {
     return voters.filter(({ incarnation }) => voterIds.has(incarnation)).length >= majority(voters.length);
   }
 
-  missing(): readonly NodeName[] {
-    const voters = this.record?.list.voters;
+  missing(voters = this.record?.list.voters): readonly NodeName[] {
     if (voters === undefined) return this.counted.missing();
     if (this.members.view.upCount < this.sizeMin) return [];
     const missing = voters
       .filter(({ incarnation }) => !this.members.has(incarnation))
       .map(({ name }) => name);
     if (voters.length - missing.length >= majority(voters.length)) return this.counting?.missing() ?? [];
-    // A name has one process at a time (T1), so nobody needs to confirm the end of a voter that has restarted.
+    // A name has one process at a time (T1), so no operator needs to confirm the end of a voter that has restarted.
     const up = new Set(this.members.up().map(({ node }) => node.name));
     const unknown = missing.filter((name) => !up.has(name));
     return unknown.length > 0 ? unknown : missing;
@@ -113,8 +112,7 @@ export class ListedElectorate implements Electorate {
   recovered(record: VoterRecord, { name, incarnation }: NodeInfo, mayRun: boolean): VoterRecord {
     const survivors = this.upAmong(record.list.voters);
     const voters = survivors.length > 0 ? survivors : [{ name, incarnation }];
-    const { version, author, lockMs } = record.list;
-    const former = author === null ? [] : record.list.voters;
+    const { version, voters: former, lockMs } = record.list;
     const list = { version: version + 1, author: null, voters, lockMs, ...(mayRun && { former }) };
     return { ...record, generation: record.generation + 1, founder: incarnation, isFirst: false, list };
   }

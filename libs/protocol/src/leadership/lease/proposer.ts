@@ -54,6 +54,8 @@ export class Proposer {
   private tokenMax = 0;
   private blockedMs = 0;
   private contested = false;
+  /** The last round that changed the list of voters. */
+  private changeRound = 0;
   private knowsBallots = false;
 
   constructor(
@@ -79,11 +81,6 @@ export class Proposer {
   get ballots(): Ballot[] {
     const ballots = [this.held?.ballot, this.poll?.ballot];
     return [...new Set(ballots)].filter((ballot) => ballot !== undefined);
-  }
-
-  /** A voter has rejected the last request. */
-  get isContested(): boolean {
-    return this.contested;
   }
 
   get isPolling(): boolean {
@@ -119,6 +116,14 @@ export class Proposer {
     this.held = { ...this.held, renewAt: now.mono + this.options.renewMs };
     if (this.contested) this.acquire(now);
     else this.askToAccept(this.held.ballot, this.held.token, now);
+  }
+
+  /** Proposes the next list of voters, with the ballot with which a quorum has accepted the current one. */
+  change(now: Instant): void {
+    if (!this.held) return;
+    this.held = { ...this.held, renewAt: now.mono + this.options.renewMs };
+    this.changeRound = this.round + 1;
+    this.askToAccept(this.held.ballot, this.held.token, now);
   }
 
   /** Ends the term locally. Its votes stay granted until they expire or are released. */
@@ -200,6 +205,12 @@ export class Proposer {
     // After a rejection, voters without an answer may be gone. A long wait for them would delay the election
     // (L6). A renewal may wait until the next one.
     if (!this.held) poll.givesUpAt = Math.min(poll.givesUpAt, now.mono + this.options.leaseMs / 20);
+    // Answers wait for a change of the list, and the new list may need this voter.
+    if (this.held && poll.round === this.changeRound)
+      this.held = {
+        ...this.held,
+        renewAt: Math.min(this.held.renewAt, now.mono + this.options.leaseMs / 50),
+      };
     if (this.electorate.expected - poll.rejected.size < this.electorate.quorum) this.fail(now);
   }
 

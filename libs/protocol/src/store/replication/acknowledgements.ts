@@ -27,6 +27,8 @@ export class Acknowledgements {
   needed = Infinity;
   /** A quorum includes a majority of these voters; empty without a list (V1). */
   listed: readonly Seat[] = [];
+  /** While the list changes, also a majority of these. */
+  proposed: readonly Seat[] = [];
 
   constructor(
     private readonly peers: Peers,
@@ -107,8 +109,12 @@ export class Acknowledgements {
   }
 
   private ackedByListed(): number {
-    if (this.listed.length === 0) return Infinity;
-    return reachedByMajority(this.listed, (voter) => {
+    return Math.min(this.ackedByMajority(this.listed), this.ackedByMajority(this.proposed));
+  }
+
+  private ackedByMajority(voters: readonly Seat[]): number {
+    if (voters.length === 0) return Infinity;
+    return reachedByMajority(voters, (voter) => {
       if (voter === this.self) return Infinity;
       const peer = this.peers.get(voter);
       return peer && isPresent(peer) ? peer.ackedCounter : NO_ACK;

@@ -54,6 +54,7 @@ export class DeployNode {
   private readonly calls = new Map<number, (outcome: RegisterOutcome) => void>();
   private readonly writes = new Map<number, () => void>();
   private readonly events: NodeEvent[] = [];
+  private isHandedOver = false;
   private lastId = 0;
   private lastView: readonly unknown[] = [];
 
@@ -175,6 +176,12 @@ export class DeployNode {
     this.registers.feed({ type: 'seat', wish: 'never' });
   }
 
+  /** Returns true when the linked peers have the plain entries of this node. */
+  handOver(): boolean {
+    this.replica.feed({ type: 'handOver' });
+    return this.isHandedOver;
+  }
+
   stepDown(): void {
     if (this.lease) this.lease.feed({ type: 'stepDown' });
     else this.process.handle({ type: 'stepDown' });
@@ -232,6 +239,8 @@ export class DeployNode {
   private ofStore(news: ReplicaNews): void {
     if (news.type === 'acked') this.writes.get(news.id)?.();
     if (news.type === 'acked' || news.type === 'failed') this.writes.delete(news.id);
+    if (news.type === 'prepared') this.registers.feed(news);
+    if (news.type === 'handedOver') this.isHandedOver = true;
     if (news.type !== 'ready') return;
     this.note('has the store');
     this.hasStore = true;
@@ -249,6 +258,8 @@ export class DeployNode {
         return this.lease
           ? this.lease.feed(news)
           : world.scheduler.in(HOP_MS, () => this.process.handle(news));
+      case 'prepare':
+        return this.replica.feed(news);
       case 'useList':
         return world.scheduler.in(HOP_MS, () => this.process.handle(news));
       case 'stepDown':

@@ -20,6 +20,7 @@ const PATIENCE_MS = 100_000;
 /** Longest time for which discovery lists a process that has ended, in milliseconds. */
 const STALE_MS = 8_000;
 const SHUTDOWN_MS = 10_000;
+const HAND_OVER_MS = 5_000;
 
 export class Platform implements Checker {
   /** Discovery shows these nodes only to each other. */
@@ -149,14 +150,23 @@ export class Platform implements Checker {
 
   private shutDown(node: DeployNode): void {
     const { thread } = node.process.main;
-    const latest = thread.mono() + (node.leads() ? 1_000 : SHUTDOWN_MS);
+    const [since, limitMs] = [thread.mono(), node.leads() ? 1_000 : SHUTDOWN_MS];
+    const keepsSeat = (forMs: number): boolean => {
+      const isLost = node.status.isStalled || (node.process.view().state === 'red' && !node.leads());
+      return node.status.isNeeded && !isLost && thread.mono() < since + forMs;
+    };
     node.giveUpSeat();
     const stop = thread.every(2, () => {
-      const isLost = node.status.isStalled || (node.process.view().state === 'red' && !node.leads());
-      if (node.status.isNeeded && !isLost && thread.mono() < latest) return;
+      if (keepsSeat(limitMs)) return;
       stop();
       node.lease?.feed({ type: 'stop' });
-      leave(this.world, node.process);
+      node.process.handle({ type: 'standBack', isOn: true });
+      let handsOverUntil = Infinity;
+      leave(this.world, node.process, () => {
+        if (keepsSeat(SHUTDOWN_MS)) return false;
+        handsOverUntil = Math.min(handsOverUntil, thread.mono() + HAND_OVER_MS);
+        return node.handOver() || thread.mono() >= handsOverUntil;
+      });
     });
   }
 
