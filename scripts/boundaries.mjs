@@ -53,10 +53,10 @@ const CORE_ROOMS = {
 /** The folders and files of `core/src/nest`. Each imports only those before it, also for types. Other files come first. */
 const NEST_ORDER = [
   'tracing',
-  'http',
   'lease-register',
   'options',
   'node',
+  'http',
   'warnings',
   'events',
   'leadership',

@@ -101,3 +101,5 @@ export {
   RUNTIME,
 } from './nest/tokens.js';
 export { Fifo } from '@nest-cluster/protocol';
+
+export { waitForOpen } from './nest/node/open-work.js';

@@ -12,6 +12,7 @@ import {
   runtimeOf,
   TextLogger,
   topicMatcher,
+  waitForOpen,
 } from '@nest-cluster/core/internal';
 import { finalize, type Observable } from 'rxjs';
 import { streamedAnswer, wholeAnswer } from './answers.js';
@@ -61,7 +62,7 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
   private readonly log = new TextLogger('ClusterServer');
   /** The longest pattern is first. */
   private routes: readonly Route[] = [];
-  private accepted = 0;
+  private readonly accepted = new Set<Promise<unknown>>();
 
   constructor(
     @Inject(ClusterBus) private readonly bus: ClusterBus<PatternTopics>,
@@ -71,6 +72,13 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     noteUnknown('ClusterServer', options, ['queue', 'wildcards']);
     if (!['nats', 'redis', 'none', undefined].includes(options.wildcards))
       throw invalidOption('wildcards', options.wildcards, "'nats', 'redis' or 'none'");
+    const wait = waitForOpen('events of microservices', () => [...this.accepted], runtimeOf(bus));
+    // A mock of the bus has no node. After `leave()` the patterns stay for the next incarnation.
+    bus.node?.register('patterns', {
+      drain: wait,
+      handOver: () => bus.node.shutdown.hasBegun && this.close(),
+      settle: wait,
+    });
   }
 
   /** Called by Nest. Announces the handled patterns to other nodes. */
@@ -98,7 +106,7 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     await this.bus.ask('pattern:', '', { timeoutMs: CLOSE_MS }).catch(() => undefined);
   }
 
-  /** Runs before the modules close the resources of handlers. */
+  /** Closes the server of a node that had left the cluster before its shutdown. */
   onModuleDestroy(): Promise<void> {
     return this.close();
   }
@@ -142,7 +150,7 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
 
   /** Confirms an event before its handlers end, because they may take longer than the sender waits. */
   private async accept(packet: Packet, message: ClusterMessage): Promise<void> {
-    if (this.accepted >= ACCEPTED_MAX)
+    if (this.accepted.size >= ACCEPTED_MAX)
       throw new RequestRefusal('CLUSTER_BUSY', `${ACCEPTED_MAX} events run already; it did not run`);
     const [pattern, queue] = [patternIn(message.topic), queueIn(message.topic)];
     const failed = (error: unknown): void =>
@@ -150,8 +158,8 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     const runs = this.routes
       .filter((route) => route.matches(pattern) && (queue === undefined || route.queue === queue))
       .map((route) => this.runEvent(route, structuredClone(packet), message).catch(failed));
-    this.accepted++;
-    const ended = Promise.all(runs).finally(() => this.accepted--);
+    const ended: Promise<unknown> = Promise.all(runs).finally(() => this.accepted.delete(ended));
+    this.accepted.add(ended);
     // Leader work lasts until the answer.
     if (message.token !== 0) await ended;
   }

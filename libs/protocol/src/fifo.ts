@@ -38,6 +38,11 @@ export class Fifo<Item> {
     return item;
   }
 
+  /** The items, next one first. */
+  *[Symbol.iterator](): IterableIterator<Item> {
+    yield* this.items.slice(this.removed) as Item[];
+  }
+
   /** Removes all items. */
   clear(): void {
     this.items = [];

@@ -32,7 +32,6 @@ import {
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './tokens.js';
-import { ClusterErrorFilter } from './http/error-filter.js';
 import { logNotes } from './options/option-reader.js';
 import { SharedLimits } from './warnings/shared-limits.js';
 import { LEADERSHIP } from './leadership/feature.js';
@@ -47,6 +46,8 @@ import { CRONS } from './crons/feature.js';
 import { LocalNode } from './node/local-node.js';
 import type { Feature } from './node/node-part.js';
 import { VersionGate } from './lifecycle/version-gate.js';
+import { HTTP } from './http/feature.js';
+import { ClusterDrainModule } from './lifecycle/drain.module.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -118,6 +119,7 @@ const FEATURES: readonly Feature[] = [
     offers: [OWN_EVENTS, ClusterEvents],
   },
   { providers: [LocalNode, ClusterWarnings, SharedLimits, NodeReporter], offers: [OWN_CLUSTER, Cluster] },
+  HTTP,
   LEADERSHIP,
   BUS,
   COORDINATION,
@@ -139,7 +141,7 @@ function clusterModule(
   return {
     module: ClusterModule,
     global: true,
-    imports: [DiscoveryModule, ...imports],
+    imports: [DiscoveryModule, ClusterDrainModule, ...imports],
     providers: [
       options,
       {
@@ -159,12 +161,18 @@ function clusterModule(
       ApplicationParts,
       VersionGate,
       ClusterRuntime,
-      ClusterErrorFilter,
       ...PARTS.flatMap(([own, part]) => [
         { provide: own, useClass: part },
         { provide: part, useExisting: own },
       ]),
     ],
-    exports: [RESOLVED_OPTIONS, RUNTIME, HANDLER_INSTANCES, OWN_EVENTS, ...PARTS.map(([, part]) => part)],
+    exports: [
+      LocalNode,
+      RESOLVED_OPTIONS,
+      RUNTIME,
+      HANDLER_INSTANCES,
+      OWN_EVENTS,
+      ...PARTS.map(([, part]) => part),
+    ],
   };
 }

@@ -28,3 +28,15 @@ export async function settlesWithin(ms: number, work: Promise<unknown>, runtime:
   );
   return within(ms, settled, () => new Error('late'), runtime).catch(() => false);
 }
+
+const POLL_MS = 10;
+
+/** Resolves with true as soon as the condition holds, or with false after `ms` milliseconds. */
+export async function holdsWithin(ms: number, holds: () => boolean, runtime: Runtime): Promise<boolean> {
+  for (const deadline = runtime.mono() + ms; !holds();) {
+    const leftMs = deadline - runtime.mono();
+    if (leftMs <= 0) return false;
+    await new Promise<void>((resolve) => runtime.after(Math.min(POLL_MS, Math.ceil(leftMs)), resolve));
+  }
+  return true;
+}

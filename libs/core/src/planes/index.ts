@@ -13,7 +13,8 @@ export type { PlaneMachine } from './data-plane/plane-machine.js';
 export type { DataPlaneConfig } from './data-plane/config.js';
 export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
-export { type MessageBus } from './bus/message-bus.js';
+export { plainBody } from './bus/plain-body.js';
+export { LEAVING_TOPIC, MessageBus } from './bus/message-bus.js';
 export { type Received } from './bus/received.js';
 export { readStream, type TakePart } from './bus/stream-reader.js';
 export { isStream } from './bus/stream-writer.js';
@@ -32,7 +33,7 @@ export { checkKey, isValue, ROUTE_KEY_BYTES_MAX, StoreValue, TOPIC_BYTES_MAX } f
 export { EphemeralDriver } from './ephemeral/ephemeral-driver.js';
 export { RegisterDriver, type RegisterNews } from './registers/register-driver.js';
 export { ReplicaDriver, type ReplicaNews } from './data-plane/replica-driver.js';
-export { MachineDriver, type DrivenReplica } from './machine-driver.js';
+export { MachineDriver, Stepper, type DrivenReplica } from './machine-driver.js';
 export { NodeDriver, type DrivenMachine } from './control-plane/node-driver.js';
 export { decodeMessage } from '../wire/index.js';
 export { BEHIND_ALL } from './control-plane/identity.js';

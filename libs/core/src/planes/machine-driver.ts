@@ -1,5 +1,5 @@
 /**
- * Drives a state machine of the data plane: steps each input, applies the effects in order, and ticks when a
+ * Drives a state machine: steps each input, applies the effects in order, and ticks when a
  * deadline is due (T2).
  *
  * An input is stepped at once, even while earlier effects are being applied. So a listener that writes during
@@ -28,42 +28,70 @@ export interface MachineDriverOwner<Effect> {
   failed(error: Error): void;
 }
 
-export class MachineDriver<Input, Effect> {
-  private readonly timer: DeadlineTimer;
+/** The driver without its timer, for an owner that has further deadlines or must not keep the process running. */
+export class Stepper<Input, Effect> {
   private readonly waiting: Effect[] = [];
-  private soon: Cancel | undefined;
-  private flushAtEnd = false;
-  private carrying = false;
-  private isOver = false;
+  protected carrying = false;
+  isOver = false;
 
   constructor(
-    private readonly machine: Driven<Input, Effect>,
+    private readonly machine: { step(input: Input, now: Instant): readonly Effect[] },
     private readonly owner: MachineDriverOwner<Effect>,
-    private readonly runtime: Runtime,
-  ) {
-    this.timer = new DeadlineTimer(() => this.tick(), runtime);
-  }
+    private readonly clock: Pick<Runtime, 'clocks'>,
+  ) {}
 
-  feed(input: Input | Turn): void {
+  feed(input: Input): void {
     if (this.isOver) return;
-    let effects: Effect[];
     try {
-      effects = this.machine.step(input, this.runtime.clocks());
+      const effects = this.machine.step(input, this.clock.clocks());
+      if (this.carrying) return void this.waiting.push(...effects);
+      this.carrying = true;
+      for (const effect of effects) if (!this.isOver) this.owner.carryOut(effect);
+      for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift())
+        this.owner.carryOut(next);
+      this.carrying = false;
     } catch (cause) {
-      return this.fail(cause);
+      if (this.isOver) return;
+      this.end();
+      this.owner.failed(asError(cause));
     }
-    if (this.carrying) {
-      this.waiting.push(...effects);
-      return;
-    }
-    this.carryOut(effects);
-    if (!this.flushAtEnd) this.schedule();
   }
 
   /** Stops the machine and drops pending effects. */
   end(): void {
     this.isOver = true;
     this.waiting.length = 0;
+  }
+}
+
+export class MachineDriver<Input, Effect> extends Stepper<Input | Turn, Effect> {
+  private readonly timer: DeadlineTimer;
+  private soon: Cancel | undefined;
+  private flushAtEnd = false;
+
+  constructor(
+    private readonly timed: Driven<Input, Effect>,
+    owner: MachineDriverOwner<Effect>,
+    private readonly runtime: Runtime,
+  ) {
+    super(timed, owner, runtime);
+    this.timer = new DeadlineTimer(() => this.tick(), runtime);
+  }
+
+  /** Overdue work runs in small steps between socket reads. Other work runs at its deadline. */
+  override feed(input: Input | Turn): void {
+    super.feed(input);
+    if (this.isOver || this.carrying || this.flushAtEnd) return;
+    const deadline = this.timed.nextDeadline();
+    if (deadline === -Infinity) {
+      this.flushAtEnd = true;
+      this.runtime.turnEnd(this.flush);
+    } else if (deadline <= this.runtime.mono()) this.soon ??= this.runtime.soon(this.tick);
+    else this.timer.set(deadline);
+  }
+
+  override end(): void {
+    super.end();
     this.timer.clear();
     this.soon?.();
   }
@@ -77,34 +105,4 @@ export class MachineDriver<Input, Effect> {
     this.soon = undefined;
     this.feed({ type: 'tick' });
   };
-
-  private carryOut(effects: readonly Effect[]): void {
-    this.carrying = true;
-    try {
-      for (const effect of effects) if (!this.isOver) this.owner.carryOut(effect);
-      for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift())
-        this.owner.carryOut(next);
-    } catch (cause) {
-      this.fail(cause);
-    } finally {
-      this.carrying = false;
-    }
-  }
-
-  /** Overdue work runs in small steps between socket reads. Other work runs at its deadline. */
-  private schedule(): void {
-    if (this.isOver) return;
-    const deadline = this.machine.nextDeadline();
-    if (deadline === -Infinity) {
-      this.flushAtEnd = true;
-      this.runtime.turnEnd(this.flush);
-    } else if (deadline <= this.runtime.mono()) this.soon ??= this.runtime.soon(this.tick);
-    else this.timer.set(deadline);
-  }
-
-  private fail(cause: unknown): void {
-    if (this.isOver) return;
-    this.end();
-    this.owner.failed(asError(cause));
-  }
 }

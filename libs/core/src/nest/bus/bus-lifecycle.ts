@@ -1,6 +1,6 @@
 /** Connects the bus with the decorated methods of the application, and with the life of its node. */
 import { Inject, Injectable } from '@nestjs/common';
-import { EphemeralEntries } from '../../planes/index.js';
+import { EphemeralEntries, LEAVING_TOPIC } from '../../planes/index.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -8,12 +8,22 @@ import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS } from '../tokens.js';
 import { RUNNING_BUSES, type ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
+import { waitForOpen } from '../node/open-work.js';
+import { isHousekeeping } from './traced-message.js';
+import { forward } from './forwarded-calls.js';
+import { electionOf } from '../leadership/leader-only.rules.js';
+
+/** Longest wait for peers to confirm that this node leaves, and for the last answers, in milliseconds. */
+const PARTING_MS = 500;
+
+/** An alias, so that this class does not count as an application's use of the leadership. */
+type Elected = Leadership & Pick<ClusterLeadership, 'election'>;
 
 @Injectable()
 export class BusLifecycle {
   constructor(
     @Inject(OWN_BUS) bus: ClusterBus,
-    @Inject(ClusterLeadership) leadership: Leadership,
+    @Inject(ClusterLeadership) leadership: Elected,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) node: LocalNode,
@@ -22,9 +32,31 @@ export class BusLifecycle {
       bus.handlers.add(topicHandler(subscription, leadership, label, handle)),
     );
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
+    explorer.register('forward', (subscription, label, _handle, target) =>
+      forward(bus, electionOf(target.method, leadership) ?? leadership, subscription, label, target),
+    );
+    const unfinished = (): readonly object[] => {
+      const { data } = node.started();
+      return data.isMember ? data.bus.unfinished().filter(({ topic }) => !isHousekeeping(topic)) : [];
+    };
+    const wait = waitForOpen('messages and requests', unfinished, bus.runtime);
+    let stay: (() => void) | undefined;
     node.register('requests', {
       machine: entries,
       bound: () => RUNNING_BUSES.set(bus, true),
+      drain: (timeoutMs) => {
+        stay = bus.handle(LEAVING_TOPIC, () => undefined);
+        return wait(timeoutMs);
+      },
+      settle: async (timeoutMs) => {
+        const deadline = bus.runtime.mono() + timeoutMs;
+        // Links keep their order: a peer that responds knows that this node leaves, and its earlier requests have arrived.
+        if (timeoutMs > 0 && !bus.handlers.topics.every(isHousekeeping))
+          await bus.ask(LEAVING_TOPIC, undefined, { timeoutMs: Math.min(timeoutMs, PARTING_MS) });
+        await wait(Math.max(0, Math.floor(deadline - bus.runtime.mono())));
+      },
+      release: (timeoutMs) => node.shutdown.hasBegun && wait(Math.min(timeoutMs, PARTING_MS)),
+      left: () => stay?.(),
       closed: () => RUNNING_BUSES.set(bus, false),
     });
   }

@@ -43,6 +43,7 @@ describe('an application that closes', () => {
           name,
           thread: 'main',
           size: 3,
+          shutdownTimeoutMs: 4_000,
           secret: 'of the test',
           bind: '127.0.0.1',
         }),

@@ -32,7 +32,7 @@ import { Groups, type GroupMember } from './groups.js';
 import { LeaderWait } from './leader-wait.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
 import { requestByKey } from './request-key.js';
-import { requestLeader } from './request-leader.js';
+import { requestLeader, type LeaderAsk } from './request-leader.js';
 import { RunningBuses } from './running-buses.js';
 import { KeyTarget, LEADER, type RequestTarget } from './targets.js';
 import { topicHandler } from './topic-handler.js';
@@ -42,6 +42,7 @@ import { flagOption } from '../options/call-options.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { TextLogger } from '../text-logger.js';
 import { LocalNode } from '../node/local-node.js';
+import type { Leadership } from '../leadership/leadership.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -64,7 +65,8 @@ export interface AskResult<Answer> {
  */
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
-  private readonly turn: TurnBudget;
+  /** @internal */
+  readonly turn: TurnBudget;
   private readonly logger = new TextLogger('ClusterBus');
   /** @internal */
   readonly handlers: TopicHandlers;
@@ -77,7 +79,8 @@ export class ClusterBus<Topics extends object = object> {
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(SharedLimits) limits: SharedLimits,
-    @Inject(LocalNode) private readonly node: LocalNode,
+    /** @internal */
+    @Inject(LocalNode) readonly node: LocalNode,
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
@@ -253,6 +256,16 @@ export class ClusterBus<Topics extends object = object> {
     return this.bus().counters();
   }
 
+  /** @internal A request to the leader of this election. */
+  requestLeader(leadership: Leadership, ask: LeaderAsk, body: unknown): Promise<unknown> {
+    const search = {
+      leadership,
+      wait: this.leaderWait,
+      isHopeless: () => this.leadership.isLeavingWithoutLeader,
+    };
+    return requestLeader(() => this.busAgain(), search, ask, body, this.runtime);
+  }
+
   private route(
     target: RequestTarget,
     topic: string,
@@ -263,13 +276,7 @@ export class ClusterBus<Topics extends object = object> {
     const bus = this.bus();
     return tracedCall('request', topic, () => {
       if (target === LEADER)
-        return requestLeader(
-          () => this.busAgain(),
-          { leadership: this.leadership, wait: this.leaderWait },
-          { topic, timeoutMs, signal, take },
-          body,
-          this.runtime,
-        );
+        return this.requestLeader(this.leadership, { topic, timeoutMs, signal, take }, body);
       if (target instanceof KeyTarget)
         return requestByKey(
           () => this.busAgain(),

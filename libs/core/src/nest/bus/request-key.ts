@@ -28,9 +28,10 @@ export async function requestByKey(
   const refused = new Set<Incarnation>();
   let refusal = new ClusterError('CLUSTER_NO_HANDLER', `no live node has @OnClusterMessage('${topic}')`);
   for (;;) {
-    const nodes = bus()
+    const able = bus()
       .whoAnswers(topic)
       .filter(({ incarnation }) => !refused.has(incarnation));
+    const nodes = bus().staying(able);
     const owner = ownerOf(
       key,
       nodes.map(({ name }) => name),

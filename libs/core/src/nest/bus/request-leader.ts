@@ -2,15 +2,22 @@
 import { ClusterError, type Incarnation } from '@nest-cluster/protocol';
 import type { MessageBus, TakePart } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';
+import type { Leadership } from '../leadership/leadership.js';
 
 export interface LeaderAsk {
   readonly topic: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly take?: TakePart | undefined;
+}
+
+export interface LeaderSearch {
+  readonly leadership: Pick<Leadership, 'leader'>;
+  readonly wait: LeaderWait;
+  /** This node leaves, and no leader will take the request (N6). */
+  readonly isHopeless: () => boolean;
 }
 
 /**
@@ -20,7 +27,7 @@ export interface LeaderAsk {
  */
 export async function requestLeader(
   bus: () => MessageBus,
-  { leadership, wait }: { readonly leadership: ClusterLeadership; readonly wait: LeaderWait },
+  { leadership, wait, isHopeless }: LeaderSearch,
   { topic, timeoutMs, signal, take }: LeaderAsk,
   body: unknown,
   runtime: Runtime,
@@ -33,7 +40,7 @@ export async function requestLeader(
   let noHandler: ClusterError | undefined;
   for (;;) {
     signal?.throwIfAborted();
-    if (leadership.isLeavingWithoutLeader)
+    if (isHopeless())
       throw new ClusterError(
         'CLUSTER_STOPPED',
         `${topic} did not run: this node leaves, and there is no leader`,

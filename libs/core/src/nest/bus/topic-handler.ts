@@ -56,7 +56,7 @@ function asLeader(
   leadership: Leadership,
   handle: (message: ClusterMessage) => unknown,
 ): unknown {
-  const attempt = leadership.attempt((signal, token) =>
+  const attempt = leadership.serve((signal, token) =>
     answer(received, new ClusterMessage(received, { signal, token }), handle),
   );
   if (attempt.isDone) return attempt.result;

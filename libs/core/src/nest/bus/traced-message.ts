@@ -1,8 +1,13 @@
 /** Spans of messages and requests, with the names and attributes of OpenTelemetry's conventions for messaging. */
 import { isTracing, traced } from '../tracing/traced.js';
 
-/** Topics of this library begin with it. Their messages have no spans. */
-const OWN = 'nest-cluster:';
+/** Topics of calls of leader-only methods begin with it. */
+export const FORWARDED = 'nest-cluster:leader:';
+
+/** True for the library's own traffic, which has no spans and does not delay a shutdown. */
+export function isHousekeeping(topic: string): boolean {
+  return topic.startsWith('nest-cluster:') && !topic.startsWith(FORWARDED);
+}
 
 /** The span of a call of `ClusterBus`. The handlers of its messages become children of this span. */
 export function tracedCall<Result>(
@@ -10,7 +15,7 @@ export function tracedCall<Result>(
   topic: string,
   call: () => Result,
 ): Result {
-  if (!isTracing() || topic.startsWith(OWN)) return call();
+  if (!isTracing() || isHousekeeping(topic)) return call();
   return traced(
     `${operation} ${topic}`,
     { kind: 'producer', attributes: attributesOf('send', operation, topic) },
@@ -20,7 +25,7 @@ export function tracedCall<Result>(
 
 /** The span of a handler. `parent` is the `traceparent` that came with the message. */
 export function tracedHandler<Result>(topic: string, parent: string, handle: () => Result): Result {
-  if (!isTracing() || topic.startsWith(OWN)) return handle();
+  if (!isTracing() || isHousekeeping(topic)) return handle();
   return traced(
     `process ${topic}`,
     { kind: 'consumer', attributes: attributesOf('process', 'process', topic), parent },

@@ -79,9 +79,14 @@ export class Elections {
   /** Ends the work, and releases the elections. Work that runs longer keeps them until the session ends. */
   async release(timeoutMs: number): Promise<void> {
     const { current, leadership } = this;
+    const rests = await Promise.all(
+      Array.from(leadership.entered.values(), (election) => election.finishCalls(timeoutMs)),
+    );
     current?.feed({ type: 'leave' });
     await Promise.all(
-      Array.from(leadership.entered.values(), (election) => election.endLeaderWork(timeoutMs)),
+      Array.from(leadership.entered.values(), (election) =>
+        election.endLeaderWork(Math.min(timeoutMs, ...rests)),
+      ),
     );
     if (current === undefined || current.isWorking) return;
     // Without an answer, the session ends with its time to live.

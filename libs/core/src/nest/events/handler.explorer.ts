@@ -25,7 +25,14 @@ import { TextLogger } from '../text-logger.js';
 
 type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 
+/** A decorated method, and its object. */
+export interface HandlerTarget {
+  readonly instance: object;
+  readonly method: object;
+}
+
 interface Handler {
+  readonly target: HandlerTarget;
   /** The module that owns the handler; it ends with this module. Undefined without one. */
   readonly owner: InstanceWrapper['host'];
   readonly label: string;
@@ -34,7 +41,12 @@ interface Handler {
 }
 
 /** Connects a decorated method. Returns a function that ends it. */
-type Connect<Kind> = (subscription: Kind, label: string, handle: Handler['handle']) => () => void;
+type Connect<Kind> = (
+  subscription: Kind,
+  label: string,
+  handle: Handler['handle'],
+  target: HandlerTarget,
+) => () => void;
 
 /** Sees what the application consists of. */
 export interface Inspector {
@@ -158,6 +170,7 @@ export class HandlerExplorer implements HandlerInstances {
       if (subscriptions.length > 0) this.hasHandlers = true;
       return subscriptions.map((subscription) => ({
         owner,
+        target: { instance, method },
         label: `${instance.constructor.name}.${String(name)}()`,
         subscription,
         handle: (event: object): unknown => call(instance, name, event),
@@ -165,11 +178,11 @@ export class HandlerExplorer implements HandlerInstances {
     });
   }
 
-  private subscribe({ owner, label, subscription, handle }: Handler): void {
+  private subscribe({ owner, label, subscription, handle, target }: Handler): void {
     const connect = this.kinds.get(subscription.type);
     // The key of the map says which kind of subscription this is.
     const end = connect
-      ? connect(subscription as never, label, handle)
+      ? connect(subscription as never, label, handle, target)
       : this.subscribeTo(subscription as EventSubscription, label, handle);
     // Store, bus and leadership outlive the modules that use them (N2). Resources of the handler may be closed by then.
     if (connect || ENDS_WITH_MODULE.has(subscription.type))

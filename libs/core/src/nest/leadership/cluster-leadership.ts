@@ -53,8 +53,6 @@ export class ClusterLeadership extends Leadership {
   private candidacies: Candidacies | undefined;
   /** This node was the leader when its shutdown began. */
   private handsOver = false;
-  /** @internal The shutdown of this node began without a known leader, so nothing waits for one (N6). */
-  isLeavingWithoutLeader = false;
 
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
@@ -62,6 +60,13 @@ export class ClusterLeadership extends Leadership {
     @Optional() @Inject(LocalNode) private readonly node?: LocalNode,
   ) {
     super(runtime);
+  }
+
+  /** @internal This node leaves, and no other can become the leader, so nothing waits for one (N6). */
+  get isLeavingWithoutLeader(): boolean {
+    const { node } = this;
+    if (node === undefined || node.state === 'member') return false;
+    return this.keepsLease || (this.leader === null && node.running?.plane.view().state === 'red');
   }
 
   /** @deprecated Use `providerName`. */
@@ -112,7 +117,6 @@ export class ClusterLeadership extends Leadership {
     listed?: LeadershipListener['listed'],
   ): Promise<void> {
     this.handsOver = false;
-    this.isLeavingWithoutLeader = false;
     return super.start(provider, self, listed);
   }
 
@@ -131,7 +135,6 @@ export class ClusterLeadership extends Leadership {
   /** @internal */
   override endLeaderWork(timeoutMs: number): Promise<void> {
     this.handsOver = this.isLeader();
-    this.isLeavingWithoutLeader = this.leader === null;
     return super.endLeaderWork(timeoutMs);
   }
 

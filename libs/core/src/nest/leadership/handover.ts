@@ -23,6 +23,10 @@ export async function workEnded(
   // Without running work, only the provider needs time.
   const limitMs = terms.isWorking ? timeoutMs : Math.min(timeoutMs, STEP_DOWN_MS);
   if ((await settlesWithin(limitMs, terms.settled(), runtime)) || !terms.isWorking) return;
+  warnOfWork(logger, timeoutMs);
+}
+
+export function warnOfWork(logger: Logger, timeoutMs: number): void {
   logger.warn(
     `leader work still runs ${timeoutMs} ms after its signal aborted; the next leader waits for the lease to expire. ` +
       'Make the work stop on its AbortSignal.',

@@ -20,9 +20,12 @@ import {
   otherwiseOf,
   refusesAnyway,
   type LeaderOnlyOptions,
+  type ForwardSubscription,
 } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
+import { handles } from '../events/handler.decorators.js';
+import { flagOption } from '../options/call-options.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
@@ -36,7 +39,7 @@ type Method = (this: object, ...args: unknown[]) => unknown;
  * with `{ statusCode, code: 'CLUSTER_NOT_LEADER', message, leader }` on an HTTP route, before pipes and
  * interceptors; an `RpcException` or `WsException` with `{ status, code, message, leader }`; a GraphQL error
  * with that code. Jobs and events without a waiting caller are skipped. `{ otherwise: 'skip' | 'throw' }`
- * overrides this.
+ * overrides this, and `{ forward: true }` sends the call to the leader.
  *
  * Works with `@Cron`, `@Interval`, `@Timeout`, `@OnEvent` and route decorators in either order, and keeps
  * name, `this`, arguments, result and metadata. The lease is not released before the method's promise
@@ -65,7 +68,8 @@ export function LeaderOnly(
     }
     const isAsync =
       Reflect.getMetadata('design:returntype', target, key) === Promise || isAsyncFunction(method);
-    const guarded = guard(method as Method, isAsync);
+    const forward = forwardOf(method as Method, options);
+    const guarded = guard(method as Method, isAsync || forward !== undefined, forward);
     for (const name of ['name', 'length'] as const) {
       Object.defineProperty(guarded, name, { value: method[name], configurable: true });
     }
@@ -75,6 +79,7 @@ export function LeaderOnly(
     markLeaderOnly(guarded, options, election);
     const wrapped: PropertyDescriptor = { ...descriptor, value: guarded };
     UseGuards(LeaderOnlyGuard)(target, key, wrapped);
+    if (forward) handles(forward)(target, key, wrapped);
     Object.assign(descriptor, wrapped);
     injectLeadership(target);
     return descriptor;
@@ -86,16 +91,32 @@ export function bindLeadership(instance: object, leadership: ClusterLeadership):
   bindings.set(instance, leadership);
 }
 
-function guard(method: Method, isAsync: boolean): Method {
+function forwardOf(
+  method: Method,
+  { forward, timeoutMs }: LeaderOnlyOptions,
+): ForwardSubscription | undefined {
+  if (!flagOption('forward of @LeaderOnly()', forward, false)) return undefined;
+  // The result is a promise on the leader as well.
+  const promised: Method = async function (...args) {
+    return method.apply(this, args);
+  };
+  return { type: 'forward', timeoutMs, method: promised, senders: new WeakMap() };
+}
+
+function guard(method: Method, isAsync: boolean, forward: ForwardSubscription | undefined): Method {
   let hasWarned = false;
+  let origin: ReturnType<typeof originOf> | undefined;
   return function guarded(...args) {
     const leadership = electionOf(guarded, bindings.get(this));
     const what = `${classNameOf(this)}${method.name}`;
-    const attempt = attemptUnder(leadership, () =>
-      traced(`leader work ${what}`, {}, () => method.apply(this, args)),
+    origin ??= originOf(guarded);
+    const hasClient = forward !== undefined || origin !== 'code';
+    const attempt = attemptUnder(leadership, hasClient, () =>
+      traced(`leader work ${what}`, {}, () => (forward?.method ?? method).apply(this, args)),
     );
     if (attempt.isDone) return attempt.result;
-    const origin = originOf(guarded);
+    const send = forward?.senders.get(this);
+    if (send) return send(args);
     const refusal = notLeader(origin, leadership, `${what}()`);
     if (otherwiseOf(guarded) === 'throw' || refusesAnyway(origin)) {
       // Callers of an asynchronous method expect its errors in the promise.
@@ -112,8 +133,12 @@ function guard(method: Method, isAsync: boolean): Method {
 }
 
 /** A test may replace the leadership by a mock without terms. It only needs `isLeader()`. */
-function attemptUnder(leadership: Leadership | undefined, work: () => unknown): LeaderAttempt<unknown> {
-  if (leadership instanceof Leadership) return leadership.attempt(work);
+function attemptUnder(
+  leadership: Leadership | undefined,
+  hasClient: boolean,
+  work: () => unknown,
+): LeaderAttempt<unknown> {
+  if (leadership instanceof Leadership) return hasClient ? leadership.serve(work) : leadership.attempt(work);
   return leads(leadership) ? { isDone: true, result: work() } : { isDone: false };
 }
 

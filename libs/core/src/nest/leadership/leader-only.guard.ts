@@ -6,6 +6,7 @@ import { Inject, Injectable, Optional, type CanActivate, type ExecutionContext }
 import { ClusterLeadership } from './cluster-leadership.js';
 import { electionOf, leads, originOf, otherwiseOf, refusesAnyway } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
+import { subscriptionsOf } from '../events/handler.decorators.js';
 
 const REQUESTS: readonly string[] = ['http', 'graphql', 'rpc', 'ws'];
 
@@ -20,7 +21,7 @@ export class LeaderOnlyGuard implements CanActivate {
     if (!REQUESTS.includes(transport)) return true;
     const handler = context.getHandler();
     const leadership = electionOf(handler, this.leadership);
-    if (leads(leadership)) return true;
+    if (leads(leadership) || subscriptionsOf(handler).some(({ type }) => type === 'forward')) return true;
     if (otherwiseOf(handler) === 'skip' && !refusesAnyway(transport)) return true;
     const origin = originOf(handler);
     throw notLeader(

@@ -19,6 +19,29 @@ export interface LeaderOnlyOptions {
    * no caller waits for their result; `throw` for everything else.
    */
   readonly otherwise?: 'skip' | 'throw';
+  /**
+   * On a node that does not lead, sends the arguments to the leader, and returns a promise of its result or error. The call
+   * waits during a handover, and runs at most once. Arguments and result travel as plain data. Default false.
+   */
+  readonly forward?: boolean;
+  /** Timeout of a forwarded call, including the wait for a leader, in milliseconds. Default 30,000. */
+  readonly timeoutMs?: number;
+}
+
+/** A method whose calls are sent to the leader. */
+export interface ForwardSubscription {
+  readonly type: 'forward';
+  readonly timeoutMs: number | undefined;
+  /** The method below `@LeaderOnly()`. The decorators above it have run at the caller. */
+  readonly method: (this: object, ...args: unknown[]) => unknown;
+  /** Sends a call, by instance. Each belongs to one application. */
+  readonly senders: WeakMap<object, (args: readonly unknown[]) => Promise<unknown>>;
+}
+
+declare module '../events/handler.decorators.js' {
+  interface HandlerKinds {
+    readonly forward: ForwardSubscription;
+  }
 }
 
 const LEADER_ONLY = 'nest-cluster:leader-only';
@@ -33,7 +56,7 @@ const ELECTION = 'nest-cluster:election';
 
 /** Without an election, the method belongs to the leader of the cluster. */
 export function markLeaderOnly(method: object, options: LeaderOnlyOptions, election?: string): void {
-  noteUnknown('@LeaderOnly()', options, ['otherwise']);
+  noteUnknown('@LeaderOnly()', options, ['otherwise', 'forward', 'timeoutMs']);
   const otherwise = choiceOption('otherwise of @LeaderOnly()', options.otherwise, ['throw', 'skip']);
   Reflect.defineMetadata(LEADER_ONLY, otherwise === undefined ? options : { otherwise }, method);
   if (election !== undefined) Reflect.defineMetadata(ELECTION, election, method);
@@ -42,7 +65,7 @@ export function markLeaderOnly(method: object, options: LeaderOnlyOptions, elect
 /** The election whose leader runs this method. A mock of the leadership may have no elections. */
 export function electionOf(
   method: object,
-  leadership: ClusterLeadership | undefined,
+  leadership: (Leadership & Pick<ClusterLeadership, 'election'>) | undefined,
 ): Leadership | undefined {
   const name: unknown = Reflect.getMetadata(ELECTION, method);
   if (typeof name !== 'string' || typeof leadership?.election !== 'function') return leadership;
@@ -62,7 +85,7 @@ export function otherwiseOf(method: object): 'skip' | 'throw' {
   const isUnattended =
     WITHOUT_CALLER.some((key) => Reflect.hasMetadata(key, method)) ||
     // A message may be a request with a waiting caller.
-    subscriptionsOf(method).some(({ type }) => type !== 'message');
+    subscriptionsOf(method).some(({ type }) => type !== 'message' && type !== 'forward');
   return isUnattended ? 'skip' : 'throw';
 }
 

@@ -27,10 +27,12 @@ export class LeadershipLifecycle {
           provider.listKeeper && listOptions(options, facts) && ((kept) => registers.listed(kept)),
         ),
       handOver: async (timeoutMs) => {
-        await leadership.endLeaderWork(timeoutMs);
+        const leftMs = await leadership.finishCalls(timeoutMs);
+        if (node.started().plane.view().members.filter(isCounted).length <= 1)
+          return leadership.endLastTerm(leftMs);
+        await leadership.endLeaderWork(leftMs);
         // The next leader may need the vote of this node (L6).
-        if (node.started().plane.view().members.filter(isCounted).length > 1)
-          await leadership.successorKnown();
+        await leadership.successorKnown();
       },
       stop: () => leadership.stop(),
     });

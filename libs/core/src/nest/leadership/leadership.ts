@@ -18,13 +18,16 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
-import { workEnded } from './handover.js';
+import { workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type LeaderWork } from './leader-term.js';
 import { TextLogger } from '../text-logger.js';
+import { holdsWithin } from '../with-timeout.js';
 
 /** The leader work that the current call belongs to. One storage for all elections: each one slows down every promise. */
 const WORK = new AsyncLocalStorage<ReadonlyMap<Leadership, LeaderWork>>();
+/** Longest time for which running calls delay a handover, in milliseconds. New ones wait meanwhile, and have timeouts. */
+const CALLS_MS = 2_000;
 const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'this node does not lead'));
 
 /**
@@ -45,6 +48,11 @@ export abstract class Leadership {
   /** False if this node is not a candidate. Overrides the provider. */
   private mayLead = true;
   private standsBack = false;
+  /** Number of running pieces of work for which a client waits. */
+  private calls = 0;
+  private takesCalls = true;
+  /** The term is over for the application, but this node still decides its own locks and conditional writes. */
+  protected keepsLease = false;
 
   constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
     this.turn = new TurnBudget(runtime);
@@ -177,6 +185,39 @@ export abstract class Leadership {
     }
   }
 
+  /** @internal Like `attempt`, for work for which a client waits. A handover lets it finish before it aborts the rest. */
+  serve<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
+    if (!this.takesCalls && !WORK.getStore()?.has(this)) return { isDone: false };
+    const attempt = this.attempt(work);
+    if (attempt.isDone && isPromiseLike(attempt.result)) {
+      const ended = (): void => void this.calls--;
+      this.calls++;
+      attempt.result.then(ended, ended);
+    }
+    return attempt;
+  }
+
+  /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */
+  async finishCalls(timeoutMs: number): Promise<number> {
+    this.takesCalls = false;
+    if (this.calls === 0) return timeoutMs;
+    const deadline = this.runtime.mono() + timeoutMs;
+    await holdsWithin(Math.min(timeoutMs / 2, CALLS_MS), () => this.calls === 0, this.runtime);
+    return Math.max(0, Math.floor(deadline - this.runtime.mono()));
+  }
+
+  /** @internal Like `endLeaderWork` for the last node, whose open requests would find no other leader. `stop` releases the lease. */
+  async endLastTerm(timeoutMs: number): Promise<void> {
+    const { term } = this;
+    if (term === undefined || term.isOver) return this.endLeaderWork(timeoutMs);
+    this.isEndingWork = this.keepsLease = true;
+    term.end('this node is shutting down');
+    term.isReported = false;
+    this.reportLost(term.token, 'steppedDown');
+    if (!(await holdsWithin(timeoutMs, () => !this.unsettled.isWorking, this.runtime)))
+      warnOfWork(this.logger, timeoutMs);
+  }
+
   /** @internal The error for callers when this node does not lead. */
   refusal(): ClusterError {
     const name = this.leader?.name;
@@ -196,6 +237,8 @@ export abstract class Leadership {
     listed?: LeadershipListener['listed'],
   ): Promise<void> {
     this.isEndingWork = false;
+    this.takesCalls = true;
+    this.keepsLease = false;
     this.mayLead = self.candidate;
     this.provider = provider;
     this.starting = provider.start(self, {
@@ -228,6 +271,10 @@ export abstract class Leadership {
   async stop(): Promise<void> {
     const { provider, starting } = this;
     this.renewals.stop();
+    if (this.keepsLease) {
+      provider?.stepDown();
+      if (!this.unsettled.isWorking) await workEnded(this.unsettled, Infinity, this.logger, this.runtime);
+    }
     await provider?.stop();
     // Stops the provider again if it was still starting.
     starting?.then(() => provider?.stop()).catch(() => undefined);

@@ -18,6 +18,7 @@ import { pause, type BackgroundRuntime, type Cancel } from '../../ports/runtime.
 import { isObject, messageOf, stackOf } from '../../ports/unknown-value.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
 import { TextLogger } from '../text-logger.js';
+import { Stepper } from '../../planes/index.js';
 
 /** Number of conflicts in a row that other nodes cannot have caused. */
 const CONFLICTS_MAX = 5;
@@ -37,8 +38,7 @@ export class LeaseDriver {
   private readonly timing: LeaseTiming;
   private readonly machine: LeaseMachine;
   private readonly closing = new AbortController();
-  private readonly inputs: LeaseInput[] = [];
-  private isStepping = false;
+  private readonly stepper: Stepper<LeaseInput, LeaseEffect>;
   /** Conflicts since the last write or change of the leader. */
   private conflicts = 0;
   private callOff: Cancel = () => undefined;
@@ -65,6 +65,11 @@ export class LeaseDriver {
       this.timing,
       runtime.random,
     );
+    this.stepper = new Stepper(
+      this.machine,
+      { carryOut: (effect) => this.perform(effect), failed: (error) => this.failed(error) },
+      runtime,
+    );
     this.requestLog = new RequestLog(this.logger, register.subject, ACTIONS);
     this.stopped = new Promise((resolve) => (this.resolveStopped = resolve));
   }
@@ -83,23 +88,25 @@ export class LeaseDriver {
     await this.watching;
   }
 
-  /** Listeners may call back during an effect. Their inputs are queued and handled in order. */
   take(input: LeaseInput): void {
-    this.inputs.push(input);
-    if (this.isStepping) return;
-    this.isStepping = true;
-    for (let next = this.inputs.shift(); next; next = this.inputs.shift()) {
-      for (const effect of this.machine.step(next, this.runtime.clocks())) this.perform(effect);
-    }
-    this.isStepping = false;
-    this.arm();
-  }
-
-  private arm(): void {
+    this.stepper.feed(input);
     this.callOff();
     const wait = this.machine.nextDeadline() - this.runtime.clocks().mono;
     if (this.closing.signal.aborted || wait === Infinity) return;
     this.callOff = this.runtime.after(wait, () => this.take({ type: 'tick' }));
+  }
+
+  private failed(error: Error): void {
+    const { token } = this.grant;
+    this.grant = NO_GRANT;
+    this.closing.abort();
+    this.resolveStopped();
+    this.logger.error(
+      `this node no longer runs for ${this.register.subject}; restart the process: ${error.message}`,
+      stackOf(error),
+    );
+    this.perform({ type: 'lost', token, reason: 'expired' });
+    this.perform({ type: 'leader', leader: null });
   }
 
   private perform(effect: LeaseEffect): void {

@@ -2,17 +2,11 @@
  * Starts and stops this node with the Nest application.
  *
  * N1: membership starts in `onApplicationBootstrap` and does not wait for peers, unless `waitForQuorum` is
- * set. N2: leadership is handed over in `onModuleDestroy`; links stay open until `onApplicationShutdown`,
+ * set. N2: `ClusterDrainModule` hands its work over; links stay open until `onApplicationShutdown`,
  * where the node leaves. No signal handlers, no `process.exit`. N6: a start that fails or is cut short
  * releases everything and settles all pending promises.
  */
-import {
-  Inject,
-  Injectable,
-  type OnApplicationBootstrap,
-  type OnApplicationShutdown,
-  type OnModuleDestroy,
-} from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { createQuorumLeadership, type createControlPlane } from '../../planes/index.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { ApplicationParts } from './application-parts.js';
@@ -33,7 +27,7 @@ import { announce } from './announcement.js';
 import { TextLogger } from '../text-logger.js';
 
 @Injectable()
-export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
+export class ClusterRuntime implements OnApplicationBootstrap, OnApplicationShutdown {
   private plane: ControlPlane | undefined;
   private starting: Promise<void> | undefined;
   private closing: Promise<void> | undefined;
@@ -50,6 +44,8 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
+    // `init()` of a microservice calls the hook twice.
+    if (this.node.running !== undefined) return;
     this.application.explore();
     this.starting = this.start();
     try {
@@ -60,11 +56,6 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnModuleDestroy, 
       await this.close();
       throw error;
     }
-  }
-
-  async onModuleDestroy(): Promise<void> {
-    this.node.beginShutdown();
-    await this.node.drain();
   }
 
   async onApplicationShutdown(signal?: string): Promise<void> {

@@ -39,6 +39,8 @@ export class Inbox {
   private readonly queues = new Map<Incarnation, Map<TopicHandler, SenderQueue>>();
   /** Requests that are pending or wait for the promise of a handler, by sender and the sender's id. */
   private readonly serving = new Map<Incarnation, TransientMap<number, Received>>();
+  /** Messages and requests whose handler has returned a promise that is pending. */
+  private readonly running = new TransientMap<Received, Received>();
   private waitingBytes = 0;
 
   constructor(private readonly owner: InboxOwner) {}
@@ -66,6 +68,15 @@ export class Inbox {
           `${queue.waiting.size} messages are pending already; it did not run`,
         ),
       );
+  }
+
+  /** What runs or waits for its handler. */
+  unfinished(): Received[] {
+    const queues = [...this.queues.values()].flatMap((ofSender) => [...ofSender.values()]);
+    return [
+      ...Array.from(this.running, ([message]) => message),
+      ...queues.flatMap(({ waiting }) => [...waiting]),
+    ].filter(({ isAborted }) => !isAborted);
   }
 
   /** The sender no longer waits for the answer. */
@@ -127,6 +138,7 @@ export class Inbox {
       return;
     }
     this.serve(message);
+    this.running.set(message, message);
     message.release = () => {
       message.release = undefined;
       queue.running--;
@@ -137,7 +149,10 @@ export class Inbox {
         (answer) => this.returned(message, answer),
         (error: unknown) => this.threw(handler, message, error),
       )
-      .finally(() => message.release?.());
+      .finally(() => {
+        this.running.delete(message);
+        message.release?.();
+      });
   }
 
   private runNext(handler: TopicHandler, queue: SenderQueue, from: NodeInfo): void {

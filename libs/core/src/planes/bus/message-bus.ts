@@ -24,6 +24,9 @@ import { STREAM_TOPIC, type StreamCaller } from './stream-writer.js';
 import { TopicCounts, type BusCounters } from './topic-counts.js';
 import { RequestRefusal, type HandlerWatcher, type TopicHandlers } from './topic-handlers.js';
 
+/** A node that handles this topic is leaving, and wants no requests that another node can answer. */
+export const LEAVING_TOPIC = 'nest-cluster:leaving';
+
 export interface MessageBusConfig {
   readonly self: NodeInfo;
   readonly links: Links;
@@ -143,6 +146,19 @@ export class MessageBus {
         );
       this.counts.sent(topic);
     });
+  }
+
+  /** The messages that this node has accepted, and the requests that it has sent, until they have ended. */
+  unfinished(): readonly { readonly topic: string }[] {
+    return [...this.inbox.unfinished(), ...this.requests.unanswered()];
+  }
+
+  /** These nodes without those that are leaving, unless all are. */
+  staying(nodes: readonly NodeInfo[]): readonly NodeInfo[] {
+    const staying = nodes.filter(
+      ({ incarnation }) => !this.config.handlers.isNamedBy(incarnation, LEAVING_TOPIC),
+    );
+    return staying.length > 0 ? staying : nodes;
   }
 
   counters(): BusCounters {

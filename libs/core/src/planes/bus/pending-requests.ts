@@ -139,6 +139,11 @@ export class PendingRequests {
     for (const [id] of this.waiting) this.take(id)?.reject(error);
   }
 
+  /** Without the streams that have begun, which end when their reader wants. */
+  unanswered(): Ask[] {
+    return [...this.waiting].flatMap(([, { ask, deadline }]) => (deadline < Infinity ? [ask] : []));
+  }
+
   /** Response times. */
   durations(): Durations {
     return this.samples.read();

@@ -88,6 +88,11 @@ export class TopicHandlers {
     });
   }
 
+  /** The topics of this node. */
+  get topics(): readonly string[] {
+    return [...this.byTopic.keys()];
+  }
+
   /** The handlers of a message. */
   of(topic: string): readonly TopicHandler[] {
     if (this.matchers.size === 0) return this.named(topic);

@@ -1,6 +1,5 @@
 /**
- * Runs one incarnation of this node (T1): its identity, its state machine and its links. Steps one input at a
- * time and applies the effects in order. Inputs that arrive meanwhile are queued.
+ * Runs one incarnation of this node (T1): its identity, its state machine and its links.
  */
 import type {
   Address,
@@ -9,13 +8,14 @@ import type {
   NodeInfo,
   NodeEvent,
   NodeMachine,
+  NodeEffect,
 } from '@nest-cluster/protocol';
 import type { ClusterView } from '../../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { asError } from '../../ports/unknown-value.js';
 import type { Transport } from '../../ports/transport.js';
 import { encodeMessage, linkVersion } from '../../wire/index.js';
 import type { LeaseCell } from './lease-cell.js';
+import { Stepper } from '../machine-driver.js';
 
 /** The parts of a node's state machine that the control loop uses. */
 export type DrivenMachine = Pick<NodeMachine, 'step' | 'nextDeadline' | 'view'>;
@@ -35,9 +35,7 @@ export interface NodeDriverListener {
 export class NodeDriver {
   /** Linked nodes by incarnation. */
   readonly links = new Map<Incarnation, NodeInfo>();
-  private readonly inputs: NodeInput[] = [];
-  private stepping = false;
-  private isStopped = false;
+  private readonly stepper: Stepper<NodeInput, NodeEffect>;
 
   constructor(
     /** This node. */
@@ -47,8 +45,14 @@ export class NodeDriver {
     private readonly cell: Pick<LeaseCell, 'set' | 'clear'>,
     private readonly events: NodeEvents,
     private readonly listener: NodeDriverListener,
-    private readonly runtime: Runtime = NODE_RUNTIME,
-  ) {}
+    runtime: Runtime = NODE_RUNTIME,
+  ) {
+    const failed = (error: Error): void => {
+      this.stop();
+      listener.failed(error);
+    };
+    this.stepper = new Stepper(machine, { carryOut: (effect) => this.carryOut(effect), failed }, runtime);
+  }
 
   /** The cluster as this node sees it now. */
   view(): ClusterView {
@@ -77,59 +81,44 @@ export class NodeDriver {
 
   /** Monotonic time by which the machine must be stepped, in milliseconds. */
   nextDeadline(): number {
-    return this.isStopped ? Infinity : this.machine.nextDeadline();
+    return this.stepper.isOver ? Infinity : this.machine.nextDeadline();
   }
 
   /** Steps the machine and applies its effects. */
   feed(input: NodeInput): void {
-    if (this.isStopped) return;
-    this.inputs.push(input);
-    if (this.stepping) return;
-    this.stepping = true;
-    try {
-      for (let next = this.inputs.shift(); next && !this.isStopped; next = this.inputs.shift())
-        this.step(next);
-    } catch (cause) {
-      this.stop();
-      this.listener.failed(asError(cause));
-    } finally {
-      this.stepping = false;
-    }
+    this.stepper.feed(input);
   }
 
   /** Stops the machine and clears the lease (L1). */
   stop(): void {
-    this.isStopped = true;
-    this.inputs.length = 0;
+    this.stepper.end();
     this.cell.clear();
   }
 
-  private step(input: NodeInput): void {
-    for (const effect of this.machine.step(input, this.runtime.clocks())) {
-      switch (effect.type) {
-        case 'send':
-          this.transport.send(effect.to, encodeMessage(effect.message, this.protocolWith(effect.to)));
-          break;
-        case 'dial':
-          this.transport.dial(effect.address);
-          break;
-        case 'redial':
-          this.transport.markSuspect?.(effect.incarnation);
-          this.transport.dial(effect.address);
-          break;
-        case 'closeLink':
-          this.transport.closeLink(effect.incarnation);
-          break;
-        case 'lease':
-          this.cell.set(effect.lease);
-          break;
-        case 'probed':
-          this.listener.probed(effect.roundTripMs);
-          break;
-        case 'event':
-          this.events.happened(effect.event);
-          break;
-      }
+  private carryOut(effect: NodeEffect): void {
+    switch (effect.type) {
+      case 'send':
+        this.transport.send(effect.to, encodeMessage(effect.message, this.protocolWith(effect.to)));
+        break;
+      case 'dial':
+        this.transport.dial(effect.address);
+        break;
+      case 'redial':
+        this.transport.markSuspect?.(effect.incarnation);
+        this.transport.dial(effect.address);
+        break;
+      case 'closeLink':
+        this.transport.closeLink(effect.incarnation);
+        break;
+      case 'lease':
+        this.cell.set(effect.lease);
+        break;
+      case 'probed':
+        this.listener.probed(effect.roundTripMs);
+        break;
+      case 'event':
+        this.events.happened(effect.event);
+        break;
     }
   }
 }

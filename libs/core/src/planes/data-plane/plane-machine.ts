@@ -18,7 +18,7 @@ export interface MachineLife {
   readonly failed: (error: Error) => void;
 }
 
-/** The state machine of a feature. Its owner outlives the incarnations, and starts it anew for each. */
+/** The state machine of a feature. Its owner outlives the incarnations, and starts it again for each. */
 export interface PlaneMachine {
   start(life: MachineLife): void;
   event?(event: NodeEvent): void;

@@ -1,0 +1,5 @@
+import type { Feature } from '../node/node-part.js';
+import { ClusterErrorFilter } from './error-filter.js';
+import { OpenRequests } from './open-requests.js';
+
+export const HTTP: Feature = { providers: [ClusterErrorFilter, OpenRequests] };
