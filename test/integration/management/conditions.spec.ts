@@ -110,12 +110,22 @@ describe.each(ADAPTERS)('conditional writes on %s', (adapter) => {
         return JSON.stringify(body).includes('"waiting":1') ? body : undefined;
       });
       expect(shown).toEqual({
-        locks: [{ key: 'invoice/7 %', holder: 'n2@test', token: invoice?.token, waiting: 1 }],
+        locks: [
+          {
+            key: 'invoice/7 %',
+            holder: 'n2@test',
+            token: invoice?.token,
+            ageMs: expect.any(Number),
+            waiting: 1,
+          },
+        ],
         cursor: expect.any(String),
         total: 2,
       });
       const { body } = await api.call('GET', `/cluster/locks?cursor=${String(shown['cursor'])}`);
-      expect(body['locks']).toEqual([{ key: 'report', holder: 'n2@test', token: report?.token, waiting: 0 }]);
+      expect(body['locks']).toEqual([
+        { key: 'report', holder: 'n2@test', token: report?.token, ageMs: expect.any(Number), waiting: 0 },
+      ]);
     }
     await Promise.all([invoice?.release(), report?.release()]);
     await (await next)?.release();

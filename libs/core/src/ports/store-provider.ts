@@ -39,6 +39,8 @@ export interface StoreProvider {
   readonly bytes?: number;
   /** Undefined for a missing key. */
   read(key: string): ApplicationValue | undefined;
+  /** The write that `read` shows. */
+  lastWrite?(key: string): LastWrite | undefined;
   /** All visible entries, unordered. */
   entries(): IterableIterator<readonly [key: string, value: ApplicationValue]>;
   /**
@@ -71,6 +73,16 @@ export interface StoreProvider {
   resolve(partition: string, choice: Choice): Promise<void>;
 }
 
+/** The last write of an entry. */
+export interface LastWrite {
+  /** Name of the node that wrote it. */
+  readonly node: string;
+  /** Orders the writes of a key: a hybrid time, or the revision in another system. */
+  readonly time: number;
+  /** Wall clock in milliseconds; 0 if it never expires. */
+  readonly expiresAt: number;
+}
+
 /** `absent`, or the revision of the last write. */
 export type StoreRevision = number | 'absent';
 
@@ -86,8 +98,14 @@ export interface StoreRevisionOf<Value> {
 export interface ConditionalStore {
   /** The current entry, from the one that decides the writes. */
   current<Value>(key: string): Promise<StoreRevisionOf<Value>>;
-  /** Resolves with the new revision. */
-  write(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number>;
+  /** Resolves with the new revision. `isFresh`: `current` has just returned `expected`. */
+  write(
+    key: string,
+    value: unknown,
+    ttlMs: number,
+    expected?: StoreRevision,
+    isFresh?: boolean,
+  ): Promise<number>;
   /** Resolves with true if the key existed. */
   delete(key: string, expected?: StoreRevision): Promise<boolean>;
   /**
@@ -137,6 +155,8 @@ export type StoreReadiness = 'complete' | 'incomplete' | 'stopped';
 export interface StoreProviderListener {
   /** Whether the application listens to changes. If not, `changed` need not be called. */
   readonly isObserved: boolean;
+  /** Whether `changed` must be called for this key in any case. */
+  watches?(key: string): boolean;
   changed(change: ApplicationChange): void;
   /** About this many writes never reach `changed`, because this node got only the latest values of their keys (S6). */
   missed(count: number): void;

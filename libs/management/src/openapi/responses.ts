@@ -212,6 +212,7 @@ export const locks: Schema = object({
       key: text(),
       holder: text('name of the node that holds it'),
       token: whole('fencing token'),
+      ageMs: whole('time since it was granted, in milliseconds'),
       waiting: orNull(whole('number of calls that wait for it; null if the leader does not answer')),
     }),
   ),

@@ -2,3 +2,4 @@ export * from './machine.js';
 export * from './message.js';
 export { createRegisters } from './registers.js';
 export * from './holder.js';
+export { ALL_LOCKS_BAR, barOf } from './keys.js';

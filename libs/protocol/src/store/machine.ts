@@ -54,7 +54,7 @@ export interface ReplicaConfig {
   /** Default: the latest hybrid time wins. */
   readonly resolver?: Resolver;
   /** Whether anything receives `change` effects of writes at the moment. If not, none are created. Default: always. */
-  readonly isObserved?: () => boolean;
+  readonly isObserved?: (key: string) => boolean;
 }
 
 /** Inputs of a replica. */
@@ -290,7 +290,7 @@ export interface StoreMachine {
   /** Caches the result of `value` in a form that is faster to read. */
   cache(key: string, value: ReadValue): void;
   /** The stored entry of a key. The caller checks `expiresAt`. */
-  lookup(key: string): EntryView | undefined;
+  lookup(key: string): (EntryView & { readonly writer: Replica }) | undefined;
   /** Keys that are visible. */
   readonly size: number;
   /** Estimated memory of all entries. */

@@ -58,8 +58,10 @@ class StoreReplica implements StoreMachine {
     this.core.state.entries.table.cache(key, value);
   }
 
-  lookup(key: string): EntryView | undefined {
-    return this.core.state.entries.table.get(key);
+  lookup(key: string): ReturnType<StoreMachine['lookup']> {
+    const { entries, origins } = this.core.state;
+    const entry = entries.table.get(key);
+    return entry && { ...entry, writer: origins.at(entry.origin).replica };
   }
 
   entries(): IterableIterator<readonly [string, EntryView]> {

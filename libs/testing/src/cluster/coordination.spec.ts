@@ -231,7 +231,7 @@ describe('coordination', () => {
     expect(await other?.get(ClusterLocks).acquire('a', { waitMs: 5_000 })).not.toBeNull();
   });
 
-  it('a node that closes does not wait for locks, because its open requests may wait for them (N6)', async () => {
+  it('a node that closes waits for locks only for a limited time, because its open requests may wait for them (N6)', async () => {
     const [holder, node] = cluster.nodes as [TestNode, TestNode];
     await holder.get(ClusterLocks).acquire('a');
     const open = node
@@ -292,7 +292,7 @@ describe('coordination', () => {
     const work = locksOf(0).run('a', () => locksOf(0).run('a', () => 1, { waitMs: 50 }));
     await expect(cluster.finish(work)).rejects.toMatchObject({
       code: 'CLUSTER_LOCK_TAKEN',
-      message: expect.stringContaining('this node holds it, and locks are not re-entrant'),
+      message: expect.stringContaining('If this call is nested in that one, it waits for itself'),
     });
   });
 

@@ -2,13 +2,14 @@
  * Operations that the leader decides (K1, K2), with errors for applications. Used by conditional writes and locks.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, type RegisterOperation, type RegisterOutcome } from '@nest-cluster/protocol';
+import { ClusterError, isUp, type RegisterOperation, type RegisterOutcome } from '@nest-cluster/protocol';
 import { Registers } from '../../planes/index.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { settlesWithin } from '../with-timeout.js';
 import { TurnBudget } from '../turn-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
@@ -16,9 +17,20 @@ import { LocalNode } from '../node/local-node.js';
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
 
+/** The calls of the application that began between two stages of the shutdown. */
+interface Calls {
+  open: number;
+  ended?: () => void;
+}
+
+/** Interval in which a node that shuts down checks whether its calls can still succeed, in milliseconds. */
+const CHECK_MS = 100;
+
 @Injectable()
 export class Decisions {
-  private readonly turn: TurnBudget;
+  readonly turn: TurnBudget;
+  private calls: Calls = { open: 0 };
+  private earlierCalls: Promise<unknown> | undefined;
 
   constructor(
     @Inject(Registers) readonly registers: Registers,
@@ -26,14 +38,15 @@ export class Decisions {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
-    @Inject(LocalNode) node: LocalNode,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
     node.register('decisions', {
       machine: registers,
-      handOver: () => registers.prepareToLeave(),
-      release: () => registers.endWaits(),
+      drain: (timeoutMs) => this.finish(timeoutMs),
+      settle: (timeoutMs) => this.finish(timeoutMs),
+      left: () => (this.earlierCalls = undefined),
     });
     registers.subscribe((news) => {
       if (news.type !== 'blocked') return;
@@ -67,36 +80,93 @@ export class Decisions {
     { allowsBestEffort = false } = {},
   ): Promise<Decided> {
     return this.turn.run(async () => {
-      const { registers, options, leadership } = this;
-      if (options.role === 'observer' && operation.type !== 'read')
-        throw new ClusterError(
-          'CLUSTER_OBSERVER',
-          'an observer cannot write or take locks; use a member, or start this node as a member (CLUSTER_ROLE)',
-        );
-      if (leadership.isStarted && leadership.guarantee === 'best-effort' && !allowsBestEffort)
-        throw new ClusterError(
-          'CLUSTER_NO_GUARANTEE',
-          `conditional writes and locks are refused, because the guarantee of leadership is best-effort. ${leadership.limits.join(' ')}`.trim(),
-        );
-      const waitMs = operation.type === 'write' ? operation.waitMs : 0;
-      const timeoutMs = options.store.writeTimeoutMs + waitMs;
-      const outcome = await registers.call(operation, timeoutMs, signal);
+      this.check(operation.type !== 'read', allowsBestEffort);
+      const timeoutMs = this.timeoutOf(operation);
+      const outcome = await this.registers.call(operation, timeoutMs, signal);
       if (outcome.type === 'done' || outcome.type === 'conflict') return outcome;
-      if (outcome.type === 'unknown')
-        throw new ClusterError(
-          'CLUSTER_QUORUM_UNAVAILABLE',
-          'the leader did not acknowledge the operation in time; it may have been executed: read the key to find out',
-        );
-      if (outcome.reason === 'noLeader')
-        throw new ClusterError(
-          'CLUSTER_NO_LEADER',
-          `no leader was reachable for ${Math.round(timeoutMs)} ms; nothing was written`,
-        );
-      this.limits.refused('registers');
-      throw new ClusterError(
-        'CLUSTER_BUSY',
-        'the leader has too many conditional keys and locks, or too many calls wait; nothing was written',
-      );
+      throw this.errorOf(outcome, timeoutMs);
     });
+  }
+
+  /** False if two nodes may lead. */
+  get hasGuarantee(): boolean {
+    return !this.leadership.isStarted || this.leadership.guarantee !== 'best-effort';
+  }
+
+  /** Throws if this node cannot ask the leader. */
+  check(writes: boolean, allowsBestEffort = false): void {
+    if (writes && this.options.role === 'observer')
+      throw new ClusterError(
+        'CLUSTER_OBSERVER',
+        'an observer cannot write or take locks; use a member, or start this node as a member (CLUSTER_ROLE)',
+      );
+    if (!allowsBestEffort && !this.hasGuarantee)
+      throw new ClusterError(
+        'CLUSTER_NO_GUARANTEE',
+        `conditional writes and locks are refused, because the guarantee of leadership is best-effort. ${this.leadership.limits.join(' ')}`.trim(),
+      );
+    if (this.registers.isRunning) return;
+    throw new ClusterError(
+      'CLUSTER_NOT_STARTED',
+      this.node.state === 'new'
+        ? 'this node is not in the cluster yet, because it joins after onModuleInit; use locks and conditional writes in onApplicationBootstrap or later'
+        : 'this node is not in the cluster, because it has left or its application has stopped',
+    );
+  }
+
+  timeoutOf(operation: RegisterOperation): number {
+    return this.options.store.writeTimeoutMs + (operation.type === 'write' ? operation.waitMs : 0);
+  }
+
+  errorOf(outcome: Exclude<RegisterOutcome, Decided>, waitedMs: number): ClusterError {
+    if (outcome.type === 'unknown')
+      return new ClusterError(
+        'CLUSTER_QUORUM_UNAVAILABLE',
+        'the leader did not acknowledge the operation in time; it may have been executed: read the key to find out',
+      );
+    if (outcome.reason === 'noLeader')
+      return new ClusterError(
+        'CLUSTER_NO_LEADER',
+        `no leader was reachable for ${Math.round(waitedMs)} ms; nothing was written`,
+      );
+    this.limits.refused('registers');
+    return new ClusterError(
+      'CLUSTER_BUSY',
+      'the leader has too many conditional keys and locks, or too many calls wait; nothing was written',
+    );
+  }
+
+  /** Makes a call of the application, which may need several operations. A shutdown waits for it. */
+  async track<Result>(call: () => Promise<Result>): Promise<Result> {
+    const { calls } = this;
+    calls.open++;
+    try {
+      return await call();
+    } finally {
+      if (--calls.open === 0) calls.ended?.();
+    }
+  }
+
+  /** Waits only for the calls that have begun. Under load, there is no moment without any. */
+  private async finish(timeoutMs: number): Promise<void> {
+    const { calls, runtime } = this;
+    this.calls = { open: 0 };
+    const ended = new Promise<void>((resolve) => (calls.open === 0 ? resolve() : (calls.ended = resolve)));
+    this.earlierCalls = Promise.all([this.earlierCalls, ended]);
+    this.abandonWithoutQuorum();
+    const cancel = runtime.every(CHECK_MS, () => this.abandonWithoutQuorum());
+    await settlesWithin(timeoutMs, this.earlierCalls, runtime);
+    cancel();
+  }
+
+  /** No leader will answer, for example because all nodes stop (N6). */
+  private abandonWithoutQuorum(): void {
+    const view = this.node.running?.plane.view();
+    if (
+      view !== undefined &&
+      this.leadership.leader === null &&
+      view.members.filter(isUp).length < view.quorum
+    )
+      this.registers.abandon('this node leaves the cluster, and sees no quorum');
   }
 }

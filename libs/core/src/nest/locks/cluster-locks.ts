@@ -2,34 +2,22 @@
  * Locks of the cluster (X1 to X5). The leader grants them, and a quorum stores them.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { ALL_LOCKS_BAR, barOf, ClusterError, STORE_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
 import { checkKey, Samples, StoreValue } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
-import { NODE_RUNTIME, TIMER_MAX_MS, type Runtime } from '../../ports/runtime.js';
+import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
+import { LocalNode } from '../node/local-node.js';
 import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
 import { traced } from '../tracing/traced.js';
 import { settlesWithin } from '../with-timeout.js';
-import { TurnBudget } from '../turn-budget.js';
-import { leaving, Lock, nameOf, persist } from './lock.js';
-import { numberOf } from '../../ports/typed-value.js';
-import { invalidOption, noteUnknown } from '../options/call-options.js';
-import { LocalNode } from '../node/local-node.js';
+import { LockClaim, nameOf } from './lock-claim.js';
+import { requestOf, type LockOptions, type LockRequest } from './lock-options.js';
+import { Lock } from './lock.js';
 
-/** Options for locks. */
-export interface LockOptions {
-  /** Maximum time to wait for the lock, in milliseconds. 0: do not wait. Default 30,000. */
-  readonly waitMs?: number;
-  /**
-   * Time after which the lock is free if this node fails, in milliseconds. The node renews the lock while it holds it. Default
-   * 10,000; from 100 to 3,600,000.
-   */
-  readonly ttlMs?: number;
-  /** Aborting it ends the wait. Default: none. */
-  readonly signal?: AbortSignal;
-}
+export type { LockOptions };
 
 /** A lock as the status shows it. */
 export interface LockStatus {
@@ -39,6 +27,8 @@ export interface LockStatus {
   readonly holder: string;
   /** Its fencing token. */
   readonly token: number;
+  /** Time since it was granted, in milliseconds. */
+  readonly ageMs: number;
 }
 
 /** Counters of the locks of this node. */
@@ -51,12 +41,6 @@ export interface LockCounters {
   readonly waitSeconds: Durations;
 }
 
-const WAIT_MS = 30_000;
-const TTL_MS = 10_000;
-const LOCK_TTL_MS_MIN = 100;
-/** After a crash, no node can take the lock for this time. */
-const LOCK_TTL_MS_MAX = 3_600_000;
-const WAIT_MS_MAX = TIMER_MAX_MS;
 /** Maximum number of failed calls that are followed up. The locks of further ones end with their time to live. */
 const WITHDRAWN_MAX = 10_000;
 /** Maximum duration of the last releases, in milliseconds. If all nodes stop, there is no leader for them. */
@@ -68,12 +52,14 @@ const RELEASE_MS = 1_000;
  */
 @Injectable()
 export class ClusterLocks {
-  private readonly turn: TurnBudget;
-  private readonly held = new Set<Lock>();
-  /** Work that is under way, by its lock. */
-  private readonly running = new Map<Lock, Promise<unknown>>();
-  /** Calls that have failed, and may have got their lock since. */
-  private readonly withdrawn = new Set<Promise<void>>();
+  /** All calls whose leases have not ended. */
+  private readonly claims = new Set<LockClaim>();
+  /** The call that last got each key. */
+  private readonly holders = new TransientMap<string, LockClaim>();
+  /** Number of calls that have failed, and may have got their lock since. */
+  private withdrawn = 0;
+  /** What new calls get. It narrows during a shutdown. */
+  private admits: 'all' | 'free' | 'none' = 'all';
   private readonly waits = new Samples();
   private lost = 0;
 
@@ -83,139 +69,61 @@ export class ClusterLocks {
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.turn = new TurnBudget(runtime);
-    node.register('locks', {
-      handOver: (timeoutMs) => this.releaseAll(timeoutMs),
-      // This node may have got further locks since.
-      release: () => this.releaseAll(RELEASE_MS),
+    this.followShutdown(node);
+    decisions.registers.listeners.set('lock', ({ change: { key, register } }) => {
+      const claim = register === undefined ? this.holders.get(key) : undefined;
+      if (claim?.state === 'holding') for (const lease of claim.leases) lease.feed({ type: 'doubt' });
     });
   }
 
   /**
-   * Runs the function while this node holds the lock, then releases the lock. Rejects with `CLUSTER_LOCK_TAKEN` if the lock was
-   * not free in time.
+   * Runs the function while this node holds the lock, then releases the lock. Several keys are locked together, without a deadlock.
+   * Rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free in time.
    */
-  async run<Result>(
-    key: string,
+  run<Result>(
+    key: string | readonly string[],
     work: (lock: Lock) => Promise<Result> | Result,
     options: LockOptions = {},
   ): Promise<Result> {
-    const lock = await this.acquire(key, options);
-    if (lock === null)
-      throw new ClusterError(
-        'CLUSTER_LOCK_TAKEN',
-        `the lock on ${key} was not free within ${numberOf(options.waitMs, 'milliseconds') ?? WAIT_MS} ms${this.holderOf(key)}`,
-      );
-    const result = (async () => traced('lock hold', {}, () => work(lock)))();
-    this.running.set(lock, result);
-    try {
-      return await result;
-    } finally {
-      this.running.delete(lock);
-      await lock.release();
-    }
+    return this.call(key, options, async (claim) => {
+      const lock = await traced('lock wait', {}, () => this.wait(claim));
+      if (typeof lock === 'string') throw this.taken(lock, claim.request);
+      const result = (async () => traced('lock hold', {}, () => work(lock)))();
+      claim.work = result;
+      try {
+        return await result;
+      } finally {
+        claim.work = undefined;
+        await lock.release();
+      }
+    });
   }
 
   /**
-   * Waits for the lock. Resolves with null if it is not free in time. The caller must release it. Rejects with
+   * Waits for the lock on one key or several. Resolves with null if it is not free in time. The caller must release it. Rejects with
    * `CLUSTER_NO_GUARANTEE`, `CLUSTER_NO_LEADER` and `CLUSTER_STOPPED`.
    */
-  async acquire(key: string, options: LockOptions = {}): Promise<Lock | null> {
+  acquire(key: string | readonly string[], options: LockOptions = {}): Promise<Lock | null> {
+    return this.call(key, options, async (claim) => {
+      const lock = await traced('lock wait', {}, () => this.wait(claim));
+      return typeof lock === 'string' ? null : lock;
+    });
+  }
+
+  /**
+   * Takes a lock from its holder on any node, for operators. `token` is the one in `list()`. The next holder may begin before the signal
+   * of this one aborts, so only fencing tokens keep their work apart. Resolves with false if the lock has another token, or is free.
+   */
+  async forceRelease(key: string, token: number): Promise<boolean> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
-    noteUnknown('a lock', options, ['waitMs', 'ttlMs', 'signal']);
-    const { waitMs: wait = WAIT_MS, ttlMs: ttl = TTL_MS, signal } = options;
-    const waitMs = checkedMs('waitMs', wait, 0, WAIT_MS_MAX);
-    const ttlMs = checkedMs('ttlMs', ttl, LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX);
-    return traced('lock wait', {}, () => this.wait(key, waitMs, ttlMs, signal));
-  }
-
-  private async wait(
-    key: string,
-    waitMs: number,
-    ttlMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<Lock | null> {
-    const since = this.runtime.mono();
-    try {
-      for (;;) {
-        const { registers } = this.decisions;
-        const leftMs = since + (registers.takesOnlyFreeLocks ? 0 : waitMs) - this.runtime.mono();
-        const lock = await this.request(key, Math.max(0, leftMs), ttlMs, signal);
-        if (lock === null && waitMs > 0 && registers.takesOnlyFreeLocks) throw leaving();
-        if (lock !== 'expired') return lock;
-        if (leftMs <= 0) return null;
-      }
-    } catch (error) {
-      // A lock itself is never held back: the node could begin to leave before its work is known.
-      return await this.turn.spend(Promise.reject(error));
-    } finally {
-      this.waits.add(this.runtime.mono() - since);
-    }
-  }
-
-  /** `expired`: this node got the lock, and lost it before it knew. */
-  private async request(
-    key: string,
-    waitMs: number,
-    ttlMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<Lock | null | 'expired'> {
-    if (this.decisions.registers.isLeaving) throw leaving();
-    const { text: value } = StoreValue.of(
-      { holder: this.cluster.self.name, id: this.runtime.id() },
-      STORE_DEFAULTS.valueBytesMax,
-    );
-    try {
-      return await this.take(key, value, { waitMs, ttlMs, signal });
-    } catch (error) {
-      if (this.withdrawn.size >= WITHDRAWN_MAX) throw error;
-      const withdrawn = this.withdraw(nameOf(key), value, ttlMs).finally(() =>
-        this.withdrawn.delete(withdrawn),
-      );
-      this.withdrawn.add(withdrawn);
-      throw error;
-    }
-  }
-
-  private async take(
-    key: string,
-    value: string,
-    { waitMs, ttlMs, signal }: { waitMs: number; ttlMs: number; signal: AbortSignal | undefined },
-  ): Promise<Lock | null | 'expired'> {
-    const name = nameOf(key);
-    const condition = { type: 'absent' } as const;
-    let since = this.runtime.clocks();
-    const { type, register } = await this.decisions.execute(
-      { type: 'write', key: name, value, ttlMs, condition, waitMs, isUnique: true },
-      signal,
-    );
-    if (type === 'conflict' || register === undefined) return null;
-    const { revision } = register;
-    // The time to live began after the wait. A renewal provides an earlier time.
-    if (this.runtime.mono() - since.mono > ttlMs / 3) {
-      since = this.runtime.clocks();
-      const renewed = await this.decisions.execute({ type: 'renew', key: name, revision });
-      if (renewed.type === 'conflict') return 'expired';
-    }
-    const lock = new Lock(key, revision, ttlMs, since, this.decisions, (ended, isLost) => {
-      this.held.delete(ended);
-      if (isLost) this.lost++;
+    const { register } = await this.decisions.execute({ type: 'read', key: nameOf(key) });
+    if (register === undefined || register.revision !== token) return false;
+    await this.decisions.execute({
+      type: 'delete',
+      key: nameOf(key),
+      condition: { type: 'revision', revision: token },
     });
-    this.held.add(lock);
-    if (lock.isHeld) return lock;
-    // The answer came too late (X1). The register may still exist.
-    await lock.release();
-    return 'expired';
-  }
-
-  /** Releases a lock that was given to a call that had ended. Otherwise no node could take it until its time to live ends. */
-  private withdraw(name: string, value: string, ttlMs: number): Promise<void> {
-    return persist(ttlMs, this.runtime, async () => {
-      const { register } = await this.decisions.execute({ type: 'read', key: name });
-      if (register?.value !== value) return;
-      const condition = { type: 'revision', revision: register.revision } as const;
-      await this.decisions.execute({ type: 'delete', key: name, condition });
-    });
+    return true;
   }
 
   /** All held locks of the cluster, as this node knows them. */
@@ -226,22 +134,13 @@ export class ClusterLocks {
   /** @internal Like `list`, for a walk over several turns. */
   *each(): IterableIterator<LockStatus> {
     for (const [key, register] of this.decisions.registers.entries('lock'))
-      yield { key, holder: holderIn(register.value), token: register.revision };
-  }
-
-  private holderOf(key: string): string {
-    const register = this.decisions.registers.peek(nameOf(key));
-    if (register === undefined) return '';
-    const holder = holderIn(register.value);
-    // A call under the same lock would wait until its timeout, so the message names the reason.
-    return holder === this.cluster.self.name
-      ? '; this node holds it, and locks are not re-entrant'
-      : `; ${holder} holds it`;
+      yield { key, holder: holderIn(register.value), token: register.revision, ageMs: this.ageOf(key) };
   }
 
   /** Reads the counters, for metrics. */
   counters(): LockCounters {
-    return { held: this.held.size, lost: this.lost, waitSeconds: this.waits.read() };
+    const held = [...this.claims].filter(({ state }) => state === 'holding').length;
+    return { held, lost: this.lost, waitSeconds: this.waits.read() };
   }
 
   /** @internal Number of calls that wait at this node as the leader, by key. */
@@ -251,27 +150,136 @@ export class ClusterLocks {
     return new Map(counts.map(([name, count]) => [name.slice(prefix.length), count]));
   }
 
-  /**
-   * Aborts the work under locks, waits for its end, and releases the locks. Work that runs longer keeps its lock until the time to
-   * live ends.
-   */
-  private async releaseAll(timeoutMs: number): Promise<void> {
-    for (const lock of this.held) lock.abort('this node leaves the cluster');
-    await settlesWithin(timeoutMs, Promise.allSettled(this.running.values()), this.runtime);
-    const free = [...this.held].filter((lock) => !this.running.has(lock));
-    const releases = [...free.map((lock) => lock.release()), ...this.withdrawn];
-    await settlesWithin(RELEASE_MS, Promise.all(releases), this.runtime);
+  private call<Result>(
+    key: string | readonly string[],
+    options: LockOptions,
+    act: (claim: LockClaim) => Promise<Result>,
+  ): Promise<Result> {
+    const { decisions } = this;
+    const result = decisions.track(() =>
+      act(new LockClaim(requestOf(key, options), decisions, () => this.lost++)),
+    );
+    // A lock is never held back for a turn after it was found valid.
+    return result.catch(() => decisions.turn.spend(result));
   }
+
+  /** Resolves with the lock, or with the key that was not free. */
+  private async wait(claim: LockClaim): Promise<Lock | string> {
+    const { keys, waitMs, signal } = claim.request;
+    const { admits } = this;
+    if (admits === 'none') throw leaving();
+    this.decisions.check(true);
+    signal?.throwIfAborted();
+    const since = this.runtime.mono();
+    const aborted = (): void => claim.cancel(signal?.reason);
+    signal?.addEventListener('abort', aborted);
+    this.claims.add(claim);
+    try {
+      const token = await claim.take(this.cluster.self.name, since + (admits === 'all' ? waitMs : 0));
+      if (typeof token === 'number') return new Lock(keys[0], keys, token, claim);
+      if (admits === 'free' && waitMs > 0) throw leaving();
+      return token;
+    } finally {
+      signal?.removeEventListener('abort', aborted);
+      this.waits.add(this.runtime.mono() - since);
+      void (claim.state === 'holding' ? this.keep(claim) : this.withdraw(claim));
+    }
+  }
+
+  private async keep(claim: LockClaim): Promise<void> {
+    const names = claim.request.keys.map(nameOf);
+    for (const name of names) this.holders.set(name, claim);
+    await claim.ended;
+    this.claims.delete(claim);
+    for (const name of names) if (this.holders.get(name) === claim) this.holders.delete(name);
+  }
+
+  private async withdraw(claim: LockClaim): Promise<void> {
+    claim.cancel(undefined);
+    if (++this.withdrawn > WITHDRAWN_MAX)
+      for (const lease of claim.leases)
+        lease.stop(new ClusterError('CLUSTER_BUSY', 'too many calls have failed'));
+    await claim.ended;
+    this.withdrawn--;
+    this.claims.delete(claim);
+  }
+
+  private taken(key: string, { waitMs }: LockRequest): ClusterError {
+    return new ClusterError(
+      'CLUSTER_LOCK_TAKEN',
+      `the lock on ${key} was not free within ${waitMs} ms${this.causeOf(key, waitMs)}`,
+    );
+  }
+
+  private causeOf(key: string, waitMs: number): string {
+    const { registers } = this.decisions;
+    const register = registers.peek(nameOf(key));
+    if (register === undefined) {
+      const bar = registers.peek(ALL_LOCKS_BAR) ?? registers.peek(barOf(nameOf(key)));
+      return bar === undefined ? '' : '; a node that the cluster has lost may still hold it';
+    }
+    if (this.holders.get(nameOf(key))?.state !== 'holding') return `; ${holderIn(register.value)} holds it`;
+    // To know the caller, each promise of the process would have to carry a context.
+    const mayBeNested = waitMs > 0 && this.ageOf(key) >= waitMs;
+    return `; another call on this node holds it${mayBeNested ? '. If this call is nested in that one, it waits for itself' : ''}`;
+  }
+
+  private ageOf(key: string): number {
+    const now = this.runtime.mono();
+    return Math.round(now - (this.decisions.registers.writtenAt(nameOf(key)) ?? now));
+  }
+
+  /**
+   * `Decisions` waits for the calls. Those from before the shutdown are interrupted if they outlast the drain, and later ones at its
+   * deadline: open requests may wait for them, and Nest waits for open requests (N6).
+   */
+  private followShutdown(node: LocalNode): void {
+    let earlier: LockClaim[] = [];
+    let deadline: Cancel | undefined;
+    node.register('locks', {
+      connect: () => (this.admits = 'all'),
+      drain: () => (earlier = [...this.claims]),
+      handOver: (timeoutMs) => {
+        deadline = this.runtime.after(timeoutMs, () => {
+          this.admits = 'free';
+          for (const claim of this.claims) claim.interrupt(leaving());
+        });
+        return this.interrupt(earlier.splice(0), timeoutMs);
+      },
+      release: () => {
+        deadline?.();
+        this.admits = 'none';
+        return this.releaseAll();
+      },
+    });
+  }
+
+  private async interrupt(claims: readonly LockClaim[], timeoutMs: number): Promise<void> {
+    const error = leaving();
+    for (const claim of claims) claim.interrupt(error);
+    await settlesWithin(
+      timeoutMs,
+      Promise.allSettled(claims.flatMap(({ work }) => work ?? [])),
+      this.runtime,
+    );
+  }
+
+  /** Work that ignores its signal keeps its lock until the time to live ends. */
+  private async releaseAll(): Promise<void> {
+    await this.interrupt([...this.claims], RELEASE_MS);
+    const free = [...this.claims].filter(({ work }) => work === undefined);
+    for (const claim of free) void claim.release();
+    await settlesWithin(RELEASE_MS, Promise.all(free.map(({ ended }) => ended)), this.runtime);
+    for (const { leases } of this.claims) for (const lease of leases) lease.stop(leaving());
+  }
+}
+
+function leaving(): ClusterError {
+  return new ClusterError('CLUSTER_STOPPED', 'this node leaves the cluster');
 }
 
 function holderIn(value: string): string {
   const content = new StoreValue(value).copy();
   const holder = isRecord(content) ? content['holder'] : undefined;
   return typeof holder === 'string' ? holder : '';
-}
-
-function checkedMs(name: string, value: number, min: number, max: number): number {
-  const ms = numberOf(value, 'milliseconds') ?? NaN;
-  if (ms >= min && ms <= max) return ms;
-  throw invalidOption(name, value, `a number of milliseconds from ${min} to ${max}`);
 }

@@ -15,11 +15,11 @@ interface Locked {
 }
 
 /**
- * Runs the method while this node holds a lock. `key` is the key, or a function that returns it for the arguments of the call. The
+ * Runs the method while this node holds a lock. `key` is one key or several, or a function that returns them for the arguments of the call. The
  * method returns a promise. It rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free within `waitMs` (30,000 ms).
  */
 export function WithLock<Args extends never[]>(
-  key: string | ((...args: Args) => string),
+  key: string | readonly string[] | ((...args: Args) => string | readonly string[]),
   options?: LockOptions,
 ): MethodDecorator {
   return (target, name, descriptor) => {
@@ -36,7 +36,7 @@ export function WithLock<Args extends never[]>(
           'CLUSTER_NOT_STARTED',
           `${String(name)}() needs a lock, and Nest did not create its instance`,
         );
-      const chosen = typeof key === 'string' ? key : key(...(args as Args));
+      const chosen = typeof key === 'function' ? key(...(args as Args)) : key;
       return locks.run(chosen, () => (method as Method).apply(this, args), options);
     };
     Object.defineProperty(locked, 'name', { value: method.name, configurable: true });

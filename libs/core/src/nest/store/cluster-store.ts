@@ -142,7 +142,9 @@ export class ClusterStore extends ReadableStore {
       this.checkOrdinary(key);
       noteUnknown('store.update()', options, ['ttl']);
       const ttlMs = checkedTtl(options.ttl);
-      return traced('store update', {}, () => this.updates.execute(key, change, ttlMs));
+      return traced('store update', {}, () =>
+        this.conditional.decisions.track(() => this.updates.execute(key, change, ttlMs)),
+      );
     });
   }
 

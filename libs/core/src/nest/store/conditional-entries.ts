@@ -13,6 +13,7 @@ import type {
   StoreRevisionOf,
 } from '../../ports/store-provider.js';
 import { Decisions } from '../coordination/decisions.js';
+import { HeldLease } from '../coordination/held-lease.js';
 import { conditionFailed } from './conditional-store.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
@@ -32,7 +33,7 @@ export class ConditionalEntries implements ConditionalStore {
   readonly changes = new Subject<ApplicationChange>();
 
   constructor(
-    @Inject(Decisions) private readonly decisions: Decisions,
+    @Inject(Decisions) readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
@@ -106,18 +107,14 @@ export class ConditionalEntries implements ConditionalStore {
     const { decisions } = this;
     const name = `turn:${key}`;
     if (!isNeeded && decisions.registers.peek(name) === undefined) return undefined;
-    const { type, register } = await decisions.execute({
-      type: 'write',
-      key: name,
-      value: StoreValue.of(this.runtime.id(), STORE_DEFAULTS.valueBytesMax).text,
-      ttlMs: TURN_MS,
-      condition: { type: 'absent' },
-      waitMs: this.options.store.writeTimeoutMs,
-      isUnique: true,
-    });
-    if (type === 'conflict' || register === undefined) return undefined;
-    const condition = { type: 'revision', revision: register.revision } as const;
-    return () => void decisions.execute({ type: 'delete', key: name, condition }).catch(() => undefined);
+    const value = StoreValue.of(this.runtime.id(), STORE_DEFAULTS.valueBytesMax).text;
+    const turn = new HeldLease(
+      { key: name, value, ttlMs: TURN_MS, waitMs: this.options.store.writeTimeoutMs },
+      decisions,
+    );
+    if ((await turn.acquired) === undefined) return undefined;
+    turn.feed({ type: 'limit', forMs: TURN_MS });
+    return () => turn.feed({ type: 'release', keepMs: 0 });
   }
 
   private nameOf(key: string): string {

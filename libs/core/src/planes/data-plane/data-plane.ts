@@ -73,7 +73,13 @@ export class DataPlane {
     store.listener = listener;
     this.current = new DataPlaneIncarnation(
       this.config,
-      { self, transport, recovery: store.recovery, isObserved: () => listener.isObserved },
+      {
+        self,
+        transport,
+        recovery: store.recovery,
+        isObserved: (key) => listener.isObserved || listener.watches?.(key) === true,
+        plainTime: (key) => (store.isReady ? (store.lastWrite(key)?.time ?? 0) : undefined),
+      },
       {
         carryOut: (effect) => {
           if (effect.type === 'handedOver') return void (this.isHandedOver = true);

@@ -23,7 +23,8 @@ export interface IncarnationContext {
   /** The last recovery mode that all nodes agreed on. */
   readonly recovery: RecoveryMode;
   /** Whether the application listens to changes of the store. */
-  readonly isObserved: () => boolean;
+  readonly isObserved: (key: string) => boolean;
+  readonly plainTime: (key: string) => number | undefined;
 }
 
 export class DataPlaneIncarnation {
@@ -67,13 +68,13 @@ export class DataPlaneIncarnation {
   }
 
   start(): void {
-    const { self } = this.context;
+    const { self, plainTime } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
     const prepareStore = (proposal: Proposal): void => this.replica.feed({ type: 'prepare', proposal });
     const { leads, voters, list } = this.config;
     const runtime = runtimeOf(this.config);
     for (const machine of this.config.machines)
-      machine.start({ self, links: this.links, voters, list, leads, runtime, prepareStore, failed });
+      machine.start({ self, links: this.links, voters, list, leads, plainTime, runtime, prepareStore, failed });
     this.links.start(self);
     this.replica.start();
   }

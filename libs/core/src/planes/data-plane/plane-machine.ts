@@ -8,6 +8,8 @@ export interface MachineLife {
   readonly self: NodeInfo;
   /** Not started yet. */
   readonly links: Links;
+  /** Hybrid time of the plain entry with this key; 0 without one. Undefined while this node has no store. */
+  readonly plainTime?: (key: string) => number | undefined;
   readonly voters?: readonly string[] | undefined;
   readonly list?: ListOptions | undefined;
   /** Whether this node leads with this token now. Reads the lease (L1). */

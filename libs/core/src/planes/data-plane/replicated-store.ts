@@ -18,6 +18,7 @@ import {
 } from '@nest-cluster/protocol';
 import type {
   ApplicationValue,
+  LastWrite,
   StoreCounters,
   StoreProvider,
   StoreProviderListener,
@@ -121,6 +122,13 @@ export class ReplicatedStore implements StoreProvider {
     const value = applicationValue(stored);
     if (value !== stored) machine?.cache(key, value);
     return value;
+  }
+
+  lastWrite(key: string): LastWrite | undefined {
+    const entry = this.current?.machine.lookup(key);
+    if (entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= this.runtime.wall()))
+      return undefined;
+    return { node: entry.writer.name, time: entry.time, expiresAt: entry.expiresAt };
   }
 
   *entries(): IterableIterator<readonly [string, ApplicationValue]> {

@@ -8,6 +8,8 @@ import {
   REGISTER_DEFAULTS,
   TransientMap,
   type Incarnation,
+  type Comparison,
+  type ComparisonGoal,
   type KeptList,
   type Proposal,
   type Register,
@@ -23,9 +25,8 @@ import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
 type Changed = Extract<RegisterNews, { readonly type: 'changed' }>;
 
 /** A call that waits for its outcome. */
-interface Call {
-  readonly operation: RegisterOperation;
-  settle(outcome: RegisterOutcome): void;
+export interface Call<Outcome = RegisterOutcome> {
+  settle(outcome: Outcome): void;
   stop(error: ClusterError): void;
 }
 
@@ -38,20 +39,19 @@ export class Registers implements PlaneMachine {
   private readonly subscribers: ((news: News) => void)[] = [];
   private readonly calls = new TransientMap<number, Call>();
   private life: { readonly machine: RegisterMachine; readonly driver: RegisterDriver } | undefined;
-  private hasEndedWaits = false;
-  private isGettingReadyToLeave = false;
-  private hasLeader = false;
+  private readonly comparisons = new TransientMap<number, Call<Comparison>>();
   private lastId = 0;
 
   subscribe(subscriber: (news: News) => void): void {
     this.subscribers.push(subscriber);
   }
 
-  start({ self, links, voters, list, leads, runtime, prepareStore, failed }: MachineLife): void {
+  start({ self, links, voters, list, leads, plainTime, runtime, prepareStore, failed }: MachineLife): void {
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
       leads,
+      ...(plainTime && { plainTime }),
       ...(voters && { voters }),
       list,
     });
@@ -65,8 +65,6 @@ export class Registers implements PlaneMachine {
       runtime,
     );
     this.life = { machine, driver };
-    this.hasEndedWaits = false;
-    this.isGettingReadyToLeave = false;
   }
 
   /** This node is in the cluster. */
@@ -74,43 +72,23 @@ export class Registers implements PlaneMachine {
     return this.life !== undefined;
   }
 
-  /** This node is about to leave, so it must not get further locks (X3). */
-  get isLeaving(): boolean {
-    return this.hasEndedWaits;
+  /** The version of this node's copy; 0 without one. */
+  get version(): number {
+    return this.life?.machine.position?.version ?? 0;
   }
 
-  /** This node gets ready to leave, so it takes only free locks. */
-  get takesOnlyFreeLocks(): boolean {
-    return this.isGettingReadyToLeave;
-  }
-
-  /**
-   * Rejects the calls that wait for a lock with `CLUSTER_STOPPED`, and without a leader all calls. Open requests may be waiting for
-   * them, and Nest waits for open requests (N6).
-   */
-  prepareToLeave(): void {
-    this.isGettingReadyToLeave = true;
-    const { hasLeader } = this;
-    this.reject((operation) => !hasLeader || (waits(operation) && operation.key.startsWith('lock:')));
-  }
-
-  /** Rejects all writes that wait for another register to be deleted with `CLUSTER_STOPPED`, because this node leaves. */
-  endWaits(): void {
-    this.hasEndedWaits = true;
-    this.reject(waits);
-  }
-
-  private reject(ends: (operation: RegisterOperation) => boolean): void {
-    for (const [id, call] of this.calls) {
-      if (!ends(call.operation)) continue;
+  /** Ends all pending calls with `CLUSTER_STOPPED`. */
+  abandon(why: string): void {
+    const error = new ClusterError('CLUSTER_STOPPED', `${why}; the operation may have been executed`);
+    for (const [id, call] of [...this.calls, ...this.comparisons]) {
+      this.comparisons.delete(id);
       this.cancel(id);
-      call.stop(new ClusterError('CLUSTER_STOPPED', 'this node leaves the cluster'));
+      call.stop(error);
     }
   }
 
   /** Reports the leader and its token; undefined when none is known. */
   leaderKnown(leader: Incarnation | undefined, token: number): void {
-    this.hasLeader = leader !== undefined;
     this.life?.driver.leads(leader, token);
   }
 
@@ -144,11 +122,7 @@ export class Registers implements PlaneMachine {
       this.carryOut({ type: 'status', status: { isReady: false, isStalled: false, isNeeded: false } });
     for (const [key, previous] of life?.machine.registers ?? [])
       this.carryOut({ type: 'changed', change: { key, register: undefined }, previous });
-    const error = new ClusterError('CLUSTER_STOPPED', `${why}; the operation may have been executed`);
-    for (const [id, call] of this.calls) {
-      this.calls.delete(id);
-      call.stop(error);
-    }
+    this.abandon(why);
   }
 
   /** Ends all reports, because the application closes. */
@@ -173,36 +147,57 @@ export class Registers implements PlaneMachine {
     return this.life?.machine.waiting() ?? new Map<string, number>();
   }
 
+  /** Monotonic time of the last write of an entry or a lock. It may be too late, but never too early. */
+  writtenAt(key: string): number | undefined {
+    return this.life?.machine.writtenAt(key);
+  }
+
+  /** The name of this node or of a linked one. */
+  nameOf(node: Incarnation): string | undefined {
+    return this.life?.machine.nameOf(node);
+  }
+
   /** Rejects only if the node stops, or if `signal` aborts. */
   call(operation: RegisterOperation, timeoutMs: number, signal?: AbortSignal): Promise<RegisterOutcome> {
-    const { life } = this;
-    if (life === undefined) throw new ClusterError('CLUSTER_NOT_STARTED', 'this node is not in the cluster');
     signal?.throwIfAborted();
-    const id = ++this.lastId;
-    return new Promise((resolve, reject) => {
-      const aborted = (): void => {
+    let aborted: () => void;
+    const outcome = new Promise<RegisterOutcome>((settle, stop) => {
+      aborted = () => {
         this.cancel(id);
-        reject(signal?.reason as Error);
+        stop(signal?.reason as Error);
       };
-      const ended = (): void => signal?.removeEventListener('abort', aborted);
-      this.calls.set(id, {
-        operation,
-        settle: (outcome) => {
-          ended();
-          resolve(outcome);
-        },
-        stop: (error) => {
-          ended();
-          reject(error);
-        },
-      });
-      signal?.addEventListener('abort', aborted, { once: true });
-      life.driver.feed({ type: 'call', id, operation, timeoutMs });
+      const id = this.begin(operation, timeoutMs, { settle, stop });
+      signal?.addEventListener('abort', aborted);
+    });
+    return signal === undefined
+      ? outcome
+      : outcome.finally(() => signal.removeEventListener('abort', aborted));
+  }
+
+  /** Returns the id of the call, which may have been settled already. */
+  begin(operation: RegisterOperation, timeoutMs: number, call: Call): number {
+    const id = ++this.lastId;
+    if (this.life === undefined)
+      throw new ClusterError('CLUSTER_NOT_STARTED', 'this node is not in the cluster');
+    this.calls.set(id, call);
+    this.life.driver.feed({ type: 'call', id, operation, timeoutMs });
+    return id;
+  }
+
+  /** Compares a key of the store with other nodes (K6). Rejects only if the node stops. */
+  compare(key: string, goal: ComparisonGoal, timeoutMs: number): Promise<Comparison> {
+    const id = ++this.lastId;
+    return new Promise((settle, stop) => {
+      if (this.life === undefined)
+        return stop(new ClusterError('CLUSTER_STOPPED', 'this node has left the cluster'));
+      this.comparisons.set(id, { settle, stop });
+      this.life.driver.feed({ type: 'compare', id, key, goal, timeoutMs });
     });
   }
 
   /** The operation may have been executed already. */
-  private cancel(id: number): void {
+  cancel(id: number): void {
+    if (this.calls.get(id) === undefined) return;
     this.calls.delete(id);
     this.life?.driver.feed({ type: 'cancel', id });
   }
@@ -212,15 +207,13 @@ export class Registers implements PlaneMachine {
       const { key } = news.change;
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
-    if (news.type === 'compared') return;
+    if (news.type === 'compared') {
+      this.comparisons.get(news.id)?.settle(news.result);
+      return this.comparisons.delete(news.id);
+    }
     if (news.type !== 'answered') return this.subscribers.forEach((subscriber) => subscriber(news));
     const call = this.calls.get(news.id);
     this.calls.delete(news.id);
     call?.settle(news.outcome);
   }
-}
-
-/** A write that the leader executes when another register has been deleted. */
-function waits(operation: RegisterOperation): boolean {
-  return operation.type === 'write' && operation.waitMs > 0;
 }

@@ -50,7 +50,7 @@ export class Entries {
     private readonly origins: Origins,
     private readonly knowledge: Knowledge,
     private readonly emit: (effect: StoreEffect) => void,
-    private readonly isObserved: () => boolean,
+    private readonly isObserved: (key: string) => boolean,
     private readonly resolver: Resolver | undefined,
     private readonly siblingsMax: number,
     private readonly skewMaxMs: number,
@@ -226,7 +226,7 @@ export class Entries {
     this.table.delete(bucket, key);
     this.expiry.change(key, entry.expiresAt, 0);
     if (!cause.expired) this.tally?.('deletes', key, cause.node);
-    if (!this.isObserved()) return;
+    if (!this.isObserved(key)) return;
     const { node, local, expired } = cause;
     const change = { type: 'deleted', key, previous: entry.value, node, local, expired } as const;
     this.emit({ type: 'change', change });
@@ -277,7 +277,7 @@ export class Entries {
   }
 
   private written(key: string, value: StoredValue, previous: StoredValue | undefined, cause: Cause): void {
-    if (!this.isObserved()) return;
+    if (!this.isObserved(key)) return;
     const { node, local } = cause;
     this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });
   }

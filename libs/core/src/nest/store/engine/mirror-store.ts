@@ -16,6 +16,7 @@ import type { StoreEngine } from '../../../ports/store-engine.js';
 import type {
   ApplicationValue,
   ConditionalStore,
+  LastWrite,
   StoreCounters,
   StoreProvider,
   StoreProviderListener,
@@ -125,6 +126,11 @@ export class MirrorStore implements StoreProvider {
 
   get size(): number {
     return this.running?.mirror.size ?? 0;
+  }
+
+  lastWrite(key: string): LastWrite | undefined {
+    const entry = this.read(key) && this.running?.mirror.get(key);
+    return entry && { node: entry.node, time: entry.revision, expiresAt: entry.expiresAt };
   }
 
   read(key: string): ApplicationValue | undefined {

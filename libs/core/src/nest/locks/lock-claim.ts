@@ -1,0 +1,142 @@
+/**
+ * One call for a lock, with a lease for each of its keys. All calls take their keys in the same order, so no two of them wait for each
+ * other.
+ *
+ *   state     has all keys   a key is not free, interrupted   a lease is lost   released
+ *   waiting   holding        released                         (starts again)
+ *   holding                  (aborts the signal)              lost              released
+ *   lost                                                                        released
+ */
+import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { StoreValue } from '../../planes/index.js';
+import type { Decisions } from '../coordination/decisions.js';
+import { HeldLease } from '../coordination/held-lease.js';
+import { leaseSignal } from '../lease-signal.js';
+import type { LockRequest } from './lock-options.js';
+
+/** Maximum time that `release()` waits for a leader, in milliseconds. The attempts continue after it. */
+const RELEASE_MS = 10_000;
+
+/** Name of the register of a lock. */
+export function nameOf(key: string): string {
+  return `lock:${key}`;
+}
+
+export class LockClaim {
+  state: 'waiting' | 'holding' | 'lost' | 'released' = 'waiting';
+  /** Set while the function of `run` is under way. */
+  work: Promise<unknown> | undefined;
+  leases: HeldLease[] = [];
+  /** Created when it is needed: most locks are released without it, and errors are slow to create. */
+  private controller: AbortController | undefined;
+  private reason:
+    { readonly code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED'; readonly why: string } | undefined;
+  private cancelledBy: unknown;
+  private keptUntil = -Infinity;
+
+  constructor(
+    readonly request: LockRequest,
+    private readonly decisions: Decisions,
+    private readonly lost: () => void,
+  ) {}
+
+  get signal(): AbortSignal {
+    if (this.controller === undefined) {
+      this.controller = new AbortController();
+      leaseSignal(this.controller, () => {
+        if (this.state === 'holding' && !this.isHeld)
+          for (const lease of this.leases) lease.feed({ type: 'tick' });
+      });
+      if (this.reason !== undefined) this.abort(this.reason.code, this.reason.why);
+    }
+    return this.controller.signal;
+  }
+
+  get isHeld(): boolean {
+    return this.state === 'holding' && this.leases.every(({ isHeld }) => isHeld);
+  }
+
+  /** Resolves when all leases have ended. */
+  get ended(): Promise<unknown> {
+    const { leases } = this;
+    return (
+      (leases.length === 1 ? leases[0]?.ended : undefined) ?? Promise.all(leases.map(({ ended }) => ended))
+    );
+  }
+
+  /** Resolves with the token, or with the key that was not free by the monotonic time `until`. */
+  async take(holder: string, until: number): Promise<number | string> {
+    const { decisions } = this;
+    const { runtime } = decisions;
+    const { keys, ttlMs } = this.request;
+    for (;;) {
+      const value = StoreValue.of({ holder, id: runtime.id() }, STORE_DEFAULTS.valueBytesMax).text;
+      let token = 0;
+      for (const key of keys) {
+        const plan = { key: nameOf(key), value, ttlMs, waitMs: Math.max(0, until - runtime.mono()) };
+        const lease = new HeldLease(plan, decisions, (why) => this.lose(key, why));
+        this.leases.push(lease);
+        const revision = await decisions.turn.spend(lease.acquired);
+        if (this.state !== 'waiting') throw this.cancelledBy;
+        if (revision === undefined) return key;
+        token = Math.max(token, revision);
+      }
+      const lapsed = keys.find((_key, at) => !this.leases[at]?.isHeld);
+      if (lapsed === undefined) return this.hold(token);
+      if (runtime.mono() >= until) return lapsed;
+      for (const lease of this.leases.splice(0)) lease.feed({ type: 'release', keepMs: 0 });
+    }
+  }
+
+  /** Ends a wait with this error, and frees the keys that it has. */
+  cancel(reason: unknown): void {
+    if (this.state !== 'waiting') return;
+    this.state = 'released';
+    this.cancelledBy = reason;
+    for (const lease of this.leases) lease.cancel(reason);
+  }
+
+  /** Ends a wait, or aborts the signal. The lock stays until it is released. */
+  interrupt(error: ClusterError): void {
+    this.cancel(error);
+    this.abort('CLUSTER_STOPPED', error.message);
+  }
+
+  release(): Promise<void> {
+    if (this.state === 'released') return Promise.resolve();
+    const { runtime } = this.decisions;
+    this.state = 'released';
+    this.abort('CLUSTER_LOCK_LOST', `the lock on ${this.request.keys.join(', ')} was released`);
+    const keepMs = Math.max(0, this.keptUntil - runtime.mono());
+    for (const lease of this.leases) lease.feed({ type: 'release', keepMs });
+    return new Promise((resolve) => {
+      const cancel = runtime.background(RELEASE_MS, resolve);
+      void this.ended.then(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  private hold(token: number): number {
+    const { holdMinMs, holdMaxMs } = this.request;
+    this.state = 'holding';
+    if (holdMinMs > 0) this.keptUntil = this.decisions.runtime.mono() + holdMinMs;
+    if (holdMaxMs < Infinity)
+      for (const lease of this.leases) lease.feed({ type: 'limit', forMs: holdMaxMs });
+    return token;
+  }
+
+  /** The other keys stay locked until the work has stopped, and releases them. */
+  private lose(key: string, why: string): void {
+    if (this.state !== 'holding') return;
+    this.state = 'lost';
+    this.lost();
+    this.abort('CLUSTER_LOCK_LOST', `the lock on ${key} was lost: ${why}`);
+  }
+
+  private abort(code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED', why: string): void {
+    this.reason ??= { code, why };
+    this.controller?.abort(new ClusterError(this.reason.code, this.reason.why));
+  }
+}

@@ -1,0 +1,74 @@
+/** Reads the keys and options of a call for a lock. */
+import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { checkKey } from '../../planes/index.js';
+import { TIMER_MAX_MS } from '../../ports/runtime.js';
+import { numberOf } from '../../ports/typed-value.js';
+import { invalidOption, noteUnknown } from '../options/call-options.js';
+
+/** Options for locks. */
+export interface LockOptions {
+  /** Maximum time to wait for the lock, in milliseconds. 0: do not wait. Default 30,000. */
+  readonly waitMs?: number;
+  /**
+   * Time after which the lock is free if this node fails, in milliseconds. The node renews the lock while it holds it. Default
+   * 10,000; from 100 to 3,600,000.
+   */
+  readonly ttlMs?: number;
+  /** After this time, the signal aborts and the lock is free, even if the work goes on. In milliseconds. Default: no limit. */
+  readonly holdMaxMs?: number;
+  /**
+   * No other call gets the lock for this time, even if it is released earlier or this node stops. In milliseconds. Default 0; up to
+   * 3,600,000.
+   */
+  readonly holdMinMs?: number;
+  /** Aborting it ends the wait. Default: none. */
+  readonly signal?: AbortSignal;
+}
+
+export interface LockRequest extends Required<Omit<LockOptions, 'signal'>> {
+  /** Sorted, each once. */
+  readonly keys: readonly [string, ...string[]];
+  readonly signal: AbortSignal | undefined;
+}
+
+const OPTIONS = ['waitMs', 'ttlMs', 'holdMaxMs', 'holdMinMs', 'signal'];
+const WAIT_MS = 30_000;
+const TTL_MS = 10_000;
+const LOCK_TTL_MS_MIN = 100;
+/** After a crash, no node can take the lock for this time. */
+const LOCK_TTL_MS_MAX = 3_600_000;
+const KEYS_MAX = 1_000;
+
+export function requestOf(given: string | readonly string[], options: LockOptions): LockRequest {
+  const keys = keysOf(given);
+  noteUnknown('a lock', options, OPTIONS);
+  const { waitMs = WAIT_MS, ttlMs = TTL_MS, holdMinMs: least = 0, holdMaxMs: most, signal } = options;
+  const holdMinMs = checkedMs('holdMinMs', least, 0, LOCK_TTL_MS_MAX);
+  return {
+    keys,
+    waitMs: checkedMs('waitMs', waitMs, 0, TIMER_MAX_MS),
+    // The least time must outlast a crash.
+    ttlMs: Math.max(holdMinMs, checkedMs('ttlMs', ttlMs, LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX)),
+    holdMinMs,
+    holdMaxMs:
+      most === undefined ? Infinity : checkedMs('holdMaxMs', most, Math.max(1, holdMinMs), TIMER_MAX_MS),
+    signal,
+  };
+}
+
+function keysOf(given: string | readonly string[]): LockRequest['keys'] {
+  const keys = Array.isArray(given) ? [...new Set<string>(given)] : [given as string];
+  if (keys.length === 0 || keys.length > KEYS_MAX)
+    throw new ClusterError(
+      'CLUSTER_KEY_INVALID',
+      `a lock needs 1 to ${KEYS_MAX} keys, and got ${keys.length}`,
+    );
+  for (const key of keys) checkKey(key, STORE_DEFAULTS.keyBytesMax);
+  return keys.sort() as [string, ...string[]];
+}
+
+function checkedMs(name: string, value: number, min: number, max: number): number {
+  const ms = numberOf(value, 'milliseconds') ?? NaN;
+  if (ms >= min && ms <= max) return ms;
+  throw invalidOption(name, value, `a number of milliseconds from ${min} to ${max}`);
+}
