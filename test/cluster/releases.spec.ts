@@ -145,6 +145,31 @@ async function expectNothingLost(nodes: readonly StoreDriver[]): Promise<void> {
   for (const values of streams.values()) expectSteps(values, 1);
 }
 
+/** Plain and conditional calls of both versions meet on the same keys (K6). */
+async function expectOneHistory(old: StoreDriver, current: StoreDriver, prefix: string): Promise<void> {
+  const allShow = (key: string, value: unknown) =>
+    until(`all nodes show ${String(value)} for ${key}`, async () => {
+      const values = await Promise.all([...running.values()].map((node) => node.ask('store', 'get', key)));
+      return values.every((shown) => shown === value);
+    });
+  for (const [at, [plain, conditional]] of ([[old, current], [current, old]] as const).entries()) {
+    const [stock, raced] = [`${prefix}:stock${at}`, `${prefix}:raced${at}`];
+    await plain.ask('store', 'set', stock, 10, { ack: 'all' });
+    expect(await current.ask('decrement', stock)).toBe(9);
+    await allShow(stock, 9);
+    // In either order, the plain value is the last one.
+    await Promise.allSettled([
+      conditional.ask('store', 'set', raced, 'conditional', { if: 'absent' }),
+      plain.ask('store', 'set', raced, 'plain'),
+    ]);
+    await allShow(raced, 'plain');
+    for (const key of [stock, raced]) {
+      await plain.ask('store', 'delete', key);
+      await allShow(key, null);
+    }
+  }
+}
+
 describe('a loaded cluster of the release eb46a5f0', () => {
   it.each([
     { way: 'in place, and the old nodes lead as long as possible', isSurge: false },
@@ -174,6 +199,7 @@ describe('a loaded cluster of the release eb46a5f0', () => {
         if (isSurge) await shutDown(`old${slot}`);
         await allWork();
         if (replaced === last) continue;
+        if (last !== undefined) await expectOneHistory(last, node, `mixed${slot}`);
         expect(await node.ask('tryLock', 'kept')).toBe(false);
         expect(await node.ask<Status>('status')).toMatchObject({
           protocol: 5,

@@ -103,6 +103,8 @@ const acts = {
   resolve: (id, choice) => store.resolve(id, choice),
   recovery: (mode) => store.setRecovery(mode),
   create: (key, value) => store.update(key, () => value),
+  store: (method, ...args) => store[method](...args),
+  decrement: (key) => store.update(key, (count) => count - 1),
   read: async (key) => (await store.read(key)).value,
   values: (keys) => Promise.all(keys.map((key) => store.get(key))),
   tryLock: async (key) => Boolean(await locks.acquire(key, { waitMs: 0, ttlMs: 60_000 })),

@@ -2,6 +2,7 @@
 export * from './error.js';
 export * from './event.js';
 export * from './fifo.js';
+export { hashText } from './hash.js';
 export * from './instant.js';
 export * from './machine.js';
 export * from './message.js';

@@ -62,17 +62,17 @@ describe.each(ADAPTERS)('conditional writes on %s', (adapter) => {
     expect([gone.status, gone.headers.etag]).toEqual([412, undefined]);
   });
 
-  it('do not apply to entries that were written without a condition, which have no ETag', async () => {
+  it('take over an entry that was written without a condition', async () => {
     const path = '/cluster/keys/plain';
     const written = await calls.call('PUT', path, { json: 1 });
     expect([written.headers.etag, (await calls.call('GET', path)).headers.etag]).toEqual([
       undefined,
       undefined,
     ]);
-    expect(await calls.call('PUT', path, { json: 2, headers: CREATE })).toMatchObject({
-      status: 409,
-      body: { code: 'CLUSTER_KEY_TAKEN' },
-    });
+    const { status, headers } = await calls.call('PUT', path, { json: 2, headers: CREATE });
+    expect(status).toBe(412);
+    await calls.call('PUT', path, { json: 3, headers: { 'if-match': headers.etag ?? '' } });
+    expect(one.store.peek('plain')).toBe(3);
   });
 
   it.each([

@@ -17,6 +17,7 @@ export const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
   records: 1.75,
 };
 
+/** The kind of the register with this name. */
 export function kindOf(key: string): RegisterKind {
   if (key.startsWith('store:throttler:') || key.startsWith('turn:throttler:')) return 'rateLimits';
   if (key.startsWith('lock:')) return 'locks';

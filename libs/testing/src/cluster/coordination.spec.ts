@@ -130,13 +130,13 @@ describe('coordination', () => {
       [leader.name],
       others.map(({ name }) => name),
     );
-    await expect(cluster.finish(leader.store.set('seat:1', 'ada', { if: 'absent' }))).rejects.toMatchObject({
+    await expect(cluster.finish(leader.store.set('account:1', 'ada', { if: 'absent' }))).rejects.toMatchObject({
       code: 'CLUSTER_QUORUM_UNAVAILABLE',
     });
     cluster.heal();
     await cluster.settled();
     const [first, ...rest] = await cluster.finish(
-      Promise.all(cluster.nodes.map(({ store }) => store.read('seat:1'))),
+      Promise.all(cluster.nodes.map(({ store }) => store.read('account:1'))),
     );
     expect([undefined, 'ada']).toContain(first?.value);
     for (const other of rest) expect(other).toEqual(first);
@@ -152,14 +152,6 @@ describe('coordination', () => {
     expect(await other?.store.read('k')).toMatchObject({ value: 2 });
     expect(await one?.store.delete('k')).toBe(true);
     expect(await other?.store.read('k')).toEqual({ value: undefined, revision: 'absent' });
-  });
-
-  it('a conditional call for a plain entry explains what to do', async () => {
-    await nodeAt(0).store.set('plain', 1);
-    await expect(nodeAt(0).store.update('plain', () => 2)).rejects.toMatchObject({
-      code: 'CLUSTER_KEY_TAKEN',
-      message: expect.stringContaining("create it with { if: 'absent' }") as string,
-    });
   });
 
   it('all writes with a conditional prefix are decided by the leader', async () => {

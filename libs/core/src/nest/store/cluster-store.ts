@@ -88,11 +88,13 @@ export class ClusterStore extends ReadableStore {
           );
         return this.writeIf(key, value, checkedTtl(ttl), checkedRevision(expected));
       }
-      if (lifetime !== undefined)
-        return Promise.resolve(this.ephemeralEntries.set(key, value, this.access.running(), options));
-      if (this.ephemeralEntries.read(key) !== undefined)
-        throw taken(key, 'it belongs to a node; delete it there first');
-      return this.access.running().write(key, this.budget.admit(key, value), checkedTtl(ttl), checked(ack));
+      const provider = this.access.running();
+      if (lifetime !== undefined) {
+        const isStored = (this.keySpace.owner(key) ?? 'ephemeral') !== 'ephemeral';
+        return Promise.resolve(this.keySpace.ephemeral.set(key, value, isStored, options));
+      }
+      this.checkOrdinary(key);
+      return this.writes.write(provider, key, this.budget.admit(key, value), checkedTtl(ttl), checked(ack));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -110,21 +112,19 @@ export class ClusterStore extends ReadableStore {
       const provider = this.access.running();
       if (hasCondition(options)) {
         const expected = checkedRevision(options.if);
-        return traced('store delete', {}, () => this.conditions.delete(key, expected));
+        return traced('store delete', {}, () => this.decide(key, () => this.conditions.delete(key, expected)));
       }
-      if (this.ephemeralEntries.read(key) !== undefined) return this.ephemeralEntries.delete(key);
-      return provider.delete(key, checked(ack));
+      if (this.keySpace.isEphemeral(key)) return this.keySpace.ephemeral.delete(key);
+      return this.writes.delete(provider, key, checked(ack));
     });
   }
 
   /**
-   * The current value and its revision, from the leader (K1). Slower than `get`, and never outdated. For entries that were written
-   * with a condition.
+   * The current value and its revision, from the leader (K1). Slower than `get`, and never outdated.
    */
   read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
     return this.turn.run(async () => {
-      this.checkOrdinary(key);
-      return this.conditions.current<Value>(key);
+return this.decide(key, () => this.conditions.current<Value>(key));
     });
   }
 
@@ -139,11 +139,10 @@ export class ClusterStore extends ReadableStore {
     options: Pick<StoreSetOptions, 'ttl'> = {},
   ): Promise<Value> {
     return this.turn.run(async () => {
-      this.checkOrdinary(key);
       noteUnknown('store.update()', options, ['ttl']);
       const ttlMs = checkedTtl(options.ttl);
       return traced('store update', {}, () =>
-        this.conditional.decisions.track(() => this.updates.execute(key, change, ttlMs)),
+        this.decide(key, () => this.updates.execute(key, change, ttlMs)),
       );
     });
   }
@@ -157,7 +156,7 @@ export class ClusterStore extends ReadableStore {
   clear(options: StoreWriteOptions = {}): Promise<void> {
     return this.turn.run(async () => {
       noteUnknown('store.clear()', options, ['ack']);
-      return this.access.running().clear(checked(options.ack ?? 'quorum'));
+      return this.writes.clear(this.access.running(), checked(options.ack ?? 'quorum'));
     });
   }
 
@@ -220,29 +219,22 @@ export class ClusterStore extends ReadableStore {
   }
 
   private get conditions(): ConditionalStore {
-    return this.access.provider?.conditions ?? this.conditional;
+    return this.access.provider?.conditions ?? this.writes.takeovers;
   }
 
   private writeIf(key: string, value: unknown, ttlMs: number, expected: StoreRevision): Promise<number> {
-    this.access.running();
-    this.checkOrdinary(key);
     return traced('store set', {}, () =>
-      this.conditions.write(key, this.budget.admit(key, value), ttlMs, expected),
+      this.decide(key, () => this.conditions.write(key, this.budget.admit(key, value), ttlMs, expected)),
     );
   }
 
-  /** A key has either a conditional entry or another one. */
+  private decide<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
+    this.checkOrdinary(key);
+    return this.conditional.decisions.track(call);
+  }
+
   private checkOrdinary(key: string): void {
-    const { provider } = this.access;
-    const isOther =
-      provider?.conditions === undefined &&
-      this.conditional.read(key) === undefined &&
-      provider?.read(key) !== undefined;
-    if (isOther || this.ephemeralEntries.read(key) !== undefined)
-      throw new ClusterError(
-        'CLUSTER_KEY_TAKEN',
-        `${key} was written without a condition; delete it and create it with { if: 'absent' }, or set store.conditional`,
-      );
+    if (this.keySpace.isEphemeral(key)) throw taken(key, 'it belongs to a node; delete it there first');
   }
 }
 

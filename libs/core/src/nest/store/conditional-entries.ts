@@ -1,20 +1,10 @@
-/**
- * Entries that were written with a condition. The leader decides every write to them, also those without one (K1 to K3). A key has
- * either such an entry or an ordinary one. Reads without `read()` show this node's copy.
- */
+/** This node's copy of the conditional entries, and the operations on their registers (K1 to K3). */
 import { Inject, Injectable } from '@nestjs/common';
-import { STORE_DEFAULTS, type Condition, type Register, storedBytes } from '@nest-cluster/protocol';
+import { STORE_DEFAULTS, type Condition, type Register, type RegisterChange, storedBytes } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
-import type {
-  ApplicationChange,
-  ApplicationValue,
-  ConditionalStore,
-  StoreRevision,
-  StoreRevisionOf,
-} from '../../ports/store-provider.js';
-import { Decisions } from '../coordination/decisions.js';
+import type { ApplicationChange, LastWrite } from '../../ports/store-provider.js';
+import { Decisions, type Decided } from '../coordination/decisions.js';
 import { HeldLease } from '../coordination/held-lease.js';
-import { conditionFailed } from './conditional-store.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -24,22 +14,23 @@ const SPACE = 'store';
 /** Time after which another node gets its turn if a node does not end its own, in milliseconds. */
 const TURN_MS = 1_000;
 
+/** `replaced`: the value before, if a call has changed it. A copy of the state may instead undo a write that no quorum had. */
+export type ConditionalChange = ApplicationChange & { readonly replaced: string | undefined };
+
 @Injectable()
-export class ConditionalEntries implements ConditionalStore {
+export class ConditionalEntries {
   private readonly values = new Map<string, StoreValue>();
   /** Estimated memory of the entries. */
   bytes = 0;
   /** The changes that readers see. */
-  readonly changes = new Subject<ApplicationChange>();
+  readonly changes = new Subject<ConditionalChange>();
 
   constructor(
     @Inject(Decisions) readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    decisions.registers.listeners.set(SPACE, ({ change: { key, register } }) =>
-      this.follow(key.slice(SPACE.length + 1), register),
-    );
+    decisions.registers.listeners.set(SPACE, ({ change, previous }) => this.follow(change, previous));
   }
 
   /** Maximum size of an encoded value. */
@@ -47,60 +38,49 @@ export class ConditionalEntries implements ConditionalStore {
     return this.options.store.maxValueBytes;
   }
 
-  /** Whether the leader decides all writes to this key. */
-  owns(key: string): boolean {
-    const { conditional } = this.options.store;
-    return this.values.has(key) || conditional.some((prefix) => key.startsWith(prefix));
+  /** Whether the option `store.conditional` covers this key. */
+  isDeclared(key: string): boolean {
+    for (const prefix of this.options.store.conditional) if (key.startsWith(prefix)) return true;
+    return false;
   }
 
   get size(): number {
     return this.values.size;
   }
 
-  read(key: string): ApplicationValue | undefined {
+  read(key: string): StoreValue | undefined {
     return this.values.get(key);
   }
 
-  entries(): IterableIterator<readonly [string, ApplicationValue]> {
+  entries(): IterableIterator<readonly [string, StoreValue]> {
     return this.values.entries();
   }
 
-  async current<Value>(key: string): Promise<StoreRevisionOf<Value>> {
-    const { register } = await this.decisions.execute({ type: 'read', key: this.nameOf(key) });
-    const value = register && (new StoreValue(register.value).copy() as Value);
-    return { value, revision: register?.revision ?? 'absent' };
+  /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision. */
+  lastWrite(key: string): (LastWrite & { readonly at: number }) | undefined {
+    const { registers, leaderName } = this.decisions;
+    const register = registers.peek(`${SPACE}:${key}`);
+    const writtenAt = registers.writtenAt(`${SPACE}:${key}`);
+    if (register === undefined || writtenAt === undefined) return undefined;
+    const { mono, wall } = this.runtime.clocks();
+    const at = wall - (mono - writtenAt);
+    return { node: register.writer ?? leaderName, time: register.revision, at, expiresAt: register.ttlMs && at + register.ttlMs };
   }
 
-  /** Resolves with the new revision. */
-  async write(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number> {
-    const name = this.nameOf(key);
+  /** The register at the leader. */
+  async current(key: string): Promise<Register | undefined> {
+    return (await this.decisions.execute({ type: 'read', key: this.nameOf(key) })).register;
+  }
+
+  /** `writer`: the node that wrote the value as a plain entry. */
+  write(key: string, value: unknown, ttlMs: number, condition: Condition, writer?: string): Promise<Decided> {
     const { text } = StoreValue.of(value, this.valueBytesMax);
-    const condition = conditionOf(expected);
-    const write = {
-      type: 'write',
-      key: name,
-      value: text,
-      ttlMs,
-      condition,
-      waitMs: 0,
-      isUnique: false,
-    } as const;
-    const { type, register } = await this.decisions.execute(write);
-    if (type === 'conflict') throw conditionFailed(key, register?.revision);
-    return register?.revision ?? 0;
+    const write = { type: 'write', key: this.nameOf(key), value: text, ttlMs, condition, waitMs: 0, isUnique: false } as const;
+    return this.decisions.execute(writer === undefined ? write : { ...write, writer });
   }
 
-  /** Resolves with true if the key existed. */
-  async delete(key: string, expected?: StoreRevision): Promise<boolean> {
-    const wasThere = this.values.has(key);
-    const condition = conditionOf(expected);
-    const { type, register } = await this.decisions.execute({
-      type: 'delete',
-      key: this.nameOf(key),
-      condition,
-    });
-    if (type === 'conflict') throw conditionFailed(key, register?.revision);
-    return wasThere || typeof expected === 'number';
+  delete(key: string, condition: Condition): Promise<Decided> {
+    return this.decisions.execute({ type: 'delete', key: this.nameOf(key), condition });
   }
 
   async takeTurn(key: string, isNeeded: boolean): Promise<(() => void) | undefined> {
@@ -122,16 +102,21 @@ export class ConditionalEntries implements ConditionalStore {
     return `${SPACE}:${key}`;
   }
 
-  private follow(key: string, register: Register | undefined): void {
-    const node = this.decisions.leaderName;
+  private follow({ key: name, register, receipt }: RegisterChange, previous: Register | undefined): void {
+    const { decisions } = this;
+    const key = name.slice(SPACE.length + 1);
+    const replaced = receipt && previous?.value;
+    // As for plain entries, an expiry names the writer.
+    const actor = receipt ? decisions.registers.nameOf(receipt.caller) : previous?.ttlMs ? previous.writer : undefined;
+    const node = (register === undefined ? actor : register.writer) ?? decisions.leaderName;
     this.bytes += bytesOf(key, register?.value) - bytesOf(key, this.values.get(key)?.text);
     if (register === undefined) {
       this.values.delete(key);
-      this.changes.next({ type: 'deleted', key, node, local: false, expired: false });
+      this.changes.next({ type: 'deleted', key, node, local: false, expired: false, replaced });
     } else {
       const value = new StoreValue(register.value);
       this.values.set(key, value);
-      this.changes.next({ type: 'written', key, value, node, local: false });
+      this.changes.next({ type: 'written', key, value, node, local: false, replaced });
     }
   }
 }
@@ -139,9 +124,4 @@ export class ConditionalEntries implements ConditionalStore {
 /** An entry is in two tables, which share only its value. */
 function bytesOf(key: string, text: string | undefined): number {
   return text === undefined ? 0 : storedBytes(key, text.length) + storedBytes('', 0);
-}
-
-function conditionOf(expected: StoreRevision | undefined): Condition {
-  if (expected === undefined) return { type: 'none' };
-  return expected === 'absent' ? { type: 'absent' } : { type: 'revision', revision: expected };
 }

@@ -1,10 +1,9 @@
 /**
- * Entries that end with the node that set them (`lifetime: 'node'`). A key has either such an entry or an
- * ordinary one. Only the node itself can change its entries.
+ * Entries that end with the node that set them (`lifetime: 'node'`). Only the node itself can change its entries.
  */
 import { bySeniority, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, type EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
-import type { ApplicationChange, ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
+import type { ApplicationChange, ApplicationValue, LastWrite } from '../../ports/store-provider.js';
 import type { StoreSetOptions } from './store-options.js';
 import { choiceOf } from '../../ports/typed-value.js';
 import { Subject } from 'rxjs';
@@ -34,25 +33,28 @@ export class EphemeralStoreEntries {
     return this.byKey.get(key)?.[0]?.value;
   }
 
-  /** These entries and the ordinary ones of `provider`. */
-  *withOrdinary(provider: StoreProvider): IterableIterator<readonly [string, ApplicationValue]> {
+  *entries(): IterableIterator<readonly [string, ApplicationValue]> {
     for (const [key, [first]] of this.byKey) if (first !== undefined) yield [key, first.value];
-    for (const entry of provider.entries()) if (!this.byKey.has(entry[0])) yield entry;
   }
 
-  /** Throws `CLUSTER_KEY_TAKEN` if another node has the key, or `provider` has an ordinary entry. */
-  set(
-    key: string,
-    value: unknown,
-    provider: StoreProvider,
-    { ttl, ack, lifetime }: StoreSetOptions = {},
-  ): void {
+  lastWrite(key: string): LastWrite | undefined {
+    const holder = this.byKey.get(key)?.[0];
+    return holder && { node: holder.node.name, time: 0, expiresAt: 0 };
+  }
+
+  /** Deletes the entry of this node. Returns true if it had one. */
+  withdraw(key: string): boolean {
+    return this.byKey.get(key)?.some(({ isOwn }) => isOwn) === true && this.space.delete(key);
+  }
+
+  /** Throws `CLUSTER_KEY_TAKEN` if another node has the key, or if it `isStored` without a lifetime. */
+  set(key: string, value: unknown, isStored: boolean, { ttl, ack, lifetime }: StoreSetOptions = {}): void {
     if (choiceOf(lifetime, ['node']) === undefined || ttl !== undefined || ack !== undefined)
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',
         "lifetime must be 'node' or left out, and does not allow ttl or ack",
       );
-    if (provider.read(key) !== undefined) throw taken(key, 'it exists without a lifetime; delete it first');
+    if (isStored) throw taken(key, 'it exists without a lifetime; delete it first');
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const holder = this.byKey.get(key)?.[0];
     if (holder !== undefined && !holder.isOwn) throw taken(key, `${holder.node.name} holds it`);

@@ -2,6 +2,9 @@ import type { Feature } from '../node/node-part.js';
 import { OWN_STORE } from '../tokens.js';
 import { ClusterStore } from './cluster-store.js';
 import { ConditionalEntries } from './conditional-entries.js';
+import { KeySpace } from './key-space.js';
+import { KeyWrites } from './key-writes.js';
+import { Takeovers } from './takeovers.js';
 import { StoreAccess } from './store-access.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { StoreBudget } from './store-budget.js';
@@ -11,6 +14,9 @@ import { StoreLifecycle } from './store-lifecycle.js';
 export const STORE: Feature = {
   providers: [
     ConditionalEntries,
+    KeySpace,
+ KeyWrites,
+ Takeovers,
     StoreAccess,
     StoreSubscriptions,
     StoreBudget,

@@ -19,7 +19,6 @@ export class KeyIndexes {
 
   constructor(
     private readonly entries: () => Iterable<readonly [string, ApplicationValue]>,
-    private readonly read: (key: string) => ApplicationValue | undefined,
     private readonly runtime: Runtime,
   ) {}
 
@@ -40,10 +39,9 @@ export class KeyIndexes {
     this.indexes.delete(index);
   }
 
-  /** Without a value, an entry was deleted, which may uncover one of another kind. */
-  changed(key: string, written: ApplicationValue | undefined): void {
+  /** Without a value, the key was deleted. */
+  changed(key: string, value: ApplicationValue | undefined): void {
     if (this.indexes.size === 0) return;
-    const value = written ?? this.read(key);
     for (const index of this.indexes)
       if (value === undefined) index.delete(key);
       else index.set(key, value.byteLength);

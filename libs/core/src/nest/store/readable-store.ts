@@ -3,14 +3,14 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
-import type { ApplicationValue, StoreProvider } from '../../ports/store-provider.js';
-import { EphemeralEntries } from '../../planes/index.js';
+import type { ApplicationValue } from '../../ports/store-provider.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher } from '../key-pattern.js';
-import { EphemeralStoreEntries } from './ephemeral-store-entries.js';
+import { KeySpace } from './key-space.js';
+import { KeyWrites } from './key-writes.js';
 import { StoreAccess } from './store-access.js';
 import type { StoreReadOptions } from './store-options.js';
 import { statusOf, type ClusterStoreStatus } from './store-status.js';
@@ -29,13 +29,14 @@ export abstract class ReadableStore {
   protected readonly turn: TurnBudget;
 
   /** @internal */
-  readonly ephemeralEntries: EphemeralStoreEntries;
-  /** @internal */
   readonly indexes: KeyIndexes;
 
   constructor(
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
-    @Inject(EphemeralEntries) entries: EphemeralEntries,
+    /** @internal */
+    @Inject(KeySpace) readonly keySpace: KeySpace,
+    /** @internal */
+@Inject(KeyWrites) protected readonly writes: KeyWrites,
     @Inject(StoreAccess) protected readonly access: StoreAccess,
     /** @internal */
     @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
@@ -49,10 +50,8 @@ export abstract class ReadableStore {
     this.turn = new TurnBudget(runtime);
     this.indexes = new KeyIndexes(
       () => this.all(),
-      (key) => this.access.provider && this.lookup(this.access.provider, key),
       runtime,
     );
-    this.ephemeralEntries = new EphemeralStoreEntries(entries);
   }
 
   /** True once this node has the store (S7). */
@@ -77,7 +76,7 @@ export abstract class ReadableStore {
     const { provider } = this.access;
     if (provider === undefined || !provider.isReady)
       return this.turn.spend(this.getLater(key, options?.wait ?? false));
-    return this.turn.spend(this.getNow<Value>(provider, key));
+    return this.turn.spend(this.getNow<Value>(key));
   }
 
   /**
@@ -85,7 +84,7 @@ export abstract class ReadableStore {
    * `CLUSTER_STORE_NOT_READY` before the store is ready.
    */
   peek<Value = unknown>(key: string): Value | undefined {
-    return this.lookup(this.access.readable(), key)?.peek() as Value | undefined;
+    return this.lookup(key)?.peek() as Value | undefined;
   }
 
   /**
@@ -93,12 +92,18 @@ export abstract class ReadableStore {
    * ready.
    */
   has(key: string): boolean {
-    return this.lookup(this.access.readable(), key) !== undefined;
+    return this.lookup(key) !== undefined;
+  }
+
+  /** Milliseconds until the entry expires, by this node's copy. `Infinity` if it has no `ttl`; undefined without an entry. */
+  ttl(key: string): number | undefined {
+    const write = this.lookup(key) && this.keySpace.lastWrite(key);
+    return write && (write.expiresAt === 0 ? Infinity : Math.max(1, Math.ceil(write.expiresAt - this.runtime.wall())));
   }
 
   /** Number of keys; 0 before the store is ready. */
   get size(): number {
-    return this.ready ? (this.access.provider?.size ?? 0) + this.ephemeralEntries.size : 0;
+    return this.ready ? this.keySpace.size : 0;
   }
 
   /** Keys that match the pattern, unordered. `*` matches any characters. */
@@ -147,7 +152,8 @@ export abstract class ReadableStore {
   /** Current state of this node's store. */
   get status(): ClusterStoreStatus {
     const { bytes, bytesMax } = this.budget;
-    return { ...statusOf(this.access.provider, this.subscriptions.size), bytes, bytesMax };
+    const status = statusOf(this.access.provider, this.subscriptions.size);
+    return { ...status, size: this.access.provider ? status.size + this.conditional.size : 0, bytes, bytesMax };
   }
 
   /** @internal Settles all calls that wait for the store. */
@@ -156,9 +162,9 @@ export abstract class ReadableStore {
   }
 
   /** Rejects if the entry has an unknown format. */
-  private async getNow<Value>(provider: StoreProvider, key: string): Promise<Value | undefined> {
+  private async getNow<Value>(key: string): Promise<Value | undefined> {
     // The caller knows the type of the value.
-    return this.lookup(provider, key)?.copy() as Value | undefined;
+    return this.keySpace.read(key)?.copy() as Value | undefined;
   }
 
   private async getLater<Value>(key: string, given: number | boolean): Promise<Value | undefined> {
@@ -168,12 +174,14 @@ export abstract class ReadableStore {
     return this.get<Value>(key);
   }
 
-  protected lookup(provider: StoreProvider, key: string): ApplicationValue | undefined {
-    return this.ephemeralEntries.read(key) ?? provider.read(key);
+  private lookup(key: string): ApplicationValue | undefined {
+    this.access.readable();
+    return this.keySpace.read(key);
   }
 
   private all(): IterableIterator<readonly [string, ApplicationValue]> {
-    return this.ephemeralEntries.withOrdinary(this.access.readable());
+    this.access.readable();
+    return this.keySpace.entries();
   }
 }
 

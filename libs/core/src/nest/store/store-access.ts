@@ -6,8 +6,7 @@ import { notReady, StoreWait } from './store-wait.js';
 import { Inject, Injectable } from '@nestjs/common';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME } from '../tokens.js';
-import { ConditionalEntries } from './conditional-entries.js';
-import { StoreWithConditions } from './store-with-conditions.js';
+
 
 @Injectable()
 export class StoreAccess {
@@ -16,14 +15,13 @@ export class StoreAccess {
   private readonly wait: StoreWait;
 
   constructor(
-    @Inject(ConditionalEntries) conditional: ConditionalEntries,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     this.wait = new StoreWait(runtime);
     node.register('waits for the store', {
       bound: ({ store }) => {
-        this.provider = store.conditions ? store : new StoreWithConditions(store, conditional, runtime);
+        this.provider = store;
         this.wait.started();
       },
       // Reads keep working (N6).

@@ -11,7 +11,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { LocalNode } from '../node/local-node.js';
-import { StoreAccess } from './store-access.js';
+import { KeySpace } from './key-space.js';
 
 /** Parts of the budget at which the warning begins, and at which it ends. */
 const [WARN_SHARE, CALM_SHARE] = [0.8, 0.78];
@@ -30,7 +30,7 @@ export class StoreBudget {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) readonly limits: SharedLimits,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
-    @Inject(StoreAccess) private readonly access: StoreAccess,
+    @Inject(KeySpace) private readonly keys: KeySpace,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) { mono, background: after }: Runtime,
   ) {
@@ -42,7 +42,7 @@ export class StoreBudget {
 
   /** Estimated memory of the entries on this node. */
   get bytes(): number {
-    return this.access.provider?.bytes ?? 0;
+    return this.keys.bytes;
   }
 
   /** The smallest budget among the nodes. */
@@ -58,7 +58,7 @@ export class StoreBudget {
     const { bytes, bytesMax } = this;
     if (!this.hasWarned && bytes >= WARN_SHARE * bytesMax) this.review();
     if (bytes + size <= RATE_LIMITS_SHARE * bytesMax) return encoded;
-    const previous = this.access.provider?.read(key);
+    const previous = this.keys.read(key);
     const growth = previous === undefined ? size : encoded.byteLength - previous.byteLength;
     const share = previous === undefined && key.startsWith('throttler:') ? RATE_LIMITS_SHARE : 1;
     const exceeds = (): boolean => this.bytes + growth > share * this.bytesMax;

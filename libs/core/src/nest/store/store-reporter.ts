@@ -47,8 +47,7 @@ export class StoreReporter implements StoreProviderListener {
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    for (const { changes } of [store.ephemeralEntries, store.conditional])
-      changes.subscribe((change) => this.changed(change));
+    store.keySpace.changes.subscribe((change) => this.report(change));
   }
 
   handOverFailed(): void {
@@ -80,7 +79,15 @@ export class StoreReporter implements StoreProviderListener {
     return subscriptions.size > 0 || events.hasListener('storeWritten') || events.hasListener('storeDeleted');
   }
 
+  watches(key: string): boolean {
+    return this.store.keySpace.watches(key);
+  }
+
   changed(change: ApplicationChange): void {
+    this.store.keySpace.changed('plain', change);
+  }
+
+  private report(change: ApplicationChange): void {
     this.store.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
     const { events, subscriptions } = this;
     const hasListener = events.hasListener(change.type === 'written' ? 'storeWritten' : 'storeDeleted');
@@ -111,6 +118,7 @@ export class StoreReporter implements StoreProviderListener {
   ready(readiness: StoreReadiness): void {
     const { store, events, warnings } = this;
     store.indexes.end();
+    void store.keySpace.review();
     if (readiness !== 'stopped') {
       const isComplete = readiness === 'complete';
       if (isComplete) this.logger.log(`the store is ready: ${count(store.size, 'key')}`);

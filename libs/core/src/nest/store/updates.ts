@@ -87,7 +87,7 @@ export class Updates {
         const { last, ttlMs, settles } = this.apply(key, batch, value);
         if (last === undefined) return settles;
         try {
-          await store.write(key, last, ttlMs, revision);
+          await store.write(key, last, ttlMs, revision, true);
           return settles;
         } catch (error) {
           if (!isConditionFailure(error) || attempt >= ATTEMPTS_MAX) throw error;
