@@ -152,7 +152,12 @@ async function expectOneHistory(old: StoreDriver, current: StoreDriver, prefix: 
       const values = await Promise.all([...running.values()].map((node) => node.ask('store', 'get', key)));
       return values.every((shown) => shown === value);
     });
-  for (const [at, [plain, conditional]] of ([[old, current], [current, old]] as const).entries()) {
+  for (const [at, [plain, conditional]] of (
+    [
+      [old, current],
+      [current, old],
+    ] as const
+  ).entries()) {
     const [stock, raced] = [`${prefix}:stock${at}`, `${prefix}:raced${at}`];
     await plain.ask('store', 'set', stock, 10, { ack: 'all' });
     expect(await current.ask('decrement', stock)).toBe(9);

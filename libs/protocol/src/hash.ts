@@ -8,6 +8,7 @@ const FNV_PRIME = 0x01000193;
 /** Cached, because access to a global is about a hundred times slower in Jest. */
 const imul = Math.imul;
 
+/** A hash of 32 bits that is the same on all nodes. Not for secrets. */
 export function hashText(text: string): number {
   let hash = FNV_OFFSET;
   for (let at = 0; at < text.length; at++) hash = imul(hash ^ text.charCodeAt(at), FNV_PRIME);

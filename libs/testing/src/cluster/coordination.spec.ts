@@ -130,7 +130,9 @@ describe('coordination', () => {
       [leader.name],
       others.map(({ name }) => name),
     );
-    await expect(cluster.finish(leader.store.set('account:1', 'ada', { if: 'absent' }))).rejects.toMatchObject({
+    await expect(
+      cluster.finish(leader.store.set('account:1', 'ada', { if: 'absent' })),
+    ).rejects.toMatchObject({
       code: 'CLUSTER_QUORUM_UNAVAILABLE',
     });
     cluster.heal();

@@ -16,14 +16,19 @@ async function start(seed: number, nodes = 3): Promise<void> {
   [near, far] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
 }
 
-const cutOff = (node: TestNode, from = cluster.nodes): void => cluster.split([node.name], from.filter((other) => other !== node).map(({ name }) => name));
+const cutOff = (node: TestNode, from = cluster.nodes): void =>
+  cluster.split(
+    [node.name],
+    from.filter((other) => other !== node).map(({ name }) => name),
+  );
 /** The different values that the nodes show. */
 const shown = (key: string): unknown[] => [...new Set(cluster.nodes.map(({ store }) => store.peek(key)))];
 
 function eventsOf({ store }: TestNode): string[] {
   const events: string[] = [];
   store.subscribe('k', (event) => {
-    if (event.type !== 'storeMissed') events.push(`${'value' in event ? String(event.value) : 'deleted'} by ${event.node}`);
+    if (event.type !== 'storeMissed')
+      events.push(`${'value' in event ? String(event.value) : 'deleted'} by ${event.node}`);
   });
   return events;
 }
@@ -40,7 +45,8 @@ describe('one key has one history (K6)', () => {
     expect(far.store.size).toBe(1);
     await near.store.delete('k');
     await cluster.advance(2_000);
-    for (const seen of events) expect(seen).toEqual([`10 by ${near.name}`, `9 by ${far.name}`, `deleted by ${near.name}`]);
+    for (const seen of events)
+      expect(seen).toEqual([`10 by ${near.name}`, `9 by ${far.name}`, `deleted by ${near.name}`]);
   });
 
   it('all nodes take over an old key at once, and lose no update', async () => {
@@ -56,7 +62,8 @@ describe('one key has one history (K6)', () => {
     await near.store.set('k', 1);
     const { revision: old } = await far.store.read('k');
     await near.store.set('k', 1, { ttl: 60_000 });
-    for (const expected of [old, 'absent'] as const) await expect(far.store.set('k', 2, { if: expected })).rejects.toMatchObject(failed);
+    for (const expected of [old, 'absent'] as const)
+      await expect(far.store.set('k', 2, { if: expected })).rejects.toMatchObject(failed);
     const revision = (await far.store.read('k')).revision as number;
     expect(far.store.ttl('k')).toBe(60_000);
     // The call of this node reaches the leader when the key is absent again.
@@ -106,7 +113,13 @@ describe('one key has one history (K6)', () => {
   it('the calls of one node keep their order while the key changes its kind', async () => {
     const { store } = near;
     await store.set('k', 0, { if: 'absent' });
-    await Promise.all([store.set('k', 1), store.delete('k'), store.set('k', 2), store.delete('k'), store.set('k', 3)]);
+    await Promise.all([
+      store.set('k', 1),
+      store.delete('k'),
+      store.set('k', 2),
+      store.delete('k'),
+      store.set('k', 3),
+    ]);
     await cluster.advance(2_000);
     expect(shown('k')).toEqual([3]);
   });
@@ -132,7 +145,10 @@ class Client {
   readonly faults: string[] = [];
   private isPlain = false;
 
-  constructor(readonly key: string, private readonly random: () => number) {}
+  constructor(
+    readonly key: string,
+    private readonly random: () => number,
+  ) {}
 
   async act({ store, name }: TestNode): Promise<void> {
     this.isBusy = true;
@@ -146,7 +162,8 @@ class Client {
   }
 
   check(seen: unknown, by: string): void {
-    if (seen !== this.value) this.faults.push(`${by} shows ${String(seen)} for ${this.key} after ${this.log.slice(-5).join(', ')}`);
+    if (seen !== this.value)
+      this.faults.push(`${by} shows ${String(seen)} for ${this.key} after ${this.log.slice(-5).join(', ')}`);
   }
 
   private async call(store: ClusterStore, next: number): Promise<string> {
@@ -173,32 +190,38 @@ class Client {
     const { value, revision } = await store.read(key);
     this.check(value, 'read');
     if (dice < 0.9) return 'read';
-    await (revision === 'absent' ? store.set(key, next, { if: revision }) : store.delete(key, { if: revision }));
+    await (revision === 'absent'
+      ? store.set(key, next, { if: revision })
+      : store.delete(key, { if: revision }));
     [this.value, this.isPlain] = [revision === 'absent' ? next : undefined, false];
     return 'conditional';
   }
 }
 
-it.each(SEEDS)('mixed calls under short cuts hide no write and revive no value, seed %i (K6)', async (seed) => {
-  await start(seed, seed % 4 === 0 ? 5 : 3);
-  const random = seededRandom(seed);
-  const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
-  const clients = KEYS.map((key) => new Client(key, random));
-  const work = async (steps: number): Promise<void> => {
-    for (let step = 0; step < steps; step++) {
-      for (const client of clients) if (!client.isBusy && random() < 0.6) void client.act(anyNode());
-      await cluster.advance(1 + random() * 150);
+it.each(SEEDS)(
+  'mixed calls under short cuts hide no write and revive no value, seed %i (K6)',
+  async (seed) => {
+    await start(seed, seed % 4 === 0 ? 5 : 3);
+    const random = seededRandom(seed);
+    const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
+    const clients = KEYS.map((key) => new Client(key, random));
+    const work = async (steps: number): Promise<void> => {
+      for (let step = 0; step < steps; step++) {
+        for (const client of clients) if (!client.isBusy && random() < 0.6) void client.act(anyNode());
+        await cluster.advance(1 + random() * 150);
+      }
+    };
+    for (let cut = 0; cut < 8; cut++) {
+      cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
+      await work(8);
+      cluster.heal();
+      await work(random() * 6);
+      await cluster.eventually('all calls have ended', () => clients.every(({ isBusy }) => !isBusy));
+      await cluster.advance(4_000);
+      for (const { store, name } of cluster.nodes)
+        for (const client of clients) client.check(store.peek(client.key), name);
+      expect(clients.flatMap(({ faults }) => faults.slice(0, 1))).toEqual([]);
+      expect(far.store.size).toBe(clients.filter(({ value }) => value !== undefined).length);
     }
-  };
-  for (let cut = 0; cut < 8; cut++) {
-    cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
-    await work(8);
-    cluster.heal();
-    await work(random() * 6);
-    await cluster.eventually('all calls have ended', () => clients.every(({ isBusy }) => !isBusy));
-    await cluster.advance(4_000);
-    for (const { store, name } of cluster.nodes) for (const client of clients) client.check(store.peek(client.key), name);
-    expect(clients.flatMap(({ faults }) => faults.slice(0, 1))).toEqual([]);
-    expect(far.store.size).toBe(clients.filter(({ value }) => value !== undefined).length);
-  }
-});
+  },
+);

@@ -70,9 +70,10 @@ export class ClusterLocks {
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.followShutdown(node);
-    decisions.registers.listeners.set('lock', ({ change: { key, register } }) => {
+    decisions.registers.listeners.set('lock', ({ change: { key, register }, previous }) => {
       const claim = register === undefined ? this.holders.get(key) : undefined;
-      if (claim?.state === 'holding') for (const lease of claim.leases) lease.feed({ type: 'doubt' });
+      if (claim?.state === 'holding' && claim.value === previous?.value)
+        for (const lease of claim.leases) lease.feed({ type: 'doubt' });
     });
   }
 

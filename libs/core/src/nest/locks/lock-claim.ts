@@ -26,7 +26,9 @@ export class LockClaim {
   state: 'waiting' | 'holding' | 'lost' | 'released' = 'waiting';
   /** Set while the function of `run` is under way. */
   work: Promise<unknown> | undefined;
-  leases: HeldLease[] = [];
+  readonly leases: HeldLease[] = [];
+  /** The value of its registers. */
+  value = '';
   /** Created when it is needed: most locks are released without it, and errors are slow to create. */
   private controller: AbortController | undefined;
   private reason:
@@ -71,6 +73,7 @@ export class LockClaim {
     const { keys, ttlMs } = this.request;
     for (;;) {
       const value = StoreValue.of({ holder, id: runtime.id() }, STORE_DEFAULTS.valueBytesMax).text;
+      this.value = value;
       let token = 0;
       for (const key of keys) {
         const plan = { key: nameOf(key), value, ttlMs, waitMs: Math.max(0, until - runtime.mono()) };

@@ -112,7 +112,9 @@ export class ClusterStore extends ReadableStore {
       const provider = this.access.running();
       if (hasCondition(options)) {
         const expected = checkedRevision(options.if);
-        return traced('store delete', {}, () => this.decide(key, () => this.conditions.delete(key, expected)));
+        return traced('store delete', {}, () =>
+          this.decide(key, () => this.conditions.delete(key, expected)),
+        );
       }
       if (this.keySpace.isEphemeral(key)) return this.keySpace.ephemeral.delete(key);
       return this.writes.delete(provider, key, checked(ack));
@@ -124,7 +126,7 @@ export class ClusterStore extends ReadableStore {
    */
   read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
     return this.turn.run(async () => {
-return this.decide(key, () => this.conditions.current<Value>(key));
+      return this.decide(key, () => this.conditions.current<Value>(key));
     });
   }
 

@@ -1,6 +1,12 @@
 /** This node's copy of the conditional entries, and the operations on their registers (K1 to K3). */
 import { Inject, Injectable } from '@nestjs/common';
-import { STORE_DEFAULTS, type Condition, type Register, type RegisterChange, storedBytes } from '@nest-cluster/protocol';
+import {
+  STORE_DEFAULTS,
+  type Condition,
+  type Register,
+  type RegisterChange,
+  storedBytes,
+} from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import type { ApplicationChange, LastWrite } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';
@@ -64,7 +70,12 @@ export class ConditionalEntries {
     if (register === undefined || writtenAt === undefined) return undefined;
     const { mono, wall } = this.runtime.clocks();
     const at = wall - (mono - writtenAt);
-    return { node: register.writer ?? leaderName, time: register.revision, at, expiresAt: register.ttlMs && at + register.ttlMs };
+    return {
+      node: register.writer ?? leaderName,
+      time: register.revision,
+      at,
+      expiresAt: register.ttlMs && at + register.ttlMs,
+    };
   }
 
   /** The register at the leader. */
@@ -75,7 +86,15 @@ export class ConditionalEntries {
   /** `writer`: the node that wrote the value as a plain entry. */
   write(key: string, value: unknown, ttlMs: number, condition: Condition, writer?: string): Promise<Decided> {
     const { text } = StoreValue.of(value, this.valueBytesMax);
-    const write = { type: 'write', key: this.nameOf(key), value: text, ttlMs, condition, waitMs: 0, isUnique: false } as const;
+    const write = {
+      type: 'write',
+      key: this.nameOf(key),
+      value: text,
+      ttlMs,
+      condition,
+      waitMs: 0,
+      isUnique: false,
+    } as const;
     return this.decisions.execute(writer === undefined ? write : { ...write, writer });
   }
 
@@ -107,7 +126,11 @@ export class ConditionalEntries {
     const key = name.slice(SPACE.length + 1);
     const replaced = receipt && previous?.value;
     // As for plain entries, an expiry names the writer.
-    const actor = receipt ? decisions.registers.nameOf(receipt.caller) : previous?.ttlMs ? previous.writer : undefined;
+    const actor = receipt
+      ? decisions.registers.nameOf(receipt.caller)
+      : previous?.ttlMs
+        ? previous.writer
+        : undefined;
     const node = (register === undefined ? actor : register.writer) ?? decisions.leaderName;
     this.bytes += bytesOf(key, register?.value) - bytesOf(key, this.values.get(key)?.text);
     if (register === undefined) {

@@ -15,8 +15,8 @@ export const STORE: Feature = {
   providers: [
     ConditionalEntries,
     KeySpace,
- KeyWrites,
- Takeovers,
+    KeyWrites,
+    Takeovers,
     StoreAccess,
     StoreSubscriptions,
     StoreBudget,

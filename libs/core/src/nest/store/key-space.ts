@@ -12,7 +12,12 @@ import { Subject } from 'rxjs';
 import { EphemeralEntries, StoreValue } from '../../planes/index.js';
 import { inTurns } from '../../ports/in-turns.js';
 import type { Runtime } from '../../ports/runtime.js';
-import type { ApplicationChange, ApplicationValue, LastWrite, StoreProvider } from '../../ports/store-provider.js';
+import type {
+  ApplicationChange,
+  ApplicationValue,
+  LastWrite,
+  StoreProvider,
+} from '../../ports/store-provider.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
@@ -57,7 +62,9 @@ export class KeySpace {
   }
 
   get size(): number {
-    return (this.access.provider?.size ?? 0) + this.conditional.size + this.ephemeral.size - this.overlaps.size;
+    return (
+      (this.access.provider?.size ?? 0) + this.conditional.size + this.ephemeral.size - this.overlaps.size
+    );
   }
 
   /** Ephemeral entries have a limit of their own. */
@@ -126,7 +133,9 @@ export class KeySpace {
    */
   isOutdated(key: string, { time, value }: PlainEntry): boolean {
     const at = this.conditional.lastWrite(key)?.at ?? -Infinity;
-    return wallOf(time) < at - 2 * this.options.store.writeTimeoutMs && !isSame(value, this.conditional.read(key));
+    return (
+      wallOf(time) < at - 2 * this.options.store.writeTimeoutMs && !isSame(value, this.conditional.read(key))
+    );
   }
 
   private entriesOf(kind: KeyKind): Pick<StoreProvider, 'read' | 'entries' | 'lastWrite'> | undefined {
@@ -145,9 +154,12 @@ export class KeySpace {
     const { provider } = this.access;
     this.overlaps.set(key, overlap);
     if (this.owner(key) !== 'ephemeral' && this.ephemeral.withdraw(key))
-      this.logger.warn(`${key} no longer belongs to this node: another node has written it without a lifetime`);
+      this.logger.warn(
+        `${key} no longer belongs to this node: another node has written it without a lifetime`,
+      );
     const plain = this.plain(key);
-    if (plain === undefined || !provider?.isReady || provider.conditions || this.options.role === 'observer') return;
+    if (plain === undefined || !provider?.isReady || provider.conditions || this.options.role === 'observer')
+      return;
     const hasMovedOn = plain.value.text === replaced && !isSame(plain.value, this.conditional.read(key));
     // If the store refuses, the key stays contested.
     if (hasMovedOn || this.isOutdated(key, plain)) provider.delete(key, 'local').catch(() => undefined);
@@ -162,7 +174,14 @@ export class KeySpace {
     overlap.shown = value;
     const node = this.lastWrite(key)?.node ?? cause?.node ?? '';
     if (value !== undefined) this.changes.next({ type: 'written', key, value, node, local: false });
-    else this.changes.next({ type: 'deleted', key, node, local: false, expired: cause?.type === 'deleted' && cause.expired });
+    else
+      this.changes.next({
+        type: 'deleted',
+        key,
+        node,
+        local: false,
+        expired: cause?.type === 'deleted' && cause.expired,
+      });
   }
 }
 

@@ -6,7 +6,13 @@
  * - The register is not here yet. A plain write moves into it later. A delete leaves no trace, so it asks a quorum for a register.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, STORE_DEFAULTS, TransientMap, type AckLevel, type Condition } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  STORE_DEFAULTS,
+  TransientMap,
+  type AckLevel,
+  type Condition,
+} from '@nest-cluster/protocol';
 import { checkKey, type StoreValue } from '../../planes/index.js';
 import { inBatches } from '../../ports/in-turns.js';
 import type { StoreProvider } from '../../ports/store-provider.js';
@@ -84,7 +90,11 @@ export class KeyWrites {
   private isDecided(store: StoreProvider, key: string): boolean {
     const { conditional, routes } = this;
     if (store.conditions !== undefined) return false;
-    return conditional.read(key) !== undefined || conditional.isDeclared(key) || (routes.size > 0 && routes.get(key) !== undefined);
+    return (
+      conditional.read(key) !== undefined ||
+      conditional.isDeclared(key) ||
+      (routes.size > 0 && routes.get(key) !== undefined)
+    );
   }
 
   private decide<Result>(
@@ -126,15 +136,28 @@ export class KeyWrites {
     this.deletes.set(key, deletes);
     deletes.calls++;
     try {
-      const result = await decisions.registers.compare(key, { type: 'kind' }, this.options.store.writeTimeoutMs);
+      const result = await decisions.registers.compare(
+        key,
+        { type: 'kind' },
+        this.options.store.writeTimeoutMs,
+      );
       if (result === 'late')
-        throw new ClusterError('CLUSTER_QUORUM_UNAVAILABLE', `no quorum has confirmed the delete of ${key} in time; it may still spread`);
+        throw new ClusterError(
+          'CLUSTER_QUORUM_UNAVAILABLE',
+          `no quorum has confirmed the delete of ${key} in time; it may still spread`,
+        );
       // The changes of the leader arrive before its answer.
-      if (result === 'unsure' && decisions.leaderName !== '') await settlesWithin(UNSURE_MS, conditional.current(key), decisions.runtime);
-      const isConditional = result === 'conditional' || (result === 'unsure' && conditional.read(key) !== undefined);
+      if (result === 'unsure' && decisions.leaderName !== '')
+        await settlesWithin(UNSURE_MS, conditional.current(key), decisions.runtime);
+      const isConditional =
+        result === 'conditional' || (result === 'unsure' && conditional.read(key) !== undefined);
       // A delete that the store has refused must change nothing.
       if (isConditional) await plain;
-      return isConditional && this.deletes.get(key) === deletes && (await conditional.delete(key, PRESENT)).type === 'done';
+      return (
+        isConditional &&
+        this.deletes.get(key) === deletes &&
+        (await conditional.delete(key, PRESENT)).type === 'done'
+      );
     } finally {
       if (--deletes.calls === 0 && this.deletes.get(key) === deletes) this.deletes.delete(key);
     }

@@ -36,7 +36,7 @@ export abstract class ReadableStore {
     /** @internal */
     @Inject(KeySpace) readonly keySpace: KeySpace,
     /** @internal */
-@Inject(KeyWrites) protected readonly writes: KeyWrites,
+    @Inject(KeyWrites) protected readonly writes: KeyWrites,
     @Inject(StoreAccess) protected readonly access: StoreAccess,
     /** @internal */
     @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
@@ -48,10 +48,7 @@ export abstract class ReadableStore {
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
-    this.indexes = new KeyIndexes(
-      () => this.all(),
-      runtime,
-    );
+    this.indexes = new KeyIndexes(() => this.all(), runtime);
   }
 
   /** True once this node has the store (S7). */
@@ -98,7 +95,10 @@ export abstract class ReadableStore {
   /** Milliseconds until the entry expires, by this node's copy. `Infinity` if it has no `ttl`; undefined without an entry. */
   ttl(key: string): number | undefined {
     const write = this.lookup(key) && this.keySpace.lastWrite(key);
-    return write && (write.expiresAt === 0 ? Infinity : Math.max(1, Math.ceil(write.expiresAt - this.runtime.wall())));
+    return (
+      write &&
+      (write.expiresAt === 0 ? Infinity : Math.max(1, Math.ceil(write.expiresAt - this.runtime.wall())))
+    );
   }
 
   /** Number of keys; 0 before the store is ready. */
@@ -153,7 +153,12 @@ export abstract class ReadableStore {
   get status(): ClusterStoreStatus {
     const { bytes, bytesMax } = this.budget;
     const status = statusOf(this.access.provider, this.subscriptions.size);
-    return { ...status, size: this.access.provider ? status.size + this.conditional.size : 0, bytes, bytesMax };
+    return {
+      ...status,
+      size: this.access.provider ? status.size + this.conditional.size : 0,
+      bytes,
+      bytesMax,
+    };
   }
 
   /** @internal Settles all calls that wait for the store. */

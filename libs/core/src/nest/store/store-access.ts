@@ -7,17 +7,13 @@ import { Inject, Injectable } from '@nestjs/common';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME } from '../tokens.js';
 
-
 @Injectable()
 export class StoreAccess {
   /** Undefined before the start and after the end. */
   provider: StoreProvider | undefined;
   private readonly wait: StoreWait;
 
-  constructor(
-    @Inject(LocalNode) node: LocalNode,
-    @Inject(RUNTIME) runtime: Runtime,
-  ) {
+  constructor(@Inject(LocalNode) node: LocalNode, @Inject(RUNTIME) runtime: Runtime) {
     this.wait = new StoreWait(runtime);
     node.register('waits for the store', {
       bound: ({ store }) => {

@@ -9,7 +9,14 @@
  * Only then does the call change the register. So the value is always in one of both places, and it cannot move a second time.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, hashText, kindOf, STORE_DEFAULTS, type Condition, type Register } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  hashText,
+  kindOf,
+  STORE_DEFAULTS,
+  type Condition,
+  type Register,
+} from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import { inBatches } from '../../ports/in-turns.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
@@ -22,7 +29,6 @@ import { ConditionalEntries } from './conditional-entries.js';
 import { conditionFailed } from './conditional-store.js';
 import { KeySpace, type PlainEntry } from './key-space.js';
 import { StoreAccess } from './store-access.js';
-import { notReady } from './store-wait.js';
 
 /** A node that gets step 3 before step 2 misses the key for a moment. Step 3 waits this long for such nodes, in milliseconds. */
 const SPREAD_MS = 250;
@@ -68,20 +74,34 @@ export class Takeovers implements ConditionalStore {
   async current<Value>(key: string): Promise<StoreRevisionOf<Value>> {
     this.decisions.check(false);
     const found = await this.find(key);
-    if (found.type === 'plain') return { value: found.plain.value.copy() as Value, revision: revisionOf(found.plain) };
+    if (found.type === 'plain')
+      return { value: found.plain.value.copy() as Value, revision: revisionOf(found.plain) };
     const { register } = found;
-    return { value: register && (new StoreValue(register.value).copy() as Value), revision: register?.revision ?? 'absent' };
+    return {
+      value: register && (new StoreValue(register.value).copy() as Value),
+      revision: register?.revision ?? 'absent',
+    };
   }
 
-  async write(key: string, value: unknown, ttlMs: number, expected: StoreRevision, isFresh = false): Promise<number> {
-    const condition = this.isSettled(key, expected, isFresh) ? conditionOf(expected) : await this.prepare(key, expected);
+  async write(
+    key: string,
+    value: unknown,
+    ttlMs: number,
+    expected: StoreRevision,
+    isFresh = false,
+  ): Promise<number> {
+    const condition = this.isSettled(key, expected, isFresh)
+      ? conditionOf(expected)
+      : await this.prepare(key, expected);
     const { type, register } = await this.conditional.write(key, value, ttlMs, condition);
     if (type === 'conflict' || register === undefined) throw conditionFailed(key, register?.revision);
     return register.revision;
   }
 
   async delete(key: string, expected: StoreRevision): Promise<boolean> {
-    const condition = this.isSettled(key, expected, false) ? conditionOf(expected) : await this.prepare(key, expected);
+    const condition = this.isSettled(key, expected, false)
+      ? conditionOf(expected)
+      : await this.prepare(key, expected);
     const { type, register } = await this.conditional.delete(key, condition);
     if (type === 'conflict') throw conditionFailed(key, register?.revision);
     return expected !== 'absent';
@@ -100,7 +120,8 @@ export class Takeovers implements ConditionalStore {
       const found = await this.find(key);
       if (found.type === 'register') break;
       const { plain, since } = found;
-      if (expected !== undefined && expected !== revisionOf(plain)) throw conditionFailed(key, revisionOf(plain));
+      if (expected !== undefined && expected !== revisionOf(plain))
+        throw conditionFailed(key, revisionOf(plain));
       const revision = await this.copy(key, plain, { type: 'absent', since });
       if (revision === undefined) continue;
       await this.remove(key, plain, revision);
@@ -112,7 +133,9 @@ export class Takeovers implements ConditionalStore {
   /** Whether the leader alone can decide the condition. */
   private isSettled(key: string, expected: StoreRevision, isFresh: boolean): boolean {
     if (this.keys.plain(key) !== undefined) return false;
-    return isFresh || this.isNeverPlain(key) || (expected !== 'absent' && this.conditional.read(key) !== undefined);
+    return (
+      isFresh || this.isNeverPlain(key) || (expected !== 'absent' && this.conditional.read(key) !== undefined)
+    );
   }
 
   /** The throttler keeps its plain and conditional counts under different keys. */
@@ -125,7 +148,8 @@ export class Takeovers implements ConditionalStore {
     const { keys, conditional } = this;
     if (keys.owner(key) === 'conditional' || (this.isNeverPlain(key) && !keys.plain(key))) {
       const register = await conditional.current(key);
-      if ((register !== undefined || this.isNeverPlain(key)) && !keys.plain(key)) return { type: 'register', register };
+      if ((register !== undefined || this.isNeverPlain(key)) && !keys.plain(key))
+        return { type: 'register', register };
     }
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const since = this.decisions.registers.version;
@@ -155,12 +179,21 @@ export class Takeovers implements ConditionalStore {
     const result = await this.decisions.registers.compare(key, { type: 'current' }, writeTimeoutMs);
     if (result === 'full') throw this.decisions.errorOf({ type: 'refused', reason: 'full' }, 0);
     if (result !== 'late') return;
-    if (!this.access.isReady && this.decisions.leaderName !== '') throw notReady();
-    throw new ClusterError('CLUSTER_NO_LEADER', `no quorum has confirmed the value of ${key} within ${writeTimeoutMs} ms; nothing was written`);
+    const cause = this.access.isReady
+      ? `no quorum has confirmed the value of ${key}`
+      : 'the store of this node was not ready';
+    throw new ClusterError(
+      'CLUSTER_NO_LEADER',
+      `no leader could decide for ${writeTimeoutMs} ms, because ${cause}; nothing was written`,
+    );
   }
 
   /** Step 2. Resolves with the new revision; with undefined if the register has changed. */
-  private async copy(key: string, { value, expiresAt, node }: PlainEntry, condition: Condition): Promise<number | undefined> {
+  private async copy(
+    key: string,
+    { value, expiresAt, node }: PlainEntry,
+    condition: Condition,
+  ): Promise<number | undefined> {
     const ttlMs = expiresAt && Math.max(1, Math.ceil(expiresAt - this.runtime.wall()));
     const { type, register } = await this.conditional.write(key, value, ttlMs, condition, node);
     return type === 'done' ? register?.revision : undefined;

@@ -74,7 +74,17 @@ export class DataPlaneIncarnation {
     const { leads, voters, list } = this.config;
     const runtime = runtimeOf(this.config);
     for (const machine of this.config.machines)
-      machine.start({ self, links: this.links, voters, list, leads, plainTime, runtime, prepareStore, failed });
+      machine.start({
+        self,
+        links: this.links,
+        voters,
+        list,
+        leads,
+        plainTime,
+        runtime,
+        prepareStore,
+        failed,
+      });
     this.links.start(self);
     this.replica.start();
   }
