@@ -60,6 +60,11 @@ export const CAMPAIGNS: readonly Campaign[] = [
     options: '--registers --minutes 2',
     seeds: 30,
   },
+  {
+    title: 'B1 to B3: messages keep their order, and requests run at most once',
+    options: '--bus --minutes 2',
+    seeds: 30,
+  },
   { title: 'V1 to V8: deploys and scaling lose nothing in silence', options: '--deploys', seeds: 140 },
   {
     title: 'V1, V7: the list of voters changes under faults',

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { MUTANTS } from './mutants/index.js';
 import type { Mutant } from './mutants/mutant.js';
+import { CORE } from './mutants/bus.js';
 
 const DIST = resolve(__dirname, '../../libs/protocol/dist');
 const SEEDS = join(__dirname, 'mutants/seeds.json');
@@ -34,9 +35,13 @@ export async function buildMutant(folder: string, mutant: Mutant): Promise<void>
     },
   };
   await build({
-    entryPoints: [join(DIST, 'index.js')],
+    entryPoints: {
+      index: join(DIST, 'index.js'),
+      ...(mutant.file.startsWith(CORE) && { bus: join(DIST, CORE, 'nest/bus/bus-parts.js') }),
+    },
     outdir: folder,
     bundle: true,
+    platform: 'node',
     format: 'esm',
     plugins: [edits],
     logLevel: 'silent',
@@ -46,7 +51,7 @@ export async function buildMutant(folder: string, mutant: Mutant): Promise<void>
 
 /** Arguments of the simulator under which this mutant shows its fault. */
 export function argumentsFor({ scenarios, options = [], file }: Mutant): string[] {
-  const room = OPTIONS[file.split('/')[0] ?? ''];
+  const room = file.startsWith(CORE) ? '--bus' : OPTIONS[file.split('/')[0] ?? ''];
   return [
     ...(room === undefined ? ['--minutes', '4'] : [room, '--minutes', '2']),
     ...(scenarios.length === 0 ? [] : ['--scenarios', scenarios.join(',')]),

@@ -7,7 +7,7 @@ process.on('message', async (args) => {
   const asked = readArguments(args);
   const run = await prepareRuns(asked);
   for (let seed = asked.from; seed < asked.from + asked.seeds; seed++) {
-    const { violation } = run(seed);
+    const { violation } = await run(seed);
     if (violation) return process.send({ seed, ...violation });
   }
   process.send(null);

@@ -1,4 +1,5 @@
 import { CHOICE_MUTANTS } from './choices.js';
+import { BUS_MUTANTS } from './bus.js';
 import { ELECTION_MUTANTS } from './elections.js';
 import { EPHEMERAL_MUTANTS } from './ephemeral.js';
 import { JOB_MUTANTS } from './jobs.js';
@@ -16,6 +17,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...CHOICE_MUTANTS,
+  ...BUS_MUTANTS,
   ...EPHEMERAL_MUTANTS,
   ...REGISTER_MUTANTS,
   ...ELECTION_MUTANTS,

@@ -14,7 +14,7 @@ export type { DataPlaneConfig } from './data-plane/config.js';
 export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
 export { plainBody } from './bus/plain-body.js';
-export { LEAVING_TOPIC, MessageBus } from './bus/message-bus.js';
+export { LEAVING_TOPIC, type MessageBus } from './bus/message-bus.js';
 export { type Received } from './bus/received.js';
 export { readStream, type TakePart } from './bus/stream-reader.js';
 export { isStream } from './bus/stream-writer.js';

@@ -27,6 +27,8 @@ export interface Arguments {
   readonly ephemeral: boolean;
   /** Adds registers and clients to every node. */
   readonly registers: boolean;
+  /** Adds the bus and clients to every node. */
+  readonly bus: boolean;
   /** Plays deploys and changes of the number of nodes. */
   readonly deploys: boolean;
   /** Folder of another build of the protocol, which replaces the current one. */
@@ -42,6 +44,7 @@ export const USAGE = `npm run sim -- [options]
   --strict       ... with scenarios that combine faults, and checkers without exceptions
   --ephemeral    with ephemeral entries on every node, in place of a store
   --registers    with registers, locks, elections and a job on every node, in place of a store
+  --bus          with messages and requests on every node, in place of a store
   --deploys      deploys and scaling, with a store and registers, by own votes or a lease in an engine
   --minutes M    virtual minutes per seed (default 10, with entries 3)
   --scenarios A,B     run only these scenarios
@@ -86,6 +89,7 @@ export function readArguments(args: readonly string[]): Arguments {
       ephemeral: flag,
       registers: flag,
       deploys: flag,
+      bus: flag,
     },
   });
   const maybe = (name: keyof typeof values): number | undefined => {
@@ -100,7 +104,8 @@ export function readArguments(args: readonly string[]): Arguments {
     from: maybe('from') ?? 1,
     seeds: maybe('seeds') ?? 200,
     minutes:
-      maybe('minutes') ?? minutesOf(values.store || values.ephemeral || values.registers || values.deploys),
+      maybe('minutes') ??
+      minutesOf(values.store || values.ephemeral || values.registers || values.deploys || values.bus),
     nodes: maybe('nodes'),
     size: maybe('size'),
     leaseMs: maybe('lease'),
@@ -115,5 +120,6 @@ export function readArguments(args: readonly string[]): Arguments {
     ephemeral: values.ephemeral,
     registers: values.registers,
     deploys: values.deploys,
+    bus: values.bus,
   };
 }

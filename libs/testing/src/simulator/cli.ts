@@ -23,11 +23,12 @@ function describeViolation(
     ephemeral,
     registers,
     deploys,
+    bus,
   }: Arguments,
 ): string | undefined {
   if (!violation) return undefined;
   const also = Object.entries({
-    minutes: minutes === minutesOf(store || ephemeral || registers || deploys) ? undefined : minutes,
+    minutes: minutes === minutesOf(store || ephemeral || registers || deploys || bus) ? undefined : minutes,
     nodes,
     size,
     lease,
@@ -36,7 +37,7 @@ function describeViolation(
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`))
     .join('');
   const { rule, what, at } = violation;
-  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}--seed ${seed}${also}`;
+  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}${bus ? '--bus ' : ''}--seed ${seed}${also}`;
 }
 
 /** Loaded on demand, because it includes everything that an application loads. */
@@ -44,7 +45,7 @@ const load = () => import('./prepare-runs.js');
 
 async function replay(seed: number, asked: Arguments): Promise<boolean> {
   const run = await (await load()).prepareRuns(asked);
-  const report = run(seed, { print, showsMessages: asked.messages });
+  const report = await run(seed, { print, showsMessages: asked.messages });
   print(
     describeViolation(report, asked) ??
       `seed ${seed}: ${report.scenarios} scenarios, ${report.frames} frames, nothing broken`,

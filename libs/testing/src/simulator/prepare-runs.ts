@@ -1,19 +1,26 @@
 /** Turns command line arguments into runs. */
 import type { Arguments } from './arguments.js';
-import { implementationFrom } from './product.js';
+import { busFrom, implementationFrom } from './product.js';
 import type { FullImplementation } from './product.js';
-import { runSeed } from './run.js';
+import { runBus, runSeed } from './run.js';
 import type { Report, RunOptions } from './run.js';
 import { runDeploys } from './deploys/deploy-run.js';
 
 /** Runs one seed. `output` has the options that decide what is printed. */
-export type Run = (seed: number, output?: Pick<RunOptions, 'print' | 'showsMessages'>) => Report;
+export type Run = (
+  seed: number,
+  output?: Pick<RunOptions, 'print' | 'showsMessages'>,
+) => Report | Promise<Report>;
 
 /** Loads the build of the protocol that the arguments name. */
 export async function prepareRuns(asked: Arguments): Promise<Run> {
   const implementation = await implementationFrom(asked.protocol);
   const { minutes, nodes, size, leaseMs, scenarios } = asked;
   const options = { minutes, nodes, size, leaseMs, scenarios, ...entriesOf(asked, implementation) };
+  if (asked.bus) {
+    const bus = await busFrom(asked.protocol);
+    return (seed, output) => runBus(seed, implementation, { ...options, ...output }, bus);
+  }
   if (asked.deploys) return (seed, output) => runDeploys(seed, implementation, { ...options, ...output });
   return (seed, output) => runSeed(seed, implementation, { ...options, ...output });
 }

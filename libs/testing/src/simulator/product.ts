@@ -1,7 +1,7 @@
 /** The tested code: the current build of the protocol, or another one. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { StoreValue } from '@nest-cluster/core/internal';
+import { StoreValue, busParts } from '@nest-cluster/core/internal';
 import {
   createElections,
   createHolder,
@@ -79,4 +79,9 @@ export async function implementationFrom(folder: string | undefined): Promise<Fu
       ...texts,
     },
   };
+}
+
+/** The bus of the current build, or `bus.js` in this folder. */
+export async function busFrom(folder: string | undefined): Promise<typeof busParts> {
+  return folder === undefined ? busParts : import(pathToFileURL(join(folder, 'bus.js')).href);
 }

@@ -20,6 +20,9 @@ import type { StoreRun } from './store/store-run.js';
 import { Trace } from './trace.js';
 import { World } from './world.js';
 import type { Implementation } from './world.js';
+import { stackOf } from '@nest-cluster/core/internal';
+import { BusRun } from './bus/bus-run.js';
+import type { BusImplementation } from './bus/bus-node.js';
 
 /** Result of a run. */
 export interface Report {
@@ -60,6 +63,42 @@ const QUIET_MS = 3_000;
 
 /** Runs one seed until it ends or a rule is broken. */
 export function runSeed(seed: number, implementation: Implementation, options: RunOptions = {}): Report {
+  const { world, endMs, isBroken, report } = prepare(seed, implementation, options);
+  try {
+    world.scheduler.run(endMs, isBroken);
+  } catch (error) {
+    world.violate('throws', stackOf(error) ?? String(error));
+  }
+  return report();
+}
+
+/** Like `runSeed`, with the bus on every node. */
+export async function runBus(
+  seed: number,
+  implementation: Implementation,
+  options: RunOptions,
+  bus: BusImplementation,
+): Promise<Report> {
+  const { world, endMs, isBroken, report } = prepare(seed, implementation, options, bus);
+  await world.scheduler
+    .runWithPromises(endMs, isBroken)
+    .catch((error: unknown) => world.violate('throws', stackOf(error) ?? String(error)));
+  return report();
+}
+
+interface Prepared {
+  readonly world: World;
+  readonly endMs: number;
+  readonly isBroken: () => boolean;
+  readonly report: () => Report;
+}
+
+function prepare(
+  seed: number,
+  implementation: Implementation,
+  options: RunOptions,
+  bus?: BusImplementation,
+): Prepared {
   const { print, showsMessages } = options;
   const settings = settingsOf(seed, { ...options, scenarios: options.scenarios ?? options.acts });
   print?.(`seed ${seed}`);
@@ -67,7 +106,7 @@ export function runSeed(seed: number, implementation: Implementation, options: R
   const world = new World(settings, implementation, print && new Trace(print, showsMessages));
   const convergence = installCheckers(world);
   const isWhole = (): boolean => convergence.isReached;
-  const store = install(world, options, isWhole);
+  const store = bus ? new BusRun(world, bus) : install(world, options, isWhole);
   const director = direct(world, convergence, chooseFrom(settings, store), store);
   let scenarios = 0;
   const next = (): void => {
@@ -75,20 +114,20 @@ export function runSeed(seed: number, implementation: Implementation, options: R
     if (wait.value !== undefined) scenarios = wait.value.scenarios;
     if (!wait.done) world.scheduler.in(wait.value.ms, next);
   };
-  try {
-    world.scheduler.at(0, next);
-    world.scheduler.run(settings.minutes * MINUTE_MS, () => world.violation !== undefined);
-  } catch (error) {
-    world.violate('throws', error instanceof Error ? (error.stack ?? error.message) : String(error));
-  }
-  const { violation, network } = world;
-  return {
+  world.scheduler.at(0, next);
+  const report = (): Report => ({
     seed,
-    violation,
-    frames: network.frames,
+    violation: world.violation,
+    frames: world.network.frames,
     scenarios,
     acts: scenarios,
     healedMs: Math.max(convergence.longestMs, store?.longestMs ?? 0),
+  });
+  return {
+    world,
+    endMs: settings.minutes * MINUTE_MS,
+    isBroken: () => world.violation !== undefined,
+    report,
   };
 }
 

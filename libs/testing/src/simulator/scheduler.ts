@@ -34,6 +34,16 @@ export class Scheduler {
     if (!stopped()) this.now = end;
   }
 
+  /** Like `run`, for code with promises: those that a job has settled continue before the next job. */
+  async runWithPromises(end: number, stopped: () => boolean): Promise<void> {
+    while (this.length > 0 && (this.times[0] ?? end) <= end && !stopped()) {
+      // From within a promise, the next tick comes after all other promises.
+      await new Promise((resolve) => process.nextTick(resolve));
+      let jobs = 0;
+      this.run(end, () => jobs++ > 0);
+    }
+  }
+
   private rise(start: number, time: number, order: number, job: Job): void {
     let place = start;
     while (place > 0) {

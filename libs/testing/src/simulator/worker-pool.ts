@@ -49,7 +49,10 @@ export async function runWorkerPool(
 }
 
 /** Runs in the child process: executes each received seed. */
-export function serveWorkerPool(run: (seed: number) => Report): void {
-  process.on('message', (seed: number) => process.send?.(run(seed)));
+export function serveWorkerPool(run: (seed: number) => Report | Promise<Report>): void {
+  process.on(
+    'message',
+    (seed: number) => void Promise.resolve(run(seed)).then((report) => process.send?.(report)),
+  );
   process.send?.('ready');
 }

@@ -1,0 +1,60 @@
+/** The promises of the bus, from what senders and handlers observe (B1 to B3). */
+import { codeOf, messageOf } from '@nest-cluster/core/internal';
+import type { Incarnation } from '@nest-cluster/protocol';
+import type { World } from '../world.js';
+
+const DID_NOT_RUN: readonly unknown[] = [
+  'CLUSTER_NODE_UNKNOWN',
+  'CLUSTER_NO_HANDLER',
+  'CLUSTER_BUSY',
+  'CLUSTER_NOT_LEADER',
+];
+const MAY_HAVE_RUN: readonly unknown[] = ['CLUSTER_CALL_TIMEOUT', 'CLUSTER_NODE_DOWN', 'CLUSTER_STOPPED'];
+
+export class BusChecker {
+  /** Messages and requests are numbered in the order in which they are sent. */
+  lastId = 0;
+  private readonly delivered = new Map<string, number>();
+  private readonly handling = new Set<string>();
+  private readonly runs = new Set<number>();
+  private readonly refused = new Set<number>();
+
+  constructor(private readonly world: World) {}
+
+  lastDelivered(from: Incarnation, to: Incarnation): number {
+    return this.delivered.get(`${from} to ${to}`) ?? 0;
+  }
+
+  /** Returns a function for the end of the handler. */
+  received(from: Incarnation, to: Incarnation, id: number): () => void {
+    const [way, last] = [`${from} to ${to}`, this.lastDelivered(from, to)];
+    if (id <= last) this.world.violate('B1', `message ${id} from ${way} came after ${last}`);
+    if (this.handling.has(way))
+      this.world.violate('B1', `message ${id} from ${way} began before ${last} had ended`);
+    this.delivered.set(way, id);
+    this.handling.add(way);
+    return () => void this.handling.delete(way);
+  }
+
+  ran(id: number): void {
+    if (this.runs.has(id)) this.world.violate('B2', `request ${id} ran twice`);
+    if (this.refused.has(id)) this.world.violate('B2', `request ${id} ran after it was refused`);
+    this.runs.add(id);
+  }
+
+  answered(id: number, answer: unknown): void {
+    if (answer !== id || !this.runs.has(id))
+      this.world.violate('B2', `request ${id} got the answer ${String(answer)}`);
+  }
+
+  /** `isEarly`: before its timeout. */
+  failed(id: number, error: unknown, isEarly: boolean): void {
+    const code = codeOf(error);
+    if (MAY_HAVE_RUN.includes(code)) return;
+    if (!DID_NOT_RUN.includes(code) || this.runs.has(id))
+      this.world.violate('B2', `request ${id} has a wrong error: ${code} ${messageOf(error)}`);
+    if (code === 'CLUSTER_NOT_LEADER' && isEarly)
+      this.world.violate('B3', `request ${id} did not wait for the next leader`);
+    this.refused.add(id);
+  }
+}
