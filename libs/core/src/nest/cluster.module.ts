@@ -10,43 +10,25 @@ import { DiscoveryModule, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import { createDataPlane } from '../planes/index.js';
 import { runtimeOf } from '../ports/runtime.js';
-import { Cluster } from './cluster.js';
-import { ClusterEvents } from './events/cluster-events.js';
 import type { ClusterModuleOptions, ClusterOptions, StrategySource } from './options/cluster-options.js';
 import { ApplicationParts } from './lifecycle/application-parts.js';
-import { NodeReporter } from './node-reporter.js';
 import { CONTROL_PLANE_PROVIDERS } from './lifecycle/control-plane-providers.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
 import { hideSecrets, optionsOf } from './options/given-options.js';
-import { HandlerExplorer } from './events/handler.explorer.js';
 import { isSource } from './options/read-strategy.js';
-import { resolveOptions } from './options/resolve-options.js';
-import { ClusterWarnings } from './warnings/warnings.js';
+import { FEATURES, resolveOptions } from './features.js';
 import {
   CLUSTER_OPTIONS,
   CREATE_CONTROL_PLANE,
   CREATE_DATA_PLANE,
   HANDLER_INSTANCES,
-  OWN_CLUSTER,
   OWN_EVENTS,
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './tokens.js';
 import { logNotes } from './options/option-reader.js';
-import { SharedLimits } from './warnings/shared-limits.js';
-import { LEADERSHIP } from './leadership/feature.js';
-import { BUS } from './bus/feature.js';
-import { COORDINATION } from './coordination/feature.js';
-import { VOTERS } from './voters/feature.js';
-import { ELECTIONS } from './elections/feature.js';
-import { STORE } from './store/feature.js';
-import { DISCOVERY } from './discovery/feature.js';
-import { LOCKS } from './locks/feature.js';
-import { CRONS } from './crons/feature.js';
 import { LocalNode } from './node/local-node.js';
-import type { Feature } from './node/node-part.js';
 import { VersionGate } from './lifecycle/version-gate.js';
-import { HTTP } from './http/feature.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 
 type Given = ClusterOptions | StrategySource;
@@ -112,24 +94,6 @@ export class ClusterModule {
     });
   }
 }
-
-const FEATURES: readonly Feature[] = [
-  {
-    providers: [HandlerExplorer, { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer }],
-    offers: [OWN_EVENTS, ClusterEvents],
-  },
-  { providers: [LocalNode, ClusterWarnings, SharedLimits, NodeReporter], offers: [OWN_CLUSTER, Cluster] },
-  HTTP,
-  LEADERSHIP,
-  BUS,
-  COORDINATION,
-  VOTERS,
-  ELECTIONS,
-  STORE,
-  DISCOVERY,
-  LOCKS,
-  CRONS,
-];
 
 /** Each public provider with its internal token. */
 const PARTS = FEATURES.flatMap(({ offers }) => (offers ? [offers] : []));

@@ -6,10 +6,12 @@ import type { ControlPlane, ControlPlaneListener } from '../../ports/control-pla
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StoreProvider } from '../../ports/store-provider.js';
 import type { LoadedStrategy } from '../options/strategy-facts.js';
+import type { ReadOptions } from '../options/resolve-options.js';
 
 /** What one folder adds to `ClusterModule`. */
 export interface Feature {
   readonly providers: readonly Provider[];
+  readonly options?: ReadOptions;
   /** The provider for applications, and the token by which the node itself injects it. */
   readonly offers?: readonly [own: InjectionToken, offered: Type];
 }

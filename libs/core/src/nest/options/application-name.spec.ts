@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { baseOf, defaultClusterName, defaultNodeName } from './node-address.js';
 import { OtherApplications } from '../discovery/other-applications.js';
-import { resolveOptions } from './resolve-options.js';
+import { resolveOptions } from '../features.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
 describe('the default cluster name', () => {

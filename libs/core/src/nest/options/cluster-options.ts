@@ -145,7 +145,7 @@ export interface ClusterOptions {
   /** Timeout of one discovery, in milliseconds. `CLUSTER_DISCOVERY_TIMEOUT_MS`, default 10000. */
   readonly discoveryTimeoutMs?: number;
   /**
-   * Time that a shutdown waits for leader work, and then for queued messages to be sent, in milliseconds. A
+   * Time that a shutdown gives requests, jobs and leader work to finish or move, in milliseconds. A
    * longer time lets more work finish, but delays the next leader. `CLUSTER_SHUTDOWN_TIMEOUT_MS`, default 10000.
    */
   readonly shutdownTimeoutMs?: number;

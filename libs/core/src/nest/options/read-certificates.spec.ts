@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CA, NODE, OTHER_CA, STRANGER } from '../../ports/certificates.fixture.js';
-import { resolveOptions } from './resolve-options.js';
+import { resolveOptions } from '../features.js';
 
 const CONTENT = 'dGhpcyBmaWxlIGlzIGEgc2VjcmV0';
 const broken = (type: string) => `-----BEGIN ${type}-----\n${CONTENT}\n-----END ${type}-----\n`;

@@ -13,7 +13,7 @@ import { planeConfig } from './plane-config.js';
 import { unusedOptions } from './read-leadership-provider.js';
 import { readFacts } from './strategy-facts.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
-import { resolveOptions } from './resolve-options.js';
+import { resolveOptions } from '../features.js';
 
 const secret = 'a secret that is long enough';
 /** Link keys derived from the secrets. No secret leaves the options. */

@@ -45,10 +45,8 @@ type Decided =
   | 'minority'
   | 'lostMajority'
   | 'waitForQuorum'
-  | 'discoveryIntervalMs'
   | 'discoveryTimeoutMs'
   | 'shutdownTimeoutMs'
-  | 'rebalanceAfterMs'
   | 'thread';
 
 /** May stay undefined here, because the strategy may provide them at start. */
@@ -64,8 +62,14 @@ type Open =
   | 'transport'
   | 'runtime';
 
+/** The options that only one feature uses. It adds them here, and reads them in its `options`. */
+export interface FeatureOptions {}
+
+export type ReadOptions = (reader: OptionReader) => Partial<FeatureOptions>;
+
 /** All options with variables and defaults applied. Inject it by `RESOLVED_OPTIONS`. */
-export interface ResolvedOptions extends Required<Pick<ClusterOptions, Decided>>, Pick<ClusterOptions, Open> {
+export interface ResolvedOptions
+  extends FeatureOptions, Required<Pick<ClusterOptions, Decided>>, Pick<ClusterOptions, Open> {
   /** Finds other nodes. */
   readonly strategy: StrategySource;
   /** Authentication and encryption of links. */
@@ -101,7 +105,11 @@ export function readThread(reader: OptionReader): ResolvedOptions['thread'] {
 }
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
-export function resolveOptions(given: ClusterOptions, env: Environment): ResolvedOptions {
+export function readOptions(
+  given: ClusterOptions,
+  env: Environment,
+  features: readonly ReadOptions[],
+): ResolvedOptions {
   const reader = new OptionReader(given, env);
   const strategy = readStrategy(reader, env);
   const security = readSecurity(reader);
@@ -109,10 +117,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
   const role = reader.choice(reader.at('role', 'CLUSTER_ROLE'), ['member', 'observer'], DEFAULTS.role);
   const port = (option: string, variable: string) =>
     reader.integer(reader.at(option, variable), 0, PORT_MAX, undefined);
-  const ms = (
-    option: 'discoveryIntervalMs' | 'discoveryTimeoutMs' | 'shutdownTimeoutMs' | 'rebalanceAfterMs',
-    variable: string,
-  ) =>
+  const ms = (option: 'discoveryTimeoutMs' | 'shutdownTimeoutMs', variable: string) =>
     reader.integer(
       reader.at(option, variable),
       option === 'shutdownTimeoutMs' ? 0 : 100,
@@ -170,10 +175,8 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
       DEFAULTS.minority,
     ),
     waitForQuorum: readWaitForQuorum(reader),
-    discoveryIntervalMs: ms('discoveryIntervalMs', 'CLUSTER_DISCOVERY_INTERVAL_MS'),
     discoveryTimeoutMs: ms('discoveryTimeoutMs', 'CLUSTER_DISCOVERY_TIMEOUT_MS'),
     shutdownTimeoutMs: ms('shutdownTimeoutMs', 'CLUSTER_SHUTDOWN_TIMEOUT_MS'),
-    rebalanceAfterMs: ms('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),
     thread: readThread(reader),
     runtime,
     transport: reader.at('transport').given as ClusterOptions['transport'],
@@ -186,6 +189,7 @@ export function resolveOptions(given: ClusterOptions, env: Environment): Resolve
     bus: readBus(reader),
     storeEngine: readStoreEngine(reader),
     storeResolver: reader.at('store.resolver').given as ResolverSource | undefined,
+    ...(Object.assign({}, ...features.map((read) => read(reader))) as FeatureOptions),
   };
   checkRelations(reader, settings);
   reader.at('imports');

@@ -7,7 +7,7 @@ import type { Environment } from '../../ports/cluster-strategy.js';
 import { savedText } from '../../ports/saved-text.js';
 import { gossip, hostsFile, staticHosts } from '../../strategies/index.js';
 import type { ClusterOptions } from './cluster-options.js';
-import { resolveOptions } from './resolve-options.js';
+import { resolveOptions } from '../features.js';
 import { secretsIn } from './secret-list.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'settings-'));

@@ -14,6 +14,8 @@ const MAY_HAVE_RUN: readonly unknown[] = ['CLUSTER_CALL_TIMEOUT', 'CLUSTER_NODE_
 export class BusChecker {
   /** Messages and requests are numbered in the order in which they are sent. */
   lastId = 0;
+  /** Senders that have had a full link. Only they may drop messages. */
+  readonly congested = new Set<Incarnation>();
   private readonly delivered = new Map<string, number>();
   private readonly handling = new Set<string>();
   private readonly runs = new Set<number>();
@@ -50,6 +52,8 @@ export class BusChecker {
   /** `isEarly`: before its timeout. */
   failed(id: number, error: unknown, isEarly: boolean): void {
     const code = codeOf(error);
+    // A full link drops answers, and says that the handler ran.
+    if (code === 'CLUSTER_HANDLER_FAILED' && this.runs.has(id) && this.congested.size > 0) return;
     if (MAY_HAVE_RUN.includes(code)) return;
     if (!DID_NOT_RUN.includes(code) || this.runs.has(id))
       this.world.violate('B2', `request ${id} has a wrong error: ${code} ${messageOf(error)}`);

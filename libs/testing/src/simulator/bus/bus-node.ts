@@ -44,7 +44,7 @@ export class BusNode {
     this.entries = new parts.EphemeralEntries();
     this.wait = new parts.LeaderWait(() => this.leader !== null, runtime);
     const handlers = new parts.TopicHandlers(this.entries, {
-      missed: dropped,
+      missed: (_topic, from) => checker.congested.has(from.incarnation) || dropped(),
       stalled: () => {},
       resumed: () => {},
     });

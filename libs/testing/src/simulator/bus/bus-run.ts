@@ -30,7 +30,7 @@ export class BusRun implements StoreRun, Checker {
     private readonly parts: BusImplementation,
   ) {
     this.checker = new BusChecker(world);
-    this.network = new Network(world.scheduler, world.conditions);
+    this.network = new Network(world.scheduler, world.conditions, true);
     world.checkers.all.push(this);
     this.act();
   }
@@ -103,7 +103,10 @@ export class BusRun implements StoreRun, Checker {
       const [from, to] = shuffledProcesses(world);
       const links = from && this.nodes.get(from)?.links;
       if (to && world.random() < 0.5) links?.reset(to.info.incarnation);
-      else if (to) links?.congest(to.info.incarnation, true);
+      else if (from && to) {
+        this.checker.congested.add(from.info.incarnation);
+        links?.congest(to.info.incarnation, true);
+      }
       world.disturbed('a data link breaks or fills up');
       yield between(world, 0, 1_000);
     }

@@ -1,0 +1,53 @@
+/** What a node consists of. A new feature is a folder, and one line here. */
+import { Cluster } from './cluster.js';
+import { ClusterEvents } from './events/cluster-events.js';
+import type { ClusterOptions } from './options/cluster-options.js';
+import { NodeReporter } from './node-reporter.js';
+import { HandlerExplorer } from './events/handler.explorer.js';
+import { readOptions, type ResolvedOptions } from './options/resolve-options.js';
+import { ClusterWarnings } from './warnings/warnings.js';
+import { HANDLER_INSTANCES, OWN_CLUSTER, OWN_EVENTS } from './tokens.js';
+import { SharedLimits } from './warnings/shared-limits.js';
+import { LEADERSHIP } from './leadership/feature.js';
+import { BUS } from './bus/feature.js';
+import { COORDINATION } from './coordination/feature.js';
+import { VOTERS } from './voters/feature.js';
+import { ELECTIONS } from './elections/feature.js';
+import { STORE } from './store/feature.js';
+import { DISCOVERY } from './discovery/feature.js';
+import { LOCKS } from './locks/feature.js';
+import { CRONS } from './crons/feature.js';
+import { LocalNode } from './node/local-node.js';
+import type { Feature } from './node/node-part.js';
+import { HTTP } from './http/feature.js';
+import type { Environment } from '../ports/cluster-strategy.js';
+// Typings keep only such imports, and need them for the options that these features add.
+import './elections/feature.js';
+import './discovery/feature.js';
+
+export const FEATURES: readonly Feature[] = [
+  {
+    providers: [HandlerExplorer, { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer }],
+    offers: [OWN_EVENTS, ClusterEvents],
+  },
+  { providers: [LocalNode, ClusterWarnings, SharedLimits, NodeReporter], offers: [OWN_CLUSTER, Cluster] },
+  HTTP,
+  LEADERSHIP,
+  BUS,
+  COORDINATION,
+  VOTERS,
+  ELECTIONS,
+  STORE,
+  DISCOVERY,
+  LOCKS,
+  CRONS,
+];
+
+/** Combines given options, environment and defaults. Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
+export function resolveOptions(given: ClusterOptions, env: Environment): ResolvedOptions {
+  return readOptions(
+    given,
+    env,
+    FEATURES.flatMap(({ options }) => options ?? []),
+  );
+}
