@@ -20,8 +20,8 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     fault: 'the context of a write covers messages that arrived after it',
     breaks: ['S2', 'S3', 'S4', 'S6', 'P3'],
     file: 'store/replica.js',
-    find: 'this.parts.stream.sendDeltas();',
-    replace: '',
+    find: 'this.stream.sendDeltas();\n                this.delivery',
+    replace: 'this.delivery',
     scenarios: ['writesOnChange'],
   },
   {
@@ -36,7 +36,7 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a transfer contains only the visible sibling of a key',
     breaks: ['I3'],
-    file: 'store/replication/transfer-parts.js',
+    file: 'store/replication/transfer-sender.js',
     find: 'entry.siblings.map(',
     replace: 'entry.siblings.slice(0, 1).map(',
     scenarios: ['split'],

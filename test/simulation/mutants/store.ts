@@ -14,8 +14,8 @@ export const STORE_MUTANTS = [
     fault: 'each acknowledgement counts twice',
     breaks: ['S2'],
     file: 'store/replication/acknowledgements.js',
-    find: 'acked.push(peer.ackedCounter);',
-    replace: 'acked.push(peer.ackedCounter, peer.ackedCounter);',
+    find: 'acked.push(peer.acks.counter);',
+    replace: 'acked.push(peer.acks.counter, peer.acks.counter);',
     scenarios: ['badNetwork', 'congestion', 'oneByOne'],
   },
   {
@@ -227,8 +227,8 @@ export const STORE_MUTANTS = [
     fault: 'new writes reach the other side before a choice',
     breaks: ['P4'],
     file: 'store/replication/peers.js',
-    find: "peer.relation === 'together' && isLinked(peer)",
-    replace: "(peer.relation === 'together' || peer.relation === 'apart') && isLinked(peer)",
+    find: "peer.state === 'together'",
+    replace: "peer.state === 'together' || peer.state === 'apart'",
     scenarios: ['manualRecovery'],
   },
   {

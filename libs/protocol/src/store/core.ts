@@ -1,18 +1,26 @@
 /**
  * What the parts of a replica share: the store, the peers, and the reading of the clocks of the step that is running.
  */
+import { invariant } from '../error.js';
 import type { Instant } from '../instant.js';
 import { hasVote } from '../node.js';
 import { StoreEffects } from './effects.js';
 import type { ReplicaConfig } from './machine.js';
-import type { ReplicaPhase } from './message.js';
+import type { RecoveryMode } from './message.js';
 import type { StoreOptions } from './options.js';
 import { Pauses } from './pauses.js';
 import { Acknowledgements } from './replication/acknowledgements.js';
-import { isTogether, Peers, type Peer, type Relation } from './replication/peers.js';
+import { isLinked, PEER_STATES, isTogether, Peers, type PeerState, type Peer } from './replication/peers.js';
 import type { Replica } from './state/entry.js';
 import { HybridTime } from './state/hybrid-time.js';
 import { StoreState } from './state/store-state.js';
+
+/** A part calls only the parts that were created before it. This is all that it can tell the later ones. */
+export type Signal =
+  /** A transfer from the peer is complete, or has failed. `admitted`: a peer of another side may exchange entries again. */
+  | { readonly type: 'pulled' | 'pullFailed' | 'admitted'; readonly peer: Peer }
+  /** A joining node cannot complete its partial copy. */
+  | { readonly type: 'copyUseless' };
 
 export class Core {
   readonly options: StoreOptions;
@@ -25,15 +33,22 @@ export class Core {
   readonly pauses: Pauses;
   state: StoreState;
   now: Instant = { mono: 0, wall: 0 };
-  phase: ReplicaPhase = 'joining';
+  /** Only `Readiness` changes it, and only once. */
+  phase: 'joining' | 'ready' = 'joining';
+  /** The same on all nodes. `time`: hybrid time of its choice. */
+  recovery: { readonly mode: RecoveryMode; readonly time: number };
   /** Number of all voters, including those that are down or unknown. */
   voterCount = 0;
   /** The parts that are in the middle of a change that peers must get whole or not at all (P4). */
   readonly midway = new Set<object>();
 
-  constructor(readonly config: ReplicaConfig) {
+  constructor(
+    readonly config: ReplicaConfig,
+    readonly signal: (signal: Signal) => void,
+  ) {
     const { self, options, voters } = config;
     this.options = options;
+    this.recovery = { mode: options.recovery, time: 0 };
     const named = voters === undefined ? undefined : new Set(voters);
     this.votes = hasVote(named, self);
     this.peers = new Peers(named);
@@ -70,31 +85,31 @@ export class Core {
     return this.phase !== 'joining';
   }
 
+  get isManual(): boolean {
+    return this.recovery.mode === 'manual';
+  }
+
   get isMidway(): boolean {
     return this.midway.size > 0;
   }
 
-  /** Changes the relation to a peer. Reports to the application when replication with it starts or stops. */
-  relate(peer: Peer, relation: Relation): void {
-    peer.relation = relation;
-    this.refresh(peer);
-  }
-
-  refresh(peer: Peer): void {
-    const connected = isTogether(peer);
-    if (peer.isStreaming && (!connected || peer.link === 'congested')) peer.isStreaming = false;
-    this.peers.changed();
-    if (connected === peer.connected) return;
-    peer.connected = connected;
-    this.effects.push({ type: connected ? 'connected' : 'disconnected', node: peer.node });
+  /** Changes the state of a peer. Reports to the application when replication with it starts or stops. */
+  move(peer: Peer, state: PeerState): void {
+    const from = peer.state;
+    if (from === state) return;
+    invariant(PEER_STATES[from].includes(state), `a peer that is ${from} cannot become ${state}`);
+    peer.state = state;
+    if (peer.flow === 'streaming' || !isLinked(peer)) this.peers.setFlow(peer, 'idle');
+    if (state === 'together') this.effects.push({ type: 'connected', node: peer.node });
+    if (from === 'together') this.effects.push({ type: 'disconnected', node: peer.node });
   }
 
   /** Both replicas know everything in the last clock of the other. */
   isInSync(peer: Peer): boolean {
     const { origins, knowledge } = this.state;
     const isEqual =
-      origins.coveredBy(peer.clock) && origins.covers(peer.clock) && peer.ahead === knowledge.digest;
-    return isTogether(peer) && this.phase === 'ready' && peer.phase === 'ready' && isEqual;
+      origins.coveredBy(peer.clock) && origins.covers(peer.clock) && peer.report.ahead === knowledge.digest;
+    return isTogether(peer) && this.phase === 'ready' && peer.report.phase === 'ready' && isEqual;
   }
 
   /** Peers that count for a quorum. */

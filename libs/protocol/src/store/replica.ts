@@ -1,25 +1,41 @@
 /**
- * The state machine of the replicated store. It passes each input to the responsible part.
+ * The state machine of the replicated store. It creates the parts in the order of their dependencies, and passes each input to
+ * the responsible one.
  */
 import { plausibleMax, type Instant } from '../instant.js';
-import type { Incarnation } from '../node.js';
-import type { Core } from './core.js';
+import type { NodeInfo, Incarnation } from '../node.js';
+import { Core, type Signal } from './core.js';
 import type {
-  DroppedChanges,
   ReplicaConfig,
+  DroppedChanges,
   StoreEffect,
   StoreInput,
   StoreMachine,
   StoreStatus,
+  Partition,
 } from './machine.js';
-import type { StoreMessage } from './message.js';
-import { Handover } from './replication/handover.js';
+import type { StoreMessage, RecoveryMode } from './message.js';
+import { Choices } from './partitions/choices.js';
+import { Differences } from './partitions/differences.js';
+import { Partitions } from './partitions/partitions.js';
+import { Recovery } from './partitions/recovery.js';
+import { SideMarks } from './partitions/side-marks.js';
 import { MIXED_RELEASES, type Protocol5Message } from './protocol-5.js';
+import { ClockExchange, type ClockMessage } from './replication/clock-exchange.js';
+import { WriteDelivery } from './replication/delivery.js';
+import { Handover } from './replication/handover.js';
+import { Lag } from './replication/lag.js';
 import { NextVoters } from './replication/next-voters.js';
-import { Parts } from './parts.js';
-import { isLinked, isTogether } from './replication/peers.js';
+import { OriginLimit } from './replication/origin-limit.js';
+import { PeerLifecycle } from './replication/peer-lifecycle.js';
+import { forgetReplica, isLinked, isTogether, type Peer } from './replication/peers.js';
+import { Readiness } from './replication/readiness.js';
+import { Stream } from './replication/stream.js';
+import { TransferReceiver } from './replication/transfer-receiver.js';
+import { TransferSender } from './replication/transfer-sender.js';
+import { Writing } from './replication/writing.js';
 import type { EntryView, ReadValue, StoredValue } from './state/entry.js';
-import { statusOf } from './status.js';
+import { resolvedExpiry } from './state/resolve.js';
 
 /** Creates the replica of one node. The first input must be `start`. */
 export function createReplica(config: ReplicaConfig): StoreMachine {
@@ -30,14 +46,50 @@ export function createReplica(config: ReplicaConfig): StoreMachine {
 const EXPIRIES_PER_TICK = 512;
 
 class StoreReplica implements StoreMachine {
-  private readonly parts: Parts;
   private readonly core: Core;
+  private readonly stream: Stream;
+  private readonly delivery: WriteDelivery;
+  private readonly writing: Writing;
+  private readonly sender: TransferSender;
+  private readonly receiver: TransferReceiver;
+  private readonly clocks: ClockExchange;
+  private readonly readiness: Readiness;
+  private readonly marks: SideMarks;
+  private readonly partitions: Partitions;
+  private readonly recovery: Recovery;
+  private readonly choices: Choices;
+  private readonly differences: Differences;
+  private readonly lifecycle: PeerLifecycle;
+  private readonly lag: Lag;
+  private readonly originLimit: OriginLimit;
   private readonly handover: Handover;
   private readonly nextVoters: NextVoters;
 
   constructor(config: ReplicaConfig) {
-    this.parts = new Parts(config);
-    this.core = this.parts.core;
+    const core = new Core(config, (signal) => this.signalled(signal));
+    this.core = core;
+    this.stream = new Stream(core);
+    this.delivery = new WriteDelivery(core, this.stream);
+    this.writing = new Writing(core, this.stream);
+    this.sender = new TransferSender(core, this.stream);
+    this.marks = new SideMarks(core);
+    this.partitions = new Partitions(core, this.marks);
+    this.receiver = new TransferReceiver(core, this.stream, this.delivery, this.partitions);
+    this.clocks = new ClockExchange(core, this.stream, this.receiver, this.marks, this.partitions);
+    this.recovery = new Recovery(core, this.partitions, this.marks, this.clocks);
+    this.readiness = new Readiness(core, this.receiver, this.clocks, this.marks);
+    this.differences = new Differences(core, this.partitions, this.receiver);
+    this.choices = new Choices(
+      core,
+      this.partitions,
+      this.differences,
+      this.receiver,
+      this.clocks,
+      this.writing,
+    );
+    this.lag = new Lag(core);
+    this.originLimit = new OriginLimit(core, this.sender);
+    this.lifecycle = new PeerLifecycle(core, this.partitions, this.sender, this.receiver);
     this.handover = new Handover(this.core);
     this.nextVoters = new NextVoters(this.core);
   }
@@ -72,37 +124,37 @@ class StoreReplica implements StoreMachine {
     this.core.now = now;
     this.core.pauses.step(now);
     this.core.state.origins.counterMax = plausibleMax(now.wall);
-    if (input.type !== 'tick') this.parts.clocks.wake();
+    if (input.type !== 'tick') this.clocks.wake();
     this.handle(input);
     this.nextVoters.review();
-    this.parts.writeResolved();
-    this.parts.skipForgedCounters();
+    this.writeResolved();
+    this.skipForgedCounters();
     return this.core.effects.take();
   }
 
   nextDeadline(): number {
     const { core } = this;
-    if (this.parts.stream.waits) return -Infinity;
-    if (this.parts.writing.hasWork) return core.now.mono;
+    if (this.stream.waits) return -Infinity;
+    if (this.writing.hasWork) return core.now.mono;
     return Math.min(
       core.acks.nextDeadline,
       core.state.entries.expiry.next - core.now.wall + core.now.mono,
-      this.parts.clocks.nextDeadline,
-      this.parts.delivery.nextDeadline,
-      this.parts.sender.nextDeadline,
-      this.parts.receiver.nextDeadline,
-      this.parts.readiness.nextDeadline,
-      this.parts.partitions.nextDeadline,
-      this.parts.choices.nextDeadline,
+      this.clocks.nextDeadline,
+      this.delivery.nextDeadline,
+      this.sender.nextDeadline,
+      this.receiver.nextDeadline,
+      this.readiness.nextDeadline,
+      this.partitions.nextDeadline,
+      this.choices.nextDeadline,
     );
   }
 
   status(): StoreStatus {
-    return statusOf(this.core, this.parts.recovery.mode, this.parts.partitions.list());
+    return statusOf(this.core, this.core.recovery.mode, this.partitions.list());
   }
 
   dropped(): readonly DroppedChanges[] {
-    return this.parts.differences.dropped();
+    return this.differences.dropped();
   }
 
   check(): void {
@@ -117,97 +169,97 @@ class StoreReplica implements StoreMachine {
     const { core } = this;
     switch (input.type) {
       case 'write':
-        return this.parts.writing.write(input.id, input.key, input.value, input.ttlMs, input.ack);
+        return this.writing.write(input.id, input.key, input.value, input.ttlMs, input.ack);
       case 'delete':
-        return this.parts.writing.delete(input.id, input.key, input.ack);
+        return this.writing.delete(input.id, input.key, input.ack);
       case 'clear':
-        return this.parts.writing.clear(input.id, input.ack);
+        return this.writing.clear(input.id, input.ack);
       case 'message':
         return this.receive(input.from, input.message);
       case 'handOver': {
         const lacking = this.handover.lacking();
         if (lacking.length === 0) core.effects.push({ type: 'handedOver' });
-        return this.parts.clocks.sendClock(lacking, true);
+        return this.clocks.sendClock(lacking, true);
       }
       case 'prepare':
-        return this.parts.clocks.sendClock(this.nextVoters.propose(input.proposal), true);
+        return this.clocks.sendClock(this.nextVoters.propose(input.proposal), true);
       case 'flush':
-        return this.parts.stream.flush();
+        return this.stream.flush();
       case 'tick':
         return this.tick();
       case 'start':
-        this.parts.clocks.start();
-        return this.parts.readiness.start();
+        this.clocks.start();
+        return this.readiness.start();
       case 'discoveryCompleted':
-        return this.parts.readiness.discoveryCompleted();
+        return this.readiness.discoveryCompleted();
       case 'discoveryReopened':
-        return this.parts.readiness.discoveryReopened();
+        return this.readiness.discoveryReopened();
       case 'peerUp':
-        this.parts.lifecycle.up(input.node);
-        return this.parts.sendFirstClock(input.node);
+        this.lifecycle.up(input.node);
+        return this.sendFirstClock(input.node);
       case 'peerDown':
-        this.parts.lifecycle.down(input.node, input.left);
-        return this.parts.review();
+        this.lifecycle.down(input.node, input.left);
+        return this.review();
       case 'linkOpened':
-        this.parts.lifecycle.opened(input.peer);
-        return this.parts.sendFirstClock(input.peer);
+        this.lifecycle.opened(input.peer);
+        return this.sendFirstClock(input.peer);
       case 'linkClosed':
-        this.parts.lifecycle.closed(input.incarnation);
-        return this.parts.review();
+        this.lifecycle.closed(input.incarnation);
+        return this.review();
       case 'congested':
-        return this.parts.lifecycle.congested(input.incarnation);
+        return this.lifecycle.congested(input.incarnation);
       case 'drained':
-        return this.parts.restartStream(this.parts.lifecycle.drained(input.incarnation));
+        return this.restartStream(this.lifecycle.drained(input.incarnation));
       case 'quorum':
         core.acks.needed = input.needed;
         core.acks.listed = input.listed ?? [];
         this.nextVoters.listed(input.listVersion ?? 0);
         core.voterCount = input.voters;
-        this.parts.writing.up = input.up;
+        this.writing.up = input.up;
         core.acks.review();
-        return this.parts.review();
+        return this.review();
       case 'registerAnswered':
-        return this.parts.choices.registerAnswered(input.operation, input.outcome);
+        return this.choices.registerAnswered(input.operation, input.outcome);
       case 'recovery':
-        return this.parts.recovery.choose(input.mode);
+        return this.recovery.choose(input.mode);
       case 'resolve':
-        return this.parts.choices.resolve(input.id, input.partition, input.choice);
+        return this.choices.resolve(input.id, input.partition, input.choice);
       case 'diff':
-        return this.parts.differences.dryRun(input.id, input.partition);
+        return this.differences.dryRun(input.id, input.partition);
     }
   }
 
   private receive(from: Incarnation, message: StoreMessage): void {
     const peer = this.core.peers.get(from);
-    if (peer === undefined || !isLinked(peer) || !this.parts.originLimit.hasRoomFor(message)) return;
+    if (peer === undefined || !isLinked(peer) || !this.originLimit.hasRoomFor(message)) return;
     switch (message.type) {
       case 'deltas':
-        this.parts.stream.sendDeltas();
-        this.parts.delivery.receive(peer, message);
-        return message.isStart ? this.parts.clocks.started(peer) : undefined;
+        this.stream.sendDeltas();
+        this.delivery.receive(peer, message);
+        return message.isStart ? this.clocks.started(peer) : undefined;
       case 'resume':
-        return this.parts.stream.reopen(peer);
+        return this.stream.reopen(peer);
       case 'ack':
-        if (isTogether(peer)) this.parts.stream.acked(peer, message.generation, message.counter);
+        if (isTogether(peer)) this.stream.acked(peer, message.generation, message.counter);
         return;
       case 'clock':
-        this.parts.clocks.receive(peer, message);
-        return this.parts.review();
+        this.clockReceived(peer, message);
+        return this.review();
       case 'pull':
-        return this.parts.sender.begin(peer, message);
+        return this.sender.begin(peer, message);
       case 'buckets':
-        return this.parts.sender.choose(peer, message);
+        return this.sender.choose(peer, message);
       case 'next':
-        return this.parts.sender.next(peer, message.session, message.seq);
+        return this.sender.next(peer, message.session, message.seq);
       case 'digests':
-        return this.parts.receiver.takeDigests(peer, message);
+        return this.receiver.takeDigests(peer, message);
       case 'recent':
       case 'chunk':
-        return this.parts.receiver.takePart(peer, message);
+        return this.receiver.takePart(peer, message);
       case 'recovery':
-        return this.parts.recovery.adopt(message.mode, message.time);
+        return this.recovery.adopt(message.mode, message.time);
       case 'choice':
-        return this.parts.choices.receive(peer, message);
+        return this.choices.receive(peer, message);
       case 'choose':
         return this.core.effects.send(from, {
           type: 'chosen',
@@ -222,26 +274,156 @@ class StoreReplica implements StoreMachine {
   private tick(): void {
     const { core } = this;
     const { mono, wall } = core.now;
-    this.parts.stream.flush();
-    this.parts.writing.work();
+    this.stream.flush();
+    this.writing.work();
     core.state.entries.expire(wall, EXPIRIES_PER_TICK);
     core.acks.expire(mono);
-    this.parts.sender.work();
-    if (this.parts.delivery.hasWork) this.parts.delivery.drainDue();
-    this.parts.receiver.work();
-    this.parts.receiver.expire(mono);
-    for (const peer of this.parts.delivery.late()) {
+    this.sender.work();
+    if (this.delivery.hasWork) this.delivery.drainDue();
+    this.receiver.work();
+    this.receiver.expire(mono);
+    for (const peer of this.delivery.late()) {
       peer.inbox.blockedSince = mono;
-      if (core.phase === 'ready') this.parts.receiver.want(peer);
+      if (core.phase === 'ready') this.receiver.want(peer);
     }
-    this.parts.clocks.tick();
-    this.parts.review();
-    this.parts.partitions.tick();
-    this.parts.recovery.tick();
-    this.parts.choices.tick();
-    this.parts.differences.tick();
-    this.parts.lag.tick();
-    this.parts.stream.flush();
-    if (this.parts.isQuiet) this.parts.originLimit.forget();
+    this.clocks.tick();
+    this.review();
+    this.partitions.tick();
+    this.recovery.tick();
+    this.choices.tick();
+    this.differences.tick();
+    this.lag.tick();
+    this.stream.flush();
+    if (this.isQuiet) this.originLimit.forget();
   }
+
+  /** Reviews everything that depends on the peers and their clocks. */
+  private review(): void {
+    this.readiness.review();
+    this.choices.review();
+    this.clocks.sendLinkedJoiners();
+  }
+
+  /** No transfer, message or choice refers to origins. `OriginLimit` may then forget some. */
+  private get isQuiet(): boolean {
+    return (
+      this.core.phase === 'ready' &&
+      !this.receiver.isBusy &&
+      !this.writing.hasWork &&
+      this.core.peers.where(({ inbox }) => inbox.first !== undefined).length === 0 &&
+      !this.partitions.isAnyOpen
+    );
+  }
+
+  /** Sends the first messages on a link. */
+  private sendFirstClock({ incarnation }: NodeInfo): void {
+    const peer = this.core.peers.get(incarnation);
+    if (peer !== undefined && peer.state === 'greeting') this.clocks.sendClock([peer], true);
+    this.review();
+  }
+
+  private restartStream(peer: Peer | undefined): void {
+    if (peer === undefined || !isLinked(peer)) return;
+    this.stream.open(peer);
+    this.clocks.sendClock([peer], true);
+  }
+
+  private signalled(signal: Signal): void {
+    switch (signal.type) {
+      case 'pulled':
+        this.stream.scheduleAcks();
+        this.partitions.ended(signal.peer);
+        return this.readiness.pulled(signal.peer);
+      case 'pullFailed':
+        return this.readiness.failed(signal.peer);
+      case 'admitted':
+        this.restartStream(signal.peer);
+        return this.core.hasStore ? this.receiver.want(signal.peer) : undefined;
+      case 'copyUseless':
+        return this.restartJoin();
+    }
+  }
+
+  private clockReceived(peer: Peer, message: ClockMessage): void {
+    const arrival = this.clocks.receive(peer, message);
+    if (arrival === undefined) return;
+    this.recovery.clockReceived(peer, message, !arrival.hadSide);
+    this.clocks.answer(peer, message, arrival);
+  }
+
+  /** Discards a partial copy of a side that is gone. Subscribers have already received its entries (S6). */
+  private restartJoin(): void {
+    const { core } = this;
+    const old = core.state;
+    this.receiver.dropAll();
+    core.state = core.newState(core.self.generation + 1);
+    for (const [key, { value: previous }] of old.entries.table) {
+      const change = {
+        type: 'deleted',
+        key,
+        previous,
+        node: core.self,
+        local: false,
+        expired: false,
+      } as const;
+      core.effects.push({ type: 'change', change });
+    }
+    this.marks.clear();
+    this.resetPeers();
+    this.readiness.restart();
+  }
+
+  /** This node continues as a new replica with new origin indexes. */
+  private resetPeers(): void {
+    const { core } = this;
+    for (const peer of core.peers.all()) {
+      forgetReplica(peer);
+      peer.acks.since = 0;
+      if (isLinked(peer)) core.move(peer, 'greeting');
+    }
+    this.clocks.sendClock(core.peers.where(isLinked), true);
+  }
+
+  /** Peers received forged counters of this node (W7). Skips them and sends the new clock to all peers. */
+  private skipForgedCounters(): void {
+    const { origins } = this.core.state;
+    if (!origins.isOverstated) return;
+    this.stream.sendDeltas();
+    origins.skipForgedCounters();
+    this.clocks.sendClocks();
+  }
+
+  /**
+   * Replaces too many siblings of a key by their resolved value (S3, W5). Only one node of a side does this. Otherwise the
+   * writes of all nodes would be siblings again.
+   */
+  private writeResolved(): void {
+    const { entries } = this.core.state;
+    if (entries.overfull.size === 0) return;
+    if (this.clocks.side() !== this.core.self) return entries.overfull.clear();
+    const { wall } = this.core.now;
+    for (const key of entries.overfull) {
+      const entry = entries.table.get(key);
+      if (entry === undefined) continue;
+      const expiresAt = resolvedExpiry(entry);
+      this.stream.appendWrite(key, entry.value, expiresAt === 0 ? 0 : Math.max(1, expiresAt - wall));
+    }
+    entries.overfull.clear();
+  }
+}
+
+function statusOf(core: Core, recovery: RecoveryMode, partitions: readonly Partition[]): StoreStatus {
+  const { state, peers, acks } = core;
+  const { entries } = state;
+  const linked = peers.where(isLinked);
+  return {
+    ready: core.hasStore,
+    size: entries.size,
+    replicas: { all: linked.length, inSync: linked.filter((peer) => core.isInSync(peer)).length },
+    conflicts: entries.conflicts,
+    resolverFailures: entries.resolverFailures,
+    waiting: acks.size,
+    recovery,
+    partitions,
+  };
 }

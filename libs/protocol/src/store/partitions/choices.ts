@@ -21,8 +21,8 @@ import { elapsedMs, type Instant } from '../../instant.js';
 import type { Incarnation } from '../../node.js';
 import type { RegisterOperation, RegisterOutcome } from '../../registers/message.js';
 import type { Core } from '../core.js';
-import type { ChoiceStage, MessageOf, Resolution } from '../message.js';
 import type { Choice } from '../message-parts.js';
+import type { ChoiceStage, MessageOf, Resolution } from '../message.js';
 import { isProtocol5, MIXED_RELEASES, type RefusalCode } from '../protocol-5.js';
 import type { ClockExchange } from '../replication/clock-exchange.js';
 import { bestSource, isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
@@ -175,7 +175,9 @@ export class Choices {
     if (counter > 0) return this.applied(state);
     if (core.isMidway) return;
     if (this.receiver.failures - state.failures >= FAILURES_MAX) return this.end(INTERRUPTED);
-    const source = bestSource(knowing.filter((peer) => active.includes(peer) && peer.phase === 'ready'));
+    const source = bestSource(
+      knowing.filter((peer) => active.includes(peer) && peer.report.phase === 'ready'),
+    );
     if (source !== undefined) return this.fetch(state, source);
     const isThere = (node: Incarnation): boolean =>
       node === core.self.incarnation || on([node], active).length > 0;
@@ -206,7 +208,7 @@ export class Choices {
       first.filter((node) => present.has(node)),
       second.filter((node) => present.has(node)),
     ] as const;
-    const ready = peers.where((peer) => isLinked(peer) && peer.phase === 'ready');
+    const ready = peers.where((peer) => isLinked(peer) && peer.report.phase === 'ready');
     const executor = first === here && hasStore ? self : (on([named], ready)[0] ?? on(first, ready)[0])?.node;
     if (executor === undefined || (choice.kind === 'merge' && sides[1].length === 0)) return SIDE_GONE;
     // Far above the generations of the executor's own replicas. Two coordinators may read the same time.
@@ -243,7 +245,7 @@ export class Choices {
     this.state = state;
     this.lastId = replicaId(resolution.origin);
     // The operator has chosen between other sides than those of now.
-    const together = peers.where((peer) => isTogether(peer) && peer.phase === 'ready');
+    const together = peers.where((peer) => isTogether(peer) && peer.report.phase === 'ready');
     const expected = resolution.kind === 'keep' ? own : resolution.sides.flat();
     if (hasStore && on(expected, together).length < together.length) return this.end(SIDES_CHANGED);
     if (revision !== undefined && this.partitions.find(resolution.partition) === undefined)
@@ -262,7 +264,7 @@ export class Choices {
     if (elapsedMs(state.since, core.now) >= REQUEST_MS) return this.end(INTERRUPTED);
     if (active.some((peer) => this.stageOf(state, peer) === undefined)) return;
     if (state.opposite.length === 0) return this.enter(state, { stage: 'prepared' });
-    const others = on(state.opposite, active).filter(({ phase }) => phase === 'ready');
+    const others = on(state.opposite, active).filter(({ report }) => report.phase === 'ready');
     const source = bestSource(others.filter((one) => others.every(({ clock }) => covers(one.clock, clock))));
     if (source === undefined || !on(state.own, active).every(({ clock }) => core.state.origins.covers(clock)))
       return;
@@ -288,7 +290,7 @@ export class Choices {
       const lacks = on(own, this.core.peers.all()).some(
         ({ origin }) => origin >= 0 && comparison.lacksWritesOf(origin),
       );
-      if (lacks || !comparison.isCurrent || source.relation !== 'apart') return this.end(SIDES_CHANGED);
+      if (lacks || !comparison.isCurrent || source.state !== 'apart') return this.end(SIDES_CHANGED);
     }
     state.step = { stage: 'writing', work: this.write(state) };
   }
@@ -319,7 +321,7 @@ export class Choices {
   }
 
   private reunite(state: Running, active: readonly Peer[], knowing: readonly Peer[]): void {
-    this.partitions.merge(knowing.filter((peer) => peer.relation === 'apart' && active.includes(peer)));
+    this.partitions.merge(knowing.filter((peer) => peer.state === 'apart' && active.includes(peer)));
     if (active.some((peer) => !knowing.includes(peer))) return;
     this.end(
       state.opposite.length === 0 || on(state.opposite, knowing).some(isTogether) ? undefined : INTERRUPTED,

@@ -2,11 +2,10 @@
 import type { Core } from '../core.js';
 import type { ChangedEntry, DroppedChanges } from '../machine.js';
 import type { Resolution } from '../message.js';
-import { bestSource, isLinked } from '../replication/peers.js';
+import { bestSource } from '../replication/peers.js';
 import type { TransferReceiver } from '../replication/transfer-receiver.js';
 import { storedBytes, textOf, type Replica } from '../state/entry.js';
-import { isThere } from './grouping.js';
-import type { Partitions } from './partitions.js';
+import { isThere, type Partitions } from './partitions.js';
 
 const DRY_RUNS_MAX = 16;
 /** How long dropped changes are kept, and the size of all together. */
@@ -36,9 +35,7 @@ export class Differences {
     const fail = (reason: string): void =>
       effects.push({ type: 'failed', id, code: 'CLUSTER_PARTITION_UNKNOWN', reason });
     const partition = this.partitions.find(partitionId);
-    const others = peers.where(
-      (peer) => peer.relation === 'apart' && isLinked(peer) && peer.phase === 'ready',
-    );
+    const others = peers.where((peer) => peer.state === 'apart' && peer.report.phase === 'ready');
     const peer = partition && bestSource(others.filter(({ node }) => isThere(partition, node.incarnation)));
     if (peer === undefined)
       return fail(`no partition ${partitionId} waits here, or no node of its other side is reachable`);
@@ -60,7 +57,7 @@ export class Differences {
         );
       const diff = {
         partition: partitionId,
-        sides: [{ side: (peer.side ?? peer.node).incarnation, ...lists, total: there.length }],
+        sides: [{ side: (peer.report.side ?? peer.node).incarnation, ...lists, total: there.length }],
         here: { keys: here.slice(0, options.reportKeysMax).map(({ key }) => key), total: here.length },
       };
       effects.push({ type: 'diff', id, diff, changes: { here, there } });

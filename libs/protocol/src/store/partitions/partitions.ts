@@ -3,13 +3,13 @@
  * with the same incarnation comes from another side. With automatic recovery, its store is merged immediately, and the changes
  * are reported. With manual recovery, the sides exchange no entries until an operator chooses.
  */
+import type { Instant } from '../../instant.js';
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { Partition, Side } from '../machine.js';
+import type { Partition, Side, MergeReport } from '../machine.js';
 import { isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
-import type { Replica } from '../state/entry.js';
-import { isSideOf, isThere, isThirdSide, findListed, possibleRecords } from './grouping.js';
-import { newRecord, sidesNow, withoutThere, withThere, type PartitionRecord } from './partition-record.js';
+import { compareReplicas, type Replica } from '../state/entry.js';
+import { covers } from '../state/version-vector.js';
 import { Separation } from './separation.js';
 import type { SideMarks } from './side-marks.js';
 
@@ -23,13 +23,13 @@ export class Partitions {
         readonly state: 'copying' | 'merging';
       }
     | undefined;
+  /** Monotonic time of a merge with a peer. Kept until its clock shows that it knows of the merge, or until it fails. */
+  readonly mergedAt = new WeakMap<Peer, number>();
   private readonly records = new Map<string, PartitionRecord>();
 
   constructor(
     private readonly core: Core,
     private readonly marks: SideMarks,
-    /** Called when a peer may exchange entries again. */
-    private readonly joined: (peer: Peer) => void,
   ) {
     this.separated = new Separation(core, marks);
   }
@@ -39,6 +39,11 @@ export class Partitions {
       ...this.current(partition),
       state: this.stateOf(partition),
     }));
+  }
+
+  /** Whether a transfer may contain the commit of a choice. */
+  get mayGetCommit(): boolean {
+    return this.chosen !== undefined || (this.core.isManual && this.isAnyOpen);
   }
 
   get isAnyWaiting(): boolean {
@@ -69,7 +74,7 @@ export class Partitions {
   met(peer: Peer, wait: boolean, others: readonly Replica[]): void {
     if (wait) {
       this.separated.add(peer);
-      this.core.relate(peer, 'apart');
+      this.core.move(peer, 'apart');
     }
     this.record(peer, wait ? 'waiting' : 'merging', others);
     if (!wait) this.admit(peer);
@@ -188,7 +193,7 @@ export class Partitions {
       there?.nodes.every(({ incarnation }) => {
         const peer = this.core.peers.get(incarnation);
         // The side of a failed node may have merged without it. The node gets a new partition if it returns.
-        if (peer === undefined || (!isPresent(peer) && this.marks.covers(peer.marks))) return true;
+        if (peer === undefined || (!isPresent(peer) && this.marks.covers(peer.report.marks))) return true;
         return !this.separated.has(incarnation) && (!isLinked(peer) || isTogether(peer));
       }) === true
     );
@@ -199,17 +204,17 @@ export class Partitions {
   }
 
   private admit(peer: Peer): void {
-    peer.mergedAt = this.core.now.mono;
+    this.mergedAt.set(peer, this.core.now.mono);
     this.separated.delete(peer.node.incarnation);
-    if (peer.relation === 'apart') this.core.relate(peer, 'together');
-    this.joined(peer);
+    if (peer.state === 'apart') this.core.move(peer, 'together');
+    this.core.signal({ type: 'admitted', peer });
   }
 
   /** Finishes a merge. If the other side split meanwhile, its remaining nodes still wait for a choice. */
   private merged(record: PartitionRecord): void {
     const [here, there] = record.partition.sides as [Side, Side];
     const nodes = there.nodes.filter(
-      ({ incarnation }) => this.core.peers.get(incarnation)?.relation === 'apart',
+      ({ incarnation }) => this.core.peers.get(incarnation)?.state === 'apart',
     );
     if (nodes.length === 0) return this.heal(record);
     record.partition = { ...record.partition, state: 'waiting', sides: [here, { ...there, nodes }] };
@@ -239,8 +244,10 @@ export class Partitions {
     const ours = (here[0] ?? this.core.self).incarnation;
     // If the peer's side has merged with this one already, the peer names the common side. It then belongs to the current merge.
     const merged =
-      peer.side !== undefined && here.some(({ incarnation }) => incarnation === peer.side?.incarnation);
-    const theirs = merged || peer.side === undefined ? replica.incarnation : peer.side.incarnation;
+      peer.report.side !== undefined &&
+      here.some(({ incarnation }) => incarnation === peer.report.side?.incarnation);
+    const theirs =
+      merged || peer.report.side === undefined ? replica.incarnation : peer.report.side.incarnation;
     const fresh = newRecord(ours, theirs, here, state, this.core.now);
     const met = { peer, replica, side: theirs, others };
     const open = possibleRecords(this.open(), fresh.partition.id, met, this.core);
@@ -271,4 +278,166 @@ export class Partitions {
       if (partition.state === 'healed') this.records.delete(id);
     }
   }
+}
+
+interface PartitionRecord {
+  partition: Partition;
+  /** Peers whose changes this node has not fetched yet. */
+  readonly pending: Set<Peer>;
+  /** Monotonic time at which the merge is finished, if no peer is pending. */
+  quietAt: number;
+  report: MergeReport;
+}
+
+const NO_REPORT: MergeReport = {
+  merged: 0,
+  conflicts: 0,
+  deletes: 0,
+  dropped: 0,
+  conflictKeys: [],
+  droppedKeys: [],
+};
+
+/** Removes a node from the other side. */
+function withoutThere({ sides }: Partition, incarnation: Incarnation): readonly Side[] {
+  const [here, there] = sides as [Side, Side];
+  return [here, { ...there, nodes: there.nodes.filter((node) => node.incarnation !== incarnation) }];
+}
+
+/** A new partition. The nodes of the other side are added later. */
+function newRecord(
+  ours: Incarnation,
+  theirs: Incarnation,
+  here: readonly Replica[],
+  state: 'waiting' | 'merging',
+  { wall }: Instant,
+): PartitionRecord {
+  const id = [ours, theirs]
+    .map((side) => side.slice(0, 8))
+    .sort()
+    .join('-');
+  const sides: Side[] = [
+    { id: ours, nodes: here },
+    { id: theirs, nodes: [] },
+  ];
+  const partition: Partition = { id, sides, state, detectedAt: wall };
+  return { partition, pending: new Set(), quietAt: Infinity, report: NO_REPORT };
+}
+
+/** Adds a node to the other side. Removes it from this side if it was listed there. */
+function withThere({ sides }: Partition, replica: Replica): readonly Side[] {
+  const [here, there] = sides as [Side, Side];
+  const isIt = ({ incarnation }: Replica): boolean => incarnation === replica.incarnation;
+  const nodes = there.nodes.some(isIt) ? there.nodes : [...there.nodes, replica].sort(compareReplicas);
+  return [
+    { ...here, nodes: here.nodes.filter((node) => !isIt(node)) },
+    { ...there, nodes },
+  ];
+}
+
+/** The current sides. Nodes may have changed sides or left. `waiting`: all partitions that wait. */
+function sidesNow({ sides }: Partition, waiting: readonly Partition[], core: Core): readonly Side[] {
+  const [here, there] = sides as [Side, Side];
+  const { self, peers } = core;
+  const isApart = ({ incarnation }: Replica): boolean => {
+    const peer = peers.get(incarnation);
+    return peer !== undefined && !isTogether(peer);
+  };
+  const theirs = there.nodes.filter(isApart);
+  const elsewhere = waiting.flatMap((partition) => partition.sides[1]?.nodes.filter(isApart) ?? []);
+  const listed = new Set(elsewhere.map(({ incarnation }) => incarnation));
+  // A choice must cover nodes that have joined this side since. A joining node may still copy the other side.
+  const joined = peers
+    .where((peer) => isTogether(peer) && peer.report.phase === 'ready')
+    .flatMap(({ replica }) => replica ?? []);
+  const all = new Map([...here.nodes, ...there.nodes, ...joined].map((node) => [node.incarnation, node]));
+  const ours = [...all.values()].filter(
+    ({ incarnation }) =>
+      !listed.has(incarnation) && (incarnation === self.incarnation || peers.get(incarnation) !== undefined),
+  );
+  return [
+    { ...here, nodes: ours.sort(compareReplicas) },
+    { ...there, nodes: theirs },
+  ];
+}
+
+// Decides to which partition a peer of another side belongs (P1, P4). The nodes of a listed side must have the same store, because
+// a dry run asks only one of them, and a choice applies to all.
+
+/** A peer of another side. */
+interface Met {
+  readonly peer: Peer;
+  readonly replica: Replica;
+  /** The id of its side. */
+  readonly side: Incarnation;
+  /** The replicas that it is apart from. Undefined if they are not known. */
+  readonly others: readonly Replica[] | undefined;
+}
+
+/** The partitions that the peer may belong to. `id`: the id that a new one would have. */
+function possibleRecords(
+  open: readonly PartitionRecord[],
+  id: string,
+  { peer, others }: Met,
+  core: Core,
+): PartitionRecord[] {
+  return open.filter(
+    ({ partition }) =>
+      partition.id === id ||
+      partition.state !== 'waiting' ||
+      !isThirdSide(partition, peer, others ?? [], core),
+  );
+}
+
+/** The partition that lists the peer or its side. */
+function findListed(
+  records: readonly PartitionRecord[],
+  { replica, side, others }: Met,
+): PartitionRecord | undefined {
+  return (
+    records.find(({ partition }) => isThere(partition, replica.incarnation)) ??
+    records.find(({ partition }) => isNamed(partition, side, replica)) ??
+    records.find(({ partition }) => isOnOtherSide(partition, others))
+  );
+}
+
+function isNamed({ sides }: Partition, side: Incarnation, { incarnation }: Replica): boolean {
+  return sides.some(({ id, nodes }) => id === side || nodes.some((node) => node.incarnation === incarnation));
+}
+
+/** Whether the peer, which was apart from `others`, belongs to the other side of this partition. */
+function isOnOtherSide({ sides: [, there] }: Partition, others: readonly Replica[] | undefined): boolean {
+  if (others === undefined || there === undefined || there.nodes.length === 0) return false;
+  return there.nodes.every((node) => others.every(({ incarnation }) => incarnation !== node.incarnation));
+}
+
+/** Whether the node is listed on the other side. */
+export function isThere({ sides: [, there] }: Partition, incarnation: Incarnation): boolean {
+  return there?.nodes.some((node) => node.incarnation === incarnation) === true;
+}
+
+/**
+ * Whether the peer, which is apart from `others`, is separated from a reachable node of the other side. Nodes with equal stores
+ * stay on one side, because they merge without a choice.
+ */
+function isThirdSide(partition: Partition, peer: Peer, others: readonly Replica[], { peers }: Core): boolean {
+  return others.some(({ incarnation }) => {
+    const other = peers.get(incarnation);
+    if (other?.state !== 'apart' || !isThere(partition, incarnation)) return false;
+    const isEqual = covers(other.clock, peer.clock) && covers(peer.clock, other.clock);
+    return !isEqual && other.report.side?.incarnation !== peer.report.side?.incarnation;
+  });
+}
+
+/** Whether the other side has another node that is together with the peer, and none that is separated from it. */
+function isSideOf(partition: Partition, peer: Peer, others: readonly Replica[], core: Core): boolean {
+  const isTogetherWithPeer = ({ incarnation }: Replica): boolean => {
+    const other = core.peers.get(incarnation);
+    if (other === peer || other?.state !== 'apart') return false;
+    const isNamedApart = others.some((replica) => replica.incarnation === incarnation);
+    return !isNamedApart && other.report.side?.incarnation === peer.report.side?.incarnation;
+  };
+  return (
+    partition.sides[1]?.nodes.some(isTogetherWithPeer) === true && !isThirdSide(partition, peer, others, core)
+  );
 }

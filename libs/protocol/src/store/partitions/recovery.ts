@@ -3,21 +3,14 @@
  * keeps the mode of recovery, which is the same on all nodes.
  */
 import type { Core } from '../core.js';
-import type { ClockMessage } from '../replication/clock-exchange.js';
-import { isLinked, isTogether, type Peer } from '../replication/peers.js';
 import type { RecoveryMode } from '../message.js';
 import { sameDecrees } from '../protocol-5.js';
+import type { ClockExchange, ClockMessage } from '../replication/clock-exchange.js';
+import { isLinked, isTogether, type Peer } from '../replication/peers.js';
 import { wallOf } from '../state/hybrid-time.js';
 import type { Partitions } from './partitions.js';
 import { SideChoice } from './side-choice.js';
 import type { SideMarks } from './side-marks.js';
-
-export interface JoinListener {
-  /** Discards a partial copy that contradicts the next source. */
-  restart(): void;
-  /** Asks a peer for its clock. */
-  ask(peer: Peer): void;
-}
 
 interface Contact {
   readonly peer: Peer;
@@ -33,42 +26,39 @@ const FAR_MS = 80 * 365 * 86_400_000;
 const MERGED_MS = 10_000;
 
 export class Recovery {
-  mode: RecoveryMode;
-  time = 0;
   private readonly side: SideChoice;
 
   constructor(
     private readonly core: Core,
     private readonly partitions: Partitions,
     private readonly marks: SideMarks,
-    private readonly listener: JoinListener,
+    private readonly clocks: ClockExchange,
   ) {
-    this.mode = core.options.recovery;
-    this.side = new SideChoice(core, (peer) => listener.ask(peer));
+    this.side = new SideChoice(core, clocks);
   }
 
   choose(mode: RecoveryMode): void {
-    const time = Math.max(this.time + 1, this.core.time.next(this.core.now.wall));
+    const time = Math.max(this.core.recovery.time + 1, this.core.time.next(this.core.now.wall));
     this.adopt(mode, Math.min(time, Number.MAX_SAFE_INTEGER));
   }
 
   /** Takes over a mode that was chosen later than the current one. Of two choices at the same time, `manual` wins. */
   adopt(mode: RecoveryMode, time: number): void {
     if (wallOf(time) > this.core.now.wall + FAR_MS) return;
-    const isSafer = time > 0 && time === this.time && mode === 'manual' && this.mode !== mode;
-    if (time <= this.time && !isSafer) return;
-    this.time = time;
+    const before = this.core.recovery;
+    const isSafer = time > 0 && time === before.time && mode === 'manual' && before.mode !== mode;
+    if (time <= before.time && !isSafer) return;
+    this.core.recovery = { mode, time };
     this.core.time.see(time, this.core.now.wall);
     const to = this.core.peers.where(isLinked).map(({ node }) => node.incarnation);
     if (to.length > 0)
       this.core.effects.push({ type: 'send', to, message: { type: 'recovery', mode, time } });
-    if (mode === this.mode) return;
-    this.mode = mode;
+    if (mode === before.mode) return;
     this.core.effects.push({ type: 'recoveryChanged', mode });
     // The nodes may have been separated before.
     if (mode === 'manual') return this.marks.raise('separated');
     this.marks.clear();
-    this.partitions.merge(this.core.peers.where(({ relation }) => relation === 'apart'));
+    this.partitions.merge(this.core.peers.where(({ state }) => state === 'apart'));
   }
 
   /** Merges the peers that need no choice. */
@@ -82,21 +72,21 @@ export class Recovery {
   clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void {
     const { core, partitions } = this;
     this.adopt(message.recovery, message.recoveryTime);
-    const isManual = this.mode === 'manual';
+    const { isManual } = core;
     const contact = { peer, message, isFirst, isManual };
     if (!this.followDecrees(contact)) return;
     if (core.phase === 'joining' && !this.prepareJoin(contact)) return;
     if (isManual && this.isSideless(contact)) this.release(peer);
-    const wasApart = peer.relation === 'apart';
+    const wasApart = peer.state === 'apart';
     const isMet = this.isMet(contact);
     if (wasApart || isMet) {
       if (wasApart) partitions.regroup(peer, message.apart);
       else partitions.met(peer, isManual, message.apart);
-      if (isManual || peer.relation === 'apart') return;
+      if (isManual || peer.state === 'apart') return;
     } else if (core.phase === 'joining' && isManual && message.phase === 'ready') {
       partitions.separated.inherit(message.apart);
     }
-    core.relate(peer, 'together');
+    core.move(peer, 'together');
     if (isManual && isTogether(peer) && message.phase !== 'joining') this.marks.merge(message.marks);
     // The peer was joining when it returned, or its side had just been merged.
     if (isTogether(peer) && partitions.separated.has(peer.node.incarnation)) partitions.merge([peer]);
@@ -105,13 +95,14 @@ export class Recovery {
   /** Returns false for a peer of protocol 5 that carries out a `keep` without this node. Their stores must stay apart. */
   private followDecrees({ peer, message, isManual }: Contact): boolean {
     const { partitions } = this;
-    const isNew = !sameDecrees(peer.decrees ?? [], message.decrees);
-    if (isNew && peer.decrees !== undefined && isManual && partitions.isAnyWaiting) {
-      if (peer.relation !== 'apart') partitions.met(peer, true, message.apart);
+    const repeated = this.clocks.decrees.get(peer);
+    const isNew = !sameDecrees(repeated ?? [], message.decrees);
+    if (isNew && repeated !== undefined && isManual && partitions.isAnyWaiting) {
+      if (peer.state !== 'apart') partitions.met(peer, true, message.apart);
       return false;
     }
-    if (isNew || message.phase === 'ready') peer.decrees = message.decrees;
-    if (isNew) this.listener.ask(peer);
+    if (isNew || message.phase === 'ready') this.clocks.decrees.set(peer, message.decrees);
+    if (isNew) this.clocks.sendClock([peer], true);
     return true;
   }
 
@@ -123,13 +114,13 @@ export class Recovery {
     const { isBlank } = core.state;
     if (isManual && isBlank && isReady) {
       // The relation may be from the time when both nodes were joining.
-      if (peer.relation === 'together') core.relate(peer, 'unknown');
+      if (peer.state === 'together') core.move(peer, 'greeting');
       if (!this.side.accepts(peer, message.apart)) return false;
       this.forgetSide();
     }
     const hasLostSide = isManual && this.hasLostSide(peer, message);
     if (!isBlank && isReady && hasLostSide) {
-      this.listener.restart();
+      core.signal({ type: 'copyUseless' });
       return false;
     }
     return true;
@@ -139,10 +130,10 @@ export class Recovery {
   private hasLostSide(sender: Peer, message: ClockMessage): boolean {
     const isElsewhere = (peer: Peer): boolean =>
       this.partitions.separated.has(peer.node.incarnation) ||
-      this.marks.isConcurrent(peer.marks) ||
+      this.marks.isConcurrent(peer.report.marks) ||
       (peer === sender && this.isNamed(message));
     return this.core.peers
-      .where(({ presence, phase }) => presence === 'up' && phase === 'ready')
+      .where(({ presence, report }) => presence === 'up' && report.phase === 'ready')
       .every(isElsewhere);
   }
 
@@ -151,19 +142,19 @@ export class Recovery {
     const { core } = this;
     this.marks.clear();
     this.partitions.separated.clear();
-    for (const peer of core.peers.where(({ relation }) => relation === 'apart')) core.relate(peer, 'unknown');
+    for (const peer of core.peers.where(({ state }) => state === 'apart')) core.move(peer, 'greeting');
   }
 
   /** Whether the peer has no entries, and has not chosen another side. An earlier failure of it needs no choice then. */
   private isSideless({ peer, message }: Contact): boolean {
     const isBlank =
-      message.phase === 'joining' && peer.ahead === 0 && peer.clock.every((counter) => counter === 0);
+      message.phase === 'joining' && peer.report.ahead === 0 && peer.clock.every((counter) => counter === 0);
     return isBlank && !this.isNamed(message) && !this.marks.isConcurrent(message.marks);
   }
 
   private release(peer: Peer): void {
     this.partitions.separated.delete(peer.node.incarnation);
-    if (peer.relation === 'apart') this.partitions.merge([peer]);
+    if (peer.state === 'apart') this.partitions.merge([peer]);
   }
 
   /** Whether the sender is separated from this node. */
@@ -174,7 +165,7 @@ export class Recovery {
   /** Whether this clock shows that the peer comes from another side. */
   private isMet(contact: Contact): boolean {
     const { core } = this;
-    const { separated } = this.partitions;
+    const { separated, mergedAt } = this.partitions;
     const { peer, message, isManual, isFirst } = contact;
     const isOpposite = isManual && isFirst && this.marks.isConcurrent(message.marks);
     const isSeparated = separated.has(peer.node.incarnation) || isOpposite;
@@ -182,17 +173,17 @@ export class Recovery {
     const isNamed = this.isNamed(message) && (!isManual || core.hasStore || !core.state.isBlank);
     const isElsewhere = isSeparated || isNamed;
     // The peer may have sent its clock before it learned of a merge.
-    const isMerged = core.now.mono < peer.mergedAt + MERGED_MS;
+    const isMerged = core.now.mono < (mergedAt.get(peer) ?? -Infinity) + MERGED_MS;
     // The peer has learned of the merge, so it is apart from now on only if it says so again.
-    if (!isNamed) peer.mergedAt = -Infinity;
+    if (!isNamed) mergedAt.delete(peer);
     // One node may have missed that the other one considered it failed. Both wait, as soon as one of them does.
-    const isMissed = isManual && peer.relation === 'together';
+    const isMissed = isManual && peer.state === 'together';
     return isElsewhere && !isMerged && (isFirst || isMissed);
   }
 
   /** Whether this joining node had a source before this clock. */
   private hasSide(sender: Peer, isFirst: boolean): boolean {
-    const isSource = (peer: Peer): boolean => isTogether(peer) && peer.phase === 'ready';
+    const isSource = (peer: Peer): boolean => isTogether(peer) && peer.report.phase === 'ready';
     return this.core.peers.all().some((peer) => isSource(peer) && !(isFirst && peer === sender));
   }
 }

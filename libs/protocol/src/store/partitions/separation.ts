@@ -3,7 +3,7 @@
  */
 import type { Incarnation, NodeInfo, NodeName } from '../../node.js';
 import type { Core } from '../core.js';
-import { isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
+import { isPresent, isTogether, type Peer } from '../replication/peers.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import type { SideMarks } from './side-marks.js';
 
@@ -53,7 +53,7 @@ export class Separation {
   here(): Replica[] {
     const { self, peers } = this.core;
     const peersHere = peers.where(
-      (peer) => isPresent(peer) && peer.relation !== 'apart' && !this.has(peer.node.incarnation),
+      (peer) => isPresent(peer) && peer.state !== 'apart' && !this.has(peer.node.incarnation),
     );
     return [self, ...peersHere.flatMap(({ replica }) => replica ?? [])].sort(compareReplicas);
   }
@@ -73,9 +73,8 @@ export class Separation {
     if (knowledge.isPartial) return [];
     return peers.where(
       (peer) =>
-        peer.relation === 'apart' &&
-        isLinked(peer) &&
-        peer.ahead === 0 &&
+        peer.state === 'apart' &&
+        peer.report.ahead === 0 &&
         origins.covers(peer.clock) &&
         origins.coveredBy(peer.clock),
     );
@@ -90,10 +89,9 @@ export class Separation {
     if (!hasMark(config.self, phase)) return [];
     return peers.where(
       (peer) =>
-        peer.relation === 'apart' &&
-        isLinked(peer) &&
-        hasMark(peer.node, peer.phase) &&
-        this.marks.isBridged(peer.marks),
+        peer.state === 'apart' &&
+        hasMark(peer.node, peer.report.phase) &&
+        this.marks.isBridged(peer.report.marks),
     );
   }
 
@@ -125,6 +123,6 @@ export class Separation {
 }
 
 /** Whether the node raises its mark when it is separated. Both nodes must, or only one of them would merge. */
-function hasMark({ role }: NodeInfo, phase: Peer['phase']): boolean {
+function hasMark({ role }: NodeInfo, phase: Peer['report']['phase']): boolean {
   return phase === 'ready' && role !== 'observer';
 }

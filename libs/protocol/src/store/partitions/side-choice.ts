@@ -4,8 +4,9 @@
  * and end the partition without a choice.
  */
 import type { Core } from '../core.js';
+import type { ClockExchange } from '../replication/clock-exchange.js';
 import { isLinked, isPresent, type Peer } from '../replication/peers.js';
-import { holderWaitMs } from '../replication/unmerged-peers.js';
+import { holderWaitMs } from '../replication/readiness.js';
 import type { Replica } from '../state/entry.js';
 import { counterIn } from '../state/version-vector.js';
 import { countsOf } from './side-marks.js';
@@ -19,8 +20,7 @@ export class SideChoice {
 
   constructor(
     private readonly core: Core,
-    /** Asks a peer for its clock. */
-    private readonly ask: (peer: Peer) => void,
+    private readonly clocks: ClockExchange,
   ) {}
 
   /**
@@ -32,11 +32,11 @@ export class SideChoice {
     this.since = Math.min(this.since, now.mono);
     if (now.mono < pauses.runningSince(this.since) + this.waitMs(peer, apart)) return false;
     const best = peers
-      .where((other) => other.presence === 'up' && isLinked(other) && other.phase === 'ready')
+      .where((other) => other.presence === 'up' && isLinked(other) && other.report.phase === 'ready')
       .reduce<Peer | undefined>((one, other) => (one && !this.prefers(other, one) ? one : other), undefined);
     const isBest = best === undefined || !this.prefers(best, peer);
     if (isBest) this.since = Infinity;
-    else this.ask(best);
+    else this.clocks.sendClock([best], true);
     return isBest;
   }
 
@@ -48,7 +48,7 @@ export class SideChoice {
   }
 
   /** Whether a member has sent no clock yet, or membership has not reported a node that the peer knows. */
-  private mayMissSide({ marks }: Peer): boolean {
+  private mayMissSide({ report: { marks } }: Peer): boolean {
     const { self, peers } = this.core;
     const present = peers.where(isPresent);
     const names = new Set([self.name, ...present.map(({ node }) => node.name)]);
@@ -68,9 +68,9 @@ export class SideChoice {
    * The criteria for a side, most important first. Its members are the names with a higher mark than on the other side. The names
    * that both sides know were members before the split. Crashes and replacements since then do not change their number.
    */
-  private rank({ marks, clock }: Peer, other: Peer): number[] {
+  private rank({ report: { marks }, clock }: Peer, other: Peer): number[] {
     const { self, state } = this.core;
-    const counts = countsOf(other.marks);
+    const counts = countsOf(other.report.marks);
     const members = marks.filter(({ name, count }) => count > (counts.get(name) ?? 0));
     const original = members.filter(({ name }) => counts.has(name));
     const ownOrigins = state.origins.list.filter(({ replica }) => replica.name === self.name);

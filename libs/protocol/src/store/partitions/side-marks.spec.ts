@@ -11,10 +11,13 @@ const MARKS_MAX = STORE_DEFAULTS.marksMax;
 function marksOf(name: string): SideMarks {
   const random = seededRandom(1);
   const self: NodeInfo = createSite(name, 0, undefined, {}, random).info;
-  const core = new Core({ self, options: STORE_DEFAULTS, random, isCounted: true });
+  const core = new Core(
+    { self, options: { ...STORE_DEFAULTS, recovery: 'manual' }, random, isCounted: true },
+    () => undefined,
+  );
   core.phase = 'ready';
   core.now = { mono: 0, wall: ORIGIN_MS };
-  return new SideMarks(core, () => true);
+  return new SideMarks(core);
 }
 
 function mark(name: string, count: number): Mark {

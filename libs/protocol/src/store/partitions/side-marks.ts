@@ -19,10 +19,7 @@ export class SideMarks {
   private round = 0;
   private changedIn = -Infinity;
 
-  constructor(
-    private readonly core: Core,
-    private readonly isManual: () => boolean,
-  ) {}
+  constructor(private readonly core: Core) {}
 
   /** The next round must send the marks. */
   get hasNews(): boolean {
@@ -36,7 +33,7 @@ export class SideMarks {
   /** Records that this node is on this side now. */
   raise(cause: 'joined' | 'separated'): void {
     const { self, now, hasStore, config } = this.core;
-    if (!this.isManual() || !hasStore || config.self.role === 'observer') return;
+    if (!this.core.isManual || !hasStore || config.self.role === 'observer') return;
     const last = this.marks.get(self.name)?.count ?? this.forgottenUpTo(this.list());
     // An earlier process with this name may have left a mark on an unreachable side. The wall clock orders the two.
     const count = Math.max(last + 1, Math.floor(now.wall));

@@ -4,10 +4,10 @@
  */
 import { Fifo } from '../../fifo.js';
 import { isObserver, type Incarnation } from '../../node.js';
+import { reachedByMajority, type Seat } from '../../voter-list.js';
 import type { StoreEffects } from '../effects.js';
 import type { AckLevel } from '../machine.js';
 import { isPresent, type Peers } from './peers.js';
-import { reachedByMajority, type Seat } from '../../voter-list.js';
 
 interface Waiting {
   readonly id: number;
@@ -102,7 +102,7 @@ export class Acknowledgements {
     if (this.others <= 0) return Infinity;
     const acked: number[] = [];
     for (const peer of this.peers.all())
-      if (peer.votes && isPresent(peer) && peer.phase !== 'joining') acked.push(peer.ackedCounter);
+      if (peer.votes && isPresent(peer) && peer.report.phase !== 'joining') acked.push(peer.acks.counter);
     if (this.others === 1) return Math.max(NO_ACK, ...acked);
     acked.sort(descending);
     return acked[this.others - 1] ?? NO_ACK;
@@ -117,15 +117,15 @@ export class Acknowledgements {
     return reachedByMajority(voters, (voter) => {
       if (voter === this.self) return Infinity;
       const peer = this.peers.get(voter);
-      return peer && isPresent(peer) ? peer.ackedCounter : NO_ACK;
+      return peer && isPresent(peer) ? peer.acks.counter : NO_ACK;
     });
   }
 
   private ackedByAll(): number {
     let lowest = Infinity;
     for (const peer of this.peers.all()) {
-      if (!isObserver(peer.node) && isPresent(peer) && peer.relation !== 'apart')
-        lowest = Math.min(lowest, Math.max(peer.ackedCounter, peer.since));
+      if (!isObserver(peer.node) && isPresent(peer) && peer.state !== 'apart')
+        lowest = Math.min(lowest, Math.max(peer.acks.counter, peer.acks.since));
     }
     return lowest;
   }

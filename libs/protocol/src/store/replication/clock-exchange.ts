@@ -5,12 +5,14 @@
  */
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
-import type { MessageOf, RecoveryMode } from '../message.js';
+import type { MessageOf } from '../message.js';
+import type { Partitions } from '../partitions/partitions.js';
 import type { SideMarks } from '../partitions/side-marks.js';
+import type { KnownDecree } from '../protocol-5.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import { ReplicaList } from '../state/replica-list.js';
 import { counterIn } from '../state/version-vector.js';
-import { forgetReplica, isLinked, isTogether, type Peer } from './peers.js';
+import { isLinked, isOpen, forgetReplica, isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 import type { TransferReceiver } from './transfer-receiver.js';
 
@@ -25,14 +27,15 @@ const ORIGINS_PER_ROUND = 8;
 /** Number of rounds between clocks without changes, for peers that differ. A store without such peers skips the rounds in between. */
 const CALM_ROUNDS = 5;
 
-export interface ClockListener {
-  /** Determines the relation to the peer before the rest of its clock is processed (P3, P4). */
-  clockReceived(peer: Peer, message: ClockMessage, isFirst: boolean): void;
-  apart(): readonly Replica[];
-  recovery(): { readonly mode: RecoveryMode; readonly time: number };
+/** `isFirst`: the first clock of this replica on the link. `hadSide`: neither that, nor was the peer joining until now. */
+export interface Arrival {
+  readonly isFirst: boolean;
+  readonly hadSide: boolean;
 }
 
 export class ClockExchange {
+  /** The list that this node repeats to each peer of protocol 5. */
+  readonly decrees = new WeakMap<Peer, readonly KnownDecree[]>();
   private nextRound = Infinity;
   private round = 0;
   private joinersSent = '';
@@ -43,12 +46,15 @@ export class ClockExchange {
     private readonly stream: Stream,
     private readonly receiver: TransferReceiver,
     private readonly marks: SideMarks,
-    private readonly listener: ClockListener,
+    private readonly partitions: Partitions,
   ) {}
 
   get nextDeadline(): number {
     let next = this.nextRound;
-    for (const { lateAt } of this.core.peers.all()) if (lateAt !== undefined) next = Math.min(next, lateAt);
+    for (const {
+      repair: { lateAt },
+    } of this.core.peers.all())
+      if (lateAt !== undefined) next = Math.min(next, lateAt);
     return next;
   }
 
@@ -61,8 +67,8 @@ export class ClockExchange {
   tick(): void {
     const { mono } = this.core.now;
     for (const peer of this.core.peers.all()) {
-      if (peer.lateAt === undefined || peer.lateAt > mono) continue;
-      peer.lateAt = undefined;
+      if (peer.repair.lateAt === undefined || peer.repair.lateAt > mono) continue;
+      peer.repair.lateAt = undefined;
       if (isTogether(peer) && this.receiver.lacks(peer)) this.fetch(peer);
     }
     if (mono < this.nextRound) return;
@@ -73,10 +79,10 @@ export class ClockExchange {
     for (const peer of this.core.peers.where(isTogether)) this.compare(peer, false);
     this.stream.resumeAll();
     // A joining node ignores clocks until it chooses a side, so it asks for new ones (P4).
-    const isChoosing = !this.core.hasStore && this.listener.recovery().mode === 'manual';
+    const isChoosing = !this.core.hasStore && this.core.isManual;
     if (!this.isCalm()) return this.sendRound(undefined, isChoosing);
     const side = this.side();
-    const differing = this.core.peers.where((peer) => peer.link === 'open' && !this.agrees(peer, side));
+    const differing = this.core.peers.where((peer) => isOpen(peer) && !this.agrees(peer, side));
     if (differing.length > 0 && this.round % CALM_ROUNDS === 0) this.sendRound(differing, true);
     // Ticks also notice that entries have expired after a step of the wall clock (S5).
     if (differing.length === 0 && this.core.state.entries.expiry.size === 0)
@@ -105,28 +111,41 @@ export class ClockExchange {
     const { effects } = this.core;
     const message = this.message(reply, isFull);
     const to: Incarnation[] = [];
-    for (const { node, decrees } of peers)
+    for (const peer of peers) {
+      const { node } = peer;
+      const decrees = this.decrees.get(peer);
       if (decrees?.length) effects.send(node.incarnation, { ...message, decrees });
       else to.push(node.incarnation);
+    }
     if (to.length > 0) effects.push({ type: 'send', to, message });
   }
 
-  receive(peer: Peer, message: ClockMessage): void {
+  /** Records a clock. Returns undefined if nothing else may follow from it. */
+  receive(peer: Peer, message: ClockMessage): Arrival | undefined {
     const replica = message.replicas[0];
-    if (!isLinked(peer) || replica?.incarnation !== peer.node.incarnation) return;
+    if (!isLinked(peer) || replica?.incarnation !== peer.node.incarnation) return undefined;
     // A peer of protocol 5 is about to discard this store.
-    if (message.phase === 'replacing') return this.core.relate(peer, 'unknown');
+    if (message.phase === 'replacing') {
+      this.core.move(peer, 'greeting');
+      return undefined;
+    }
     const isNew = peer.replica?.generation !== replica.generation;
-    const isFirst = isNew || peer.relation === 'unknown';
+    const isFirst = isNew || peer.state === 'greeting';
     // The first clock was lost. With only its recent changes, the peer would seem to have a smaller store (S7).
-    if (isFirst && !message.isFull) return this.sendClock([peer], true);
+    if (isFirst && !message.isFull) {
+      this.sendClock([peer], true);
+      return undefined;
+    }
     if (isNew) forgetReplica(peer);
     // A joining peer chooses its side only after the first clock.
-    const hadSide = !isFirst && peer.phase !== 'joining';
+    const hadSide = !isFirst && peer.report.phase !== 'joining';
     this.note(peer, replica, message);
     // Not a member yet, or a process that has left and still runs. It must not connect the sides of a partition (P4).
-    if (peer.presence === 'unknown') return;
-    this.listener.clockReceived(peer, message, !hadSide);
+    return peer.presence === 'unknown' ? undefined : { isFirst, hadSide };
+  }
+
+  /** Acts on a clock, after the side of its sender is known. */
+  answer(peer: Peer, message: ClockMessage, { isFirst }: Arrival): void {
     if (isFirst || message.reply) this.sendClock([peer], false, message.isFull);
     const { origins } = this.core.state;
     this.stream.acked(peer, this.core.self.generation, counterIn(peer.clock, origins.self.index));
@@ -145,7 +164,7 @@ export class ClockExchange {
   side(): Replica {
     let smallest = this.core.self;
     for (const peer of this.core.peers.all()) {
-      if (peer.phase === 'joining') continue;
+      if (peer.report.phase === 'joining') continue;
       if (isTogether(peer) && peer.replica !== undefined && compareReplicas(peer.replica, smallest) < 0)
         smallest = peer.replica;
     }
@@ -158,28 +177,24 @@ export class ClockExchange {
     peer.origin = origins.of(replica).index;
     origins.readInto(peer.clock, message.clock, origins.numbers(message.replicas));
     // The peer still gets parts of a transfer. `compare` waits from the last one.
-    if (peer.ahead !== message.ahead && origins.covers(peer.clock)) peer.lateAt = undefined;
-    peer.ahead = message.ahead;
-    const isOther = peer.phase !== message.phase;
-    peer.phase = message.phase;
+    if (peer.report.ahead !== message.ahead && origins.covers(peer.clock)) peer.repair.lateAt = undefined;
+    const isOther = peer.report.phase !== message.phase;
+    const { phase, ahead, side, marks, recoveryTime, linkedJoiners } = message;
+    peer.report = { phase, ahead, side, marks, recoveryTime, linkedJoiners: new Set(linkedJoiners) };
     // Acknowledgements from its time as a joining node count from now on (S2).
     if (isOther) this.core.acks.review();
-    peer.side = message.side;
-    peer.marks = message.marks;
-    peer.recoveryTime = message.recoveryTime;
-    peer.linkedJoiners = new Set(message.linkedJoiners);
   }
 
   private compare(peer: Peer, isFirst: boolean): void {
     if (!this.receiver.lacks(peer)) {
-      peer.lateAt = undefined;
+      peer.repair.lateAt = undefined;
       return;
     }
     const { now, options, state } = this.core;
     // The peer may be receiving a transfer, which completes its buckets. If they stay ahead, that transfer has lost its source.
-    if (state.origins.covers(peer.clock)) peer.lateAt ??= now.mono + options.joinTimeoutMs;
+    if (state.origins.covers(peer.clock)) peer.repair.lateAt ??= now.mono + options.joinTimeoutMs;
     else if (isFirst || !this.comesByItself(peer)) this.fetch(peer);
-    else peer.lateAt ??= now.mono + options.lateMs;
+    else peer.repair.lateAt ??= now.mono + options.lateMs;
   }
 
   /** A joining node chooses its sources in `Readiness`. */
@@ -205,7 +220,7 @@ export class ClockExchange {
     for (const origin of this.core.state.origins.list) origin.beginRound();
   }
 
-  private sendRound(peers = this.core.peers.where(({ link }) => link === 'open'), reply = false): void {
+  private sendRound(peers = this.core.peers.where(isOpen), reply = false): void {
     const isFull = this.round >= this.fullAt;
     const { length } = this.core.state.origins.list;
     if (isFull) this.fullAt = this.round + Math.max(FULL_ROUNDS, length / ORIGINS_PER_ROUND);
@@ -222,17 +237,17 @@ export class ClockExchange {
   private agrees(peer: Peer, side: Replica): boolean {
     return (
       this.core.isInSync(peer) &&
-      peer.isStreaming &&
+      peer.flow === 'streaming' &&
       !peer.inbox.isLost &&
-      peer.side?.incarnation === side.incarnation &&
-      peer.recoveryTime === this.listener.recovery().time
+      peer.report.side?.incarnation === side.incarnation &&
+      peer.report.recoveryTime === this.core.recovery.time
     );
   }
 
   private linkedJoiners(): Incarnation[] {
     if (this.core.phase !== 'joining') return [];
     return this.core
-      .voters((peer) => isTogether(peer) && peer.phase === 'joining')
+      .voters((peer) => isTogether(peer) && peer.report.phase === 'joining')
       .map(({ node }) => node.incarnation);
   }
 
@@ -241,7 +256,7 @@ export class ClockExchange {
     const { origins, knowledge } = core.state;
     const names = new ReplicaList(origins);
     names.number(origins.self.index);
-    const { mode, time } = this.listener.recovery();
+    const { mode, time } = this.core.recovery;
     const clock = names.clock(isFull ? origins.list : origins.list.filter(({ news }) => news > 0));
     return {
       type: 'clock',
@@ -252,7 +267,7 @@ export class ClockExchange {
       phase: core.phase,
       linkedJoiners: this.linkedJoiners(),
       side: this.side(),
-      apart: this.listener.apart(),
+      apart: this.partitions.separated.apart(),
       marks: this.marks.list(),
       decrees: [],
       recovery: mode,

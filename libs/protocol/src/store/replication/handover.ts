@@ -18,7 +18,10 @@ export class Handover {
     const goal = (this.goal ??= [...state.origins.vector()]);
     return peers.where(
       (peer) =>
-        isTogether(peer) && peer.phase === 'ready' && !isObserver(peer.node) && !covers(peer.clock, goal),
+        isTogether(peer) &&
+        peer.report.phase === 'ready' &&
+        !isObserver(peer.node) &&
+        !covers(peer.clock, goal),
     );
   }
 }

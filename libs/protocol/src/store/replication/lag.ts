@@ -48,11 +48,11 @@ export class Lag {
       this.ours.delete(peer);
       if (!origins.covers(peer.clock)) this.ours.set(peer, { known: [...peer.clock], since: now.mono });
     }
-    const acked = Math.max(peer.ackedCounter, counterIn(peer.clock, OWN));
+    const acked = Math.max(peer.acks.counter, counterIn(peer.clock, OWN));
     const owed = this.theirs.get(peer);
     if (owed === undefined || acked >= owed.known) {
       this.theirs.delete(peer);
-      if (peer.phase === 'ready' && acked < counter)
+      if (peer.report.phase === 'ready' && acked < counter)
         this.theirs.set(peer, { known: counter, since: now.mono });
     }
   }

@@ -47,7 +47,7 @@ export class NextVoters {
   private hasAll(voter: Incarnation): boolean {
     const peer = this.core.peers.get(voter);
     // Sides that wait for the choice of an operator exchange nothing, and the choice needs voters (P4).
-    if (voter === this.core.self.incarnation || peer?.relation === 'apart') return true;
+    if (voter === this.core.self.incarnation || peer?.state === 'apart') return true;
     return covers(peer?.clock ?? [], this.next?.goal ?? []);
   }
 }

@@ -5,7 +5,9 @@
 import type { Incarnation, NodeInfo } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Partitions } from '../partitions/partitions.js';
-import { isPresent, type LinkState, type Peer } from './peers.js';
+import { isLinked, isPresent, type Peer } from './peers.js';
+import type { TransferReceiver } from './transfer-receiver.js';
+import type { TransferSender } from './transfer-sender.js';
 
 /** Maximum number of remembered failed nodes. The oldest are forgotten first. */
 const FAILED_MAX = 1_024;
@@ -14,8 +16,8 @@ export class PeerLifecycle {
   constructor(
     private readonly core: Core,
     private readonly partitions: Partitions,
-    /** Ends all transfers with the peer. */
-    private readonly ended: (peer: Peer) => void,
+    private readonly sender: TransferSender,
+    private readonly receiver: TransferReceiver,
   ) {}
 
   up(node: NodeInfo): void {
@@ -24,10 +26,9 @@ export class PeerLifecycle {
     // A node without a data plane has no store.
     if (node.dataPort === 0) return;
     const peer = core.peers.of(node, core.counter);
-    if (peer.presence !== 'up') peer.since = core.counter;
+    if (peer.presence !== 'up') peer.acks.since = core.counter;
     peer.presence = 'up';
-    if (peer.link === 'shut') peer.link = 'open';
-    core.refresh(peer);
+    if (peer.state === 'shut') core.move(peer, 'greeting');
     core.acks.review();
   }
 
@@ -36,9 +37,9 @@ export class PeerLifecycle {
     if (peer === undefined) return;
     if (left) return this.remove(peer);
     peer.presence = 'failed';
-    peer.mergedAt = -Infinity;
+    this.partitions.mergedAt.delete(peer);
     this.partitions.separated.add(peer);
-    this.unlink(peer, peer.link === 'none' ? 'none' : 'shut');
+    this.unlink(peer, peer.state === 'unlinked' ? 'unlinked' : 'shut');
     this.core.acks.review();
     this.forgetFailed();
   }
@@ -47,10 +48,10 @@ export class PeerLifecycle {
     const { core } = this;
     const peer = core.peers.of(node, core.counter);
     peer.node = node;
-    peer.link = 'open';
+    core.peers.setFlow(peer, 'idle');
     peer.inbox.reset();
-    peer.lateAt = undefined;
-    core.relate(peer, 'unknown');
+    peer.repair.lateAt = undefined;
+    core.move(peer, 'greeting');
   }
 
   closed(incarnation: Incarnation): void {
@@ -63,24 +64,22 @@ export class PeerLifecycle {
 
   congested(incarnation: Incarnation): void {
     const peer = this.core.peers.get(incarnation);
-    if (peer?.link !== 'open') return;
-    peer.link = 'congested';
-    this.core.refresh(peer);
+    if (peer !== undefined && isLinked(peer)) this.core.peers.setFlow(peer, 'congested');
   }
 
   drained(incarnation: Incarnation): Peer | undefined {
     const peer = this.core.peers.get(incarnation);
-    if (peer?.link !== 'congested') return undefined;
-    peer.link = 'open';
-    this.core.refresh(peer);
+    if (peer?.flow !== 'congested') return undefined;
+    this.core.peers.setFlow(peer, 'idle');
     return peer;
   }
 
-  private unlink(peer: Peer, link: LinkState = 'none'): void {
-    peer.link = link;
+  private unlink(peer: Peer, state: 'unlinked' | 'shut' = 'unlinked'): void {
     peer.inbox.reset();
-    this.core.relate(peer, 'unknown');
-    this.ended(peer);
+    this.core.move(peer, state);
+    this.sender.end(peer);
+    this.receiver.drop(peer);
+    this.partitions.ended(peer);
   }
 
   /** A new process with the same name proves that the earlier one has ended. */

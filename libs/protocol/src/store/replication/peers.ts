@@ -1,75 +1,83 @@
 /**
  * The other nodes: their state in membership, their links, and their last messages.
  */
+import { invariant } from '../../error.js';
 import { hasVote, type Incarnation, type NodeInfo } from '../../node.js';
-import type { Mark, ReplicaPhase } from '../message.js';
-import type { KnownDecree } from '../protocol-5.js';
+import type { MessageOf } from '../message.js';
 import type { Replica } from '../state/entry.js';
 import { StreamInbox } from './inbox.js';
 
 /**
- * `congested`: the send buffer is full, and nothing is sent until it has drained. `shut`: membership declared the node down, and
- * the link is still open.
+ * `unlinked`: there is no link. `shut`: membership declared the node down, and the link is still open. `greeting`: no clock on this
+ * link has shown its side yet. `apart`: the replicas wait for a choice (P4). `together`: they exchange entries.
  */
-export type LinkState = 'none' | 'shut' | 'open' | 'congested';
+export type PeerState = 'unlinked' | 'shut' | 'greeting' | 'apart' | 'together';
+
+/** The states that may follow each one. */
+export const PEER_STATES: Readonly<Record<PeerState, readonly PeerState[]>> = {
+  unlinked: ['greeting'],
+  shut: ['unlinked', 'greeting'],
+  greeting: ['unlinked', 'shut', 'apart', 'together'],
+  apart: ['unlinked', 'shut', 'greeting', 'together'],
+  together: ['unlinked', 'shut', 'greeting', 'apart'],
+};
+
+/** `streaming`: the peer gets all new writes of this node. `congested`: the send buffer is full, and it gets none until that drains. */
+export type Flow = 'idle' | 'streaming' | 'congested';
 
 /** `failed`: membership declared the node down. It may return from the other side of a partition (P1). */
 export type Presence = 'unknown' | 'up' | 'failed';
 
-/**
- * `unknown`: no clock has arrived on this link. `together`: the replicas exchange entries. `apart`: they are separated and wait
- * for a choice.
- */
-export type Relation = 'unknown' | 'together' | 'apart';
+/** What the peer said about itself in its last clock. */
+export type Report = Pick<MessageOf<'clock'>, 'phase' | 'ahead' | 'marks' | 'recoveryTime'> & {
+  readonly side: Replica | undefined;
+  readonly linkedJoiners: ReadonlySet<Incarnation>;
+};
+
+const NO_REPORT: Report = {
+  phase: 'joining',
+  ahead: 0,
+  marks: [],
+  recoveryTime: 0,
+  side: undefined,
+  linkedJoiners: new Set(),
+};
 
 export interface Peer {
   /** As its last link reported it. */
   node: NodeInfo;
   /** The peer is a voter (L5). */
   readonly votes: boolean;
+  /** Changed by `PeerLifecycle`. */
   presence: Presence;
-  link: LinkState;
-  relation: Relation;
-  /** The replica in its last clock. Undefined before the first clock. */
+  /** Changed by `Core.move`. */
+  state: PeerState;
+  /** Changed by `Peers.setFlow`. */
+  flow: Flow;
+  report: Report;
+  /** The replica in its last clock, and the index of that origin. Undefined and -1 before the first clock. */
   replica: Replica | undefined;
-  /** Origin index of its replica. -1 before the first clock. */
   origin: number;
-  phase: ReplicaPhase;
   /** Its clock, as last received. */
   readonly clock: number[];
-  /** Digest of the dots that its buckets know beyond its clock. */
-  ahead: number;
-  /** The value of `ahead` at the last complete transfer. */
-  aheadTaken: number;
-  /** The smallest replica of its side. */
-  side: Replica | undefined;
-  marks: readonly Mark[];
-  /** Hybrid time at which its mode of recovery was chosen. */
-  recoveryTime: number;
-  /** Voters that are not ready and linked to the peer (S7). */
-  linkedJoiners: ReadonlySet<Incarnation>;
-  /** The list that this node repeats to a peer of protocol 5. Undefined before its first clock. */
-  decrees: readonly KnownDecree[] | undefined;
   /** Its received writes that are not applied yet. */
   readonly inbox: StreamInbox;
-  /** The peer receives all new writes of this node. */
-  isStreaming: boolean;
-  /** The peer has acknowledged this node's dots up to this counter. */
-  ackedCounter: number;
-  /** This node's counter when the peer came up. Earlier writes do not wait for the peer. */
-  since: number;
-  /** This node owes the peer an acknowledgement. */
-  needsAck: boolean;
-  /** Reported to the application as connected. */
-  connected: boolean;
-  /** Session number of its last request for a transfer. */
-  served: number;
-  /** Monotonic time of the last failed transfer from the peer. */
-  pullFailedAt: number;
-  /** Monotonic time of a merge with the peer's side. Reset when the peer's clock shows that it knows of the merge, or when it fails. */
-  mergedAt: number;
-  /** Monotonic time at which missing writes in its clock become late. Undefined if none are missing. */
-  lateAt: number | undefined;
+  readonly acks: {
+    /** The peer has acknowledged this node's dots up to this counter. */
+    counter: number;
+    /** This node's counter when the peer came up. Earlier writes do not wait for the peer. */
+    since: number;
+    /** This node owes the peer an acknowledgement. */
+    isOwed: boolean;
+  };
+  readonly repair: {
+    /** Monotonic time at which missing writes in its clock become late. Undefined if none are missing. */
+    lateAt: number | undefined;
+    /** Monotonic time of the last failed transfer from the peer. */
+    failedAt: number;
+    /** The value of `report.ahead` at the last complete transfer. */
+    aheadTaken: number;
+  };
 }
 
 export class Peers {
@@ -98,7 +106,7 @@ export class Peers {
   forget(peer: Peer): void {
     this.byIncarnation.delete(peer.node.incarnation);
     this.list = [...this.byIncarnation.values()];
-    this.changed();
+    this.cached = undefined;
   }
 
   /** Later changes do not affect the result. */
@@ -112,22 +120,29 @@ export class Peers {
 
   /** Peers that receive all new writes of this node. */
   targets(): readonly Incarnation[] {
-    this.cached ??= this.where((peer) => peer.isStreaming).map(({ node }) => node.incarnation);
+    this.cached ??= this.where((peer) => peer.flow === 'streaming').map(({ node }) => node.incarnation);
     return this.cached;
   }
 
-  changed(): void {
+  setFlow(peer: Peer, flow: Flow): void {
+    invariant(flow !== 'streaming' || isTogether(peer), 'only a peer of this side gets writes');
+    peer.flow = flow;
     this.cached = undefined;
   }
 }
 
 export function isLinked(peer: Peer): boolean {
-  return peer.link === 'open' || peer.link === 'congested';
+  return peer.state !== 'unlinked' && peer.state !== 'shut';
+}
+
+/** Whether the link takes messages now. */
+export function isOpen(peer: Peer): boolean {
+  return isLinked(peer) && peer.flow !== 'congested';
 }
 
 /** Whether this node and the peer exchange entries. */
 export function isTogether(peer: Peer): boolean {
-  return peer.relation === 'together' && isLinked(peer);
+  return peer.state === 'together';
 }
 
 export function isPresent(peer: Peer): boolean {
@@ -139,17 +154,18 @@ export function forgetReplica(peer: Peer): void {
   peer.replica = undefined;
   peer.origin = -1;
   peer.clock.length = 0;
-  peer.ahead = 0;
-  peer.aheadTaken = 0;
-  peer.ackedCounter = 0;
-  peer.lateAt = undefined;
+  peer.report = { ...peer.report, ahead: 0 };
+  peer.repair.aheadTaken = 0;
+  peer.acks.counter = 0;
+  peer.repair.lateAt = undefined;
   peer.inbox.reset();
 }
 
 /** The peer to fetch from next. Recent failures come last, because a peer with a blocked main thread stays up and linked. */
 export function bestSource(peers: readonly Peer[]): Peer | undefined {
   let [best] = peers;
-  for (const peer of peers) if (best === undefined || peer.pullFailedAt < best.pullFailedAt) best = peer;
+  for (const peer of peers)
+    if (best === undefined || peer.repair.failedAt < best.repair.failedAt) best = peer;
   return best;
 }
 
@@ -158,28 +174,14 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     node,
     votes,
     presence: 'unknown',
-    link: 'none',
-    relation: 'unknown',
+    state: 'unlinked',
+    flow: 'idle',
+    report: NO_REPORT,
     replica: undefined,
     origin: -1,
-    phase: 'joining',
     clock: [],
-    ahead: 0,
-    aheadTaken: 0,
-    side: undefined,
-    marks: [],
-    recoveryTime: 0,
-    linkedJoiners: new Set(),
-    decrees: undefined,
     inbox: new StreamInbox(),
-    isStreaming: false,
-    ackedCounter: 0,
-    since,
-    needsAck: false,
-    connected: false,
-    served: 0,
-    pullFailedAt: -Infinity,
-    mergedAt: -Infinity,
-    lateAt: undefined,
+    acks: { counter: 0, since, isOwed: false },
+    repair: { lateAt: undefined, failedAt: -Infinity, aheadTaken: 0 },
   };
 }

@@ -9,11 +9,13 @@
  *   catchingUp                                                                     ready
  *   ready
  */
+import { invariant } from '../../error.js';
 import type { Core } from '../core.js';
+import type { SideMarks } from '../partitions/side-marks.js';
 import type { VersionVector } from '../state/version-vector.js';
-import { bestSource, isTogether, type Peer } from './peers.js';
+import type { ClockExchange } from './clock-exchange.js';
+import { bestSource, isTogether, isPresent, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
-import { awaitsVoter, beginsAt, lacksHolder, waitsUntil } from './unmerged-peers.js';
 
 export type JoinState =
   | { readonly type: 'stopped' }
@@ -37,28 +39,18 @@ interface Goal {
   readonly isAhead: boolean;
 }
 
-type Rules = {
-  readonly [Type in JoinState['type']]: (state: Extract<JoinState, { type: Type }>) => JoinState;
-};
-
 export class Readiness {
   private state: JoinState = { type: 'stopped' };
   private isDiscovered = false;
   /** Monotonic time since which this node may start a store with others, except for peers that cannot be merged yet. */
   private mayBeginSince: number | undefined;
   private isReviewing = false;
-  private readonly rules: Rules = {
-    stopped: (state) => state,
-    discovering: (state) => this.discover(state),
-    copying: (state) => this.copy(state),
-    catchingUp: (state) => this.catchUp(state),
-    ready: (state) => state,
-  };
 
   constructor(
     private readonly core: Core,
     private readonly receiver: TransferReceiver,
-    private readonly becameReady: (isComplete: boolean) => void,
+    private readonly clocks: ClockExchange,
+    private readonly marks: SideMarks,
   ) {}
 
   get nextDeadline(): number {
@@ -109,6 +101,7 @@ export class Readiness {
 
   /** Chooses a source again, for example after the node has discarded a partial copy (P4). */
   restart(): void {
+    invariant(this.core.phase === 'joining', 'a ready replica stays ready');
     if (this.state.type !== 'stopped') this.state = { type: 'discovering', since: this.core.now.mono };
   }
 
@@ -123,11 +116,16 @@ export class Readiness {
     this.isReviewing = false;
     if (this.state.type !== 'ready' || this.core.phase !== 'joining') return;
     this.core.phase = 'ready';
-    this.becameReady(this.state.isComplete);
+    this.core.effects.push({ type: 'ready', isComplete: this.state.isComplete });
+    this.marks.raise('joined');
+    this.clocks.sendClocks();
+    for (const peer of this.core.peers.where(isTogether)) this.receiver.want(peer);
   }
 
   private next(state: JoinState): JoinState {
-    return (this.rules[state.type] as (state: JoinState) => JoinState)(state);
+    if (state.type === 'discovering') return this.discover(state);
+    if (state.type === 'copying') return this.copy(state);
+    return state.type === 'catchingUp' ? this.catchUp(state) : state;
   }
 
   private discover(state: JoinState & { type: 'discovering' }): JoinState {
@@ -141,7 +139,7 @@ export class Readiness {
     const { source, isCopied } = state;
     const { mono } = this.core.now;
     if (isCopied) return this.withGoals(mono);
-    if (!isTogether(source) || source.phase !== 'ready') return { type: 'discovering', since: mono };
+    if (!isTogether(source) || source.report.phase !== 'ready') return { type: 'discovering', since: mono };
     if (!this.receiver.isBusy) this.receiver.want(source);
     return this.state;
   }
@@ -195,7 +193,7 @@ export class Readiness {
   }
 
   private readyPeers(): Peer[] {
-    return this.core.peers.where((peer) => isTogether(peer) && peer.phase === 'ready');
+    return this.core.peers.where((peer) => isTogether(peer) && peer.report.phase === 'ready');
   }
 
   /** Whether this node may start a store with the other joining nodes. Merges their partial copies first (S2). */
@@ -224,7 +222,7 @@ export class Readiness {
     const { core } = this;
     const self = core.config.self.incarnation;
     const voters = core.voters(
-      (peer) => isTogether(peer) && peer.phase === 'joining' && peer.linkedJoiners.has(self),
+      (peer) => isTogether(peer) && peer.report.phase === 'joining' && peer.report.linkedJoiners.has(self),
     );
     // If links are missing, the size of the group depends on its first member.
     const groups = [[], ...voters.map((first) => groupAround(first, voters))];
@@ -237,7 +235,8 @@ function groupAround(first: Peer, voters: readonly Peer[]): Peer[] {
   for (const peer of voters) {
     const isMutual = group.every(
       (other) =>
-        other.linkedJoiners.has(peer.node.incarnation) && peer.linkedJoiners.has(other.node.incarnation),
+        other.report.linkedJoiners.has(peer.node.incarnation) &&
+        peer.report.linkedJoiners.has(other.node.incarnation),
     );
     if (peer !== first && isMutual) group.push(peer);
   }
@@ -246,4 +245,61 @@ function groupAround(first: Peer, voters: readonly Peer[]): Peer[] {
 
 function hasGoal(goal: Goal | undefined, { replica }: Peer): boolean {
   return goal !== undefined && goal.generation === replica?.generation;
+}
+
+// Decides how long a joining node waits for nodes whose stores it has not merged (S7). Every quorum contains a holder of each
+// acknowledged write. The wait is longer while the unmerged voters could be such a quorum (S2).
+
+const HOLDER_TIMEOUTS = 6;
+
+/** Limit of the wait for nodes that are up and may be the only holders of acknowledged writes, in milliseconds. */
+export function holderWaitMs({ options }: Core): number {
+  return HOLDER_TIMEOUTS * options.joinTimeoutMs;
+}
+
+/** Monotonic time until which the node waits after its first copy. */
+function waitsUntil(core: Core, copiedAt: number, isDiscovered: boolean): number {
+  return core.pauses.runningSince(copiedAt) + waitMs(core, isDiscovered);
+}
+
+/** Monotonic time at which joining nodes start a store. `since`: the time from which they are enough for that. */
+function beginsAt(core: Core, since: number | undefined): number {
+  return since === undefined ? Infinity : core.pauses.runningSince(since) + beginWaitMs(core);
+}
+
+function waitMs(core: Core, isDiscovered: boolean): number {
+  if (lacksHolder(core)) return holderWaitMs(core);
+  const isMissing = core.peers.all().some(isAwaited) || (!isDiscovered && isQuorumUnmerged(core));
+  return isMissing ? core.options.joinTimeoutMs : 0;
+}
+
+/** Limited if a quorum has no store, because a majority was lost. */
+function beginWaitMs(core: Core): number {
+  if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
+  if (!core.config.isCounted) return Infinity;
+  return awaitsVoter(core) ? holderWaitMs(core) : core.options.joinTimeoutMs;
+}
+
+/** Whether a voter is up, and its store is not merged. */
+function awaitsVoter(core: Core): boolean {
+  return core.voters(isAwaited).length > 0;
+}
+
+/** Whether a voter that is up may hold acknowledged writes that no merged node has. */
+function lacksHolder(core: Core): boolean {
+  return isQuorumUnmerged(core) && awaitsVoter(core);
+}
+
+/** Whether the peer's clock is unknown. */
+function cannotBeMergedYet({ state }: Peer): boolean {
+  return state !== 'together' && state !== 'apart';
+}
+
+/** This node counts among the unmerged voters, because its previous process may have been part of a quorum. */
+function isQuorumUnmerged(core: Core): boolean {
+  return core.voterCount - core.voters((peer) => !cannotBeMergedYet(peer)).length >= core.acks.needed;
+}
+
+function isAwaited(peer: Peer): boolean {
+  return peer.presence === 'up' && cannotBeMergedYet(peer);
 }

@@ -55,7 +55,7 @@ export class Stream {
 
   /** Starts the stream to the peer. */
   open(peer: Peer): void {
-    if (peer.isStreaming || !isTogether(peer) || peer.link !== 'open') return;
+    if (peer.flow !== 'idle' || !isTogether(peer)) return;
     this.sendDeltas();
     const { origins } = this.core.state;
     const names = new ReplicaList(origins);
@@ -71,13 +71,12 @@ export class Stream {
       deltas: [],
     };
     this.core.effects.send(peer.node.incarnation, start);
-    peer.isStreaming = true;
-    this.core.peers.changed();
+    this.core.peers.setFlow(peer, 'streaming');
   }
 
   /** Starts the stream again after the peer has lost it. */
   reopen(peer: Peer): void {
-    peer.isStreaming = false;
+    if (peer.flow === 'streaming') this.core.peers.setFlow(peer, 'idle');
     this.open(peer);
   }
 
@@ -96,7 +95,7 @@ export class Stream {
 
   /** Schedules an acknowledgement to the peer for the end of the turn. */
   scheduleAck(peer: Peer): void {
-    peer.needsAck = true;
+    peer.acks.isOwed = true;
     this.hasAcks = true;
   }
 
@@ -105,8 +104,8 @@ export class Stream {
   }
 
   acked(peer: Peer, generation: number, counter: number): void {
-    if (generation !== this.core.self.generation || counter <= peer.ackedCounter) return;
-    peer.ackedCounter = Math.min(counter, this.core.counter);
+    if (generation !== this.core.self.generation || counter <= peer.acks.counter) return;
+    peer.acks.counter = Math.min(counter, this.core.counter);
     this.core.acks.review();
   }
 
@@ -116,9 +115,9 @@ export class Stream {
     if (!this.hasAcks) return;
     this.hasAcks = false;
     for (const peer of this.core.peers.all()) {
-      if (!peer.needsAck) continue;
-      peer.needsAck = false;
-      if (!isTogether(peer) || peer.link === 'congested' || peer.replica === undefined) continue;
+      if (!peer.acks.isOwed) continue;
+      peer.acks.isOwed = false;
+      if (!isTogether(peer) || peer.flow === 'congested' || peer.replica === undefined) continue;
       const { generation } = peer.replica;
       const { counter } = this.core.state.origins.at(peer.origin);
       this.core.effects.send(peer.node.incarnation, { type: 'ack', generation, counter });

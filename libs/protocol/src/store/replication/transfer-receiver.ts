@@ -11,9 +11,10 @@
 import { invariant } from '../../error.js';
 import type { Core } from '../core.js';
 import type { MessageOf } from '../message.js';
+import type { Partitions } from '../partitions/partitions.js';
+import { advance, Comparison, type Work } from '../state/comparison.js';
 import { ALL_BUCKETS } from '../state/key-map.js';
 import { ReplicaList } from '../state/replica-list.js';
-import { advance, Comparison, type Work } from '../state/comparison.js';
 import { contextOf, type VersionVector } from '../state/version-vector.js';
 import type { WriteDelivery } from './delivery.js';
 import { MissedWrites } from './missed-writes.js';
@@ -63,17 +64,6 @@ interface TransferSession {
 /** Maximum number of parts that wait to be merged. */
 const ARRIVED_MAX = 8;
 
-export interface TransferListener {
-  /** A transfer is complete. */
-  pulled(peer: Peer): void;
-  /** A transfer failed. */
-  pullFailed(peer: Peer): void;
-  /** Wraps each change by a transfer, to count it. */
-  taking(peer: Peer, take: () => void): void;
-  /** Whether a transfer may contain the commit of a choice. */
-  mayBringChoice(): boolean;
-}
-
 export class TransferReceiver {
   private current: TransferSession | undefined;
   private readonly wanted = new Set<Peer>();
@@ -86,7 +76,7 @@ export class TransferReceiver {
     private readonly core: Core,
     private readonly stream: Stream,
     private readonly delivery: WriteDelivery,
-    private readonly listener: TransferListener,
+    private readonly partitions: Partitions,
   ) {}
 
   /** No transfer starts while writes are due, because it would fetch them again. */
@@ -108,7 +98,7 @@ export class TransferReceiver {
   }
 
   /** Whether the peer knows dots beyond its clock that this node may lack. */
-  isAhead({ ahead, aheadTaken }: Peer): boolean {
+  isAhead({ report: { ahead }, repair: { aheadTaken } }: Peer): boolean {
     return ahead !== 0 && ahead !== aheadTaken && ahead !== this.core.state.knowledge.digest;
   }
 
@@ -229,7 +219,7 @@ export class TransferReceiver {
   /** Sends pending writes first, because their context must not cover the new dots. */
   private change({ missed, peer }: TransferSession, take: () => void): void {
     this.stream.sendDeltas();
-    missed.counting(() => this.listener.taking(peer, take));
+    missed.counting(() => this.partitions.counting(peer, take));
   }
 
   private complete(session: TransferSession): void {
@@ -246,10 +236,10 @@ export class TransferReceiver {
     this.stream.sendDeltas();
     session.missed.raising(floor);
     knowledge.raiseAll(floor);
-    peer.aheadTaken = ahead;
+    peer.repair.aheadTaken = ahead;
     this.end(true);
     this.delivery.drainDue();
-    this.listener.pulled(peer);
+    this.core.signal({ type: 'pulled', peer });
     this.startNext();
   }
 
@@ -282,7 +272,7 @@ export class TransferReceiver {
       if (!isTogether(peer)) continue;
       // The last clock of the peer may be old, for example after a pause. A joining node must not rely on it (S7).
       if (!this.core.hasStore || this.lacks(peer)) return this.begin(peer, { type: 'repair' });
-      this.listener.pulled(peer);
+      this.core.signal({ type: 'pulled', peer });
       if (this.isBusy) return;
     }
   }
@@ -292,7 +282,7 @@ export class TransferReceiver {
     invariant(this.current === undefined, 'a replica receives one transfer at a time');
     const target = core.state;
     const comparison = purpose.type === 'compare' ? purpose.comparison : undefined;
-    const isWhole = comparison === undefined && core.hasStore && this.listener.mayBringChoice();
+    const isWhole = comparison === undefined && core.hasStore && this.partitions.mayGetCommit;
     const names = new ReplicaList(target.origins);
     const clock = names.clock();
     const { isBlank } = target;
@@ -312,7 +302,7 @@ export class TransferReceiver {
       until: core.now.mono + core.options.pullTimeoutMs,
       vector: [],
       floor: undefined,
-      ahead: peer.ahead,
+      ahead: peer.report.ahead,
       staging: new Staging(core, target, peer, comparison),
       missed: new MissedWrites(target, this.delivery),
       arrived: new Map(),
@@ -334,9 +324,9 @@ export class TransferReceiver {
   private fail(): void {
     const failed = this.current;
     this.failures++;
-    if (failed !== undefined) failed.peer.pullFailedAt = this.core.now.mono;
+    if (failed !== undefined) failed.peer.repair.failedAt = this.core.now.mono;
     this.end(false);
-    if (failed !== undefined) this.listener.pullFailed(failed.peer);
+    if (failed !== undefined) this.core.signal({ type: 'pullFailed', peer: failed.peer });
     this.startNext();
   }
 }

@@ -3,15 +3,14 @@
  * buckets whose digests differ. Writes continue during a transfer. Each bucket is read at once and sent with the current clock.
  */
 import type { Core } from '../core.js';
+import type { BucketPart, Clock, KeyState, WireSibling } from '../message-parts.js';
 import type { MessageOf, StoreMessage } from '../message.js';
-import type { BucketPart, Clock, KeyState } from '../message-parts.js';
-import type { Entry } from '../state/entry.js';
+import { textOf, type Entry, type Sibling } from '../state/entry.js';
 import { ALL_BUCKETS } from '../state/key-map.js';
 import { ReplicaList } from '../state/replica-list.js';
 import type { VersionVector } from '../state/version-vector.js';
 import type { Peer } from './peers.js';
 import type { Stream } from './stream.js';
-import { PartLimit, stateOf } from './transfer-parts.js';
 
 /** Maximum number of unacknowledged parts. */
 const WINDOW = 4;
@@ -54,6 +53,8 @@ const maySend = ({ source, seq, taken }: Transfer): boolean =>
 
 export class TransferSender {
   private readonly transfers = new Map<Peer, Transfer>();
+  /** Session number of the last request of each peer. */
+  private readonly served = new WeakMap<Peer, number>();
   /** Requests that arrived in the middle of a change. */
   private readonly deferred = new Map<Peer, MessageOf<'pull'>>();
 
@@ -74,8 +75,8 @@ export class TransferSender {
     this.deferred.delete(peer);
     const { session, replicas, clock, isBlank } = pull;
     // A repeated request must not restart the transfer. Its parts would come from different states of the store.
-    if (session <= peer.served) return;
-    peer.served = session;
+    if (session <= (this.served.get(peer) ?? 0)) return;
+    this.served.set(peer, session);
     this.stream.sendDeltas();
     const { origins, knowledge, entries } = this.core.state;
     const theirs: number[] = [];
@@ -249,4 +250,65 @@ export class TransferSender {
     if (!isLast) source.rest = { bucket, entries: entries.slice(at) };
     return { bucket, states, dots: null, beyond: undefined, isLast };
   }
+}
+
+const LOOKS_PER_PART = 4_096;
+/**
+ * Keys in the parts for an empty store. Their number doubles from `FIRST_KEYS` to `COLD_KEYS`, and then grows by `MORE_KEYS`. A
+ * process that has just started needs several times as long for each key, until V8 has compiled the code.
+ */
+const FIRST_KEYS = 32;
+const COLD_KEYS = 256;
+const MORE_KEYS = 8;
+
+/** Limits the size of a part. Large parts would block the sender and the receiver (S7). */
+class PartLimit {
+  private bytes = 0;
+  private keys = 0;
+  private looks = 0;
+  private readonly bytesMax: number;
+  private readonly keysMax: number;
+
+  /** `seq`: number of the part. */
+  constructor(
+    { batchBytesMax, batchEntriesMax }: { readonly batchBytesMax: number; readonly batchEntriesMax: number },
+    seq: number,
+    isBlank: boolean,
+  ) {
+    this.bytesMax = batchBytesMax;
+    this.keysMax = isBlank
+      ? Math.min(batchEntriesMax, FIRST_KEYS * 2 ** seq, COLD_KEYS + MORE_KEYS * seq)
+      : batchEntriesMax;
+  }
+
+  get hasRoom(): boolean {
+    return this.bytes < this.bytesMax && this.keys < this.keysMax && this.looks < LOOKS_PER_PART;
+  }
+
+  /** Whether a bucket with this number of keys fits. Its rest would otherwise need a message of its own. */
+  fits(keys: number): boolean {
+    return this.keys === 0 || this.keys + keys <= this.keysMax;
+  }
+
+  /** Also limits the number of inspected keys, because they take time as well. */
+  look(keys: number): void {
+    this.looks += keys;
+  }
+
+  count(state: KeyState): KeyState {
+    this.keys++;
+    this.bytes += state.key.length;
+    for (const { value } of state.siblings) this.bytes += textOf(value).length;
+    return state;
+  }
+}
+
+function stateOf(key: string, entry: Entry | undefined, names: ReplicaList): KeyState {
+  if (entry === undefined) return { key, siblings: [] };
+  if (entry.siblings === undefined) return { key, siblings: [wireOf(entry, names)] };
+  return { key, siblings: entry.siblings.map((sibling) => wireOf(sibling, names)) };
+}
+
+function wireOf({ origin, counter, value, time, expiresAt }: Sibling, names: ReplicaList): WireSibling {
+  return { origin: names.number(origin), counter, value, time, expiresAt };
 }

@@ -141,9 +141,7 @@ export class Writing {
 
   /** Voters that are up and on this node's side. */
   private onThisSide(): number {
-    const isElsewhere = this.core.voters(
-      ({ presence, relation }) => presence === 'up' && relation === 'apart',
-    );
+    const isElsewhere = this.core.voters(({ presence, state }) => presence === 'up' && state === 'apart');
     return this.up - isElsewhere.length;
   }
 
