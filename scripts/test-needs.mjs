@@ -52,7 +52,7 @@ const NEEDS = {
   'test/integration/engines/redis': ['redis-server'],
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
-  'test/long/deploys': ['root', 'ip', 'nft'],
+  'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
   'test/long/fuzz': ['Linux'],
   'test/long/runtimes': ['a package registry', 'openssl'],
   'test/package/': ['a package registry'],

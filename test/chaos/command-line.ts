@@ -9,9 +9,10 @@ export const USAGE = `npm run chaos -- [options]
   --faults A,B     only these faults
   --profile A=B    settings of the cluster, such as recovery=manual
   --scenario A,B   play these scenarios, or all
+  --deploys A,B    play these acts of an operator in each history, or all
   --mutant A,B     check that these faulty builds are detected, or all
   --out FOLDER     where histories with violations are kept (default: test-results/chaos)
-  --list           names of faults, scenarios and mutants
+  --list           names of faults, scenarios, acts and mutants
   --help           this text`;
 
 export interface Options {
@@ -24,6 +25,7 @@ export interface Options {
   readonly out?: string;
   readonly mutant?: string;
   readonly scenario?: string;
+  readonly deploys?: string;
   readonly list: boolean;
   readonly help: boolean;
 }
@@ -51,6 +53,7 @@ function parse(): Options {
       out: { type: 'string' },
       mutant: { type: 'string' },
       scenario: { type: 'string' },
+      deploys: { type: 'string' },
       list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },

@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { OptionError, readOptions, USAGE, type Options } from './command-line.js';
+import { ENGINE_HOST } from './deploys/platform.js';
 import { missingForNamespaces, Network } from './lab/network.js';
 import { runInNamespace, list } from './run-in-namespace.js';
 
@@ -27,12 +28,16 @@ async function main(): Promise<number> {
     const options = readOptions();
     return await (id === undefined
       ? outside(options)
-      : runInNamespace(Network.attach(id, HOSTS_MAX), options));
+      : runInNamespace(Network.attach(id, hostsFor(options)), options));
   } catch (error) {
     if (!(error instanceof OptionError)) throw error;
     console.error(`${error.message}\n${USAGE}`);
     return 2;
   }
+}
+
+function hostsFor({ deploys }: Options): number {
+  return deploys === undefined ? HOSTS_MAX : ENGINE_HOST;
 }
 
 /** Creates the network, runs the rest in it, and always removes it. */
@@ -48,7 +53,7 @@ async function outside(options: Options): Promise<number> {
     return 2;
   }
   const name = `ncc${process.pid.toString(36)}`;
-  const network = Network.create(name, HOSTS_MAX);
+  const network = Network.create(name, hostsFor(options));
   process.once('exit', () => network.remove());
   const child = spawn(
     'ip',

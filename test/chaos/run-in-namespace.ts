@@ -2,6 +2,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OptionError, type Options } from './command-line.js';
+import { ACTS } from './deploys/acts.js';
+import { runDeploys } from './deploys/run.js';
 import type { Violation } from './history/history.js';
 import type { Profile } from './history/records.js';
 import type { Network } from './lab/network.js';
@@ -30,6 +32,7 @@ interface RunEnvironment {
 /** Names for the command line. */
 export function list(): number {
   console.log(`faults: ${FAULT_NAMES.join(', ')}`);
+  console.log(`acts: ${Object.keys(ACTS).join(', ')}`);
   for (const [name, { title }] of Object.entries(SCENARIOS)) console.log(`scenario ${name}: ${title}`);
   for (const [name, { fault }] of Object.entries(CHAOS_MUTANTS)) console.log(`mutant ${name}: ${fault}`);
   return 0;
@@ -94,13 +97,17 @@ async function runHistories(options: Options, surroundings: RunEnvironment): Pro
   const settings = planSettings(options);
   const failed: number[] = [];
   let played = 0;
+  const acts = options.deploys === undefined ? undefined : named('act', options.deploys, ACTS);
+  const holds = async (own: number): Promise<boolean> => {
+    if (acts) return runDeploys(surroundings.network, ROOT, own, acts);
+    const plan = draw(own, settings);
+    console.log(`seed ${own}: ${JSON.stringify(plan.profile)}`);
+    return !isBroken(await runRound(plan, roundSettings(surroundings, String(own))));
+  };
   do {
-    const plan = draw(seed + played, settings);
-    console.log(`seed ${plan.seed}: ${JSON.stringify(plan.profile)}`);
-    const result = await runRound(plan, roundSettings(surroundings, String(plan.seed)));
-    if (isBroken(result)) {
-      failed.push(plan.seed);
-      console.log(` again: npm run chaos -- --seed ${plan.seed}${again(options)}`);
+    if (!(await holds(seed + played))) {
+      failed.push(seed + played);
+      console.log(` again: npm run chaos -- --seed ${seed + played}${again(options)}`);
     }
     played += 1;
   } while (now() < end);
@@ -173,8 +180,8 @@ function numberOf(option: string, text: string | undefined): number | undefined 
 }
 
 /** Options that affect the plan of a seed. */
-function again({ nodes, phases, profile, faults }: Options): string {
-  return Object.entries({ nodes, phases, profile, faults })
+function again({ nodes, phases, profile, faults, deploys }: Options): string {
+  return Object.entries({ nodes, phases, profile, faults, deploys })
     .flatMap(([name, value]) => (value === undefined ? [] : [` --${name} ${value}`]))
     .join('');
 }

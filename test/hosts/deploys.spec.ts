@@ -1,5 +1,6 @@
 /** A deploy on separate hosts under load. `test/long/deploys.spec.ts` has further ones. */
-import { Deployment, hostsOf } from '../support/deployment.js';
+import { hostsOf } from '../support/deploy-hosts.js';
+import { Deployment } from '../support/deployment.js';
 import { Lan } from '../support/lan.js';
 
 it('V2, V4, V6: without a size, new nodes wait for old ones that they cannot reach, and the last of them has everything', async () => {

@@ -1,7 +1,8 @@
 /** Real processes with `kubernetesLease()` and no size, as the Deployment runs them (V7). */
 import { fork } from 'node:child_process';
 import { apiServer, type ApiServer } from '../integration/kubernetes/api-server.js';
-import { DEPLOY_NODE, Deployment } from '../support/deployment.js';
+import { DEPLOY_NODE } from '../support/deploy-hosts.js';
+import { Deployment } from '../support/deployment.js';
 import { freePorts } from '../support/free-port.js';
 
 jest.setTimeout(400_000);

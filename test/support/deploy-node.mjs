@@ -6,6 +6,7 @@ import { NestFactory } from '@nestjs/core';
 import {
   Cluster,
   ClusterCron,
+  ClusterCrons,
   ClusterLeadership,
   ClusterLocks,
   ClusterModule,
@@ -21,6 +22,8 @@ class Work {
     process.send({ tick: `${scheduledAt} ${attempt}` });
   }
 
+  manual() {}
+
   lost({ cause }) {
     process.send({ loss: cause });
   }
@@ -28,6 +31,7 @@ class Work {
 const decorate = (name, decorator) =>
   decorator(Work.prototype, name, Object.getOwnPropertyDescriptor(Work.prototype, name));
 decorate('tick', ClusterCron('* * * * * *', { name: 'tick' }));
+decorate('manual', ClusterCron('0 0 29 2 *', { name: 'manual' }));
 decorate('lost', OnDecisionsLost());
 class App {}
 Module({ imports: [ClusterModule.forRoot()], providers: [Work] })(App);
@@ -38,6 +42,7 @@ process.once('disconnect', () => process.exit(0));
 const [cluster, leadership, locks, store] = [Cluster, ClusterLeadership, ClusterLocks, ClusterStore].map(
   (type) => app.get(type),
 );
+const crons = app.get(ClusterCrons);
 const { name } = cluster.self;
 
 async function repeat(work) {
@@ -69,9 +74,13 @@ const acts = {
   state: () => ({
     isReady: store.ready && cluster.hasJoined && cluster.state !== 'red' && !cluster.self.abstaining,
     isLeader: leadership.isLeader(),
+    ranAt: crons.list().find((job) => job.name === 'manual')?.succeededAt ?? 0,
     missing: cluster.voters.missing,
     warnings: cluster.warnings.map(({ code }) => code),
   }),
+  run: () => crons.run('manual'),
+  stepDown: () => leadership.stepDown(),
+  claim: (key, ttl) => store.set(key, name, { if: 'absent', ttl }),
   recover: (ended) => cluster.recover({ ended }),
   async lacks(keys) {
     const values = await Promise.all(keys.map((key) => store.get(key)));

@@ -5,12 +5,9 @@ import { once } from 'node:events';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Lan } from './lan.js';
 import { linesOf } from './lines.js';
-import { StoreDriver } from './store-driver.js';
+import { ProcessDriver } from './process-driver.js';
 import { until } from './until.js';
-
-export const DEPLOY_NODE = join(__dirname, 'deploy-node.mjs');
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -20,9 +17,10 @@ export interface Hosts {
   start(host: number, name: string, env: Variables): ChildProcess;
 }
 
-interface State {
+export interface State {
   readonly isReady: boolean;
   readonly isLeader: boolean;
+  readonly ranAt: number;
   readonly missing: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -33,25 +31,24 @@ interface Held {
   readonly until: number;
 }
 
-export function hostsOf(lan: Lan): Hosts {
-  return {
-    addressOf: (host) => lan.addressOf(host),
-    start: (host, name, env) => lan.start(host, name, env, DEPLOY_NODE).process,
-  };
-}
-
 export class Deployment {
   /** Causes of the reported losses. */
   readonly losses = new Set<string>();
+  /** Discovery still lists these hosts, although their nodes have ended. */
+  readonly stale = new Set<number>();
+  /** Discovery has no answer for the nodes on these hosts. */
+  readonly unanswered = new Set<number>();
   private readonly running = new Map<
     number,
-    { readonly driver: StoreDriver; readonly log: readonly string[] }
+    { readonly driver: ProcessDriver; readonly log: readonly string[] }
   >();
-  private readonly acked: string[] = [];
-  private readonly ticks: string[] = [];
+  private acked: string[] = [];
+  private ticks: string[] = [];
+  /** The keys that all nodes had at the last check, and the last run of the manual job that they knew. */
+  private verified = new Set<string>();
+  private ranAt = 0;
   private readonly held: Held[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), 'nest-cluster-deploy-'));
-  private readonly file = join(this.folder, 'hosts');
   private readonly secret = randomBytes(16).toString('hex');
   private count = 0;
 
@@ -60,18 +57,29 @@ export class Deployment {
     private readonly env: Variables,
   ) {}
 
+  /** The hosts on which a node runs, oldest first. */
+  get up(): number[] {
+    return [...this.running.keys()];
+  }
+
+  get acknowledged(): number {
+    return this.acked.length;
+  }
+
   /** Each process has a new name. */
   start(...hosts: readonly number[]): void {
     this.list([...this.running.keys(), ...hosts]);
     const env = {
       CLUSTER_SECRET: this.secret,
       CLUSTER_STRATEGY: 'file',
-      CLUSTER_HOSTS_FILE: this.file,
       ...this.env,
     };
     for (const host of hosts) {
-      const child = this.hosts.start(host, `n${++this.count}`, env);
-      this.running.set(host, { driver: new StoreDriver(child), log: linesOf(child) });
+      const child = this.hosts.start(host, `n${++this.count}`, {
+        ...env,
+        CLUSTER_HOSTS_FILE: this.fileOf(host),
+      });
+      this.running.set(host, { driver: new ProcessDriver(child), log: linesOf(child) });
       child.on(
         'message',
         ({
@@ -99,10 +107,10 @@ export class Deployment {
     const children = hosts.map((host) => this.node(host).process);
     await Promise.all(children.map(async (child) => child.kill(signal) && once(child, 'exit')));
     for (const host of hosts) this.running.delete(host);
-    this.list([...this.running.keys()]);
+    this.list();
   }
 
-  node(host: number): StoreDriver {
+  node(host: number): ProcessDriver {
     const node = this.running.get(host);
     if (node === undefined) throw new Error(`no node runs on host ${host}`);
     return node.driver;
@@ -119,8 +127,11 @@ export class Deployment {
     });
   }
 
-  /** Waits until all kinds of work succeed again, and expects that nothing was lost or done twice. */
-  async verify(): Promise<void> {
+  /**
+   * Waits until all kinds of work succeed again, and expects that nothing was lost or done twice. With `mayLose`, a reported loss
+   * excuses what was acknowledged since the last check.
+   */
+  async verify(mayLose = false): Promise<void> {
     const [ticks, locks] = [this.ticks.length, this.held.length];
     for (const [host, { driver }] of this.running) {
       const before = driver.acked.length;
@@ -137,6 +148,7 @@ export class Deployment {
           this.held.length > locks,
       );
     }
+    if (mayLose && this.losses.size > 0) await this.excuse();
     const acked = [...this.acked];
     for (const { driver } of this.running.values())
       await until('nothing is lost', async () => {
@@ -154,6 +166,8 @@ export class Deployment {
         ({ from, token }, at) => from < (held[at - 1]?.until ?? 0) || token <= (held[at - 1]?.token ?? 0),
       ),
     );
+    this.verified = new Set(acked);
+    await this.verifyJob();
   }
 
   async close(): Promise<void> {
@@ -161,9 +175,40 @@ export class Deployment {
     rmSync(this.folder, { recursive: true });
   }
 
-  private list(hosts: readonly number[]): void {
-    writeFileSync(`${this.file}.next`, hosts.map((host) => this.hosts.addressOf(host)).join('\n'));
-    renameSync(`${this.file}.next`, this.file);
+  /** Updates the answers of discovery. */
+  list(hosts: readonly number[] = this.up): void {
+    const text = [...new Set([...hosts, ...this.stale])].map((host) => this.hosts.addressOf(host)).join('\n');
+    for (const host of hosts) {
+      const file = this.fileOf(host);
+      writeFileSync(`${file}.next`, text);
+      if (this.unanswered.has(host)) rmSync(file, { force: true });
+      else renameSync(`${file}.next`, file);
+    }
+  }
+
+  private fileOf(host: number): string {
+    return join(this.folder, `hosts-${host}`);
+  }
+
+  private async excuse(): Promise<void> {
+    const recent = this.acked.filter((key) => !this.verified.has(key));
+    const gone = new Set(await this.node(this.up[0] ?? 0).ask<string[]>('lacks', recent));
+    this.acked = [...new Set(this.acked)].filter((key) => !gone.has(key));
+    this.ticks = [...new Set(this.ticks)];
+  }
+
+  /** The next tick would hide a lost record, so this job runs only at each check. */
+  private async verifyJob(): Promise<void> {
+    const { up, ranAt: before } = this;
+    for (const host of up)
+      await this.until(host, 'has the record of the job', ({ ranAt }) => ranAt >= before);
+    await until('the job is requested', () =>
+      this.node(up[0] ?? 0)
+        .ask('run')
+        .then(() => true),
+    );
+    for (const host of up)
+      this.ranAt = (await this.until(host, 'knows the next run', ({ ranAt }) => ranAt > before)).ranAt;
   }
 }
 

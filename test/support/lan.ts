@@ -226,7 +226,8 @@ export class Lan {
     ip('netns', 'exec', this.space(host), 'nft', ...command);
   }
 
-  private space(host: number): string {
+  /** The network namespace of a host. */
+  space(host: number): string {
     return `${this.id}-${host}`;
   }
 }

@@ -1,6 +1,7 @@
 /** Controls a process with `store-node.mjs`. The caller must end it. */
-import { fork, type ChildProcess } from 'node:child_process';
+import { fork } from 'node:child_process';
 import { join } from 'node:path';
+import { ProcessDriver } from './process-driver.js';
 import { programAt } from './program-at.js';
 import { until } from './until.js';
 
@@ -21,30 +22,7 @@ export interface StoreContent {
   readonly hash: string;
 }
 
-interface Answer {
-  readonly id?: number;
-  readonly result?: unknown;
-  readonly error?: { readonly code: string; readonly message: string };
-  readonly acked?: string;
-}
-
-export class StoreDriver {
-  /** Keys of acknowledged writes. */
-  readonly acked: string[] = [];
-  private readonly waiting = new Map<number, (answer: Answer) => void>();
-  private lastId = 0;
-
-  constructor(readonly process: ChildProcess) {
-    process.once('exit', () => {
-      const error = { code: 'ENDED', message: 'the process has ended' };
-      for (const answer of this.waiting.values()) answer({ error });
-    });
-    process.on('message', (message: Answer) => {
-      if (message.acked !== undefined) this.acked.push(message.acked);
-      if (message.id !== undefined) this.waiting.get(message.id)?.(message);
-    });
-  }
-
+export class StoreDriver extends ProcessDriver {
   static start(name: string, env: Readonly<Record<string, string>>): StoreDriver {
     const child = fork(STORE_NODE, [], {
       silent: true,
@@ -53,37 +31,12 @@ export class StoreDriver {
     return new StoreDriver(child);
   }
 
-  ask<Result = unknown>(act: string, ...args: readonly unknown[]): Promise<Result> {
-    const id = ++this.lastId;
-    return new Promise((resolve, reject) => {
-      this.waiting.set(id, ({ result, error }) => {
-        this.waiting.delete(id);
-        if (error) reject(Object.assign(new Error(error.message), { code: error.code }));
-        // The caller knows the type of the result.
-        else resolve(result as Result);
-      });
-      this.process.send({ id, act, args });
-    });
-  }
-
   state(): Promise<StoreState> {
     return this.ask('state');
   }
 
   content(): Promise<StoreContent> {
     return this.ask('content');
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.process.kill(signal);
-  }
-
-  async end(): Promise<void> {
-    if (this.process.exitCode !== null || this.process.signalCode !== null) return;
-    const gone = new Promise((resolve) => this.process.once('exit', resolve));
-    this.signal('SIGCONT');
-    this.signal('SIGKILL');
-    await gone;
   }
 }
 

@@ -1,5 +1,5 @@
 /** What operators and platforms do to a cluster. Each act starts in a settled cluster. */
-import { block, pause, slow } from '../faults.js';
+import { block, partition, pause, slow } from '../faults.js';
 import { between } from '../scenario.js';
 import { pick } from '../settings.js';
 import { NODES_MAX } from './deployment.js';
@@ -87,6 +87,46 @@ export const ACTS: readonly Act[] = [
     },
   },
   {
+    name: 'writerKilledAfterGrowth',
+    harm: 'none',
+    applies: ({ deployment }) => deployment.votersMax >= 5,
+    *run(platform) {
+      yield* resize(platform, 3);
+      yield* platform.until('led', () =>
+        platform.nodes.some((node) => node.leads()) ? undefined : platform.nodes[0],
+      );
+      const leader = platform.nodes.find((node) => node.leads());
+      const writer = platform.nodes.find((node) => node !== leader);
+      if (!leader || !writer) return;
+      const fresh = platform.start(2);
+      const others = platform.nodes.filter((node) => node !== leader && node !== writer);
+      // Only the leader gets these writes at once. That is a majority of three, but not of five.
+      partition(platform.world, [[writer.process], others.map(({ process }) => process)]);
+      yield* platform.until('ready', () => {
+        if (writer.isResponsive) platform.ledger.writePlain(writer);
+        return fresh.find(({ isReady }) => !isReady);
+      });
+      platform.kill([leader, writer]);
+    },
+  },
+  {
+    name: 'stoppedWhileJoining',
+    harm: 'none',
+    applies: isSmall,
+    *run(platform) {
+      const { world } = platform;
+      for (const node of platform.start(1)) {
+        for (let waitedMs = 0; !node.hasStore && waitedMs < 10_000; waitedMs++) yield 1;
+        yield between(world, 0, pick([3, 30, 100], world.random));
+        platform.terminate([node], 0);
+        yield* platform.until('ended', () => (node.ended ? undefined : node));
+        const list = platform.nodes.find((other) => other.leads())?.process.view().voting?.list;
+        if (hasSeat(list?.voters ?? [], node.process.info.incarnation))
+          world.violate('V2', `${node.name} has shut down with a seat`);
+      }
+    },
+  },
+  {
     name: 'majorityReplaced',
     harm: 'loss',
     applies: (platform) => platform.nodes.length > 1,
@@ -129,6 +169,20 @@ export const ACTS: readonly Act[] = [
       // The leader learns at once that the others are out of reach.
       if (world.random() < 0.6) platform.resetCutLinks();
       yield between(world, 3_000, 25_000);
+    },
+  },
+  {
+    name: 'surgeInCut',
+    harm: 'cut',
+    applies: ({ deployment }) => !deployment.hasEngine,
+    *run(platform) {
+      yield* resize(platform, 3);
+      const alone = platform.some(1);
+      platform.isolate(alone);
+      yield 14_000;
+      // To this voter, it looks as if the others had been killed and replaced.
+      platform.isolate([...alone, ...platform.start(2)]);
+      yield 15_000;
     },
   },
   {

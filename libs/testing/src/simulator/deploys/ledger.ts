@@ -49,8 +49,8 @@ export class Ledger {
 
   act(node: DeployNode): void {
     const { scheduler, random } = this.world;
+    if (random() < 0.2) return this.writePlain(node);
     const text = `v${++this.count}`;
-    if (random() < 0.2) return node.write(text, () => this.plain.push(text));
     const calledAt = scheduler.now;
     const round = Math.floor(calledAt / ROUND_MS);
     const ttlMs = random() < 0.1 ? TTL_MS : 0;
@@ -63,6 +63,11 @@ export class Ledger {
         if (type === 'done') this.claims.push({ key, value, node, calledAt, at: scheduler.now, ttlMs });
       },
     );
+  }
+
+  writePlain(node: DeployNode): void {
+    const key = `v${++this.count}`;
+    node.write(key, () => this.plain.push(key));
   }
 
   reported(loss: Loss): void {

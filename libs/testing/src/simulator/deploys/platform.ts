@@ -96,9 +96,8 @@ export class Platform implements Checker {
   }
 
   /** SIGTERM, to each within a short time. */
-  terminate(nodes: readonly DeployNode[]): void {
+  terminate(nodes: readonly DeployNode[], spreadMs = pick([1, 50, 500], this.world.random)): void {
     const { world } = this;
-    const spreadMs = pick([1, 50, 500], world.random);
     for (const node of nodes) {
       node.isStopping = true;
       world.scheduler.in(between(world, 0, spreadMs), () => node.process.main.run(() => this.shutDown(node)));
