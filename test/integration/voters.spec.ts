@@ -20,6 +20,8 @@ import { Test } from '@nestjs/testing';
 let cluster: ClusterTestingModule;
 /** What discovery lists. */
 let listed: readonly string[];
+/** Runs when a node that shuts down has given up its seat, and is still a member. */
+const beforeLeave = jest.fn();
 
 const addressOf = (name: string): string => `127.0.0.${'abcdefg'.indexOf(name) + 1}:20001`;
 const node = (name: string): TestNode => cluster.node(name);
@@ -46,7 +48,10 @@ async function start(names: string, options: ClusterOptions = {}): Promise<void>
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     nodes: listed,
-    module: (own) => ({ imports: [own] }),
+    module: (own) => ({
+      imports: [own],
+      providers: [{ provide: 'hook', useValue: { onModuleDestroy: beforeLeave } }],
+    }),
     options: { size: undefined, strategy, ...options },
   });
 }
@@ -274,6 +279,14 @@ describe.each([true, false])('size alone, with listsAll %s', (listsAll) => {
     await joined('b');
     expect([await read('b', 'seat'), causesAt('a')]).toEqual(['b', []]);
     expect(await lock('a', 'export')).not.toBeNull();
+  });
+
+  it('V2: the new one of a single replica continues although it never hears that the old one has left', async () => {
+    await startSized('ab', { size: 1 });
+    await claim('a', 'seat');
+    beforeLeave.mockImplementationOnce(() => cluster.split(['a'], ['b']));
+    await stop('a');
+    expect([await read('b', 'seat'), causesAt('b')]).toEqual(['a', []]);
   });
 
   it('L5: a voter that was cut off makes a quorum as soon as it returns', async () => {

@@ -90,7 +90,7 @@ export interface SearchOptions {
   readonly listenMs: number;
   /** Only discovery can tell whether a cluster runs, so none is founded without its answer (V6). */
   readonly needsAnswer: boolean;
-  /** Each answer of discovery has all nodes that run, also those that are cut off (V8). */
+  /** Each answer of discovery has all nodes that run, also those that are cut off (V8). Default: false. */
   readonly listsAll?: boolean;
   /** Fewer nodes found no cluster, because the others could be a running one. */
   readonly nodesMin: number;

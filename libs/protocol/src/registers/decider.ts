@@ -92,6 +92,7 @@ export class Decider {
     const { context, term, base } = this;
     this.flush();
     this.repeatAt = context.now.mono + REPEAT_MS;
+    context.seats.tellList(to);
     if (context.config.leads(this.token))
       return context.send(to, {
         type: 'lead',

@@ -47,7 +47,7 @@ export const REGISTER_DEFAULTS: RegisterOptions = {
 
 /** Settings of the list of voters (V1). */
 export interface ListOptions {
-  /** The expected number of nodes, if it is known. */
+  /** The expected number of nodes. Default: it is unknown. */
   readonly size?: number | undefined;
   /** The smallest quorum. */
   readonly sizeMin: number;

@@ -164,6 +164,8 @@ class Registers implements RegisterMachine {
         return replica.lead(from, message);
       case 'fetch':
         leader.left(from);
+        // A node that follows must know the list already, or it could be ready without its seat (V3).
+        if (leader.isDeciding) context.seats.tellList([from]);
         // The next changes continue after this state.
         leader.flush();
         return replica.serve(from, message.term, leader.decidesIn(message.term));

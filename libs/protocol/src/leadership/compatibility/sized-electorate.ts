@@ -7,7 +7,7 @@
  * voted for have expired. The leader removes a dead node with a majority of the previous voters. The
  * leader also adds nodes back that return after a partition, one at a time.
  *
- * Two quorums that are in use have a common voter (L1; docs/adr/0002). Consecutive quorums differ by at most
+ * Two quorums that are in use have a common voter (L1; docs/internals/counted-voters.md). Consecutive quorums differ by at most
  * one voter. Each step needs a quorum that accepted the previous one.
  */
 import type { VoterConfiguration } from '../../message.js';
