@@ -51,8 +51,8 @@ describe('the page', () => {
     const { page } = opened;
     await opened.says('#lock-count', 'No lock is held.');
     const locks = [
-      { key: 'invoice:7', holder: 'n2@test', token: 17, waiting: 3 },
-      { key: 'report', holder: 'n1@test', token: 18, waiting: null },
+      { key: 'invoice:7', holder: 'n2@test', token: 17, ageMs: 65_000, waiting: 3 },
+      { key: 'report', holder: 'n1@test', token: 18, ageMs: 0, waiting: null },
     ];
     await page.route('**/cluster/locks', (route) =>
       route.fulfill({ json: { locks, cursor: null, total: 2 } }),
@@ -62,8 +62,8 @@ describe('the page', () => {
       .locator('#lock-rows tr')
       .evaluateAll((all) => all.map((row) => Array.from(row.children, ({ textContent }) => textContent)));
     expect(rows).toEqual([
-      ['invoice:7', 'n2@test', '3', '17'],
-      ['report', 'n1@test', '?', '18'],
+      ['invoice:7', 'n2@test', '1 min 5 s', '3', '17', 'Release…'],
+      ['report', 'n1@test', '0 s', '?', '18', 'Release…'],
     ]);
     expect(await opened.accessibility()).toEqual([]);
   });

@@ -2,7 +2,7 @@
 import { DemoCluster } from '../support/demo-cluster.js';
 import type { DemoNode } from '../support/demo-node.js';
 import { INPUT_DEVICES, focused } from '../support/input-device.js';
-import { answer, call, keyPath, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
+import { answer, call, fieldOf, keyPath, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
 /** A key and value that would have an effect if they were interpreted as HTML. */
@@ -13,7 +13,7 @@ describe.each(INPUT_DEVICES)('the store on the page, by $name', (hand) => {
   let cluster: DemoCluster;
 
   beforeAll(async () => {
-    cluster = await DemoCluster.start(3, { CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN });
+    cluster = await DemoCluster.start(3, { CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN, DEMO_CHAOS: '1' });
   });
   afterEach(() => call(node(1), 'DELETE', '/keys?all=true&ack=all'));
   afterAll(() => cluster.stop());
@@ -102,6 +102,39 @@ describe.each(INPUT_DEVICES)('the store on the page, by $name', (hand) => {
     await opened.says('#editor-note', /Expired at/);
     await page.locator('#keys', { hasText: 'short' }).waitFor({ state: 'hidden' });
     expect((await call(node(2), 'GET', keyPath('short'))).status).toBe(404);
+  });
+
+  it('shows the expiry of a key, and keeps it until the time is cleared', async () => {
+    await call(node(1), 'PUT', `${keyPath('session')}?ttl=3600000`, 1);
+    const ttl = async () => fieldOf(await call(node(1), 'GET', keyPath('session')), 'ttl');
+    const opened = await stage.open(node(1));
+    const { page } = opened;
+    await hand.press(page.getByRole('button', { name: 'session', exact: true }));
+    await opened.says('#editor-expiry', 'Expires on');
+    await hand.write(page.getByLabel('Value, as JSON'), '2');
+    const before = Number(await ttl());
+    await hand.press(page.getByRole('button', { name: 'Save' }));
+    await opened.says('#toasts', 'session was written');
+    expect(await ttl()).toBeLessThan(before);
+    await opened.screenshot(`expiry-by-${hand.name}`);
+    await page.getByLabel('Expires after (ms)').clear();
+    await hand.press(page.getByRole('button', { name: 'Save' }));
+    await opened.says('#editor-expiry', 'Does not expire');
+    expect(await ttl()).toBeUndefined();
+  });
+
+  it('releases a lock after a confirmation', async () => {
+    const work = Promise.allSettled([node(2).fetch('/demo/locks/invoice:7?ms=600000', { method: 'POST' })]);
+    const opened = await stage.open(node(1));
+    await opened.says('#lock-rows', /n2@test\s*\d+ s/);
+    expect(await opened.accessibility()).toEqual([]);
+    await hand.press(opened.page.getByRole('button', { name: 'Release invoice:7' }));
+    await opened.says('dialog', 'n2@test loses the lock');
+    await opened.screenshot(`release-by-${hand.name}`);
+    await hand.press(answer(opened, 'Release'));
+    await opened.says('#toasts', 'invoice:7 was released');
+    await opened.says('#lock-count', 'No lock is held.');
+    await work;
   });
 
   it('shows changes of the selected key, and keeps text that is being typed', async () => {

@@ -5,7 +5,7 @@
 import { ClusterLeadership, ClusterLocks } from '@nest-cluster/core';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
-import { answered, until } from '../../support/virtual-nodes.js';
+import { answered, time, until } from '../../support/virtual-nodes.js';
 
 const CREATE = { 'if-none-match': '*' };
 
@@ -129,6 +129,28 @@ describe.each(ADAPTERS)('conditional writes on %s', (adapter) => {
     }
     await Promise.all([invoice?.release(), report?.release()]);
     await (await next)?.release();
+  });
+
+  it('a lock is released only with its token', async () => {
+    const lock = await two.app.get(ClusterLocks).acquire('a/b');
+    const release = async (query: string) =>
+      (await calls.call('DELETE', `/cluster/locks/a%2Fb${query}`)).status;
+    expect([await release(''), await release('?fencingToken=1'), lock?.isHeld]).toEqual([400, 404, true]);
+    expect(await release(`?fencingToken=${lock?.token}`)).toBe(200);
+    await until('its holder knows', () => lock?.signal.aborted);
+  });
+
+  it.each([
+    ['plain', {}],
+    ['conditional', CREATE],
+  ])('a %s key shows its ttl, and keeps it on request', async (kind, headers) => {
+    const path = `/cluster/keys/expiring-${kind}`;
+    expect((await calls.call('PUT', `${path}?keepTtl=true`, { json: 1 })).status).toBe(404);
+    await calls.call('PUT', `${path}?ttl=60000`, { json: 1, headers });
+    await time.advance(1_000);
+    expect((await calls.call('PUT', `${path}?keepTtl=true&ttl=1`, { json: 2 })).status).toBe(400);
+    await others.call('PUT', `${path}?keepTtl=true`, { json: 2 });
+    expect((await calls.call('GET', path)).body).toMatchObject({ value: 2, ttl: 59_000 });
   });
 
   it('elections by name are listed with their leaders', async () => {

@@ -40,6 +40,7 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/leader/readiness',
       '/cluster/load',
       '/cluster/locks',
+      '/cluster/locks/{key}',
       '/cluster/losses',
       '/cluster/nodes',
       '/cluster/nodes/{name}',

@@ -38,6 +38,7 @@ const METHODS: readonly (readonly [RegExp, string])[] = [
   ],
   [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
   [/^keys\/.+$/, 'GET, HEAD, PUT, DELETE'],
+  [/^locks\/.+$/, 'DELETE'],
   [/^elections\/[^/]+$/, 'DELETE'],
   [/^(recover|nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|crons\/[^/]+\/(run|pause|resume))$/, 'POST'],
 ];

@@ -1,8 +1,10 @@
 /** Held locks. Each node knows their holders. The leader knows how many calls wait. */
-import { Get, Inject, Req, Res } from '@nestjs/common';
+import { Delete, Get, Inject, Req, Res } from '@nestjs/common';
 import { ClusterLeadership, ClusterLocks, type LockStatus } from '@nest-cluster/core';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { pageOf } from '../http/input.js';
+import { pageOf, pathEnd, wholeNumber } from '../http/input.js';
+import { badRequest, Problem } from '../http/problem.js';
+import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { ManagementController } from '../http/management-controller.decorator.js';
 import { KEYS_PER_PAGE_MAX } from '../limits.js';
 import { NodeRpc } from '../nodes/node-rpc.js';
@@ -20,6 +22,8 @@ export interface LocksResponse {
     readonly holder: string;
     /** Fencing token. */
     readonly token: number;
+    /** Time since it was granted, in milliseconds. */
+    readonly ageMs: number;
     /** Number of calls that wait for it; null if the leader does not answer. */
     readonly waiting: number | null;
   }[];
@@ -37,6 +41,7 @@ export class LocksController {
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
     @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
+    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     this.pages = new ListPages(
@@ -58,6 +63,24 @@ export class LocksController {
       return lock === undefined ? [] : [{ ...lock, waiting: waiting[index] ?? null }];
     });
     answer(response, 200, { locks, cursor, total } satisfies LocksResponse);
+  }
+
+  @Delete('*key')
+  @Operation(lockOperations.release)
+  async release(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+    const key = pathEnd(request, this.management.path, 'locks', 'key');
+    const token = wholeNumber(request, 'fencingToken', 1, Number.MAX_SAFE_INTEGER);
+    if (token === undefined)
+      throw badRequest(
+        'this call takes a lock from its holder; confirm it with ?fencingToken= and the token from the list of locks',
+      );
+    if (!(await this.held.forceRelease(key, token)))
+      throw new Problem(
+        404,
+        'NOT_FOUND',
+        `the lock ${JSON.stringify(key)} is free, or has another holder by now`,
+      );
+    answer(response, 200, { key, released: true });
   }
 
   /** Empty if the leader does not answer. */

@@ -127,11 +127,25 @@ export const electionOperations: Operations<'list' | 'stepDown'> = {
   },
 };
 
-export const lockOperations: Operations<'list'> = {
+export const lockOperations: Operations<'list' | 'release'> = {
   list: {
     summary: 'List a page of held locks, sorted',
     query: page('only locks with this prefix', 'locks per page'),
     answer: { description: 'the page', schema: answers.locks },
+  },
+  release: {
+    summary: 'Take a lock from its holder, whose work may still be running',
+    path: { key: bounded(KEY_CHARS_MAX, 'key of the lock, percent-encoded') },
+    query: {
+      fencingToken: between(
+        1,
+        Number.MAX_SAFE_INTEGER,
+        'its token in the list, so that no later holder loses it',
+      ),
+    },
+    required: ['fencingToken'],
+    answer: { description: 'the lock is released', schema: answers.lockRelease },
+    errors: [404, 503],
   },
 };
 

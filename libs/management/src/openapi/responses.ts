@@ -166,11 +166,15 @@ export const keyPage: Schema = object({
   total: whole('number of keys with the prefix'),
 });
 
-export const entry: Schema = object({
-  key: text(),
-  value: anything('any JSON'),
-  exact: flag('false if JSON cannot represent the value, or it is truncated (marked by …)'),
-});
+export const entry: Schema = {
+  ...object({
+    key: text(),
+    value: anything('any JSON'),
+    exact: flag('false if JSON cannot represent the value, or it is truncated (marked by …)'),
+    ttl: whole('milliseconds until it expires; missing if it does not'),
+  }),
+  required: ['key', 'value', 'exact'],
+};
 
 export const deletion: Schema = object({ key: text(), deleted: flag() });
 export const purge: Schema = object({ deleted: whole('number of deleted keys') });
@@ -205,6 +209,8 @@ export const elections: Schema = object({
   cursor: orNull(text('cursor of the next page; null on the last one')),
   total: whole('number of elections with the prefix'),
 });
+
+export const lockRelease: Schema = object({ key: text(), released: flag() });
 
 export const locks: Schema = object({
   locks: list(

@@ -37,7 +37,11 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
   write: {
     summary: 'Write a key; the body is the value',
     path: key,
-    query: { ...ack, ttl: between(1, TTL_MS_MAX, 'milliseconds until it expires') },
+    query: {
+      ...ack,
+      ttl: between(1, TTL_MS_MAX, 'milliseconds until it expires'),
+      keepTtl: { ...choice('true'), description: 'keeps the expiry of the existing key, in place of ttl' },
+    },
     headers: { ...ifMatch, 'If-None-Match': choice('*') },
     body: {
       schema: anything('any JSON with up to 64 levels, and numbers that a double can represent'),
@@ -45,7 +49,7 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
     },
     answer: { description: 'the value is written', schema: answers.entry },
     hasTag: true,
-    errors: [409, 412, 503],
+    errors: [404, 409, 412, 503],
   },
   remove: {
     summary: 'Delete a key',

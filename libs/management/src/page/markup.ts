@@ -122,10 +122,11 @@ export const MARKUP = `
         <p><span id="editor-note" role="status"></span> <button type="button" id="reload-key" hidden>Take the new value</button></p>
         <div class="row">
           <label for="ttl">Expires after (ms)</label>
-          <input id="ttl" inputmode="numeric" pattern="[0-9]*" size="8" autocomplete="off">
+          <input id="ttl" aria-describedby="editor-expiry" inputmode="numeric" pattern="[0-9]*" size="8" autocomplete="off">
           <label for="ack">Acknowledged by</label>
           <select id="ack"><option>quorum</option><option>all</option><option>local</option></select>
         </div>
+        <p id="editor-expiry"></p>
         <div class="actions">
           <button type="submit" class="primary">Save</button>
           <button type="button" id="delete-key" class="danger">Delete…</button>
@@ -144,7 +145,7 @@ export const MARKUP = `
         <p id="lock-count" role="status"></p>
         <div id="lock-table" class="scroll" tabindex="0" role="group" aria-label="Table of locks" hidden>
           <table>
-            <thead><tr><th scope="col">Key</th><th scope="col">Held by</th><th scope="col">Waiting</th><th scope="col">Token</th></tr></thead>
+            <thead><tr><th scope="col">Key</th><th scope="col">Held by</th><th scope="col">Age</th><th scope="col">Waiting</th><th scope="col">Token</th><th scope="col">Action</th></tr></thead>
             <tbody id="lock-rows"></tbody>
           </table>
         </div>

@@ -22,6 +22,8 @@ export interface EntryResponse {
   readonly value: unknown;
   /** False if the value differs from the stored one: JSON cannot represent it, or it is truncated. */
   readonly exact: boolean;
+  /** Milliseconds until it expires. Missing if it does not. */
+  readonly ttl?: number;
 }
 
 @ManagementController('keys')
@@ -66,11 +68,11 @@ export class KeysController {
   @Operation(keyOperations.read)
   async read(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const key = this.key(request);
-    if (!this.store.has(key)) throw unknown(key);
+    const ttl = this.ttlOf(key);
     const { value, exact } = plainValue(
       this.store.isConditional(key) ? await this.current(key, response) : this.store.peek(key),
     );
-    answer(response, 200, { key, value, exact } satisfies EntryResponse);
+    answer(response, 200, { key, value, exact, ...lifeOf(ttl) } satisfies EntryResponse);
   }
 
   @Put('*key')
@@ -79,15 +81,18 @@ export class KeysController {
     const key = this.key(request);
     const ttl = wholeNumber(request, 'ttl', 1, TTL_MS_MAX);
     const ack = oneOf(request, 'ack', ACKS) ?? 'quorum';
+    const keepsTtl = oneOf(request, 'keepTtl', ['true']) !== undefined;
+    if (keepsTtl && ttl !== undefined)
+      throw badRequest('ttl and keepTtl exclude each other; send one of them');
     const expected = conditionOf(request);
     const value = await this.bodies.read(request);
-    const life = ttl === undefined ? {} : { ttl };
+    const life = lifeOf(keepsTtl ? this.ttlOf(key) : ttl);
     if (expected === undefined) await this.store.set(key, value, { ack, ...life });
     else {
       const write = () => this.store.set(key, value, { if: expected, ...life });
       response.header('ETag', tagOf(await this.conditionally(key, write)));
     }
-    answer(response, 200, { key, value, exact: true } satisfies EntryResponse);
+    answer(response, 200, { key, value, exact: true, ...life } satisfies EntryResponse);
   }
 
   @Delete('*key')
@@ -121,9 +126,19 @@ export class KeysController {
     }
   }
 
+  private ttlOf(key: string): number {
+    const ttl = this.store.ttl(key);
+    if (ttl === undefined) throw unknown(key);
+    return ttl;
+  }
+
   private key(request: HttpRequest): string {
     return pathEnd(request, this.management.path, 'keys', 'key');
   }
+}
+
+function lifeOf(ttl = Infinity): { readonly ttl?: number } {
+  return ttl === Infinity ? {} : { ttl };
 }
 
 function unknown(key: string): Problem {

@@ -95,17 +95,32 @@ describe('locks', () => {
     await cluster.eventually('both are free', () => locksOf(leader).list().length === 0);
   });
 
-  it.each(['leader', 'follower'])('and their waiters finish on a %s that shuts down', async (role) => {
-    const node = role === 'leader' ? leader : one;
-    const { store } = node;
-    const work = async ({ signal }: Lock): Promise<boolean> => {
-      await sleep(200);
-      await store.update<number>('paid', (count = 0) => count + 1);
-      return !signal.aborted;
-    };
-    const calls = Promise.all([1, 2, 3].map(() => locksOf(node).run('a', work)));
-    await node.stop();
-    expect(await calls).toEqual([true, true, true]);
+  it.each(['leader', 'follower'])(
+    'and their waiters finish on a %s that shuts down, before its providers end',
+    async (role) => {
+      const node = role === 'leader' ? leader : one;
+      const [database, { store }] = [node.get(Database), node];
+      const work = async ({ signal }: Lock): Promise<boolean> => {
+        await sleep(200);
+        await store.update<number>('paid', (count = 0) => count + 1);
+        return database.isOpen && !signal.aborted;
+      };
+      const calls = Promise.all([1, 2, 3].map(() => locksOf(node).run('a', work)));
+      await node.stop();
+      expect(await calls).toEqual([true, true, true]);
+    },
+  );
+
+  it('abort work that outlasts the drain, before the providers end', async () => {
+    const database = one.get(Database);
+    const call = locksOf(one).run(
+      'a',
+      ({ signal }) =>
+        new Promise((resolve) => signal.addEventListener('abort', () => resolve(database.isOpen))),
+    );
+    await one.stop();
+    expect(await call).toBe(true);
+    expect(await locksOf(other).acquire('a', { waitMs: 0 })).not.toBeNull();
   });
 
   it('name the cause of a refusal', async () => {

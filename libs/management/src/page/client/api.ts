@@ -35,7 +35,8 @@ export class CallError extends Error {
 }
 
 export interface WriteOptions {
-  readonly ttl: string;
+  /** Empty: no expiry. Undefined: the key keeps its expiry. */
+  readonly ttl: string | undefined;
   readonly ack: string;
 }
 
@@ -57,6 +58,8 @@ export class Api {
     this.call<LoadResponse>('GET', after === undefined ? '/load' : `/load?after=${after}`);
   groups = () => this.call<GroupsResponse>('GET', '/groups');
   locks = () => this.call<LocksResponse>('GET', '/locks');
+  releaseLock = (key: string, token: number) =>
+    this.call('DELETE', `/locks/${encodeURIComponent(key)}?fencingToken=${token}`);
   jobs = () => this.call<readonly CronResponse[]>('GET', '/crons');
   changeJob = (name: string, action: string) =>
     this.call('POST', `/crons/${encodeURIComponent(name)}/${action}`);
@@ -88,7 +91,10 @@ export class Api {
   }
 
   write(key: string, value: unknown, { ttl, ack }: WriteOptions): Promise<EntryResponse> {
-    const query = new URLSearchParams({ ack, ...(ttl !== '' && { ttl }) });
+    const query = new URLSearchParams({
+      ack,
+      ...(ttl === undefined ? { keepTtl: 'true' } : ttl !== '' && { ttl }),
+    });
     return this.call('PUT', `${keyPath(key)}?${query}`, value);
   }
 

@@ -10,6 +10,9 @@ export class KeyEditor {
   key: string | undefined;
   /** The last value that was read or written, to detect edits. */
   private held = '';
+  /** The time to live that was last shown. Unless the user changes it, saving keeps the expiry. */
+  private heldTtl = '';
+  private unreadChanges = 0;
 
   constructor(
     private readonly api: Api,
@@ -44,9 +47,12 @@ export class KeyEditor {
     if (key !== this.key) return;
     const when = `${clock(event.at)} by ${String(event['node'])}`;
     if (event.type === 'storeDeleted') {
+      this.heldTtl = '';
+      setText(part('editor-expiry'), '');
       this.note(`${event['reason'] === 'expired' ? 'Expired' : 'Deleted'} at ${when}`);
       return;
     }
+    void this.readTtl();
     if (this.isTyping) {
       this.note(`Changed at ${when}, while you were editing`, true);
       return;
@@ -60,9 +66,10 @@ export class KeyEditor {
     const { key } = this;
     if (key === undefined) return;
     try {
-      const { value, exact } = await this.api.entry(key);
+      const { value, exact, ttl } = await this.api.entry(key);
       if (key !== this.key) return;
       this.hold(value);
+      this.holdTtl(ttl);
       this.note(exact ? '' : 'This value is not shown exactly: saving it would change it');
     } catch (error) {
       this.note(error instanceof CallError && error.status === 404 ? 'This key is gone' : String(error));
@@ -74,12 +81,17 @@ export class KeyEditor {
     const parsed = parse(this.text.value);
     if (key === '') return showToast('the key is missing', 'failed');
     if (parsed === undefined) return showToast('the value is not JSON; text needs quotes', 'failed');
-    const options = { ttl: field('ttl').value, ack: this.ack };
-    const isWritten = await attempt(`${key} was written`, () => this.api.write(key, parsed.value, options));
+    const typed = field('ttl').value;
+    const options = { ttl: typed !== '' && typed === this.heldTtl ? undefined : typed, ack: this.ack };
+    let ttl: number | undefined;
+    const isWritten = await attempt(`${key} was written`, async () => {
+      ({ ttl } = await this.api.write(key, parsed.value, options));
+    });
     if (!isWritten) return;
     this.key = key;
     this.show(this.text.value, key, false);
     this.hold(parsed.value);
+    this.holdTtl(ttl);
     this.changed();
   }
 
@@ -100,12 +112,40 @@ export class KeyEditor {
     setText(part('editor-key'), key);
     this.text.value = text;
     this.held = text;
+    field('ttl').value = this.heldTtl = '';
+    setText(part('editor-expiry'), '');
     this.note('');
   }
 
   private hold(value: unknown): void {
     this.held = JSON.stringify(value, null, 2);
     this.text.value = this.held;
+  }
+
+  /** Events do not have the expiry. A key that changes often causes one request at a time. */
+  private async readTtl(): Promise<void> {
+    if (this.unreadChanges++ > 0) return;
+    for (let { key } = this; key !== undefined; { key } = this) {
+      const changes = this.unreadChanges;
+      const entry = await this.api.entry(key).catch(() => undefined);
+      if (entry !== undefined && key === this.key) this.holdTtl(entry.ttl);
+      if (changes === this.unreadChanges) break;
+    }
+    this.unreadChanges = 0;
+  }
+
+  private holdTtl(ttl: number | undefined): void {
+    const text = String(ttl ?? '');
+    if (field('ttl').value === this.heldTtl) field('ttl').value = text;
+    this.heldTtl = text;
+    const expiry =
+      ttl === undefined ? undefined : new Date(Date.now() + ttl).toLocaleString([], { hour12: false });
+    setText(
+      part('editor-expiry'),
+      expiry === undefined
+        ? 'Does not expire.'
+        : `Expires on ${expiry}. Saving keeps that, unless you change or clear the time.`,
+    );
   }
 
   private note(text: string, canReload = false): void {

@@ -1,8 +1,10 @@
-/** The first page of held locks, with the number of calls that wait for them. */
+/** The first page of held locks, with their age, the number of calls that wait, and a button that releases them. */
 import type { LocksResponse } from '@nest-cluster/management';
 import type { Api } from './api.js';
-import { arrange, element, part, setText, show } from './dom.js';
-import { counted } from './format.js';
+import { ask } from './dialog.js';
+import { arrange, button, element, part, setText, show } from './dom.js';
+import { counted, duration } from './format.js';
+import { attempt } from './toast.js';
 
 export class LockList {
   constructor(private readonly api: Api) {}
@@ -22,14 +24,36 @@ export class LockList {
     arrange(
       part('lock-rows'),
       locks,
-      ({ key }) => key,
-      ({ key }) =>
-        element('tr', {}, element('th', { scope: 'row' }, key), ...[1, 2, 3].map(() => element('td'))),
-      (row, { holder, waiting, token }) => {
-        const texts = [holder, waiting === null ? '?' : String(waiting), String(token)];
-        for (const [index, cell] of Array.from(row.querySelectorAll('td')).entries())
-          setText(cell, texts[index] ?? '');
+      ({ key, token }) => `${token} ${key}`,
+      ({ key, holder, token }) =>
+        element(
+          'tr',
+          {},
+          element('th', { scope: 'row' }, key),
+          ...[1, 2, 3, 4].map(() => element('td')),
+          element(
+            'td',
+            {},
+            button('Release…', () => this.release(key, holder, token), {
+              class: 'danger',
+              'aria-label': `Release ${key}`,
+            }),
+          ),
+        ),
+      (row, { holder, ageMs, waiting, token }) => {
+        const texts = [holder, duration(ageMs), waiting === null ? '?' : String(waiting), String(token)];
+        for (const [index, text] of texts.entries()) setText(row.querySelectorAll('td').item(index), text);
       },
     );
+  }
+
+  private async release(key: string, holder: string, token: number): Promise<void> {
+    const text = [
+      `${holder} loses the lock, and the next call gets it at once.`,
+      'Work that ignores its signal and its fencing token may then run beside the next holder.',
+    ];
+    if (!(await ask({ title: `Release ${key}?`, text, confirm: 'Release' }))) return;
+    await attempt(`${key} was released`, () => this.api.releaseLock(key, token));
+    await this.load();
   }
 }
