@@ -104,6 +104,7 @@ export class JobCluster {
   private carryOut(name: string, effect: JobEffect): void {
     if (effect.type === 'write') return this.write(name, effect);
     if (effect.type === 'run') return this.run(name, effect.run);
+    if (effect.type === 'abort') return;
     const { missed, interrupted } = effect.change;
     if (missed) this.report(name, `${missed.count} missed since ${timeOf(missed.since)}`);
     if (interrupted)
@@ -113,7 +114,7 @@ export class JobCluster {
   private write(name: string, { record, revision }: Extract<JobEffect, { readonly type: 'write' }>): void {
     const { writes } = this;
     const isDone = writes !== 'refused' && this.register?.revision === revision;
-    if (isDone) this.register = { record, revision: (revision ?? 0) + 1 };
+    if (isDone) this.register = record ? { record, revision: (revision ?? 0) + 1 } : undefined;
     const answers = writes === 'answered';
     const { register } = this;
     const outcome: JobOutcome = answers

@@ -1,5 +1,8 @@
 export { createJob } from './job.js';
 export * from './machine.js';
-export { emptyRecord } from './job-record.js';
+export * from './placement.js';
+export * from './requests.js';
+export * from './scheduler.js';
+export { emptyRecord, failuresOf, historyOf, timingOf } from './job-record.js';
 export type * from './job-record.js';
 export { Schedule, type LocalTimes } from './schedule.js';

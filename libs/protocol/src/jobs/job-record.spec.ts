@@ -56,7 +56,7 @@ class Job {
       const now = START + minute * MINUTE;
       const decision = decide(this.plan, this.record, now, by, () => this.isOwnerUp);
       if (decision.type === 'wait') return undefined;
-      this.record = decision.record;
+      this.record = decision.record ?? undefined;
       if (decision.missed) this.events.push(`missed ${decision.missed.count}`);
       if (decision.interrupted) this.events.push(`interrupted ${decision.interrupted.attempt}`);
       if (decision.claim) return decision.claim;

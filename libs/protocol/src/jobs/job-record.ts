@@ -5,13 +5,17 @@
  *   record                                  decision
  *   none, or of another schedule            begin after the current time
  *   a run, its node is up                   wait until that node has recorded the result
- *   a run, its node is down or gave it up   run again; with `atMostOnce`: record it as interrupted
+ *   cancelled                               delete it
+ *   a run, its node is down or gave it up   run again; after the last attempt, or with `atMostOnce`: record it as interrupted
+ *   the same, it threw                      run again after its delay
  *   the same, it never began and is late    count it as missed
  *   the same, and the job is paused         wait until it is resumed, or a manual run is requested
  *   a requested manual run                  run
  *   paused                                  wait
  *   no instant is due                       wait until the next one
  *   instants are due                        run one of them, or none if all are too old; count the others as missed
+ *
+ * Nodes of version 0.1 share the records of jobs. They keep the optional fields, but do not update them.
  */
 import type { Schedule } from './schedule.js';
 
@@ -21,8 +25,8 @@ export type MissedTicks = 'once' | 'each' | 'skip';
 export type CronGuarantee = 'atLeastOnce' | 'atMostOnce';
 /** How a run ended. */
 export type CronResult = 'done' | 'failed' | 'interrupted';
-/** `notStarted`: the node did not begin the run that it had claimed. */
-export type RunResult = CronResult | 'notStarted';
+/** `notStarted`: the node did not begin the run that it had claimed. `moved`: it interrupted the run to hand it over. */
+export type RunResult = CronResult | 'notStarted' | 'moved';
 
 /** What the decorator says about a job. */
 export interface JobPlan {
@@ -34,8 +38,24 @@ export interface JobPlan {
   readonly missed: MissedTicks;
   /** What happens to a tick whose leader died. */
   readonly guarantee: CronGuarantee;
-  /** The instants of the job. */
-  readonly schedule: Schedule;
+  /** The instants of the job. Null for a schedule with one tick. */
+  readonly schedule: Schedule | null;
+  /** Most runs of one tick. Default `ATTEMPTS`. */
+  readonly attempts?: number | undefined;
+  /** Delay after the first run that throws, in milliseconds. It doubles with each further one. Default: such a run is not repeated. */
+  readonly backoffMs?: number | undefined;
+  /** Later ticks do not run, in milliseconds. Default: a second with `skip`, otherwise a day. */
+  readonly lateMs?: number | undefined;
+}
+
+/** A schedule that was made at run time. */
+export interface ScheduleDefinition {
+  /** Identifies the call that made it. */
+  readonly id: string;
+  /** The time of its only tick; null if the plan of the record has an expression. */
+  readonly at: number | null;
+  /** What the handler receives, as the driver encoded it. */
+  readonly data: string;
 }
 
 /** A run that has begun, or is about to. Times are wall clock times in milliseconds since 1970. */
@@ -54,6 +74,12 @@ export interface CronRun {
   readonly owner: string | null;
   /** When the node claimed it. */
   readonly startedAt: number;
+  /** Number of attempts that a shutdown or a handover has interrupted. They do not count for the limit. */
+  readonly moves?: number;
+  /** When the next attempt is due, after one that threw. */
+  readonly retryAt?: number;
+  /** Its schedule was replaced meanwhile, so it is not repeated. */
+  readonly isReplaced?: boolean;
 }
 
 /** The last run that has ended. Times are wall clock times in milliseconds since 1970. */
@@ -68,6 +94,14 @@ export interface CronEnd {
   readonly result: CronResult;
   /** Message of the error of a failed run. */
   readonly error: string | null;
+}
+
+/** A run in the history of a job. */
+export interface CronPastRun extends CronEnd {
+  /** When its node claimed it, in milliseconds since 1970; null if a node of version 0.1 ran it. */
+  readonly startedAt: number | null;
+  /** 1 for the first run of its tick; null if a node of version 0.1 ran it. */
+  readonly attempt: number | null;
 }
 
 /** What the cluster knows about a job. Times are wall clock times in milliseconds since 1970. */
@@ -88,6 +122,18 @@ export interface CronRecord {
   readonly succeededAt: number | null;
   /** Number of missed ticks since the record began. */
   readonly missed: number;
+  /** The first tick that is not claimed, for nodes that lack the job; null if none is left. */
+  readonly nextAt?: number | null;
+  /** The last runs, latest first. */
+  readonly history?: readonly CronPastRun[];
+  /** Number of runs in a row that threw, or that were interrupted by a fault. */
+  readonly failures?: number;
+  /** Fencing token of the last claim. */
+  readonly token?: number;
+  /** Set for a schedule that was made at run time. */
+  readonly definition?: ScheduleDefinition;
+  /** The record is deleted when its run has ended. */
+  readonly isCancelled?: boolean;
 }
 
 /** Ticks that do not run. */
@@ -113,8 +159,8 @@ export interface RunEnd {
 /** A change of the record. It takes effect when a quorum has stored it. */
 export interface JobChange {
   readonly type: 'write';
-  /** The new record. */
-  readonly record: CronRecord;
+  /** The new record; null deletes it. */
+  readonly record: CronRecord | null;
   /** The tick that this write claims. */
   readonly claim?: CronRun;
   /** Ticks that do not run. */
@@ -132,8 +178,16 @@ export interface Claimant {
   readonly node: string;
   /** Its incarnation. */
   readonly owner: string;
+  /** Fencing token of the leader under which it runs the job. */
+  readonly token?: number;
 }
 
+/** Most runs of one tick, unless the plan has another limit. */
+export const ATTEMPTS = 5;
+/** Further moves count as attempts, because the run itself may cause them. */
+const MOVES_MAX = 100;
+/** The delay between attempts stops doubling here, in milliseconds. */
+const BACKOFF_MAX_MS = 3_600_000;
 /** Older ticks do not run, in milliseconds. */
 const LATE_MAX_MS = 86_400_000;
 /** With `skip`, later ticks do not run, in milliseconds. */
@@ -141,11 +195,18 @@ const ON_TIME_MS = 1_000;
 /** More missed ticks are not counted, because it takes time to find each. */
 const MISSED_COUNT_MAX = 100;
 
+/** How many runs a record keeps, and how much of their errors. There may be thousands of schedules. */
+const KEPT = { job: { runs: 20, chars: 500 }, schedule: { runs: 3, chars: 200 } };
+
+/** The part of a plan that says when the ticks are. */
+export type Timing = Pick<JobPlan, 'expression' | 'timeZone' | 'schedule'>;
+
 /** The record of a job that has not run yet. */
-export function emptyRecord(plan: JobPlan, now: number): CronRecord {
+export function emptyRecord(plan: Timing, now: number): CronRecord {
   return {
     plan: textOf(plan),
     upTo: now,
+    nextAt: plan.schedule?.next(now) ?? null,
     isPaused: false,
     askedAt: null,
     run: null,
@@ -169,28 +230,84 @@ export function decide(
     return { type: 'write', record: { ...record, plan: textOf(plan), upTo: now } };
   const { run, askedAt } = record;
   if (run !== null) {
-    const isRunning = run.owner !== null && isUp(run.owner);
-    return isRunning || isHeld(record, run) ? wait(Infinity) : retry(plan, record, run, now, by);
+    if (run.owner !== null && isUp(run.owner)) return wait(Infinity);
+    if (record.isCancelled) return { type: 'write', record: null };
+    return isHeld(record, run) ? wait(Infinity) : retry(plan, record, run, now, by);
   }
-  if (askedAt !== null) {
-    const claim = { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 1, startedAt: now, ...by };
-    return { type: 'write', record: { ...record, askedAt: null, run: claim }, claim };
-  }
-  return record.isPaused ? wait(Infinity) : nextTick(plan, record, now, by);
+  if (askedAt === null && record.isPaused) return wait(Infinity);
+  if (plan.schedule === null) return onlyTick(record, now, by);
+  if (askedAt === null) return nextTick(plan, plan.schedule, record, now, by);
+  return claimed({ ...record, askedAt: null }, { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 }, now, by);
 }
 
-/** The record after the run has ended. Undefined if it does not contain the run any more. */
-export function ended(record: CronRecord, { run, result, error, endedAt }: RunEnd): CronRecord | undefined {
-  const { run: current } = record;
+/** The record after the run has ended. Null if it is to be deleted; undefined if it does not contain the run any more. */
+export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
+  const { run } = record;
+  const { result, error, endedAt } = end;
   const isSame =
-    current?.scheduledAt === run.scheduledAt &&
-    current.attempt === run.attempt &&
-    current.owner === run.owner;
+    run?.scheduledAt === end.run.scheduledAt && run.attempt === end.run.attempt && run.owner === end.run.owner;
   if (!isSame) return undefined;
-  if (result === 'notStarted') return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
-  if (result === 'interrupted') return { ...record, run: { ...run, owner: null } };
-  const { scheduledAt, node } = run;
+  if (record.isCancelled) return null;
+  const left = { ...run, owner: null };
+  if (result === 'notStarted') return { ...record, run: { ...left, attempt: run.attempt - 1 } };
+  const noted = withPastRun(record, run, result, error, endedAt);
+  if (result === 'interrupted') return { ...noted, run: left };
+  if (result === 'moved') return { ...noted, run: { ...left, moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) } };
+  if (result === 'done' && plan?.schedule === null && !run.isReplaced) return null;
+  if (result === 'done' || plan?.backoffMs === undefined || isLast(plan, run))
+    return withResult(noted, run, result, error, endedAt);
+  const doubled = plan.backoffMs * 2 ** Math.min(countedAttempts(run) - 1, 32);
+  const delayMs = Math.max(plan.backoffMs, Math.min(doubled, BACKOFF_MAX_MS));
+  return { ...noted, run: { ...left, retryAt: endedAt + delayMs } };
+}
+
+/** The expression and the time zone that the record belongs to. */
+export function timingOf({ plan }: CronRecord): Omit<Timing, 'schedule'> {
+  const end = plan.lastIndexOf(' ');
+  return { expression: plan.slice(0, end), timeZone: plan.slice(end + 1) };
+}
+
+/** The last runs, latest first. A node of version 0.1 records only `last`. */
+export function historyOf({ history = [], last }: CronRecord): readonly CronPastRun[] {
+  const [latest] = history;
+  const isIncluded =
+    last === null ||
+    (latest !== undefined && latest.endedAt >= last.endedAt) ||
+    history.some(({ scheduledAt, result }) => scheduledAt === last.scheduledAt && result === last.result);
+  return isIncluded ? history : [{ ...last, startedAt: null, attempt: null }, ...history].slice(0, KEPT.job.runs);
+}
+
+/** Number of runs in a row that threw, or that were interrupted by a fault. */
+export function failuresOf(record: CronRecord): number {
+  const [latest] = historyOf(record);
+  if (latest?.result === 'done') return 0;
+  return (record.failures ?? 0) + Number(latest?.attempt === null);
+}
+
+function withPastRun(
+  record: CronRecord,
+  { scheduledAt, startedAt, node, attempt }: CronRun,
+  how: CronResult | 'moved',
+  message: string | null,
+  endedAt: number,
+): CronRecord {
+  const { runs, chars } = record.definition ? KEPT.schedule : KEPT.job;
+  const result = how === 'moved' ? 'interrupted' : how;
+  const past = { scheduledAt, startedAt, endedAt, node, attempt, result, error: message?.slice(0, chars) ?? null };
+  const failures = how === 'done' ? 0 : failuresOf(record) + Number(how !== 'moved');
+  return { ...record, failures, history: [past, ...historyOf(record)].slice(0, runs) };
+}
+
+/** The tick is over. */
+function withResult(
+  record: CronRecord,
+  { scheduledAt, node }: CronRun,
+  result: CronResult,
+  message: string | null,
+  endedAt: number,
+): CronRecord {
   const succeededAt = result === 'done' ? endedAt : record.succeededAt;
+  const error = message?.slice(0, record.definition && KEPT.schedule.chars) ?? null;
   return { ...record, run: null, last: { scheduledAt, endedAt, node, result, error }, succeededAt };
 }
 
@@ -200,51 +317,82 @@ function isHeld({ isPaused, askedAt }: CronRecord, run: CronRun): boolean {
   return isPaused && !isRequested;
 }
 
+function countedAttempts({ attempt, moves = 0 }: CronRun): number {
+  return attempt - moves;
+}
+
+function isLast(plan: JobPlan, run: CronRun): boolean {
+  return plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
+}
+
 function retry(plan: JobPlan, record: CronRecord, run: CronRun, now: number, by: Claimant): JobDecision {
-  const hasBegun = run.attempt > 0;
-  if (!hasBegun && !run.isManual && run.scheduledAt < oldestFor(plan, now)) {
+  const { retryAt, ...tick } = run;
+  // Its node may only be cut off, and still work with the token of this leader.
+  const noted =
+    run.owner === null
+      ? record
+      : { ...withPastRun(record, run, 'interrupted', null, now), token: (record.token ?? 0) + 1 };
+  if (run.isReplaced) return { type: 'write', record: { ...noted, run: null } };
+  if (run.owner === null && retryAt !== undefined)
+    return retryAt > now && record.askedAt === null ? wait(retryAt) : claimed({ ...record, askedAt: null }, tick, now, by);
+  if (run.attempt === 0) {
+    if (run.isManual || plan.schedule === null || run.scheduledAt >= oldestFor(plan, now)) return claimed(record, tick, now, by);
     const missed = { count: 1, since: run.scheduledAt };
     return { type: 'write', record: { ...record, run: null, missed: record.missed + 1 }, missed };
   }
-  const interrupted = hasBegun ? { interrupted: run } : {};
-  if (hasBegun && plan.guarantee === 'atMostOnce') {
-    const { scheduledAt, node } = run;
-    const last: CronEnd = { scheduledAt, endedAt: now, node, result: 'interrupted', error: null };
-    return { type: 'write', record: { ...record, run: null, last }, ...interrupted };
-  }
-  const claim = { ...run, ...by, attempt: run.attempt + 1, startedAt: now };
-  return { type: 'write', record: { ...record, run: claim }, claim, ...interrupted };
+  if (!isLast(plan, run)) return { ...claimed(noted, tick, now, by), interrupted: run };
+  return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
 }
 
-function nextTick(plan: JobPlan, record: CronRecord, now: number, by: Claimant): JobDecision {
-  const { schedule, missed: mode } = plan;
+/** The attempt is recorded before it begins, so it counts even if it crashes its node. */
+function claimed(
+  record: CronRecord,
+  tick: Omit<CronRun, 'node' | 'owner' | 'startedAt'>,
+  now: number,
+  { node, owner, token = 0 }: Claimant,
+): JobChange {
+  const claim = { ...tick, attempt: tick.attempt + 1, startedAt: now, node, owner };
+  return { type: 'write', record: { ...record, run: claim, token: Math.max(record.token ?? 0, token) }, claim };
+}
+
+/** It runs however late it is. A manual run brings it forward, or repeats it after its last attempt. */
+function onlyTick(record: CronRecord, now: number, by: Claimant): JobDecision {
+  const isManual = record.askedAt !== null;
+  const dueAt = record.nextAt ?? Infinity;
+  if (!isManual && dueAt > now) return wait(dueAt);
+  const tick = { scheduledAt: record.definition?.at ?? now, isManual, missed: 0, attempt: 0 };
+  return claimed({ ...record, askedAt: null, nextAt: null }, tick, now, by);
+}
+
+function nextTick(plan: JobPlan, schedule: Schedule, record: CronRecord, now: number, by: Claimant): JobDecision {
+  const { missed: mode } = plan;
   const { upTo } = record;
   const first = schedule.next(upTo);
-  if (first > now) return wait(first);
+  if (first > now) return record.nextAt === first ? wait(first) : { type: 'write', record: { ...record, nextAt: first } };
   const oldest = oldestFor(plan, now);
   const chosen = mode === 'each' ? schedule.next(Math.max(upTo, oldest - 1)) : schedule.last(first, now);
   const runs = chosen >= oldest && chosen <= now;
   const last = chosen <= now ? chosen : schedule.last(first, now);
   const count = last === first ? 0 : schedule.count(upTo, last, MISSED_COUNT_MAX);
   const missed = count + Number(!runs);
-  const next = { ...record, upTo: last, missed: record.missed + missed };
+  const next = { ...record, upTo: last, nextAt: schedule.next(last), missed: record.missed + missed };
   const report = missed === 0 ? {} : { missed: { count: missed, since: first } };
   if (!runs) return { type: 'write', record: next, ...report };
   // With the other options, the missed ticks never run.
   const replaced = mode === 'once' ? missed : 0;
-  const claim = { scheduledAt: chosen, isManual: false, missed: replaced, attempt: 1, startedAt: now, ...by };
-  return { type: 'write', record: { ...next, run: claim }, claim, ...report };
+  const tick = { scheduledAt: chosen, isManual: false, missed: replaced, attempt: 0 };
+  return { ...claimed(next, tick, now, by), ...report };
 }
 
 /** Ticks before this time do not begin. */
-function oldestFor({ missed }: JobPlan, now: number): number {
-  return now - (missed === 'skip' ? ON_TIME_MS : LATE_MAX_MS);
+function oldestFor({ missed, lateMs }: JobPlan, now: number): number {
+  return now - (lateMs ?? (missed === 'skip' ? ON_TIME_MS : LATE_MAX_MS));
 }
 
 function wait(until: number): JobDecision {
   return { type: 'wait', until };
 }
 
-function textOf({ expression, timeZone }: JobPlan): string {
+function textOf({ expression, timeZone }: Timing): string {
   return `${expression} ${timeZone}`;
 }

@@ -12,12 +12,12 @@
  * A review results in `deciding` if something is due, in `recording` if this node must give up a tick, or else in `idle`.
  */
 import type { Instant } from '../instant.js';
-import { decide, ended, type CronRecord, type CronRun, type JobChange, type RunEnd } from './job-record.js';
+import { decide, ended, type CronRecord, type CronRun, type JobChange, type JobPlan, type RunEnd } from './job-record.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 
 type State =
   /** Nothing to do until this monotonic time. */
-  | { readonly type: 'idle'; readonly until: number }
+  | { readonly type: 'idle'; readonly until: number; readonly dueAt?: number | undefined }
   /** A quorum has to store the change. */
   | { readonly type: 'deciding'; readonly change: JobChange }
   /** `register` contains the claim. */
@@ -38,7 +38,7 @@ type Of<Union, Type> = Extract<Union, { readonly type: Type }>;
 interface Handled {
   readonly idle: 'tick' | 'changed';
   readonly deciding: 'answered';
-  readonly running: 'ended';
+  readonly running: 'ended' | 'changed';
   readonly recording: 'answered';
   readonly retrying: 'tick';
 }
@@ -68,6 +68,7 @@ class Job implements JobMachine {
     },
     deciding: { answered: ({ change }, { outcome }) => this.decided(change, outcome) },
     running: {
+      changed: (state) => this.watch(state),
       ended: ({ run, register }, { result, error }) =>
         this.record({ run, result, error, endedAt: this.now.wall }, register),
     },
@@ -79,6 +80,10 @@ class Job implements JobMachine {
 
   get isIdle(): boolean {
     return this.state.type === 'idle';
+  }
+
+  get dueAt(): number | undefined {
+    return this.state.type === 'idle' ? this.state.dueAt : undefined;
   }
 
   step(input: JobInput, now: Instant): JobEffect[] {
@@ -98,7 +103,7 @@ class Job implements JobMachine {
 
   /** Decides what to do with the record. This node runs nothing now. */
   private review(register: JobRegister | undefined): State {
-    const { plan, self, leads, isUp } = this.config;
+    const { self, leads, isUp } = this.config;
     const { mono, wall } = this.now;
     const by = self();
     const run = register?.record.run;
@@ -106,9 +111,14 @@ class Job implements JobMachine {
     if (run?.owner === by.owner)
       return this.record({ run, result: 'notStarted', error: null, endedAt: wall }, register);
     if (!leads()) return { type: 'idle', until: mono + CHECK_MS };
+    const plan = this.planOf(register);
+    if (plan === undefined) return { type: 'idle', until: mono + CHECK_MS, dueAt: Infinity };
     const decision = decide(plan, register?.record, wall, by, isUp);
-    if (decision.type === 'wait')
-      return { type: 'idle', until: mono + Math.min(Math.max(0, decision.until - wall), CHECK_MS) };
+    if (decision.type === 'wait') {
+      const until = mono + Math.min(Math.max(0, decision.until - wall), CHECK_MS);
+      // The node of a run may go down.
+      return { type: 'idle', until, dueAt: run?.owner ? undefined : decision.until };
+    }
     this.write(decision.record, register, false);
     return { type: 'deciding', change: decision };
   }
@@ -117,15 +127,33 @@ class Job implements JobMachine {
     if (outcome.type === 'conflict') return this.review(outcome.register);
     if (outcome.type !== 'done') return { type: 'idle', until: this.now.mono + CHECK_MS };
     this.effects.push({ type: 'decided', change });
-    const { claim: run } = change;
-    if (run === undefined) return this.review(outcome.register);
-    this.effects.push({ type: 'run', run });
+    const { claim: run, record } = change;
+    if (run === undefined || record === null) return this.review(outcome.register);
+    this.effects.push({ type: 'run', run, record });
     return { type: 'running', run, register: outcome.register };
+  }
+
+  /** The copy of this node may be older than the claim. */
+  private watch(state: Of<State, 'running'>): State {
+    // An unreadable record must not end the state.
+    this.state = state;
+    const [known, claimed] = [this.config.register()?.record, state.register?.record];
+    if (known === undefined || claimed === undefined) return state;
+    const isOwn = known.run?.owner === state.run.owner && known.run.startedAt === state.run.startedAt;
+    if (isOwn && known.isCancelled) this.effects.push({ type: 'abort', reason: 'cancelled' });
+    else if (known.definition?.id === claimed.definition?.id && (known.token ?? 0) > (claimed.token ?? 0))
+      this.effects.push({ type: 'abort', reason: 'takenOver' });
+    return state;
+  }
+
+  private planOf(register: JobRegister | undefined): JobPlan | undefined {
+    const { plan } = this.config;
+    return typeof plan === 'function' ? plan(register?.record) : plan;
   }
 
   /** Another node may have recorded the run as interrupted by then. */
   private record(end: RunEnd, register: JobRegister | undefined): State {
-    const record = register && ended(register.record, end);
+    const record = register && ended(register.record, end, this.planOf(register));
     if (register === undefined || record === undefined) return this.review(register);
     this.write(record, register, true);
     return { type: 'recording', end, register };
@@ -139,7 +167,7 @@ class Job implements JobMachine {
     return { type: 'retrying', end, register, until: mono + RETRY_MS };
   }
 
-  private write(record: CronRecord, register: JobRegister | undefined, isResult: boolean): void {
+  private write(record: CronRecord | null, register: JobRegister | undefined, isResult: boolean): void {
     this.effects.push({ type: 'write', record, revision: register?.revision, isResult });
   }
 }

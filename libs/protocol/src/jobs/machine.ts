@@ -15,11 +15,11 @@ export interface JobRegister {
 
 /** Configuration of a job on a node. All functions are called when they matter. */
 export interface JobConfig {
-  /** The schedule, and what happens to missed and interrupted ticks. */
-  readonly plan: JobPlan;
+  /** The schedule, and what happens to missed and interrupted ticks. A function finds it for a record; undefined: nothing runs. */
+  readonly plan: JobPlan | ((record: CronRecord | undefined) => JobPlan | undefined);
   /** This node. */
   readonly self: () => Claimant;
-  /** Whether this node leads, and work may begin. */
+  /** Whether this node is the one that runs the job, and work may begin. */
   readonly leads: () => boolean;
   /** Whether the node with this incarnation is up. */
   readonly isUp: (incarnation: string) => boolean;
@@ -51,7 +51,8 @@ export type JobEffect =
   /** Write the record if the register still has this revision; undefined: if it is absent. Ends with `answered`. */
   | {
       readonly type: 'write';
-      readonly record: CronRecord;
+      /** Null deletes it. */
+      readonly record: CronRecord | null;
       readonly revision: number | undefined;
       /** The write records how a run ended. */
       readonly isResult: boolean;
@@ -59,7 +60,9 @@ export type JobEffect =
   /** A quorum has stored this change. */
   | { readonly type: 'decided'; readonly change: JobChange }
   /** Call the method. Ends with `ended`. */
-  | { readonly type: 'run'; readonly run: CronRun };
+  | { readonly type: 'run'; readonly run: CronRun; readonly record: CronRecord }
+  /** Ask the method to stop. */
+  | { readonly type: 'abort'; readonly reason: 'cancelled' | 'takenOver' };
 
 /** A job, as one node sees it. */
 export interface JobMachine {
@@ -72,4 +75,6 @@ export interface JobMachine {
   nextDeadline(): number;
   /** No run is under way, and the last result is recorded. */
   readonly isIdle: boolean;
+  /** Wall clock time until which there is nothing to do, unless the record changes. Undefined if that depends on something else. */
+  readonly dueAt: number | undefined;
 }

@@ -1,0 +1,179 @@
+/**
+ * The records of one method on one node: that of a job, or the schedules of a handler. A record has a machine (`job.ts`) only while this
+ * node claims, runs or records one of its ticks. Each method has its own scheduler, so none can starve another.
+ *
+ *   a name is in   while
+ *   ready          it waits for a review, which needs a free place. First come, first served
+ *   active         its machine works
+ *   timed          its next tick or attempt is not due
+ *   polled         another node runs it, or its record could not be read or written
+ *   none           nothing happens until its record changes, or until this node becomes the one that runs it
+ */
+import { addTo, restore, takeEarliest } from '../heap.js';
+import type { Instant } from '../instant.js';
+import type { CronRecord, JobPlan } from './job-record.js';
+import { createJob } from './job.js';
+import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
+
+/** Configuration of a scheduler. All functions are called when they matter. */
+export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp'> {
+  /** Most runs at the same time. */
+  readonly concurrency: number;
+  /** The names of all records. */
+  readonly names: () => Iterable<string>;
+  /** The register as this node knows it. */
+  readonly register: (name: string) => JobRegister | undefined;
+  /** The plan of a record; undefined if nothing is to run. */
+  readonly plan: (record: CronRecord | undefined) => JobPlan | undefined;
+}
+
+/** Inputs of a scheduler. */
+export type SchedulerInput =
+  | { readonly type: 'job'; readonly name: string; readonly input: JobInput }
+  /** The leader or a member has changed. */
+  | { readonly type: 'changed' }
+  | { readonly type: 'flush' }
+  | { readonly type: 'tick' };
+
+/** An effect for the record with this name. `unreadable`: it is tried again after a second. */
+export type SchedulerEffect = { readonly name: string } & (JobEffect | { readonly type: 'unreadable'; readonly error: unknown });
+
+/** The records of a method, as one node sees them. */
+export interface SchedulerMachine {
+  /** Handles one input, and returns the resulting effects in order. `now.wall` is the time that the schedules follow. */
+  step(input: SchedulerInput, now: Instant): SchedulerEffect[];
+  /** Monotonic time in milliseconds by which `tick` must be stepped. */
+  nextDeadline(): number;
+  /** No run is under way, and all results are recorded. */
+  readonly isIdle: boolean;
+}
+
+/** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
+const POLL_MS = 1_000;
+/** Most reviews in one step, so that the event loop goes on. */
+const REVIEWS_MAX = 64;
+
+class Scheduler implements SchedulerMachine {
+  private readonly ready = new Set<string>();
+  private readonly active = new Map<string, JobMachine>();
+  /** Active names whose record has changed meanwhile. */
+  private readonly outdated = new Set<string>();
+  private readonly polled = new Set<string>();
+  private readonly timed = new Map<string, number>();
+  /** Entries that differ from `timed` are obsolete. */
+  private heap: { readonly at: number; readonly name: string }[] = [];
+  private pollAt = 0;
+  private leads = false;
+  private mayClaim = false;
+  private now: Instant = { mono: 0, wall: 0 };
+  private effects: SchedulerEffect[] = [];
+
+  constructor(private readonly config: SchedulerConfig) {}
+
+  get isIdle(): boolean {
+    return this.active.size === 0;
+  }
+
+  private get canReview(): boolean {
+    return this.ready.size > 0 && this.active.size < this.config.concurrency;
+  }
+
+  step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
+    // After the clock was set back, all records are reviewed as at the start of a term.
+    if (now.wall < this.now.wall - POLL_MS) this.leads = false;
+    this.now = now;
+    this.effects = [];
+    if (input.type === 'changed') this.pollAt = 0;
+    else if (input.type === 'tick') this.tick();
+    else if (input.type === 'job') this.pass(input.name, input.input);
+    return this.effects;
+  }
+
+  nextDeadline(): number {
+    if (this.canReview) return 0;
+    const { mono, wall } = this.now;
+    let next = Math.min(this.pollAt, mono + (this.heap[0]?.at ?? Infinity) - wall);
+    for (const job of this.active.values()) next = Math.min(next, job.nextDeadline());
+    return next;
+  }
+
+  private pass(name: string, input: JobInput): void {
+    if (input.type === 'changed') return this.wake(name);
+    const job = this.active.get(name);
+    if (job === undefined) return;
+    this.checkLead();
+    // A record that is always due must not keep its place while others wait.
+    this.mayClaim = this.leads && this.ready.size === 0;
+    this.drive(name, job, input);
+    // A cancellation may have overtaken the answer to the claim.
+    if (this.outdated.has(name)) this.wake(name);
+  }
+
+  private wake(name: string): void {
+    this.timed.delete(name);
+    this.polled.delete(name);
+    const job = this.active.get(name);
+    if (job === undefined) return void this.ready.add(name);
+    this.outdated.add(name);
+    this.drive(name, job, { type: 'changed' });
+  }
+
+  private checkLead(): void {
+    const led = this.leads;
+    this.leads = this.config.leads();
+    if (this.leads && !led) for (const name of this.config.names()) this.wake(name);
+  }
+
+  private tick(): void {
+    const { mono, wall } = this.now;
+    this.checkLead();
+    this.mayClaim = this.leads;
+    if (this.pollAt <= mono) {
+      this.pollAt = mono + POLL_MS;
+      for (const name of this.polled) this.wake(name);
+    }
+    for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
+      takeEarliest(this.heap);
+      if (this.timed.get(due.name) === due.at) this.wake(due.name);
+    }
+    for (const [name, job] of this.active) if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
+    let reviews = 0;
+    for (const name of this.ready) {
+      if (!this.canReview || reviews++ === REVIEWS_MAX) return;
+      this.ready.delete(name);
+      const { plan, self, isUp, register } = this.config;
+      const job = createJob({ plan, self, isUp, leads: () => this.mayClaim, register: () => register(name) });
+      this.drive(name, job, { type: 'tick' });
+    }
+  }
+
+  private drive(name: string, job: JobMachine, input: JobInput): void {
+    try {
+      for (const effect of job.step(input, this.now)) this.effects.push({ ...effect, name });
+    } catch (error) {
+      this.effects.push({ type: 'unreadable', name, error });
+    }
+    if (!job.isIdle) return void this.active.set(name, job);
+    this.active.delete(name);
+    const hasFailed = input.type === 'answered' && !('register' in input.outcome);
+    const hasYielded = this.leads && !this.mayClaim && !hasFailed;
+    if (this.outdated.delete(name) || hasYielded) this.ready.add(name);
+    else if (job.dueAt !== undefined) this.wakeAt(name, job.dueAt);
+    else if (this.leads || hasFailed) this.polled.add(name);
+  }
+
+  private wakeAt(name: string, at: number): void {
+    if (at === Infinity) return;
+    this.timed.set(name, at);
+    addTo(this.heap, { at, name });
+    // Each replacement of a distant schedule leaves an entry behind.
+    if (this.heap.length <= 2 * this.timed.size + REVIEWS_MAX) return;
+    this.heap = Array.from(this.timed, ([key, time]) => ({ at: time, name: key }));
+    restore(this.heap);
+  }
+}
+
+/** Creates the scheduler of one method of a node. */
+export function createScheduler(config: SchedulerConfig): SchedulerMachine {
+  return new Scheduler(config);
+}
