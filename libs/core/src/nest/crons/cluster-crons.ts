@@ -1,43 +1,36 @@
 /** The scheduled jobs of the cluster, for applications and operators. */
 import { Inject, Injectable } from '@nestjs/common';
-import {
-  ClusterError,
-  emptyRecord,
-  type CronEnd,
-  type CronRecord,
-  type CronRun,
-} from '@nest-cluster/protocol';
+import { cancelledRecord, ClusterError, emptyRecord, scheduledRecord, STORE_DEFAULTS, type CancelResult, type CronRecord } from '@nest-cluster/protocol';
+import { checkKey, StoreValue } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
-import { Decisions } from '../coordination/decisions.js';
-import type { CronJob } from './cron-job.js';
+import type { Runtime } from '../../ports/runtime.js';
+import { ClusterClock } from '../coordination/cluster-clock.js';
+import { flagOption, noteUnknown } from '../options/call-options.js';
+import { TextLogger } from '../text-logger.js';
+import { RUNTIME } from '../tokens.js';
+import { TurnBudget } from '../turn-budget.js';
 import { CronJobs } from './cron-jobs.js';
-import { changeRecord, knownRecord } from './records.js';
+import { checkNames, timesOf, whole, type ClusterSchedule } from './job-options.js';
+import { JobPlacement } from './job-placement.js';
+import { JobRecords } from './job-records.js';
+import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
+import { idOf, keyOf, scheduleKeyOf } from './records.js';
 
-/** A scheduled job, as this node knows it. */
-export interface CronStatus {
-  /** Its name. */
-  readonly name: string;
-  /** Its cron expression. */
-  readonly expression: string;
-  /** Time zone of the expression. */
-  readonly timeZone: string;
-  /** The next instant, in milliseconds since 1970; null while the job is paused. */
-  readonly next: number | null;
-  /** True after `pause()`. */
-  readonly isPaused: boolean;
-  /** The current run; null if there is none. */
-  readonly running: CronRun | null;
-  /** The last run that has ended; null before the first one. */
-  readonly last: CronEnd | null;
-  /** When the last successful run ended, in milliseconds since 1970; null before that. */
-  readonly succeededAt: number | null;
-  /** Number of missed ticks since the first node of the cluster started. */
-  readonly missed: number;
+/** A page of the schedules that were made at run time. */
+export interface ScheduleQuery {
+  /** Default: all handlers. */
+  readonly handler?: string | undefined;
+  /** Only schedules that keep failing, or were given up. */
+  readonly failing?: boolean | undefined;
+  /** The `id` of the last schedule of the page before. */
+  readonly after?: string | undefined;
+  /** Most schedules on the page, up to 10,000. Default 100. */
+  readonly limit?: number | undefined;
 }
 
-/** Counters of one job on this node, since the start of the application. */
+/** Counters of one job or handler on this node, since the start of the application. */
 export interface CronCounters {
-  /** Its name. */
+  /** The name of a job, or `handler/*`. */
   readonly name: string;
   /** Runs that succeeded. */
   readonly done: number;
@@ -51,73 +44,141 @@ export interface CronCounters {
   readonly delaySeconds: Durations;
 }
 
+const DATA_BYTES_MAX = 16 * 1024;
+
 /**
- * The jobs of `@ClusterCron()` methods. Inject it anywhere. All nodes see the same jobs, and each of them can run, pause and resume
- * one, except observers. Calls reject with `CLUSTER_NO_HANDLER` if this application has no such job, and with `CLUSTER_NO_LEADER` and
- * `CLUSTER_QUORUM_UNAVAILABLE` like conditional writes.
+ * The jobs of `@ClusterCron()` methods, and the schedules that are made at run time. Inject it anywhere. All nodes see the same, and each
+ * can change them, except observers. A job is named by its name, and a schedule by its handler and its name. Calls reject with
+ * `CLUSTER_NO_HANDLER` if there is none, and with `CLUSTER_NO_LEADER` and `CLUSTER_QUORUM_UNAVAILABLE` like conditional writes.
  */
 @Injectable()
 export class ClusterCrons {
+  private readonly turn: TurnBudget;
+  private hasWarned = false;
+
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
-    @Inject(Decisions) private readonly decisions: Decisions,
-  ) {}
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobStatus) private readonly status: JobStatus,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    this.turn = new TurnBudget(runtime);
+  }
 
-  /** All jobs of this application, sorted by name. */
-  list(): CronStatus[] {
-    const jobs = [...this.jobs.all.values()].sort((one, other) => (one.name < other.name ? -1 : 1));
-    return jobs.map((job) => this.statusOf(job));
+  /** The jobs of all nodes; with a query, a page of the schedules instead. Sorted by `id`. */
+  list(query?: ScheduleQuery): CronStatus[] {
+    if (!query) return this.status.jobs();
+    noteUnknown('crons.list()', query, ['handler', 'failing', 'after', 'limit']);
+    const limit = whole('limit of crons.list()', query.limit, 1, 10_000) ?? 100;
+    return this.status
+      .scheduleKeys(query.handler, flagOption('failing of crons.list()', query.failing, false))
+      .filter((key) => idOf(key) > (query.after ?? ''))
+      .slice(0, limit)
+      .map((key) => this.status.of(key));
+  }
+
+  /** The handlers that a node has or a schedule names, sorted by name. */
+  handlers(): ScheduleHandlerStatus[] {
+    return this.status.handlers();
   }
 
   /** What this node did, for metrics. */
   counters(): CronCounters[] {
-    return [...this.jobs.all.values()].map(({ name, counts, delays }) => ({
-      name,
+    return [...this.jobs.all.values()].map(({ method: { key, timing }, counts, delays }) => ({
+      name: timing ? idOf(key) : `${idOf(key)}/*`,
       ...counts,
       delaySeconds: delays.read(),
     }));
   }
 
-  /** Runs the job now, on the leader, even if it is paused. Resolves when the cluster has recorded the request. */
-  async run(name: string): Promise<void> {
-    await this.change(name, (record) => ({ ...record, askedAt: record.askedAt ?? this.jobs.clock.now() }));
+  /**
+   * Makes a schedule for the `@OnClusterSchedule()` method of this handler, or replaces the one with the same name. Resolves when the
+   * cluster has stored it. Rejects with `CLUSTER_OPTIONS_INVALID`, and with `CLUSTER_BUSY` beyond 10,000 schedules or 8 MiB.
+   */
+  schedule<Data>(handler: string, schedule: ClusterSchedule<Data>): Promise<void> {
+    return this.turn.run(async () => {
+      const { timing, at } = timesOf(handler, schedule);
+      const advice = 'keep large data in a database, and only its key in the schedule';
+      const data = schedule.data === undefined ? '' : StoreValue.of(schedule.data, DATA_BYTES_MAX, advice).text;
+      const definition = { id: this.runtime.id(), at, data };
+      await this.records.change(scheduleKeyOf(handler, schedule.name), (record) =>
+        // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
+        record?.definition?.id === definition.id ? undefined : scheduledRecord(record, timing, definition, this.clock.now()),
+      );
+      if (this.hasWarned) return;
+      this.hasWarned = true;
+      new TextLogger('ClusterCrons').warn('schedules are kept in memory, so a stop of all nodes loses them');
+    });
+  }
+
+  /** Deletes a schedule. With one name, it deletes the record of a job that was removed from the code. */
+  cancel(name: string, schedule?: string): Promise<CancelResult> {
+    return this.turn.run(async () => {
+      const key = recordKeyOf(name, schedule);
+      if (schedule === undefined && this.status.isOffered(key))
+        throw new ClusterError('CLUSTER_OPTIONS_INVALID', `a node has the job ${name}, so it cannot be cancelled; use pause()`);
+      if (schedule === undefined && this.handlers().some((handler) => handler.name === name))
+        throw new ClusterError('CLUSTER_KEY_INVALID', `${name} is a handler; pass the name of its schedule, too`);
+      const record = await this.records.change(key, (known) => {
+        if (known === undefined) return undefined;
+        // No node may be left that has the method, and that would delete the record after its run.
+        const isOrphan = (schedule === undefined || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
+        return isOrphan ? null : cancelledRecord(known);
+      });
+      if (record === undefined) return 'absent';
+      return record === null ? 'cancelled' : 'running';
+    });
   }
 
   /**
-   * Starts no more runs of the job. A current run continues. If it is interrupted, it is repeated after the pause. Ticks during the pause
-   * do not run later.
+   * Runs a job or schedule now, even if it is paused. Resolves when the cluster has recorded the request. A tick that waits for its next
+   * attempt, or that of a schedule with `at`, runs now instead of later.
    */
-  async pause(name: string): Promise<void> {
-    await this.change(name, (record) => ({ ...record, isPaused: true }));
+  run(name: string, schedule?: string): Promise<void> {
+    return this.change(name, schedule, (record) => {
+      if (schedule === undefined && this.status.of(keyOf(name)).isDisabled)
+        throw new ClusterError('CLUSTER_NO_HANDLER', `the job ${name} is disabled on all nodes`);
+      return { ...record, askedAt: record.askedAt ?? this.clock.now() };
+    });
+  }
+
+  /**
+   * Starts no more runs. A current run continues. If it is interrupted, it is repeated after the pause. Ticks of an expression during the
+   * pause do not run later.
+   */
+  pause(name: string, schedule?: string): Promise<void> {
+    return this.change(name, schedule, (record) => ({ ...record, isPaused: true }));
   }
 
   /** Ends the pause. */
-  async resume(name: string): Promise<void> {
-    await this.change(name, (record) =>
-      record.isPaused
-        ? { ...record, isPaused: false, upTo: Math.max(record.upTo, this.jobs.clock.now()) }
-        : undefined,
+  resume(name: string, schedule?: string): Promise<void> {
+    return this.change(name, schedule, (record) =>
+      record.isPaused ? { ...record, isPaused: false, upTo: Math.max(record.upTo, this.clock.now()) } : undefined,
     );
   }
 
-  private async change(name: string, change: (record: CronRecord) => CronRecord | undefined): Promise<void> {
-    const job = this.jobs.all.get(name);
-    if (job === undefined)
-      throw new ClusterError(
-        'CLUSTER_NO_HANDLER',
-        `this application has no @ClusterCron() method named ${name}`,
-      );
-    await changeRecord(this.decisions, name, (record) =>
-      change(record ?? emptyRecord(job.plan, this.jobs.clock.now())),
-    );
+  private change(name: string, schedule: string | undefined, change: (record: CronRecord) => CronRecord | undefined): Promise<void> {
+    return this.turn.run(async () => {
+      const key = recordKeyOf(name, schedule);
+      if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
+        throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
+      await this.records.change(key, (record) => {
+        if (record !== undefined && !record.isCancelled) return change(record);
+        if (schedule !== undefined) throw new ClusterError('CLUSTER_NO_HANDLER', `there is no schedule ${idOf(key)}`);
+        const { nextAt: _unknown, ...empty } = emptyRecord({ ...this.status.of(key), schedule: null }, this.clock.now());
+        return change(empty);
+      });
+    });
   }
+}
 
-  private statusOf({ name, plan }: CronJob): CronStatus {
-    const { expression, timeZone, schedule } = plan;
-    const now = this.jobs.clock.now();
-    const record = knownRecord(this.decisions, name)?.record ?? emptyRecord(plan, now);
-    const { isPaused, run, last, succeededAt, missed, upTo } = record;
-    const next = isPaused ? null : schedule.next(Math.max(now, upTo));
-    return { name, expression, timeZone, next, isPaused, running: run, last, succeededAt, missed };
+function recordKeyOf(name: string, schedule: string | undefined): string {
+  if (schedule === undefined) {
+    checkKey(name, STORE_DEFAULTS.keyBytesMax);
+    return keyOf(name);
   }
+  checkNames(name, schedule);
+  return scheduleKeyOf(name, schedule);
 }

@@ -1,35 +1,42 @@
 /** What a scheduled job receives, and the events about it. They are classes, so that handlers can name them as parameter types. */
 
 /** One scheduled run of a job. Instants are wall clock times in milliseconds since 1970. */
-export class ClusterTick {
+export class ClusterTick<Data = unknown> {
   /** Identifies the tick on all nodes, such as `invoices@2026-11-30T02:00:00.000Z`. A repeated run has the same id. */
   readonly id: string;
+  /** Name of the schedule, or of the job. */
+  readonly name: string;
+  /** The data of the schedule. */
+  readonly data: Data;
 
   constructor(
-    /** Name of the job. */
+    /** Name of the job, or of the handler of the schedule. */
     readonly job: string,
     /** The instant at which the job was due. For a manual run: the time of the request. */
     readonly scheduledAt: number,
     /** Number of missed ticks that this run replaces; 100 stands for 100 or more. */
     readonly missed: number,
-    /** 1, or more if an earlier run of this tick was interrupted. */
+    /** 1, or more if an earlier run of this tick threw or was interrupted. */
     readonly attempt: number,
     /** True for `ClusterCrons.run()`. */
     readonly isManual: boolean,
-    /** Fencing token of the leader. Pass it to the resources that the job changes. */
+    /** Fencing token. It grows when another node takes over a run. Pass it to the resources that the job changes. */
     readonly token: number,
-    /** Aborts when this node stops leading. Then throw, and the next leader repeats the tick. */
+    /** Aborts when this node must give up the run, after `timeoutMs`, and after `cancel()`. Then throw: a return completes the tick. */
     readonly signal: AbortSignal,
+    schedule?: { readonly name: string; readonly data: Data },
   ) {
-    this.id = `${job}@${new Date(scheduledAt).toISOString()}`;
+    this.name = schedule?.name ?? job;
+    this.data = schedule?.data as Data;
+    this.id = `${schedule ? `${job}/${schedule.name}` : job}@${new Date(scheduledAt).toISOString()}`;
   }
 }
 
-/** Ticks of a job did not run in time. The leader emits it. */
+/** Ticks of a job did not run in time. The node that runs the job emits it. */
 export class CronMissedEvent {
   readonly type = 'cronMissed';
   constructor(
-    /** Name of the job. */
+    /** Name of the job, or `handler/name` of a schedule. */
     readonly job: string,
     /** Number of ticks that do not run; 100 stands for 100 or more. */
     readonly missed: number,
@@ -42,17 +49,17 @@ export class CronMissedEvent {
   ) {}
 }
 
-/** A leader stopped leading, or died, while a job ran. The next leader emits it. */
+/** A node gave up a run, or died in it. The node that takes over emits it. */
 export class CronInterruptedEvent {
   readonly type = 'cronInterrupted';
   constructor(
-    /** Name of the job. */
+    /** Name of the job, or `handler/name` of a schedule. */
     readonly job: string,
     /** The instant at which the job was due, in milliseconds since 1970. */
     readonly scheduledAt: number,
     /** Name of the node that ran it. */
     readonly node: string,
-    /** The tick runs again. False with the guarantee `atMostOnce`. */
+    /** The tick runs again. False after its last attempt, and with the guarantee `atMostOnce`. */
     readonly isRepeated: boolean,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,

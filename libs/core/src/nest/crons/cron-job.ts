@@ -1,207 +1,330 @@
 /**
- * One job on this node: executes what its state machine decides. The job outlives an incarnation of the node, because its method may
- * still be running when the node enters the cluster again.
+ * One `@ClusterCron()` or `@OnClusterSchedule()` method on this node: executes what its scheduler decides. It outlives an incarnation of
+ * the node, because the method may still be running when the node enters the cluster again.
  */
 import {
-  createJob,
+  ClusterError,
+  createScheduler,
   isUp,
+  timingOf,
   type Claimant,
-  type CronRun,
+  type CronRecord,
   type JobChange,
-  type JobEffect,
   type JobInput,
-  type JobMachine,
   type JobOutcome,
   type JobPlan,
-  type RunResult,
+  type SchedulerEffect,
+  type SchedulerInput,
+  type SchedulerMachine,
 } from '@nest-cluster/protocol';
 import { Samples } from '../../planes/index.js';
+import { TIMER_MAX_MS, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
-import type { Decisions } from '../coordination/decisions.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { Leadership } from '../leadership/leadership.js';
 import { traced } from '../tracing/traced.js';
-import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { ClusterTick } from './cron-event.js';
-import { decoded, knownRecord, writeOf } from './records.js';
+import { scheduleOf } from './cron-expression.js';
+import type { JobSettings } from './job-options.js';
+import type { JobPlacement } from './job-placement.js';
+import type { JobRecords } from './job-records.js';
+import { JobRun, type RunOutcome } from './job-run.js';
+import { dataOf, idOf } from './records.js';
+
+export interface JobMethod extends JobSettings {
+  /** Class and method. */
+  readonly label: string;
+  /** With `@LeaderOnly()`: no other node than the leader of its election may run it. */
+  readonly isLeaderOnly: boolean;
+  handle(tick: ClusterTick): unknown;
+}
 
 export interface JobParts {
-  readonly decisions: Decisions;
-  readonly leadership: ClusterLeadership;
+  readonly records: Pick<JobRecords, 'keysOf' | 'peek' | 'write'>;
+  readonly placement: Pick<JobPlacement, 'offer' | 'runnerOf'>;
+  /** The election of the method. */
+  readonly leadership: Leadership;
   readonly cluster: Cluster;
   readonly clock: ClusterClock;
   readonly runtime: Runtime;
 }
 
+/** `id`: that of the job or schedule. */
 export interface JobListener {
-  decided(change: JobChange): void;
-  ended(result: RunResult, error: unknown): void;
+  decided(id: string, change: JobChange): void;
+  ended(id: string, outcome: RunOutcome): void;
   /** The record could not be read or written. It is tried again. */
-  failed(error: unknown): void;
+  failed(id: string, error: unknown): void;
 }
 
-type Write = Extract<JobEffect, { readonly type: 'write' }>;
-
-interface Outcome {
-  readonly result: RunResult;
-  readonly error?: unknown;
-}
+type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 
 /** Maximum length of a recorded error message. */
 const MESSAGE_CHARS_MAX = 1_000;
 /** The node is not in the cluster, so no write can succeed. */
 const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED'];
+/** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
+const REVIEW_MS = 100;
+/** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */
+const TAKEOVER_MS = 2_000;
+const MISSING_MAX = 1_024;
+/** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
+const REPORT_MS = 1_000;
 
 export class CronJob {
-  private readonly machine: JobMachine;
-  private timer: Cancel | undefined;
+  private readonly machine: SchedulerMachine;
+  private timer: { readonly at: number; readonly cancel: Cancel } | undefined;
+  private opening: Cancel | undefined;
   private isOpen = false;
   /** This node since its last start. */
   private self: Claimant = { node: '', owner: '' };
-  private becameIdle: () => void = () => undefined;
+  private readonly awaitingIdle: (() => void)[] = [];
+  private readonly runs = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
+  /** Owners of runs that are not up, and since when this node knows. */
+  private readonly missing = new Map<string, number>();
+  private reportedAt = -Infinity;
   /** Runs on this node by their result, and ticks that this node found missed. */
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
   /** Time between an instant and the start of its run. */
   readonly delays = new Samples();
-  /** Settles when the method has ended. */
-  working: Promise<unknown> | undefined;
 
   constructor(
-    readonly name: string,
-    readonly plan: JobPlan,
-    /** Class and method. */
-    readonly label: string,
-    private readonly handle: (tick: ClusterTick) => unknown,
+    readonly method: JobMethod,
     private readonly parts: JobParts,
     private readonly listener: JobListener,
   ) {
-    const { cluster, clock, decisions, leadership } = parts;
-    const countOthers = (): number => cluster.nodes.filter(isUp).length - 1;
-    this.machine = createJob({
-      plan,
-      self: () => this.self,
-      // While a renewal of the lease is overdue, no work may begin.
-      leads: () =>
-        this.isOpen && leadership.isLeader() && !leadership.isSuspended && clock.isSure(countOthers),
-      isUp: (incarnation) => cluster.nodes.some((node) => node.incarnation === incarnation && isUp(node)),
-      register: () => knownRecord(decisions, name),
+    const { records, leadership } = parts;
+    this.machine = createScheduler({
+      concurrency: method.concurrency,
+      names: () => (method.timing ? [method.key] : records.keysOf(method.key)),
+      register: (key) => records.peek(key),
+      plan: (record) => this.planOf(record),
+      self: () => ({ ...this.self, token: leadership.leader?.token ?? 0 }),
+      leads: () => this.mayRun(),
+      isUp: (incarnation) => this.isUp(incarnation),
     });
+    this.setOpen(false);
   }
 
   start(): void {
     const { name, incarnation } = this.parts.cluster.self;
+    const { isDisabled, initialDelayMs } = this.method;
     this.self = { node: name, owner: incarnation };
-    this.isOpen = true;
-    this.review();
+    if (isDisabled) return;
+    if (initialDelayMs === 0) return this.setOpen(true);
+    this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () => this.setOpen(true));
   }
 
   /** Starts no more runs. */
-  stop(): void {
-    this.isOpen = false;
-    this.schedule();
+  close(): void {
+    this.opening?.();
+    if (this.isOpen) this.setOpen(false);
   }
 
-  /** Called when something has changed. */
-  review(): void {
-    if (this.isOpen) this.feed({ type: 'changed' });
+  /** Also asks the current runs to stop, so that another node repeats them. */
+  stop(): void {
+    this.close();
+    for (const { run } of this.runs.values())
+      run.abort('moved', new ClusterError('CLUSTER_NOT_LEADER', 'this node leaves the cluster'));
+  }
+
+  /** The current runs do not count as completed, however they end. */
+  abandon(): void {
+    this.stop();
+    for (const { run } of this.runs.values()) run.abandon();
+  }
+
+  /** Called when this record has changed; without a key, when the nodes have. */
+  review(key?: string): void {
+    if (!this.isOpen && this.machine.isIdle) return;
+    if (key === undefined) this.feed({ type: 'changed' });
+    else this.tell(key, { type: 'changed' });
+  }
+
+  /** Resolves when the methods that run now have ended. */
+  async worked(): Promise<void> {
+    await Promise.all(Array.from(this.runs.values(), ({ ended }) => ended));
   }
 
   /** Resolves when no run is under way, and the last result is recorded. */
-  idle(): Promise<void> {
-    return new Promise((resolve) => {
-      this.becameIdle = resolve;
-      this.schedule();
-    });
+  async idle(): Promise<void> {
+    if (!this.machine.isIdle) await new Promise<void>((resolve) => this.awaitingIdle.push(resolve));
   }
 
-  private feed(input: JobInput): void {
+  private setOpen(isOpen: boolean): void {
+    const { key, label, timing, isDisabled } = this.method;
+    const { expression = '', timeZone = '' } = timing ?? {};
+    this.isOpen = isOpen;
+    const otherwise = isDisabled ? 'disabled' : 'closed';
+    this.attempt(key, () => this.parts.placement.offer(key, { label, expression, timeZone, state: isOpen ? 'open' : otherwise }));
+    // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
+    this.feed({ type: isOpen ? 'changed' : 'tick' });
+  }
+
+  private planOf(record: CronRecord | undefined): JobPlan | undefined {
+    const { rules, timing } = this.method;
+    if (timing !== undefined) return { ...rules, ...timing };
+    if (record?.definition === undefined) return undefined;
+    const { expression, timeZone } = timingOf(record);
+    const schedule = record.definition.at === null ? scheduleOf(expression, timeZone) : null;
+    return { ...rules, expression, timeZone, schedule };
+  }
+
+  private mayRun(): boolean {
+    const { leadership, clock, cluster } = this.parts;
+    if (!this.isOpen) return false;
+    // While a renewal of the lease is overdue, no work may begin.
+    const isRunner = leadership.isLeader() ? !leadership.isSuspended : this.standsIn();
+    return isRunner && clock.isSure(() => cluster.nodes.filter(isUp).length - 1);
+  }
+
+  /** The leader lacks the method, and this node runs it instead. */
+  private standsIn(): boolean {
+    const { leadership, placement } = this.parts;
+    const { owner } = this.self;
+    if (this.method.isLeaderOnly || leadership.leader?.incarnation === owner) return false;
+    return placement.runnerOf(this.method.key) === owner && this.reachesQuorum();
+  }
+
+  /** A node that is cut off suspects the others before they declare it down. */
+  private reachesQuorum(): boolean {
+    const { nodes, quorum } = this.parts.cluster;
+    return nodes.filter(({ up, role, status }) => up && role === 'member' && status !== 'suspect').length >= quorum;
+  }
+
+  private isUp(incarnation: string): boolean {
+    const { cluster, leadership, runtime } = this.parts;
+    if (cluster.nodes.some((node) => node.incarnation === incarnation && isUp(node))) {
+      this.missing.delete(incarnation);
+      return true;
+    }
+    if (leadership.isLeader()) return false;
+    if (this.missing.size > MISSING_MAX) this.missing.clear();
+    const since = this.missing.get(incarnation) ?? runtime.mono();
+    this.missing.set(incarnation, since);
+    return runtime.mono() < since + TAKEOVER_MS;
+  }
+
+  private tell(key: string, input: JobInput): void {
+    this.feed({ type: 'job', name: key, input });
+  }
+
+  private feed(input: SchedulerInput): void {
     const now = { mono: this.parts.runtime.mono(), wall: this.parts.clock.now() };
-    this.attempt(() => {
-      for (const effect of this.machine.step(input, now)) this.attempt(() => this.carryOut(effect));
-    });
+    for (const effect of this.machine.step(input, now)) this.attempt(effect.name, () => this.carryOut(effect));
     this.schedule();
   }
 
   /** An error must not end the process, or the job. */
-  private attempt(act: () => void): void {
+  private attempt(key: string, act: () => void): void {
     try {
       act();
     } catch (error) {
-      this.failed(error);
+      this.failed(key, error);
     }
   }
 
-  private failed(error: unknown): void {
-    if (this.isOpen && this.parts.leadership.isLeader()) this.listener.failed(error);
+  private failed(key: string, error: unknown): void {
+    const now = this.parts.runtime.mono();
+    if (now < this.reportedAt + REPORT_MS || !this.mayRun()) return;
+    this.reportedAt = now;
+    this.listener.failed(idOf(key), error);
   }
 
   private schedule(): void {
-    this.timer?.();
-    const { machine, isOpen } = this;
-    if (machine.isIdle) this.becameIdle();
-    const deadline = machine.nextDeadline();
-    if (deadline === Infinity || (machine.isIdle && !isOpen)) return;
-    const waitMs = Math.max(0, Math.ceil(deadline - this.parts.runtime.mono()));
-    this.timer = this.parts.runtime.background(waitMs, () => this.feed({ type: 'tick' }));
+    const { machine, timer } = this;
+    const { runtime } = this.parts;
+    if (machine.isIdle) for (const resolve of this.awaitingIdle.splice(0)) resolve();
+    const at = machine.isIdle && !this.isOpen ? Infinity : machine.nextDeadline();
+    if (timer !== undefined && timer.at <= at && at < Infinity) return;
+    timer?.cancel();
+    this.timer = undefined;
+    if (at === Infinity) return;
+    const cancel = runtime.background(Math.max(0, Math.ceil(at - runtime.mono())), () => {
+      this.timer = undefined;
+      this.feed({ type: 'tick' });
+    });
+    this.timer = { at, cancel };
   }
 
-  private carryOut(effect: JobEffect): void {
+  private carryOut(effect: SchedulerEffect): void {
+    const { name: key } = effect;
     switch (effect.type) {
       case 'write':
-        return void this.write(effect);
+        return void this.write(effect).then((outcome) => this.tell(key, { type: 'answered', outcome }));
       case 'decided':
         this.counts.missed += effect.change.missed?.count ?? 0;
-        return this.listener.decided(effect.change);
+        return this.listener.decided(idOf(key), effect.change);
       case 'run':
-        return void this.run(effect.run);
+        return void this.run(effect);
+      case 'abort': {
+        const why = effect.reason === 'cancelled' ? 'was cancelled' : 'runs on another node now';
+        return this.runs.get(key)?.run.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+      }
+      case 'unreadable':
+        return this.failed(key, effect.error);
     }
   }
 
-  private async write(effect: Write): Promise<void> {
-    this.feed({ type: 'answered', outcome: await this.outcomeOf(effect) });
-  }
-
-  private async outcomeOf({ record, revision, isResult }: Write): Promise<JobOutcome> {
-    const { decisions } = this.parts;
+  private async write({ name: key, record, revision, isResult }: Effect<'write'>): Promise<JobOutcome> {
     try {
-      const write = writeOf(this.name, record, revision);
-      const { type, register } = await decisions.execute(write, undefined, { allowsBestEffort: true });
-      return { type, register: decoded(register) };
+      return await this.parts.records.write(key, record, revision);
     } catch (error) {
-      if (!isResult) this.failed(error);
+      if (!isResult) this.failed(key, error);
       return { type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' };
     }
   }
 
-  private async run(run: CronRun): Promise<void> {
-    const working = this.work(run);
-    this.working = working;
-    const { result, error } = await working;
-    this.working = undefined;
-    if (result !== 'notStarted') this.counts[result]++;
-    this.attempt(() => this.listener.ended(result, error));
+  private async run(effect: Effect<'run'>): Promise<void> {
+    const { name: key } = effect;
+    const run = new JobRun(this.parts.runtime);
+    const ended = this.work(run, effect);
+    this.runs.set(key, { run, ended });
+    const outcome = await ended;
+    this.runs.delete(key);
+    const { result, error } = outcome;
+    if (result !== 'notStarted') this.counts[result === 'moved' ? 'interrupted' : result]++;
+    this.attempt(key, () => this.listener.ended(idOf(key), outcome));
     const message = error === undefined ? null : messageOf(error).slice(0, MESSAGE_CHARS_MAX);
-    this.feed({ type: 'ended', result, error: message });
+    this.tell(key, { type: 'ended', result, error: message });
   }
 
-  private async work(run: CronRun): Promise<Outcome> {
-    const { scheduledAt, missed, attempt, isManual } = run;
-    if (!this.isOpen) return { result: 'notStarted' };
-    let signal: AbortSignal | undefined;
-    const work = this.parts.leadership.attempt(async (aborts, token) => {
-      signal = aborts;
-      const tick = new ClusterTick(this.name, scheduledAt, missed, attempt, isManual, token, aborts);
-      const span = { attributes: { 'nest_cluster.tick': tick.id }, parent: '' };
-      await traced(`cron ${this.name}`, span, () => this.handle(tick));
+  private async work(run: JobRun, effect: Effect<'run'>): Promise<RunOutcome> {
+    const { leadership, runtime } = this.parts;
+    if (!this.isOpen || effect.run.owner !== this.self.owner) return { result: 'notStarted' };
+    const perform = (token: number, review: () => void): Promise<RunOutcome> =>
+      run.perform((signal) => this.call(effect, token, signal), this.method.timeoutMs, review);
+    const led = leadership.attempt((lease, token) => {
+      const review = (): void => {
+        if (!lease.aborted) return;
+        const stepsDown = !leadership.isSuspended && leadership.holds(token);
+        run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
+      };
+      lease.addEventListener('abort', review);
+      return perform(token, review);
     });
-    if (!work.isDone) return { result: 'notStarted' };
+    if (led.isDone) return led.result;
+    if (!this.standsIn()) return { result: 'notStarted' };
+    const review = (): void => {
+      if (!this.reachesQuorum())
+        run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
+    };
+    return perform(0, review).finally(runtime.every(REVIEW_MS, review));
+  }
+
+  private call({ name: key, run, record }: Effect<'run'>, leaderToken: number, signal: AbortSignal): unknown {
+    const { scheduledAt, missed, attempt, isManual } = run;
+    const token = Math.max(leaderToken, record.token ?? 0);
+    const schedule = record.definition && {
+      name: key.slice(this.method.key.length + 1),
+      data: dataOf(record),
+    };
+    const job = idOf(this.method.key);
+    const tick = new ClusterTick(job, scheduledAt, missed, attempt, isManual, token, signal, schedule);
     if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
-    try {
-      await work.result;
-      return { result: 'done' };
-    } catch (error) {
-      return signal?.aborted === true ? { result: 'interrupted' } : { result: 'failed', error };
-    }
+    // The name of a schedule is data of the application.
+    const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
+    return traced(`cron ${job}`, { attributes, parent: '' }, () => this.method.handle(tick));
   }
 }

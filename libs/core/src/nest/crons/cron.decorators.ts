@@ -1,82 +1,10 @@
-/** `@ClusterCron()`, and the decorators for its events. */
-import {
-  ClusterError,
-  STORE_DEFAULTS,
-  type CronGuarantee,
-  type JobPlan,
-  type MissedTicks,
-} from '@nest-cluster/protocol';
-import { checkKey } from '../../planes/index.js';
+/** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
 import { handles } from '../events/handler.decorators.js';
-import { scheduleOf } from './cron-expression.js';
-import { choiceOf, unquoted } from '../../ports/typed-value.js';
-import { noteUnknown } from '../options/call-options.js';
-
-/** Options of `@ClusterCron()`. */
-export interface ClusterCronOptions {
-  /** Identifies the job in the cluster. Keep it when you rename the method: a new name is a new job. */
-  readonly name: string;
-  /** Time zone of the expression, such as `Europe/Warsaw`. Default `UTC`. */
-  readonly timeZone?: string;
-  /**
-   * What happens to ticks that could not run in time, because there was no leader, the node was blocked or the last run took too long.
-   * `once` (default): one run replaces them. `each`: all of them run, oldest first. `skip`: they do not run. Ticks that are older than
-   * a day never run.
-   */
-  readonly missed?: MissedTicks;
-  /**
-   * What happens to a tick whose leader died. `atLeastOnce` (default): the next leader runs it again. `atMostOnce`: it does not run
-   * again, and `@OnCronInterrupted()` reports it.
-   */
-  readonly guarantee?: CronGuarantee;
-}
-
-const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
-const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
-
-/**
- * Runs the method on the leader, at each instant of a cron expression. It receives a `ClusterTick`. Each tick is started by one leader
- * at a time, completed at least once, and exactly once unless its leader fails or is cut off meanwhile. A job never runs twice at the
- * same time. A run that throws is logged, and not repeated. Needs the package `cron`, which `@nestjs/schedule` installs. Throws
- * `CLUSTER_OPTIONS_INVALID`.
- */
-export function ClusterCron(expression: string, options: ClusterCronOptions): MethodDecorator {
-  const { name } = options;
-  const timeZone = unquoted(options.timeZone ?? '') || 'UTC';
-  noteUnknown(`the job ${name}`, options, ['name', 'timeZone', 'missed', 'guarantee']);
-  checkKey(name, STORE_DEFAULTS.keyBytesMax);
-  const missed = checkedChoice(name, 'missed', options.missed ?? 'once', MISSED);
-  const guarantee = checkedChoice(name, 'guarantee', options.guarantee ?? 'atLeastOnce', GUARANTEES);
-  const schedule = scheduleOf(expression, timeZone);
-  const plan: JobPlan = { expression, timeZone, missed, guarantee, schedule };
-  return handles({ type: 'cron', job: name, plan });
-}
-
-/** Ticks of a job did not run in time: `CronMissedEvent`. `*` in the pattern matches any characters. Default: every job. */
-export const OnCronMissed = (job?: string): MethodDecorator => handles({ type: 'cronMissed', pattern: job });
-
-/** A leader stopped while a job ran: `CronInterruptedEvent`. Pattern as for `@OnCronMissed`. */
-export const OnCronInterrupted = (job?: string): MethodDecorator =>
-  handles({ type: 'cronInterrupted', pattern: job });
-
-function checkedChoice<Choice extends string>(
-  job: string,
-  option: string,
-  value: unknown,
-  choices: readonly Choice[],
-): Choice {
-  const choice = choiceOf(value, choices);
-  if (choice !== undefined) return choice;
-  throw new ClusterError(
-    'CLUSTER_OPTIONS_INVALID',
-    `${option} of the job ${job} is ${String(value)}; it must be one of ${choices.join(', ')}`,
-  );
-}
+import { handlerSettingsOf, jobSettingsOf, type ClusterCronOptions, type ClusterScheduleOptions, type JobSettings } from './job-options.js';
 
 export interface CronSubscription {
   readonly type: 'cron';
-  readonly job: string;
-  readonly plan: JobPlan;
+  readonly settingsOf: (instance: object) => JobSettings;
 }
 
 declare module '../events/handler.decorators.js' {
@@ -84,3 +12,43 @@ declare module '../events/handler.decorators.js' {
     readonly cron: CronSubscription;
   }
 }
+
+/**
+ * Runs the method on one node, at each instant of a cron expression. It receives a `ClusterTick`. The node is the leader if the leader has
+ * the job, and with `@LeaderOnly(name)` the leader of that election. A tick runs exactly once, unless its node fails or is cut off
+ * meanwhile. A job never runs twice at the same time. Expression and options may be functions of the instance, which are called when the
+ * application starts. Needs the package `cron`, which `@nestjs/schedule` installs. Throws `CLUSTER_OPTIONS_INVALID`.
+ */
+export function ClusterCron<Instance>(
+  expression: string | ((instance: Instance) => string),
+  options?: Partial<ClusterCronOptions> | ((instance: Instance) => Partial<ClusterCronOptions>),
+): MethodDecorator {
+  const read = (instance: object, defaultName: string): JobSettings =>
+    jobSettingsOf(
+      typeof expression === 'function' ? expression(instance as Instance) : expression,
+      (typeof options === 'function' ? options(instance as Instance) : options) ?? {},
+      defaultName,
+    );
+  // The stack of this error shows the line of the decorator.
+  if (typeof expression !== 'function' && typeof options !== 'function') read({}, 'without a name');
+  return (target, key, descriptor) => {
+    const settingsOf = (instance: object): JobSettings => read(instance, `${instance.constructor.name}.${String(key)}`);
+    handles({ type: 'cron', settingsOf })(target, key, descriptor);
+  };
+}
+
+/**
+ * Runs the schedules that `ClusterCrons.schedule()` makes for this handler, on one node as for `@ClusterCron()`. The method receives a
+ * `ClusterTick` with `name` and `data`. A run that throws is repeated. Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`.
+ */
+export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator {
+  const settings = handlerSettingsOf(handler, options ?? {});
+  return handles({ type: 'cron', settingsOf: () => settings });
+}
+
+/** Ticks of a job did not run in time: `CronMissedEvent`. `*` in the pattern matches any characters. Default: every job. */
+export const OnCronMissed = (job?: string): MethodDecorator => handles({ type: 'cronMissed', pattern: job });
+
+/** A node stopped while it ran a job: `CronInterruptedEvent`. Pattern as for `@OnCronMissed`. */
+export const OnCronInterrupted = (job?: string): MethodDecorator =>
+  handles({ type: 'cronInterrupted', pattern: job });

@@ -15,14 +15,17 @@ export interface CronFields {
   readonly months: readonly number[];
   /** 0 is Sunday. */
   readonly weekdays: readonly number[];
+  /** Replace `days` and `weekdays` if these depend on the month, as with `L` and `#`. */
+  readonly isDay?: ((date: Date) => boolean) | undefined;
+  readonly isWeekday?: ((date: Date) => boolean) | undefined;
 }
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-/** 29 February does not exist for eight years around 2100. */
-const DAYS_MAX = 9 * 366;
+/** February has no fifth Monday for up to 40 years. */
+const DAYS_MAX = 41 * 366;
 
 /** The local times that match an expression. */
 export class MatchingTimes implements LocalTimes {
@@ -47,8 +50,8 @@ export class MatchingTimes implements LocalTimes {
   private isMatchingDay(date: Date): boolean {
     const { days, months, weekdays } = this.fields;
     if (!months.includes(date.getUTCMonth() + 1)) return false;
-    const isDay = days.includes(date.getUTCDate());
-    const isWeekday = weekdays.includes(date.getUTCDay());
+    const isDay = this.fields.isDay?.(date) ?? days.includes(date.getUTCDate());
+    const isWeekday = this.fields.isWeekday?.(date) ?? weekdays.includes(date.getUTCDay());
     return days.length < 31 && weekdays.length < 7 ? isDay || isWeekday : isDay && isWeekday;
   }
 

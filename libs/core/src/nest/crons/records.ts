@@ -1,48 +1,80 @@
-/** The records of the jobs in the registers of the cluster. All changes are conditional writes. */
+/**
+ * Keys and encoding of the records. A method has the key `cron:<job>` or `schedule:<handler>`. The record of a job has the key of its
+ * method, and that of a schedule has `schedule:<handler>/<name>`.
+ */
 import type { CronRecord, JobRegister, Register, RegisterOperation } from '@nest-cluster/protocol';
 import { StoreValue } from '../../planes/index.js';
-import type { Decisions } from '../coordination/decisions.js';
+import { isRecord } from '../../ports/unknown-value.js';
 
-/** First part of the keys of the registers. */
-export const CRON_SPACE = 'cron';
+/** First parts of the keys. */
+export const RECORD_SPACES = ['cron', 'schedule'] as const;
 const RECORD_BYTES_MAX = 65_536;
 
+/** An encoded record. */
+export type StoredRecord = Pick<Register, 'value' | 'revision'>;
+
 export function keyOf(job: string): string {
-  return `${CRON_SPACE}:${job}`;
+  return `cron:${job}`;
 }
 
-export function decoded(register: Register | undefined): JobRegister | undefined {
-  if (register === undefined) return undefined;
-  const { value, revision } = register;
-  return { record: new StoreValue(value).copy() as CronRecord, revision };
+export function handlerKeyOf(handler: string): string {
+  return `schedule:${handler}`;
 }
 
-/** Writes the record if the register still has this revision; undefined: if it is absent. */
-export function writeOf(job: string, record: CronRecord, revision: number | undefined): RegisterOperation {
+export function scheduleKeyOf(handler: string, name: string): string {
+  return `${handlerKeyOf(handler)}/${name}`;
+}
+
+export function isScheduleKey(key: string): boolean {
+  return key.startsWith('schedule:');
+}
+
+/** The key of the method that runs a record. */
+export function methodKeyOf(key: string): string {
+  return isScheduleKey(key) ? key.slice(0, key.indexOf('/')) : key;
+}
+
+/** What users see of a key: `<job>`, `<handler>` or `<handler>/<name>`. */
+export function idOf(key: string): string {
+  return key.slice(key.indexOf(':') + 1);
+}
+
+export function encoded(record: CronRecord): string {
+  return StoreValue.of(record, RECORD_BYTES_MAX).text;
+}
+
+/** Throws if the value is no record. */
+export function decoded(stored: StoredRecord | undefined): JobRegister | undefined {
+  if (stored === undefined) return undefined;
+  const record = new StoreValue(stored.value).copy();
+  if (!isCronRecord(record)) throw new Error('its format is unknown; update nest-cluster on this node');
+  return { record, revision: stored.revision };
+}
+
+/** Writes or deletes the record if the register still has this revision; undefined: if it is absent. */
+export function writeOf(key: string, record: CronRecord | null, revision: number | undefined): RegisterOperation {
   const condition =
     revision === undefined ? { type: 'absent' as const } : { type: 'revision' as const, revision };
-  const { text: value } = StoreValue.of(record, RECORD_BYTES_MAX);
-  return { type: 'write', key: keyOf(job), value, ttlMs: 0, condition, waitMs: 0, isUnique: true };
+  if (record === null) return { type: 'delete', key, condition };
+  return { type: 'write', key, value: encoded(record), ttlMs: 0, condition, waitMs: 0, isUnique: true };
 }
 
-/** The record as this node knows it. */
-export function knownRecord({ registers }: Decisions, job: string): JobRegister | undefined {
-  return decoded(registers.peek(keyOf(job)));
+function isCronRecord(value: unknown): value is CronRecord {
+  if (!isRecord(value)) return false;
+  const { plan, upTo, run, last, history = [], definition = { data: '' } } = value;
+  return (
+    typeof plan === 'string' &&
+    typeof upTo === 'number' &&
+    typeof run === 'object' &&
+    typeof last === 'object' &&
+    Array.isArray(history) &&
+    history.every(isRecord) &&
+    isRecord(definition) &&
+    typeof definition['data'] === 'string'
+  );
 }
 
-/** Changes the current record. `change` returns undefined if there is nothing to change. */
-export async function changeRecord(
-  decisions: Decisions,
-  job: string,
-  change: (record: CronRecord | undefined) => CronRecord | undefined,
-): Promise<void> {
-  let operation: RegisterOperation = { type: 'read', key: keyOf(job) };
-  for (;;) {
-    const outcome = await decisions.execute(operation, undefined, { allowsBestEffort: true });
-    if (operation.type === 'write' && outcome.type === 'done') return;
-    const known = decoded(outcome.register);
-    const record = change(known?.record);
-    if (record === undefined) return;
-    operation = writeOf(job, record, known?.revision);
-  }
+/** A copy of the data of a schedule. */
+export function dataOf({ definition }: CronRecord): unknown {
+  return definition?.data ? new StoreValue(definition.data).copy() : undefined;
 }

@@ -1,0 +1,225 @@
+/** The options of jobs, handlers and schedules, and how they are read. Invalid ones throw `CLUSTER_OPTIONS_INVALID`. */
+import { ClusterError, STORE_DEFAULTS, type CronGuarantee, type JobPlan, type MissedTicks, type Timing } from '@nest-cluster/protocol';
+import { checkKey } from '../../planes/index.js';
+import { choiceOf, flagOf, numberOf, unquoted } from '../../ports/typed-value.js';
+import { invalidOption, isUnset, noteUnknown } from '../options/call-options.js';
+import { scheduleOf, zoneOfOffset } from './cron-expression.js';
+import { handlerKeyOf, keyOf } from './records.js';
+
+/** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */
+export interface ClusterRunOptions {
+  /**
+   * What happens to ticks of an expression that could not run in time, because there was no leader, the node was blocked or the last run
+   * took too long. `once` (default): one run replaces them. `each`: all of them run, oldest first. `skip`: they do not run. Ticks that are
+   * older than a day never run.
+   */
+  readonly missed?: MissedTicks;
+  /**
+   * What happens to a tick whose node died. `atLeastOnce` (default): another node runs it again. `atMostOnce`: it does not run
+   * again, and `@OnCronInterrupted()` reports it.
+   */
+  readonly guarantee?: CronGuarantee;
+  /**
+   * Most runs of one tick that throw, time out or lose their node. Default 5. `@ClusterCron()` repeats a run that throws only if
+   * `attempts` or `backoffMs` is set. A clean shutdown uses up no attempt.
+   */
+  readonly attempts?: number;
+  /** Delay after the first run that throws. It doubles with each further one, up to an hour. Default 1 s. */
+  readonly backoffMs?: number | string;
+  /** After this time the signal aborts, and the run has failed. Default: no limit. */
+  readonly timeoutMs?: number | string;
+  /** This node does not run the method. */
+  readonly disabled?: boolean;
+}
+
+/** Options of `@ClusterCron()`. */
+export interface ClusterCronOptions extends ClusterRunOptions {
+  /** Identifies the job in the cluster. A new name is a new job. Default: `Class.method`. */
+  readonly name: string;
+  /** Time zone of the expression, such as `Europe/Warsaw`. Default `UTC`. */
+  readonly timeZone?: string;
+  /** Instead of `timeZone`: minutes ahead of UTC. */
+  readonly utcOffset?: number;
+  /** This node runs no tick for so long after its start. Earlier ticks are handled as `missed` says. */
+  readonly initialDelay?: number | string;
+  /** A tick that is later than this does not run. Default: a second with `missed: 'skip'`, otherwise a day. */
+  readonly threshold?: number | string;
+  /** As in `@Cron()`. Always true: runs of a job do not overlap. */
+  readonly waitForCompletion?: true;
+  /** As in `@Cron()`. Always true: the timer of a job does not keep the process running. */
+  readonly unrefTimeout?: true;
+}
+
+/** Options of `@OnClusterSchedule()`. */
+export interface ClusterScheduleOptions extends ClusterRunOptions {
+  /** Most schedules of this handler that run at the same time, up to 1,000. Default 10. */
+  readonly concurrency?: number;
+}
+
+/** A schedule for `ClusterCrons.schedule()`. It has either `at` or `cron`. */
+export interface ClusterSchedule<Data = unknown> {
+  /** Identifies it among those of its handler. At most 256 bytes. */
+  readonly name: string;
+  /** Its only tick: a date, milliseconds since 1970, or an ISO text with an offset. A past time is due at once. */
+  readonly at?: Date | number | string;
+  /** A cron expression. */
+  readonly cron?: string;
+  /** Time zone of the expression. Default `UTC`. */
+  readonly timeZone?: string;
+  /** What the handler receives: any value that the store accepts, up to 16 KiB. */
+  readonly data?: Data;
+}
+
+/** What a decorator says about its method. */
+export interface JobSettings {
+  readonly key: string;
+  /** Undefined for a handler: each of its schedules has its own. */
+  readonly timing: Timing | undefined;
+  readonly rules: Omit<JobPlan, keyof Timing>;
+  readonly concurrency: number;
+  readonly timeoutMs: number;
+  readonly initialDelayMs: number;
+  readonly isDisabled: boolean;
+}
+
+const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
+const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
+const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'disabled'];
+const ALWAYS_TRUE = {
+  waitForCompletion: 'runs of a job never overlap',
+  unrefTimeout: 'the node keeps the process running, not the job',
+} as const;
+const CRON_OPTIONS = [...RUN_OPTIONS, ...Object.keys(ALWAYS_TRUE), 'name', 'timeZone', 'utcOffset', 'initialDelay', 'threshold'];
+const BACKOFF_MS = 1_000;
+const HANDLER_BYTES_MAX = 128;
+const NAME_BYTES_MAX = 256;
+/** A smaller `at` is seconds since 1970, or a delay. It would run at once. */
+const AT_MIN = 1e11;
+const AT_MAX = Date.UTC(9999, 11, 31);
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
+
+export function jobSettingsOf(expression: unknown, options: Partial<ClusterCronOptions>, defaultName: string): JobSettings {
+  const name = options.name ?? defaultName;
+  checkKey(name, STORE_DEFAULTS.keyBytesMax);
+  const whose = `the job ${name}`;
+  noteUnknown(whose, options, CRON_OPTIONS);
+  for (const [option, reason] of Object.entries(ALWAYS_TRUE))
+    if (flagOf(Reflect.get(options, option)) === false) throw invalidOption(`${option} of ${whose}`, false, `true or left out: ${reason}`);
+  if (expression instanceof Date)
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      `${whose} has a Date, which each node computes at its own start; for a single run call crons.schedule(handler, { name, at })`,
+    );
+  if (typeof expression !== 'string')
+    throw invalidOption(`the expression of ${whose}`, expression, 'a text, or a function that reads it from the configuration');
+  const timeZone = zoneOf(whose, options);
+  const run = runSettingsOf(whose, options, isUnset(options.attempts) ? undefined : BACKOFF_MS);
+  return {
+    ...run,
+    key: keyOf(name),
+    timing: { expression, timeZone, schedule: scheduleOf(expression, timeZone) },
+    rules: { ...run.rules, lateMs: duration(`threshold of ${whose}`, options.threshold, 1) },
+    concurrency: 1,
+    initialDelayMs: duration(`initialDelay of ${whose}`, options.initialDelay, 0) ?? 0,
+  };
+}
+
+export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
+  checkHandler(handler);
+  const whose = `the handler ${handler}`;
+  noteUnknown(whose, options, [...RUN_OPTIONS, 'concurrency']);
+  return {
+    ...runSettingsOf(whose, options, BACKOFF_MS),
+    key: handlerKeyOf(handler),
+    timing: undefined,
+    concurrency: whole(`concurrency of ${whose}`, options.concurrency, 1, 1_000) ?? 10,
+    initialDelayMs: 0,
+  };
+}
+
+/** When the ticks of a schedule are. */
+export function timesOf(handler: string, schedule: ClusterSchedule): { readonly timing: Timing; readonly at: number | null } {
+  if (typeof schedule?.name !== 'string')
+    throw invalidOption(`name of a schedule of ${handler}`, schedule?.name, 'a text, as in { name, at } or { name, cron }');
+  checkNames(handler, schedule.name);
+  noteUnknown('crons.schedule()', schedule, ['name', 'at', 'cron', 'timeZone', 'data']);
+  const { name, at, cron } = schedule;
+  const whose = `the schedule ${handler}/${name}`;
+  if (isUnset(at) === isUnset(cron)) throw new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} needs either at or cron`);
+  if (isUnset(cron)) return { timing: { expression: '', timeZone: 'UTC', schedule: null }, at: instantOf(`at of ${whose}`, at) };
+  if (typeof cron !== 'string' || cron.length > 1_024) throw invalidOption(`cron of ${whose}`, cron, 'a cron expression');
+  const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });
+  return { timing: { expression: cron, timeZone, schedule: scheduleOf(cron, timeZone) }, at: null };
+}
+
+/** Throws `CLUSTER_KEY_INVALID`. */
+export function checkNames(handler: string, name: string): void {
+  checkHandler(handler);
+  checkKey(name, NAME_BYTES_MAX);
+}
+
+/** Undefined if it is not set. */
+export function whole(name: string, value: unknown, min: number, max: number): number | undefined {
+  if (isUnset(value)) return undefined;
+  const number = numberOf(value) ?? NaN;
+  if (Number.isInteger(number) && number >= min && number <= max) return number;
+  throw invalidOption(name, value, `a whole number from ${min} to ${max}`);
+}
+
+function checkHandler(handler: string): void {
+  checkKey(handler, HANDLER_BYTES_MAX);
+  if (handler.includes('/'))
+    throw new ClusterError('CLUSTER_KEY_INVALID', `the name of the handler ${handler} must not contain a slash`);
+}
+
+function runSettingsOf(
+  whose: string,
+  options: ClusterRunOptions,
+  backoffMs: number | undefined,
+): Pick<JobSettings, 'rules' | 'timeoutMs' | 'isDisabled'> {
+  const rules = {
+    missed: choice(`missed of ${whose}`, options.missed ?? 'once', MISSED),
+    guarantee: choice(`guarantee of ${whose}`, options.guarantee ?? 'atLeastOnce', GUARANTEES),
+    attempts: whole(`attempts of ${whose}`, options.attempts, 1, 10_000),
+    backoffMs: duration(`backoffMs of ${whose}`, options.backoffMs, 0) ?? backoffMs,
+  };
+  if (rules.guarantee === 'atMostOnce' && (rules.attempts ?? 1) > 1)
+    throw invalidOption(`attempts of ${whose}`, rules.attempts, '1 with the guarantee atMostOnce');
+  const isDisabled = isUnset(options.disabled) ? false : flagOf(options.disabled);
+  if (isDisabled === undefined) throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
+  return { rules, isDisabled, timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity };
+}
+
+function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptions>): string {
+  if (!isUnset(timeZone) && typeof timeZone !== 'string') throw invalidOption(`timeZone of ${whose}`, timeZone, 'a name such as Europe/Warsaw');
+  const zone = unquoted(timeZone ?? '');
+  const minutes = whole(`utcOffset of ${whose}, in minutes,`, utcOffset, -720, 840);
+  if (minutes === undefined) return zone || 'UTC';
+  if (zone !== '') throw invalidOption(`utcOffset of ${whose}`, utcOffset, 'left out if timeZone is set');
+  return zoneOfOffset(minutes);
+}
+
+function instantOf(name: string, at: ClusterSchedule['at']): number {
+  const instant = typeof at === 'string' ? parsedTime(at) : Math.ceil(Number(at));
+  if (instant >= AT_MIN && instant <= AT_MAX) return instant;
+  throw invalidOption(name, at, 'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z');
+}
+
+/** `Date.parse` alone reads a time without an offset by the zone of this host, and 30 February as a day in March. */
+function parsedTime(text: string): number {
+  const [, day] = ISO_TIME.exec(text) ?? [];
+  return day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(text) : NaN;
+}
+
+function duration(name: string, value: unknown, min: number): number | undefined {
+  if (isUnset(value)) return undefined;
+  const ms = numberOf(value, 'milliseconds') ?? NaN;
+  if (Number.isFinite(ms) && ms >= min) return Math.ceil(ms);
+  throw invalidOption(name, value, `at least ${min} ms, as a number or a text such as 30s`);
+}
+
+function choice<Choice extends string>(name: string, value: unknown, choices: readonly Choice[]): Choice {
+  const chosen = choiceOf(value, choices);
+  if (chosen === undefined) throw invalidOption(name, value, `one of ${choices.join(', ')}`);
+  return chosen;
+}

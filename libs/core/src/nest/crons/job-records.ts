@@ -1,0 +1,124 @@
+/** The records of all jobs and schedules: this node's decoded copy, and conditional changes. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError, SCHEDULES_MAX, type CronRecord, type JobOutcome, type JobRegister } from '@nest-cluster/protocol';
+import { asError } from '../../ports/unknown-value.js';
+import { Decisions } from '../coordination/decisions.js';
+import { RegisterRecords, type RecordStore } from './record-store.js';
+import { decoded, idOf, isScheduleKey, methodKeyOf, type StoredRecord } from './records.js';
+
+/** Names, expressions and data of all schedules together (Q6). What their runs add is bounded for each, and never refused here. */
+const SCHEDULE_BYTES_MAX = 8 * 1024 * 1024;
+/** Each conflict means that another write has succeeded. */
+const CONFLICTS_MAX = 1_000;
+
+@Injectable()
+export class JobRecords {
+  private readonly listeners: ((key: string) => void)[] = [];
+  /** By the key of their method, and by their own. An error stands for a record that cannot be read. */
+  private readonly known = new Map<string, Map<string, JobRegister | Error>>();
+  /** The size of each schedule in the copy, or that this node is writing. */
+  private readonly sizes = new Map<string, number>();
+  private bytes = 0;
+  private readonly store: RecordStore;
+
+  constructor(@Inject(Decisions) decisions: Decisions) {
+    this.store = new RegisterRecords(decisions, (key, stored) => this.learn(key, stored));
+  }
+
+  subscribe(changed: (key: string) => void): void {
+    this.listeners.push(changed);
+  }
+
+  /** The keys of the methods that have records. */
+  methods(): Iterable<string> {
+    return this.known.keys();
+  }
+
+  keysOf(method: string): Iterable<string> {
+    return this.known.get(method)?.keys() ?? [];
+  }
+
+  /** The record as this node knows it. Throws if it cannot be read. */
+  peek(key: string): JobRegister | undefined {
+    const known = this.known.get(methodKeyOf(key))?.get(key);
+    if (known instanceof Error) throw known;
+    return known;
+  }
+
+  /** Like `peek`, but undefined if it cannot be read. */
+  readable(key: string): CronRecord | undefined {
+    const known = this.known.get(methodKeyOf(key))?.get(key);
+    return known instanceof Error ? undefined : known?.record;
+  }
+
+  async write(
+    key: string,
+    record: CronRecord | null,
+    revision: number | undefined,
+  ): Promise<Extract<JobOutcome, { readonly register: unknown }>> {
+    const { type, register } = await this.store.write(key, record, revision);
+    return { type, register: decoded(register) };
+  }
+
+  /** Changes the current record. `change` returns null to delete it, and undefined to leave it. Resolves with its last result. */
+  async change(
+    key: string,
+    change: (record: CronRecord | undefined) => CronRecord | null | undefined,
+  ): Promise<CronRecord | null | undefined> {
+    let current = decoded(await this.store.read(key));
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+      const record = change(current?.record);
+      if (record === undefined) return undefined;
+      if (record !== null) this.reserve(key, record);
+      try {
+        const { type, register } = await this.write(key, record, current?.revision);
+        if (type === 'done') return record;
+        current = register;
+      } finally {
+        this.count(key, this.readable(key));
+      }
+    }
+    throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
+  }
+
+  private reserve(key: string, record: CronRecord): void {
+    if (!isScheduleKey(key)) return;
+    const growth = sizeOf(key, record) - (this.sizes.get(key) ?? 0);
+    const isOneTooMany = !this.sizes.has(key) && this.sizes.size >= SCHEDULES_MAX;
+    if (isOneTooMany || (growth > 0 && this.bytes + growth > SCHEDULE_BYTES_MAX))
+      throw new ClusterError(
+        'CLUSTER_BUSY',
+        `${idOf(key)} was not scheduled: there are ${this.sizes.size} schedules with ${this.bytes} bytes, and the limit is ${SCHEDULES_MAX} ` +
+          'with 8 MiB. Cancel those that have failed, keep large data in a database, or use a queue',
+      );
+    this.count(key, record);
+  }
+
+  private count(key: string, record: CronRecord | undefined): void {
+    if (!isScheduleKey(key)) return;
+    const size = record ? sizeOf(key, record) : 0;
+    this.bytes += size - (this.sizes.get(key) ?? 0);
+    if (record) this.sizes.set(key, size);
+    else this.sizes.delete(key);
+  }
+
+  private learn(key: string, stored: StoredRecord | undefined): void {
+    const method = methodKeyOf(key);
+    const records = this.known.get(method) ?? new Map<string, JobRegister | Error>();
+    try {
+      const register = decoded(stored);
+      if (register) records.set(key, register);
+      else records.delete(key);
+    } catch (error) {
+      records.set(key, asError(error));
+    }
+    if (records.size > 0) this.known.set(method, records);
+    else this.known.delete(method);
+    this.count(key, this.readable(key));
+    for (const changed of this.listeners) changed(key);
+  }
+}
+
+function sizeOf(key: string, { plan, definition }: CronRecord): number {
+  return key.length + plan.length + (definition?.data.length ?? 0);
+}
