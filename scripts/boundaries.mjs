@@ -44,7 +44,7 @@ const CORE_ROOMS = {
   schematics: { rooms: [], packages: [], protocol: 'types', node: ['node:fs', 'node:module', 'node:path'] },
   nest: {
     rooms: ['planes', 'ports', 'strategies'],
-    packages: ['@nestjs/*', 'rxjs', 'reflect-metadata', '@opentelemetry/api'],
+    packages: ['@nestjs/*', 'rxjs', 'reflect-metadata', '@opentelemetry/api', 'croner'],
     protocol: 'code',
     node: true,
   },

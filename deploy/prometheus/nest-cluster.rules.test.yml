@@ -290,3 +290,33 @@ tests:
             exp_annotations:
               summary: 'app may have lost acknowledged writes'
               description: 'GET /cluster/losses has the cause, and the dropped values.'
+
+  - name: a job that keeps failing alerts once for all nodes
+    interval: 1m
+    input_series:
+      - { series: 'cluster_cron_failing{job="app", instance="a", name="mail"}', values: '0x2 1x8' }
+      - { series: 'cluster_cron_failing{job="app", instance="b", name="mail"}', values: '0x2 1x8' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ClusterJobFailing, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: ClusterJobFailing
+        exp_alerts:
+          - exp_labels: { job: app, name: mail, severity: warning }
+            exp_annotations:
+              summary: 'the job mail keeps failing'
+              description: 'The dashboard and GET /cluster/crons have the errors of its last runs.'
+
+  - name: a job that cannot run alerts once for all nodes
+    interval: 1m
+    input_series:
+      - { series: 'cluster_cron_blocked{job="app", instance="a", name="mail"}', values: '0x2 1x8' }
+      - { series: 'cluster_cron_blocked{job="app", instance="b", name="mail"}', values: '0x2 1x8' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ClusterJobBlocked, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: ClusterJobBlocked
+        exp_alerts:
+          - exp_labels: { job: app, name: mail, severity: warning }
+            exp_annotations:
+              summary: 'the job mail cannot run'
+              description: 'No node has it, or there is no leader. Cancel it if it was removed.'

@@ -132,3 +132,21 @@ groups:
         annotations:
           summary: 'discovery by {{ $labels.strategy }} fails on {{ $labels.instance }}'
           description: 'Linked members stay connected. New members may not be found. The log contains the error.'
+
+      - alert: ClusterJobFailing
+        expr: max by (job, name) (cluster_cron_failing) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the job {{ $labels.name }} keeps failing'
+          description: 'The dashboard and GET /cluster/crons have the errors of its last runs.'
+
+      - alert: ClusterJobBlocked
+        expr: max by (job, name) (cluster_cron_blocked) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the job {{ $labels.name }} cannot run'
+          description: 'No node has it, or there is no leader. Cancel it if it was removed.'

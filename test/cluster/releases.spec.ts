@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClusterWarning, NodeInfo } from '@nest-cluster/core';
+import type { ClusterWarning, CronStatus, NodeInfo } from '@nest-cluster/core';
 import { createTcpTransport, type Transport } from '@nest-cluster/core/internal';
 import { freePorts } from '../support/free-port.js';
 import { programOfRelease } from '../support/release.js';
@@ -191,6 +191,8 @@ describe('a loaded cluster of the release eb46a5f0', () => {
       const last = old.at(-1)?.node;
       await last?.ask('create', 'early', 'of the release');
       expect(await last?.ask('tryLock', 'kept')).toBe(true);
+      for (const call of ['pause', 'run']) await last?.ask('crons', call, 'yearly');
+      await until('the run has ended', async () => (await last?.ask<CronStatus[]>('crons', 'list'))?.[1]?.last);
       for (const { node } of old) await node.ask('load');
       await allWork();
 
@@ -216,6 +218,10 @@ describe('a loaded cluster of the release eb46a5f0', () => {
       await Promise.all(nodes.map((node) => node.ask('rest')));
       await green(nodes);
       await expectNothingLost(nodes);
+      expect(await nodes[0]?.ask('crons', 'list')).toMatchObject([
+        { name: 'tick', missed: 0, problem: null },
+        { name: 'yearly', isPaused: true, history: [{ result: 'failed', error: 'no paper' }] },
+      ]);
       expect(await nodes[0]?.ask('read', 'early')).toBe('of the release');
       expect(new Set(notes('led').map(({ by }) => by.slice(0, 3)))).toEqual(new Set(['old', 'new']));
       expect(overlaps(notes('led'))).toEqual([]);

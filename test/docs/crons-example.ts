@@ -6,11 +6,11 @@ export class Invoices {
   readonly sent: string[] = [];
   readonly alerts: string[] = [];
 
-  // At 02:00 in Warsaw, on the leader.
+  // At 02:00 in Warsaw, on one node.
   @ClusterCron('0 2 * * *', { name: 'invoices', timeZone: 'Europe/Warsaw' })
   async send({ id, signal }: ClusterTick): Promise<void> {
     for (const customer of ['ada', 'bob']) {
-      // Another node leads now. It runs this tick again.
+      // Another node takes over. It runs this tick again.
       signal.throwIfAborted();
       // The same id in each attempt: the mail service drops the second mail.
       this.sent.push(`${customer} ${id}`);

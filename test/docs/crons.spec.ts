@@ -1,13 +1,13 @@
-/** The example of scheduled jobs in `docs/coordination.md` compiles, and sends each invoice. */
+/** The example of scheduled jobs in `docs/jobs.md` compiles, and sends each invoice. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterCrons } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Invoices } from './crons-example.js';
 
-it('contains code that is compiled here', () => {
-  const page = readFileSync(join(__dirname, '../../docs/coordination.md'), 'utf8');
-  const code = readFileSync(join(__dirname, 'crons-example.ts'), 'utf8');
+it.each(['crons-example.ts', 'schedules-example.ts'])('contains the code of %s', (file) => {
+  const page = readFileSync(join(__dirname, '../../docs/jobs.md'), 'utf8');
+  const code = readFileSync(join(__dirname, file), 'utf8');
   expect(page).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 

@@ -9,6 +9,7 @@ import {
   Cluster,
   ClusterBus,
   ClusterCron,
+  ClusterCrons,
   ClusterLeadership,
   ClusterLocks,
   ClusterModule,
@@ -22,6 +23,9 @@ const note = (type, fields) => writeSync(journal, `${JSON.stringify({ type, by, 
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 
 class Jobs {
+  yearly() {
+    throw new Error('no paper');
+  }
   tick({ scheduledAt, attempt }) {
     note('tick', { value: scheduledAt, attempt });
   }
@@ -31,6 +35,7 @@ ClusterCron('* * * * * *', { name: 'tick', missed: 'each' })(
   'tick',
   Object.getOwnPropertyDescriptor(Jobs.prototype, 'tick'),
 );
+ClusterCron('0 0 1 1 *', { name: 'yearly' })(Jobs.prototype, 'yearly', Object.getOwnPropertyDescriptor(Jobs.prototype, 'yearly'));
 class App {}
 Module({ imports: [ClusterModule.forRoot()], providers: [Jobs] })(App);
 
@@ -102,6 +107,7 @@ const acts = {
   waiting: () => store.partitions().filter(({ state }) => state === 'waiting'),
   resolve: (id, choice) => store.resolve(id, choice),
   recovery: (mode) => store.setRecovery(mode),
+  crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
   create: (key, value) => store.update(key, () => value),
   store: (method, ...args) => store[method](...args),
   decrement: (key) => store.update(key, (count) => count - 1),

@@ -83,6 +83,7 @@ describe('ClusterMetricsModule', () => {
     const { app, store } = await start(alone('one'), jobs, ClusterMetricsModule.forRoot({ registry }));
     await store.whenReady();
     const crons = app.get(ClusterCrons);
+    await crons.schedule('nobody', { name: 'a', cron: '@daily' });
     await crons.run('report');
     while (crons.list()[0]?.succeededAt === null) await new Promise((resolve) => setImmediate(resolve));
     const text = await registry.metrics();
@@ -91,6 +92,10 @@ describe('ClusterMetricsModule', () => {
     expect(valueOf(text, 'cluster_cron_missed_total{name="report"}')).toBe('0');
     // Manual runs have no instant.
     expect(valueOf(text, 'cluster_cron_delay_seconds_count')).toBe('0');
+    expect(valueOf(text, 'cluster_cron_failing{name="report"}')).toBe('0');
+    expect(valueOf(text, 'cluster_cron_blocked{name="report"}')).toBe('0');
+    expect(valueOf(text, 'cluster_cron_blocked{name="nobody/[*]"}')).toBe('1');
+    expect(valueOf(text, 'cluster_cron_schedules{name="nobody/[*]"}')).toBe('1');
     const succeededAt = valueOf(text, 'cluster_cron_last_success_timestamp_seconds{name="report"}');
     expect(Number(succeededAt)).toBeGreaterThan(1_000_000_000);
     await app.close();

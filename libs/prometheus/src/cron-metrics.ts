@@ -29,6 +29,39 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
     read: async () => (await readings.now()).seconds.crons,
   });
   meters.gauge({
+    name: 'cluster_cron_failing',
+    help: '1 while a job keeps failing. For a handler, the number of such schedules.',
+    labelNames: ['name'],
+    read: async () => {
+      const { cronStatus, handlers } = await readings.now();
+      return [
+        ...cronStatus.map(({ name, problem }) => [{ name }, Number(problem === 'failing')] as const),
+        ...handlers.map((handler) => [{ name: `${handler.name}/*` }, handler.failing] as const),
+      ];
+    },
+  });
+  meters.gauge({
+    name: 'cluster_cron_blocked',
+    help: '1 while a job or the schedules of a handler wait, and no node runs them.',
+    labelNames: ['name'],
+    read: async () => {
+      const { cronStatus, handlers } = await readings.now();
+      return [
+        ...cronStatus.map(({ name, problem }) => [{ name }, Number(problem === 'blocked')] as const),
+        ...handlers.map((handler) => [{ name: `${handler.name}/*` }, Number(handler.isBlocked)] as const),
+      ];
+    },
+  });
+  meters.gauge({
+    name: 'cluster_cron_schedules',
+    help: 'Schedules that were made at run time. The limit is 10,000 for all handlers together.',
+    labelNames: ['name'],
+    read: async () =>
+      (await readings.now()).handlers.map(
+        ({ name, schedules }) => [{ name: `${name}/*` }, schedules] as const,
+      ),
+  });
+  meters.gauge({
     name: 'cluster_cron_last_success_timestamp_seconds',
     help: 'When the last successful run of a scheduled job ended on any node; 0 before that.',
     labelNames: ['name'],

@@ -15,6 +15,7 @@ import {
   type ControlPlaneCounters,
   type CronCounters,
   type CronStatus,
+  type ScheduleHandlerStatus,
   type Durations,
   type LeaderChangedEvent,
   type LockCounters,
@@ -35,6 +36,8 @@ export interface Reading {
   readonly crons: readonly CronCounters[];
   /** The scheduled jobs as the cluster knows them. */
   readonly cronStatus: readonly CronStatus[];
+  /** The handlers of schedules. */
+  readonly handlers: readonly ScheduleHandlerStatus[];
   /** Durations since the last reading, in seconds. */
   readonly seconds: Readonly<Record<Measured, readonly number[]>>;
   /** Longest time without progress of the main thread since the last reading, in seconds. */
@@ -86,6 +89,7 @@ export class Readings implements OnModuleInit, OnApplicationShutdown {
       locks,
       crons,
       cronStatus: this.crons.list(),
+      handlers: this.crons.handlers(),
       seconds: {
         probes: this.fresh(
           'probes',

@@ -1,4 +1,4 @@
-/** One mutant for each rule of scheduled jobs (C2 to C4). */
+/** One mutant for each rule of scheduled jobs (C2 to C4) and of schedules (Q1 to Q7). */
 import type { Mutant } from './mutant.js';
 
 export const JOB_MUTANTS: readonly Mutant[] = [
@@ -20,7 +20,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     breaks: ['C2', 'C3', 'C4'],
     file: 'jobs/job-record.js',
     find: 'if (!isSame)',
-    replace: 'if (current === null)',
+    replace: 'if (run === null)',
     scenarios: ['split', 'pauses', 'chaos'],
   },
   {
@@ -70,5 +70,55 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     find: "if (outcome.type !== 'done')",
     replace: "if (outcome.type === 'left')",
     scenarios: ['crashLeader', 'split', 'chaos'],
+  },
+  {
+    fault: 'a completed run deletes its record, whichever schedule is in it',
+    breaks: ['Q1'],
+    file: 'jobs/job-record.js',
+    find: ' && !run.isReplaced',
+    replace: '',
+    scenarios: ['crashLeader', 'handover', 'chaos'],
+  },
+  {
+    fault: 'a tick is claimed after its schedule was cancelled',
+    breaks: ['Q4'],
+    file: 'jobs/job-record.js',
+    find: 'if (record.isCancelled)\n        return null;',
+    replace: '',
+    also: { file: 'jobs/job-record.js', find: "return { type: 'write', record: null };", replace: ';' },
+    scenarios: ['crashLeader', 'handover', 'chaos'],
+  },
+  {
+    fault: 'an attempt counts only after its run has ended',
+    breaks: ['Q5'],
+    file: 'jobs/job-record.js',
+    find: 'const { retryAt, ...tick } = run;',
+    replace:
+      'if (run.owner !== null) run = { ...run, attempt: run.attempt - 1 }; const { retryAt, ...tick } = run;',
+    scenarios: ['crashLeader', 'handover', 'chaos'],
+  },
+  {
+    fault: 'a schedule without a handler is dropped',
+    breaks: ['Q1'],
+    file: 'jobs/job.js',
+    find: 'if (plan === undefined)',
+    replace: 'if (plan === undefined && register) this.write(null, register, false); if (plan === undefined)',
+    scenarios: ['crashLeader', 'handover', 'chaos'],
+  },
+  {
+    fault: 'a schedule runs before its time',
+    breaks: ['Q3'],
+    file: 'jobs/job-record.js',
+    find: 'dueAt > now',
+    replace: 'dueAt > now + 100',
+    scenarios: ['crashLeader', 'handover', 'chaos'],
+  },
+  {
+    fault: 'a node that takes over does not look at the schedules that it already has',
+    breaks: ['Q3'],
+    file: 'jobs/scheduler.js',
+    find: 'this.leads && !led',
+    replace: 'false',
+    scenarios: ['crashLeader', 'handover', 'chaos'],
   },
 ];

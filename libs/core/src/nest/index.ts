@@ -27,13 +27,15 @@ export type { StoreRevision, StoreRevisionOf } from '../ports/store-provider.js'
 export { ClusterLocks, type LockCounters, type LockOptions, type LockStatus } from './locks/cluster-locks.js';
 export type { Lock } from './locks/lock.js';
 export { WithLock } from './locks/with-lock.decorator.js';
-export { ClusterCrons, type CronCounters, type CronStatus } from './crons/cluster-crons.js';
-export {
-  ClusterCron,
-  OnCronInterrupted,
-  OnCronMissed,
-  type ClusterCronOptions,
-} from './crons/cron.decorators.js';
+export { ClusterCrons, type CronCounters, type ScheduleQuery } from './crons/cluster-crons.js';
+export type {
+  ClusterCronOptions,
+  ClusterRunOptions,
+  ClusterSchedule,
+  ClusterScheduleOptions,
+} from './crons/job-options.js';
+export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/job-status.js';
+export { ClusterCron, OnCronInterrupted, OnCronMissed, OnClusterSchedule } from './crons/cron.decorators.js';
 export { ClusterTick, CronInterruptedEvent, CronMissedEvent } from './crons/cron-event.js';
 export type { ClusterStoreStatus } from './store/store-status.js';
 export {

@@ -1,6 +1,8 @@
 import {
   decide,
   emptyRecord,
+  failuresOf,
+  historyOf,
   ended,
   type CronRecord,
   type CronRun,
@@ -190,4 +192,45 @@ describe('a run', () => {
     expect([job.at(1.6), job.at(2)]).toEqual([['1.5+0'], []]);
     expect(job.record.upTo).toBe(START);
   });
+});
+
+it('a tick that crashes each node is given up, and the job goes on (C7)', () => {
+  const job = new Job();
+  job.isOwnerUp = false;
+  expect(Array.from({ length: 6 }, () => job.claim(1)?.attempt)).toEqual([1, 2, 3, 4, 5, undefined]);
+  expect(job.record).toMatchObject({ failures: 5, last: { result: 'interrupted' } });
+  expect(job.at(2)).toEqual(['2+0']);
+});
+
+it('a tick beyond the threshold is missed', () => {
+  const job = new Job(planOf({ lateMs: 10_000 }));
+  expect([job.at(1.1), job.at(2.5), job.events]).toEqual([['1+0'], [], ['missed 1']]);
+});
+
+it('a record of version 0.1 keeps its run, its last result and its count', () => {
+  const job = new Job();
+  const last = { scheduledAt: 1, endedAt: 2, node: 'old', result: 'failed', error: 'no' } as const;
+  const run = {
+    scheduledAt: START,
+    isManual: false,
+    missed: 2,
+    attempt: 1,
+    node: 'old',
+    owner: null,
+    startedAt: START,
+  };
+  job.record = {
+    plan: '* * * * * UTC',
+    upTo: START,
+    isPaused: false,
+    askedAt: null,
+    run,
+    last,
+    succeededAt: null,
+    missed: 7,
+  };
+  expect(failuresOf(job.record)).toBe(1);
+  expect(job.at(1)).toEqual(['0+2', '1+0']);
+  expect(historyOf(job.record)).toMatchObject([{ attempt: 1 }, { attempt: 2 }, last]);
+  expect(job.record.missed).toBe(7);
 });

@@ -237,7 +237,12 @@ export function decide(
   if (askedAt === null && record.isPaused) return wait(Infinity);
   if (plan.schedule === null) return onlyTick(record, now, by);
   if (askedAt === null) return nextTick(plan, plan.schedule, record, now, by);
-  return claimed({ ...record, askedAt: null }, { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 }, now, by);
+  return claimed(
+    { ...record, askedAt: null },
+    { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
+    now,
+    by,
+  );
 }
 
 /** The record after the run has ended. Null if it is to be deleted; undefined if it does not contain the run any more. */
@@ -245,14 +250,17 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   const { run } = record;
   const { result, error, endedAt } = end;
   const isSame =
-    run?.scheduledAt === end.run.scheduledAt && run.attempt === end.run.attempt && run.owner === end.run.owner;
+    run?.scheduledAt === end.run.scheduledAt &&
+    run.attempt === end.run.attempt &&
+    run.owner === end.run.owner;
   if (!isSame) return undefined;
   if (record.isCancelled) return null;
   const left = { ...run, owner: null };
   if (result === 'notStarted') return { ...record, run: { ...left, attempt: run.attempt - 1 } };
   const noted = withPastRun(record, run, result, error, endedAt);
   if (result === 'interrupted') return { ...noted, run: left };
-  if (result === 'moved') return { ...noted, run: { ...left, moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) } };
+  if (result === 'moved')
+    return { ...noted, run: { ...left, moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) } };
   if (result === 'done' && plan?.schedule === null && !run.isReplaced) return null;
   if (result === 'done' || plan?.backoffMs === undefined || isLast(plan, run))
     return withResult(noted, run, result, error, endedAt);
@@ -274,7 +282,9 @@ export function historyOf({ history = [], last }: CronRecord): readonly CronPast
     last === null ||
     (latest !== undefined && latest.endedAt >= last.endedAt) ||
     history.some(({ scheduledAt, result }) => scheduledAt === last.scheduledAt && result === last.result);
-  return isIncluded ? history : [{ ...last, startedAt: null, attempt: null }, ...history].slice(0, KEPT.job.runs);
+  return isIncluded
+    ? history
+    : [{ ...last, startedAt: null, attempt: null }, ...history].slice(0, KEPT.job.runs);
 }
 
 /** Number of runs in a row that threw, or that were interrupted by a fault. */
@@ -293,7 +303,15 @@ function withPastRun(
 ): CronRecord {
   const { runs, chars } = record.definition ? KEPT.schedule : KEPT.job;
   const result = how === 'moved' ? 'interrupted' : how;
-  const past = { scheduledAt, startedAt, endedAt, node, attempt, result, error: message?.slice(0, chars) ?? null };
+  const past = {
+    scheduledAt,
+    startedAt,
+    endedAt,
+    node,
+    attempt,
+    result,
+    error: message?.slice(0, chars) ?? null,
+  };
   const failures = how === 'done' ? 0 : failuresOf(record) + Number(how !== 'moved');
   return { ...record, failures, history: [past, ...historyOf(record)].slice(0, runs) };
 }
@@ -334,9 +352,12 @@ function retry(plan: JobPlan, record: CronRecord, run: CronRun, now: number, by:
       : { ...withPastRun(record, run, 'interrupted', null, now), token: (record.token ?? 0) + 1 };
   if (run.isReplaced) return { type: 'write', record: { ...noted, run: null } };
   if (run.owner === null && retryAt !== undefined)
-    return retryAt > now && record.askedAt === null ? wait(retryAt) : claimed({ ...record, askedAt: null }, tick, now, by);
+    return retryAt > now && record.askedAt === null
+      ? wait(retryAt)
+      : claimed({ ...record, askedAt: null }, tick, now, by);
   if (run.attempt === 0) {
-    if (run.isManual || plan.schedule === null || run.scheduledAt >= oldestFor(plan, now)) return claimed(record, tick, now, by);
+    if (run.isManual || plan.schedule === null || run.scheduledAt >= oldestFor(plan, now))
+      return claimed(record, tick, now, by);
     const missed = { count: 1, since: run.scheduledAt };
     return { type: 'write', record: { ...record, run: null, missed: record.missed + 1 }, missed };
   }
@@ -352,7 +373,11 @@ function claimed(
   { node, owner, token = 0 }: Claimant,
 ): JobChange {
   const claim = { ...tick, attempt: tick.attempt + 1, startedAt: now, node, owner };
-  return { type: 'write', record: { ...record, run: claim, token: Math.max(record.token ?? 0, token) }, claim };
+  return {
+    type: 'write',
+    record: { ...record, run: claim, token: Math.max(record.token ?? 0, token) },
+    claim,
+  };
 }
 
 /** It runs however late it is. A manual run brings it forward, or repeats it after its last attempt. */
@@ -364,11 +389,18 @@ function onlyTick(record: CronRecord, now: number, by: Claimant): JobDecision {
   return claimed({ ...record, askedAt: null, nextAt: null }, tick, now, by);
 }
 
-function nextTick(plan: JobPlan, schedule: Schedule, record: CronRecord, now: number, by: Claimant): JobDecision {
+function nextTick(
+  plan: JobPlan,
+  schedule: Schedule,
+  record: CronRecord,
+  now: number,
+  by: Claimant,
+): JobDecision {
   const { missed: mode } = plan;
   const { upTo } = record;
   const first = schedule.next(upTo);
-  if (first > now) return record.nextAt === first ? wait(first) : { type: 'write', record: { ...record, nextAt: first } };
+  if (first > now)
+    return record.nextAt === first ? wait(first) : { type: 'write', record: { ...record, nextAt: first } };
   const oldest = oldestFor(plan, now);
   const chosen = mode === 'each' ? schedule.next(Math.max(upTo, oldest - 1)) : schedule.last(first, now);
   const runs = chosen >= oldest && chosen <= now;

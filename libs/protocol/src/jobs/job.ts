@@ -12,7 +12,15 @@
  * A review results in `deciding` if something is due, in `recording` if this node must give up a tick, or else in `idle`.
  */
 import type { Instant } from '../instant.js';
-import { decide, ended, type CronRecord, type CronRun, type JobChange, type JobPlan, type RunEnd } from './job-record.js';
+import {
+  decide,
+  ended,
+  type CronRecord,
+  type CronRun,
+  type JobChange,
+  type JobPlan,
+  type RunEnd,
+} from './job-record.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 
 type State =

@@ -36,7 +36,9 @@ export type SchedulerInput =
   | { readonly type: 'tick' };
 
 /** An effect for the record with this name. `unreadable`: it is tried again after a second. */
-export type SchedulerEffect = { readonly name: string } & (JobEffect | { readonly type: 'unreadable'; readonly error: unknown });
+export type SchedulerEffect = { readonly name: string } & (
+  JobEffect | { readonly type: 'unreadable'; readonly error: unknown }
+);
 
 /** The records of a method, as one node sees them. */
 export interface SchedulerMachine {
@@ -136,7 +138,8 @@ class Scheduler implements SchedulerMachine {
       takeEarliest(this.heap);
       if (this.timed.get(due.name) === due.at) this.wake(due.name);
     }
-    for (const [name, job] of this.active) if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
+    for (const [name, job] of this.active)
+      if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
     let reviews = 0;
     for (const name of this.ready) {
       if (!this.canReview || reviews++ === REVIEWS_MAX) return;

@@ -3,4 +3,4 @@ export * from './message.js';
 export { createRegisters } from './registers.js';
 export * from './holder.js';
 export { ALL_LOCKS_BAR, barOf } from './keys.js';
-export { kindOf } from './room.js';
+export { kindOf, SCHEDULES_MAX } from './room.js';

@@ -10,7 +10,7 @@ import { Expiries } from './expiries.js';
 import type { Register, RegisterChange, RegisterOutcome } from './message.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
-import { FILL_MAX, isCrowded, kindOf } from './room.js';
+import { FILL_MAX, isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
 import {
   ALL_LOCKS_BAR,
   BAR_VALUE,
@@ -199,7 +199,7 @@ export class Operations {
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
     const kind = kindOf(key);
     if (
-      (isNew && table.counts[kind] >= registersMax) ||
+      (isNew && table.counts[kind] >= Math.min(registersMax, kind === 'schedules' ? SCHEDULES_MAX : Infinity)) ||
       bytes > Math.max(table.bytes, bytesMax * FILL_MAX[kind])
     )
       return this.answer(asked.from, asked.id, FULL);

@@ -27,7 +27,13 @@ export class RegisterTable {
    */
   isSpare = false;
   bytes = 0;
-  readonly counts: Record<RegisterKind, number> = { rateLimits: 0, entries: 0, locks: 0, records: 0 };
+  readonly counts: Record<RegisterKind, number> = {
+    rateLimits: 0,
+    entries: 0,
+    schedules: 0,
+    locks: 0,
+    records: 0,
+  };
   private registers = new Map<string, Register>();
   receipts = new Receipts({ after: 0, all: [] });
   /** Monotonic times since which entries, and registers that expire, have had their content. Not earlier than their writes. */

@@ -13,7 +13,7 @@ describe('room in the registers', () => {
     'is left for each more important kind with %j',
     (options) => {
       const [cluster, , b] = led(options);
-      for (const prefix of ['store:throttler:', 'store:', 'lock:', 'cron:']) {
+      for (const prefix of ['store:throttler:', 'store:', 'schedule:', 'lock:', 'cron:']) {
         const ids = Array.from({ length: 50 }, (_, index) => b.write(`${prefix}${index}`, 'v'));
         cluster.pass(20);
         expect([...new Set(ids.map((id) => b.outcomes.get(id)?.type))]).toEqual(['done', 'refused']);

@@ -4,7 +4,10 @@
  */
 
 /** `records`: those of jobs and elections. */
-export type RegisterKind = 'rateLimits' | 'entries' | 'locks' | 'records';
+export type RegisterKind = 'rateLimits' | 'entries' | 'schedules' | 'locks' | 'records';
+
+/** Most schedules that are made at run time (Q6). */
+export const SCHEDULES_MAX = 10_000;
 
 /**
  * How full the table may be for a kind to grow, as a multiple of `bytesMax`. All are below 2, where a follower stops to believe its
@@ -13,6 +16,7 @@ export type RegisterKind = 'rateLimits' | 'entries' | 'locks' | 'records';
 export const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
   rateLimits: 0.875,
   entries: 1,
+  schedules: 1.25,
   locks: 1.5,
   records: 1.75,
 };
@@ -20,6 +24,7 @@ export const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
 /** The kind of the register with this name. */
 export function kindOf(key: string): RegisterKind {
   if (key.startsWith('store:throttler:') || key.startsWith('turn:throttler:')) return 'rateLimits';
+  if (key.startsWith('schedule:')) return 'schedules';
   if (key.startsWith('lock:')) return 'locks';
   return key.startsWith('store:') || key.startsWith('turn:') || !key.includes(':') ? 'entries' : 'records';
 }

@@ -37,6 +37,7 @@ type Build = Pick<
   | 'createElections'
   | 'createHolder'
   | 'createJob'
+  | 'createScheduler'
 >;
 
 const VALUE_BYTES_MAX = 1024 * 1024;
@@ -76,6 +77,7 @@ export async function implementationFrom(folder: string | undefined): Promise<Fu
       createElections: build.createElections,
       createHolder: build.createHolder,
       createJob: build.createJob,
+      createScheduler: build.createScheduler,
       ...texts,
     },
   };

@@ -1,6 +1,14 @@
 /** The scheduled jobs of the cluster, for applications and operators. */
 import { Inject, Injectable } from '@nestjs/common';
-import { cancelledRecord, ClusterError, emptyRecord, scheduledRecord, STORE_DEFAULTS, type CancelResult, type CronRecord } from '@nest-cluster/protocol';
+import {
+  cancelledRecord,
+  ClusterError,
+  emptyRecord,
+  scheduledRecord,
+  STORE_DEFAULTS,
+  type CancelResult,
+  type CronRecord,
+} from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -101,11 +109,14 @@ export class ClusterCrons {
     return this.turn.run(async () => {
       const { timing, at } = timesOf(handler, schedule);
       const advice = 'keep large data in a database, and only its key in the schedule';
-      const data = schedule.data === undefined ? '' : StoreValue.of(schedule.data, DATA_BYTES_MAX, advice).text;
+      const data =
+        schedule.data === undefined ? '' : StoreValue.of(schedule.data, DATA_BYTES_MAX, advice).text;
       const definition = { id: this.runtime.id(), at, data };
       await this.records.change(scheduleKeyOf(handler, schedule.name), (record) =>
         // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
-        record?.definition?.id === definition.id ? undefined : scheduledRecord(record, timing, definition, this.clock.now()),
+        record?.definition?.id === definition.id
+          ? undefined
+          : scheduledRecord(record, timing, definition, this.clock.now()),
       );
       if (this.hasWarned) return;
       this.hasWarned = true;
@@ -118,13 +129,20 @@ export class ClusterCrons {
     return this.turn.run(async () => {
       const key = recordKeyOf(name, schedule);
       if (schedule === undefined && this.status.isOffered(key))
-        throw new ClusterError('CLUSTER_OPTIONS_INVALID', `a node has the job ${name}, so it cannot be cancelled; use pause()`);
+        throw new ClusterError(
+          'CLUSTER_OPTIONS_INVALID',
+          `a node has the job ${name}, so it cannot be cancelled; use pause()`,
+        );
       if (schedule === undefined && this.handlers().some((handler) => handler.name === name))
-        throw new ClusterError('CLUSTER_KEY_INVALID', `${name} is a handler; pass the name of its schedule, too`);
+        throw new ClusterError(
+          'CLUSTER_KEY_INVALID',
+          `${name} is a handler; pass the name of its schedule, too`,
+        );
       const record = await this.records.change(key, (known) => {
         if (known === undefined) return undefined;
         // No node may be left that has the method, and that would delete the record after its run.
-        const isOrphan = (schedule === undefined || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
+        const isOrphan =
+          (schedule === undefined || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
         return isOrphan ? null : cancelledRecord(known);
       });
       if (record === undefined) return 'absent';
@@ -155,19 +173,29 @@ export class ClusterCrons {
   /** Ends the pause. */
   resume(name: string, schedule?: string): Promise<void> {
     return this.change(name, schedule, (record) =>
-      record.isPaused ? { ...record, isPaused: false, upTo: Math.max(record.upTo, this.clock.now()) } : undefined,
+      record.isPaused
+        ? { ...record, isPaused: false, upTo: Math.max(record.upTo, this.clock.now()) }
+        : undefined,
     );
   }
 
-  private change(name: string, schedule: string | undefined, change: (record: CronRecord) => CronRecord | undefined): Promise<void> {
+  private change(
+    name: string,
+    schedule: string | undefined,
+    change: (record: CronRecord) => CronRecord | undefined,
+  ): Promise<void> {
     return this.turn.run(async () => {
       const key = recordKeyOf(name, schedule);
       if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
         throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
       await this.records.change(key, (record) => {
         if (record !== undefined && !record.isCancelled) return change(record);
-        if (schedule !== undefined) throw new ClusterError('CLUSTER_NO_HANDLER', `there is no schedule ${idOf(key)}`);
-        const { nextAt: _unknown, ...empty } = emptyRecord({ ...this.status.of(key), schedule: null }, this.clock.now());
+        if (schedule !== undefined)
+          throw new ClusterError('CLUSTER_NO_HANDLER', `there is no schedule ${idOf(key)}`);
+        const { nextAt: _unknown, ...empty } = emptyRecord(
+          { ...this.status.of(key), schedule: null },
+          this.clock.now(),
+        );
         return change(empty);
       });
     });

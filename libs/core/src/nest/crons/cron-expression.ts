@@ -69,7 +69,11 @@ function parsed(expression: string, timeZone: string): Schedule {
 }
 
 /** If a field has `L`, `W` or `#`, returns its test. Puts a plain value in its place, so that it still counts as restricted. */
-function takeSpecial(fields: string[], index: number, datePartOf: (field: string) => string): CronFields['isDay'] {
+function takeSpecial(
+  fields: string[],
+  index: number,
+  datePartOf: (field: string) => string,
+): CronFields['isDay'] {
   const field = fields.at(index) ?? '';
   if (fields.length < 5 || !/[lw#]/i.test(field.replace(/jul|wed/gi, ''))) return undefined;
   fields.splice(index, 1, '1');
@@ -79,9 +83,7 @@ function takeSpecial(fields: string[], index: number, datePartOf: (field: string
 
 /** The application may have an older version for something else. Before version 3, January was 0. */
 function isSupported(found: unknown): boolean {
-  return (
-    typeof found === 'function' && fieldsOf(Reflect.construct(found, ['0 0 0 1 jan *'])).months[0] === 1
-  );
+  return typeof found === 'function' && fieldsOf(Reflect.construct(found, ['0 0 0 1 jan *'])).months[0] === 1;
 }
 
 /** `toJSON()` of a `CronTime` is not exact: it returns `*` for the hours `0-22`. */
@@ -106,17 +108,23 @@ function fieldsOf(time: unknown): CronFields {
 /** Local time minus UTC in this time zone. Throws a `RangeError` for an unknown one. */
 function offsetsOf(timeZone: string): (instant: number) => number {
   const [, sign, hours, minutes] = FIXED_ZONE.exec(timeZone) ?? [];
-  if (sign !== undefined) return () => (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  const format = kept(formats, timeZone, () => new Intl.DateTimeFormat('en-US', {
+  if (sign !== undefined)
+    return () => (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  const format = kept(
+    formats,
     timeZone,
-    hourCycle: 'h23',
-    year: 'numeric',
-    month: 'numeric',
-    day: 'numeric',
-    hour: 'numeric',
-    minute: 'numeric',
-    second: 'numeric',
-  }));
+    () =>
+      new Intl.DateTimeFormat('en-US', {
+        timeZone,
+        hourCycle: 'h23',
+        year: 'numeric',
+        month: 'numeric',
+        day: 'numeric',
+        hour: 'numeric',
+        minute: 'numeric',
+        second: 'numeric',
+      }),
+  );
   let known = { start: NaN, offset: 0 };
   return (instant) => {
     const start = Math.floor(instant / QUARTER_MS) * QUARTER_MS;

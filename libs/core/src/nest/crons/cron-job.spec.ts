@@ -3,7 +3,6 @@ import {
   ClusterError,
   seededRandom,
   type CronGuarantee,
-  type JobPlan,
   type Register,
   type RegisterOperation,
 } from '@nest-cluster/protocol';
@@ -11,7 +10,9 @@ import { StoreValue } from '../../planes/index.js';
 import type { LeaderAttempt } from '../leadership/leadership.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
-import { scheduleOf } from './cron-expression.js';
+import { jobSettingsOf, type JobSettings } from './job-options.js';
+import type { Written } from './record-store.js';
+import { decoded, writeOf } from './records.js';
 import type { ClusterTick } from './cron-event.js';
 import { CronJob, type JobParts } from './cron-job.js';
 
@@ -31,22 +32,29 @@ class Node {
   isLeader = false;
   readonly clock = new ClusterClock();
   private term = new AbortController();
-  private readonly job: CronJob;
+  readonly job: CronJob;
 
   constructor(
     readonly name: string,
     private readonly world: World,
-    plan: JobPlan,
+    plan: JobSettings,
   ) {
     const parts = {
-      decisions: {
-        registers: { peek: () => (world.random(5) === 0 ? world.previous : world.register) },
-        execute: (operation: RegisterOperation) => world.execute(this, operation),
+      records: {
+        peek: () => decoded(world.random(5) === 0 ? world.previous : world.register),
+        write: async (...write: Parameters<typeof writeOf>) => {
+          const { type, register } = (await world.execute(this, writeOf(...write))) as Written;
+          return { type, register: decoded(register) };
+        },
       },
+      placement: { offer: () => undefined, runnerOf: () => undefined },
       leadership: {
+        holds: () => false,
         isLeader: () => this.isUp && this.isLeader,
         attempt: <Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> =>
-          this.isLeader ? { isDone: true, result: work(this.term.signal, 1) } : { isDone: false },
+          this.isLeader
+            ? { isDone: true, result: work(AbortSignal.any([this.term.signal]), 1) }
+            : { isDone: false },
       },
       cluster: {
         self: { name, incarnation: name },
@@ -59,7 +67,8 @@ class Node {
     } as unknown as JobParts;
     const nothing = (): void => undefined;
     const listener = { decided: nothing, ended: nothing, failed: nothing };
-    this.job = new CronJob('job', plan, name, (tick) => world.run(this, tick), parts, listener);
+    const handle = (tick: ClusterTick): Promise<void> => world.run(this, tick);
+    this.job = new CronJob({ ...plan, label: name, isLeaderOnly: false, handle }, parts, listener);
     this.job.start();
   }
 
@@ -113,6 +122,7 @@ class World {
     if (this.register?.revision !== expected) return { type: 'conflict', register: this.register };
     this.previous = this.register;
     this.register = { value, ttlMs: 0, revision: ++this.revision };
+    for (const { job } of this.nodes) job.review(job.method.key);
     const { register } = this;
     await pause(this.random(20));
     if (this.losesAnswers || this.random(20) === 0)
@@ -134,10 +144,8 @@ class World {
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A tick in each second. */
-function planOf(guarantee: CronGuarantee): JobPlan {
-  const expression = '* * * * * *';
-  const schedule = scheduleOf(expression, 'UTC');
-  return { expression, timeZone: 'UTC', missed: 'each', guarantee, schedule };
+function planOf(guarantee: CronGuarantee): JobSettings {
+  return jobSettingsOf('* * * * * *', { missed: 'each', guarantee }, 'job');
 }
 
 /** Two minutes with failures, and some seconds without. */

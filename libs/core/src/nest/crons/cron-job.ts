@@ -113,7 +113,9 @@ export class CronJob {
     this.self = { node: name, owner: incarnation };
     if (isDisabled) return;
     if (initialDelayMs === 0) return this.setOpen(true);
-    this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () => this.setOpen(true));
+    this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () =>
+      this.setOpen(true),
+    );
   }
 
   /** Starts no more runs. */
@@ -157,7 +159,9 @@ export class CronJob {
     const { expression = '', timeZone = '' } = timing ?? {};
     this.isOpen = isOpen;
     const otherwise = isDisabled ? 'disabled' : 'closed';
-    this.attempt(key, () => this.parts.placement.offer(key, { label, expression, timeZone, state: isOpen ? 'open' : otherwise }));
+    this.attempt(key, () =>
+      this.parts.placement.offer(key, { label, expression, timeZone, state: isOpen ? 'open' : otherwise }),
+    );
     // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
     this.feed({ type: isOpen ? 'changed' : 'tick' });
   }
@@ -190,7 +194,9 @@ export class CronJob {
   /** A node that is cut off suspects the others before they declare it down. */
   private reachesQuorum(): boolean {
     const { nodes, quorum } = this.parts.cluster;
-    return nodes.filter(({ up, role, status }) => up && role === 'member' && status !== 'suspect').length >= quorum;
+    return (
+      nodes.filter(({ up, role, status }) => up && role === 'member' && status !== 'suspect').length >= quorum
+    );
   }
 
   private isUp(incarnation: string): boolean {
@@ -212,7 +218,8 @@ export class CronJob {
 
   private feed(input: SchedulerInput): void {
     const now = { mono: this.parts.runtime.mono(), wall: this.parts.clock.now() };
-    for (const effect of this.machine.step(input, now)) this.attempt(effect.name, () => this.carryOut(effect));
+    for (const effect of this.machine.step(input, now))
+      this.attempt(effect.name, () => this.carryOut(effect));
     this.schedule();
   }
 
@@ -260,7 +267,9 @@ export class CronJob {
         return void this.run(effect);
       case 'abort': {
         const why = effect.reason === 'cancelled' ? 'was cancelled' : 'runs on another node now';
-        return this.runs.get(key)?.run.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+        return this.runs
+          .get(key)
+          ?.run.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
       }
       case 'unreadable':
         return this.failed(key, effect.error);
@@ -310,7 +319,10 @@ export class CronJob {
       if (!this.reachesQuorum())
         run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
     };
-    return perform(0, review).finally(runtime.every(REVIEW_MS, review));
+    const stopReviews = runtime.every(REVIEW_MS, review);
+    // A method that never ends must not keep the process running.
+    run.signal.addEventListener('abort', stopReviews);
+    return perform(0, review).finally(stopReviews);
   }
 
   private call({ name: key, run, record }: Effect<'run'>, leaderToken: number, signal: AbortSignal): unknown {

@@ -1,21 +1,24 @@
-/** The jobs of this application. Starts and stops them with the node, and reports what happens to them. */
+/** The jobs and handlers of this application. Starts and stops them with the node, and reports what happens to them. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, type JobPlan } from '@nest-cluster/protocol';
+import { ClusterError } from '@nest-cluster/protocol';
+import type { Runtime } from '../../ports/runtime.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
-import { Decisions } from '../coordination/decisions.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import { HandlerExplorer } from '../events/handler.explorer.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { electionOf, isLeaderOnly } from '../leadership/leader-only.rules.js';
+import type { Leadership } from '../leadership/leadership.js';
+import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { settlesWithin } from '../with-timeout.js';
-import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { CronInterruptedEvent, CronMissedEvent, type ClusterTick } from './cron-event.js';
-import { CronJob, type JobListener } from './cron-job.js';
-import { CRON_SPACE } from './records.js';
-import { TextLogger } from '../text-logger.js';
-import { LocalNode } from '../node/local-node.js';
-import { HandlerExplorer } from '../events/handler.explorer.js';
+import { CronInterruptedEvent, CronMissedEvent } from './cron-event.js';
+import { CronJob, type JobListener, type JobMethod } from './cron-job.js';
+import { JobPlacement } from './job-placement.js';
+import { JobRecords } from './job-records.js';
+import { idOf, methodKeyOf } from './records.js';
 
 /** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
 const RECORD_MS = 1_000;
@@ -27,69 +30,90 @@ export class CronJobs {
   private isStarted = false;
 
   constructor(
-    @Inject(Decisions) private readonly decisions: Decisions,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
-    @Inject(ClusterClock) readonly clock: ClusterClock,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) node: LocalNode,
-    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    explorer.register('cron', ({ job, plan }, label, handle) => this.add(job, plan, label, handle));
+    explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) =>
+      this.add(
+        { ...settingsOf(instance), label, handle, isLeaderOnly: isLeaderOnly(method) },
+        electionOf(method, leadership) ?? leadership,
+      ),
+    );
     node.register('jobs', {
       enter: () => this.start(),
-      handOver: (timeoutMs) => this.finish(timeoutMs),
+      drain: (timeoutMs) => this.drain(timeoutMs),
+      handOver: (timeoutMs) => this.handOver(timeoutMs),
       release: () => this.stop(),
     });
-    decisions.registers.listeners.set(CRON_SPACE, ({ change: { key } }) =>
-      this.jobs.get(key.slice(CRON_SPACE.length + 1))?.review(),
+    records.subscribe((key) => this.jobs.get(methodKeyOf(key))?.review(key));
+    placement.subscribe((method) =>
+      method === undefined ? this.reviewAll() : this.jobs.get(method)?.review(),
     );
-    // A job waits for the node that runs it, unless that node is down.
-    for (const type of ['leadershipAcquired', 'nodeDown'] as const)
+    for (const type of ['leadershipAcquired', 'leaderChanged', 'electionAcquired', 'nodeDown'] as const)
       events.subscribe(type, () => this.reviewAll(), 'scheduled jobs');
   }
 
+  /** By the key of their method. */
   get all(): ReadonlyMap<string, CronJob> {
     return this.jobs;
   }
 
-  /** Returns a function that stops the job. Throws `CLUSTER_HANDLER_INVALID` if there is a job with this name. */
-  add(name: string, plan: JobPlan, label: string, handle: (tick: ClusterTick) => unknown): () => void {
-    const other = this.jobs.get(name);
+  /** Returns a function that ends the job with its module. Throws `CLUSTER_HANDLER_INVALID` if its name is taken. */
+  private add(method: JobMethod, leadership: Leadership): () => void {
+    const { key, label, timing } = method;
+    const other = this.jobs.get(key);
     if (other !== undefined)
       throw new ClusterError(
         'CLUSTER_HANDLER_INVALID',
-        `${label} and ${other.label} are both the job ${name}; each needs a name of its own, and its class one instance`,
+        `${label} and ${other.method.label} are both the ${timing ? 'job' : 'handler'} ${idOf(key)}; each needs a name of its own, and its class one instance`,
       );
-    const { decisions, leadership, cluster, clock, runtime } = this;
-    const parts = { decisions, leadership, cluster, clock, runtime };
-    const job = new CronJob(name, plan, label, handle, parts, this.listenerOf(name));
-    this.jobs.set(name, job);
+    const { records, placement, cluster, clock, runtime } = this;
+    const job = new CronJob(
+      method,
+      { records, placement, leadership, cluster, clock, runtime },
+      this.listener(),
+    );
+    this.jobs.set(key, job);
     if (this.isStarted) job.start();
-    return () => job.stop();
+    return () => job.abandon();
   }
 
-  /** This node entered the cluster. */
-  start(): void {
+  private start(): void {
     if (this.isStarted) return;
     this.isStarted = true;
     for (const job of this.jobs.values()) job.start();
+    this.placement.completeOffers();
   }
 
-  /** Starts no more runs. Waits until the running methods have ended, and until their results are recorded. */
-  async finish(timeoutMs: number): Promise<void> {
+  /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish. */
+  private async drain(timeoutMs: number): Promise<void> {
+    this.isStarted = false;
+    const finishing: Promise<void>[] = [];
+    for (const job of this.jobs.values()) {
+      const { missed, lateMs, guarantee } = job.method.rules;
+      if (missed !== 'skip' && lateMs === undefined) job.close();
+      if (guarantee === 'atMostOnce') finishing.push(job.worked());
+    }
+    await settlesWithin(timeoutMs, Promise.all(finishing), this.runtime);
+  }
+
+  /** Aborts the runs. Waits until their methods have ended, and until the results are recorded. */
+  private async handOver(timeoutMs: number): Promise<void> {
     this.stop();
     const jobs = [...this.jobs.values()];
-    await settlesWithin(
-      timeoutMs,
-      Promise.allSettled(jobs.flatMap(({ working = [] }) => working)),
-      this.runtime,
-    );
+    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.worked())), this.runtime);
     await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.idle())), this.runtime);
+    for (const job of jobs) job.abandon();
   }
 
-  stop(): void {
+  private stop(): void {
     this.isStarted = false;
     for (const job of this.jobs.values()) job.stop();
   }
@@ -98,10 +122,10 @@ export class CronJobs {
     for (const job of this.jobs.values()) job.review();
   }
 
-  private listenerOf(job: string): JobListener {
+  private listener(): JobListener {
     const { events, logger } = this;
     return {
-      decided: ({ missed, interrupted, claim }) => {
+      decided: (job, { missed, interrupted, claim }) => {
         const runs = claim !== undefined;
         if (missed !== undefined) {
           const { count, since } = missed;
@@ -113,15 +137,16 @@ export class CronJobs {
           events.emit(new CronMissedEvent(job, count, since, isReplaced, this.runtime.wall()));
         }
         if (interrupted !== undefined) {
-          const { scheduledAt, node } = interrupted;
-          logger.warn(`the job ${job} was interrupted on ${node}${runs ? '; it runs again' : ''}`);
+          const { scheduledAt, node, attempt } = interrupted;
+          const then = runs ? '; it runs again' : `; it is given up after attempt ${attempt}`;
+          logger.warn(`the job ${job} was interrupted on ${node}${then}`);
           events.emit(new CronInterruptedEvent(job, scheduledAt, node, runs, this.runtime.wall()));
         }
       },
-      ended: (result, error) => {
+      ended: (job, { result, error }) => {
         if (result === 'failed') logger.error(`the job ${job} failed: ${messageOf(error)}`, stackOf(error));
       },
-      failed: (error) =>
+      failed: (job, error) =>
         logger.warn(`the job ${job} waits, because its record cannot be written: ${messageOf(error)}`),
     };
   }

@@ -1,6 +1,12 @@
 /** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
 import { handles } from '../events/handler.decorators.js';
-import { handlerSettingsOf, jobSettingsOf, type ClusterCronOptions, type ClusterScheduleOptions, type JobSettings } from './job-options.js';
+import {
+  handlerSettingsOf,
+  jobSettingsOf,
+  type ClusterCronOptions,
+  type ClusterScheduleOptions,
+  type JobSettings,
+} from './job-options.js';
 
 export interface CronSubscription {
   readonly type: 'cron';
@@ -32,7 +38,8 @@ export function ClusterCron<Instance>(
   // The stack of this error shows the line of the decorator.
   if (typeof expression !== 'function' && typeof options !== 'function') read({}, 'without a name');
   return (target, key, descriptor) => {
-    const settingsOf = (instance: object): JobSettings => read(instance, `${instance.constructor.name}.${String(key)}`);
+    const settingsOf = (instance: object): JobSettings =>
+      read(instance, `${instance.constructor.name}.${String(key)}`);
     handles({ type: 'cron', settingsOf })(target, key, descriptor);
   };
 }

@@ -2,5 +2,12 @@ import type { Feature } from '../node/node-part.js';
 import { OWN_CRONS } from '../tokens.js';
 import { ClusterCrons } from './cluster-crons.js';
 import { CronJobs } from './cron-jobs.js';
+import { JobPlacement } from './job-placement.js';
+import { JobRecords } from './job-records.js';
+import { JobStatus } from './job-status.js';
+import { JobWarnings } from './job-warnings.js';
 
-export const CRONS: Feature = { providers: [CronJobs], offers: [OWN_CRONS, ClusterCrons] };
+export const CRONS: Feature = {
+  providers: [JobRecords, JobPlacement, CronJobs, JobStatus, JobWarnings],
+  offers: [OWN_CRONS, ClusterCrons],
+};

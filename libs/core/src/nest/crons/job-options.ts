@@ -1,5 +1,12 @@
 /** The options of jobs, handlers and schedules, and how they are read. Invalid ones throw `CLUSTER_OPTIONS_INVALID`. */
-import { ClusterError, STORE_DEFAULTS, type CronGuarantee, type JobPlan, type MissedTicks, type Timing } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  STORE_DEFAULTS,
+  type CronGuarantee,
+  type JobPlan,
+  type MissedTicks,
+  type Timing,
+} from '@nest-cluster/protocol';
 import { checkKey } from '../../planes/index.js';
 import { choiceOf, flagOf, numberOf, unquoted } from '../../ports/typed-value.js';
 import { invalidOption, isUnset, noteUnknown } from '../options/call-options.js';
@@ -89,7 +96,15 @@ const ALWAYS_TRUE = {
   waitForCompletion: 'runs of a job never overlap',
   unrefTimeout: 'the node keeps the process running, not the job',
 } as const;
-const CRON_OPTIONS = [...RUN_OPTIONS, ...Object.keys(ALWAYS_TRUE), 'name', 'timeZone', 'utcOffset', 'initialDelay', 'threshold'];
+const CRON_OPTIONS = [
+  ...RUN_OPTIONS,
+  ...Object.keys(ALWAYS_TRUE),
+  'name',
+  'timeZone',
+  'utcOffset',
+  'initialDelay',
+  'threshold',
+];
 const BACKOFF_MS = 1_000;
 const HANDLER_BYTES_MAX = 128;
 const NAME_BYTES_MAX = 256;
@@ -98,20 +113,29 @@ const AT_MIN = 1e11;
 const AT_MAX = Date.UTC(9999, 11, 31);
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
 
-export function jobSettingsOf(expression: unknown, options: Partial<ClusterCronOptions>, defaultName: string): JobSettings {
+export function jobSettingsOf(
+  expression: unknown,
+  options: Partial<ClusterCronOptions>,
+  defaultName: string,
+): JobSettings {
   const name = options.name ?? defaultName;
   checkKey(name, STORE_DEFAULTS.keyBytesMax);
   const whose = `the job ${name}`;
   noteUnknown(whose, options, CRON_OPTIONS);
   for (const [option, reason] of Object.entries(ALWAYS_TRUE))
-    if (flagOf(Reflect.get(options, option)) === false) throw invalidOption(`${option} of ${whose}`, false, `true or left out: ${reason}`);
+    if (flagOf(Reflect.get(options, option)) === false)
+      throw invalidOption(`${option} of ${whose}`, false, `true or left out: ${reason}`);
   if (expression instanceof Date)
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
       `${whose} has a Date, which each node computes at its own start; for a single run call crons.schedule(handler, { name, at })`,
     );
   if (typeof expression !== 'string')
-    throw invalidOption(`the expression of ${whose}`, expression, 'a text, or a function that reads it from the configuration');
+    throw invalidOption(
+      `the expression of ${whose}`,
+      expression,
+      'a text, or a function that reads it from the configuration',
+    );
   const timeZone = zoneOf(whose, options);
   const run = runSettingsOf(whose, options, isUnset(options.attempts) ? undefined : BACKOFF_MS);
   return {
@@ -138,16 +162,29 @@ export function handlerSettingsOf(handler: string, options: ClusterScheduleOptio
 }
 
 /** When the ticks of a schedule are. */
-export function timesOf(handler: string, schedule: ClusterSchedule): { readonly timing: Timing; readonly at: number | null } {
+export function timesOf(
+  handler: string,
+  schedule: ClusterSchedule,
+): { readonly timing: Timing; readonly at: number | null } {
   if (typeof schedule?.name !== 'string')
-    throw invalidOption(`name of a schedule of ${handler}`, schedule?.name, 'a text, as in { name, at } or { name, cron }');
+    throw invalidOption(
+      `name of a schedule of ${handler}`,
+      schedule?.name,
+      'a text, as in { name, at } or { name, cron }',
+    );
   checkNames(handler, schedule.name);
   noteUnknown('crons.schedule()', schedule, ['name', 'at', 'cron', 'timeZone', 'data']);
   const { name, at, cron } = schedule;
   const whose = `the schedule ${handler}/${name}`;
-  if (isUnset(at) === isUnset(cron)) throw new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} needs either at or cron`);
-  if (isUnset(cron)) return { timing: { expression: '', timeZone: 'UTC', schedule: null }, at: instantOf(`at of ${whose}`, at) };
-  if (typeof cron !== 'string' || cron.length > 1_024) throw invalidOption(`cron of ${whose}`, cron, 'a cron expression');
+  if (isUnset(at) === isUnset(cron))
+    throw new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} needs either at or cron`);
+  if (isUnset(cron))
+    return {
+      timing: { expression: '', timeZone: 'UTC', schedule: null },
+      at: instantOf(`at of ${whose}`, at),
+    };
+  if (typeof cron !== 'string' || cron.length > 1_024)
+    throw invalidOption(`cron of ${whose}`, cron, 'a cron expression');
   const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });
   return { timing: { expression: cron, timeZone, schedule: scheduleOf(cron, timeZone) }, at: null };
 }
@@ -169,7 +206,10 @@ export function whole(name: string, value: unknown, min: number, max: number): n
 function checkHandler(handler: string): void {
   checkKey(handler, HANDLER_BYTES_MAX);
   if (handler.includes('/'))
-    throw new ClusterError('CLUSTER_KEY_INVALID', `the name of the handler ${handler} must not contain a slash`);
+    throw new ClusterError(
+      'CLUSTER_KEY_INVALID',
+      `the name of the handler ${handler} must not contain a slash`,
+    );
 }
 
 function runSettingsOf(
@@ -186,12 +226,18 @@ function runSettingsOf(
   if (rules.guarantee === 'atMostOnce' && (rules.attempts ?? 1) > 1)
     throw invalidOption(`attempts of ${whose}`, rules.attempts, '1 with the guarantee atMostOnce');
   const isDisabled = isUnset(options.disabled) ? false : flagOf(options.disabled);
-  if (isDisabled === undefined) throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
-  return { rules, isDisabled, timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity };
+  if (isDisabled === undefined)
+    throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
+  return {
+    rules,
+    isDisabled,
+    timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity,
+  };
 }
 
 function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptions>): string {
-  if (!isUnset(timeZone) && typeof timeZone !== 'string') throw invalidOption(`timeZone of ${whose}`, timeZone, 'a name such as Europe/Warsaw');
+  if (!isUnset(timeZone) && typeof timeZone !== 'string')
+    throw invalidOption(`timeZone of ${whose}`, timeZone, 'a name such as Europe/Warsaw');
   const zone = unquoted(timeZone ?? '');
   const minutes = whole(`utcOffset of ${whose}, in minutes,`, utcOffset, -720, 840);
   if (minutes === undefined) return zone || 'UTC';
@@ -202,7 +248,11 @@ function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptio
 function instantOf(name: string, at: ClusterSchedule['at']): number {
   const instant = typeof at === 'string' ? parsedTime(at) : Math.ceil(Number(at));
   if (instant >= AT_MIN && instant <= AT_MAX) return instant;
-  throw invalidOption(name, at, 'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z');
+  throw invalidOption(
+    name,
+    at,
+    'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z',
+  );
 }
 
 /** `Date.parse` alone reads a time without an offset by the zone of this host, and 30 February as a day in March. */

@@ -108,9 +108,17 @@ export class JobPlacement {
 }
 
 function isSameWork(one: Offer, other: Offer): boolean {
-  return one.state !== 'disabled' && one.label === other.label && one.expression === other.expression && one.timeZone === other.timeZone;
+  return (
+    one.state !== 'disabled' &&
+    one.label === other.label &&
+    one.expression === other.expression &&
+    one.timeZone === other.timeZone
+  );
 }
 
 function isOffer(value: unknown): value is Offer {
-  return isRecord(value) && ['label', 'expression', 'timeZone', 'state'].every((name) => typeof value[name] === 'string');
+  return (
+    isRecord(value) &&
+    ['label', 'expression', 'timeZone', 'state'].every((name) => typeof value[name] === 'string')
+  );
 }

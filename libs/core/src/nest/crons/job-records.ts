@@ -1,6 +1,12 @@
 /** The records of all jobs and schedules: this node's decoded copy, and conditional changes. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, SCHEDULES_MAX, type CronRecord, type JobOutcome, type JobRegister } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  SCHEDULES_MAX,
+  type CronRecord,
+  type JobOutcome,
+  type JobRegister,
+} from '@nest-cluster/protocol';
 import { asError } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';
 import { RegisterRecords, type RecordStore } from './record-store.js';

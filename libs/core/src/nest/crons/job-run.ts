@@ -19,6 +19,10 @@ export class JobRun {
 
   constructor(private readonly runtime: Runtime) {}
 
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
   abort(result: 'moved' | 'interrupted' | 'failed', error: unknown): void {
     if (this.aborted !== undefined) return;
     this.aborted = { result, error };
@@ -31,7 +35,11 @@ export class JobRun {
   }
 
   /** Never rejects. `review` aborts the run if this node has lost the right to it. */
-  async perform(method: (signal: AbortSignal) => unknown, timeoutMs: number, review: () => void): Promise<RunOutcome> {
+  async perform(
+    method: (signal: AbortSignal) => unknown,
+    timeoutMs: number,
+    review: () => void,
+  ): Promise<RunOutcome> {
     const signal = leaseSignal(this.controller, review);
     const call = async (): Promise<RunOutcome> => {
       try {
@@ -44,7 +52,10 @@ export class JobRun {
     };
     const outcome = call();
     if (timeoutMs > TIMER_MAX_MS || (await settlesWithin(timeoutMs, outcome, this.runtime))) return outcome;
-    const error = new ClusterError('CLUSTER_CALL_TIMEOUT', `the run did not end within ${timeoutMs} ms (timeoutMs)`);
+    const error = new ClusterError(
+      'CLUSTER_CALL_TIMEOUT',
+      `the run did not end within ${timeoutMs} ms (timeoutMs)`,
+    );
     this.abort('failed', error);
     await settlesWithin(GRACE_MS, outcome, this.runtime);
     return this.aborted ?? { result: 'failed', error };

@@ -1,6 +1,14 @@
 /** What applications and operators see of jobs and schedules. It comes from records and offers, so all nodes show the same. */
 import { Inject, Injectable } from '@nestjs/common';
-import { failuresOf, historyOf, timingOf, type CronEnd, type CronPastRun, type CronRecord, type CronRun } from '@nest-cluster/protocol';
+import {
+  failuresOf,
+  historyOf,
+  timingOf,
+  type CronEnd,
+  type CronPastRun,
+  type CronRecord,
+  type CronRun,
+} from '@nest-cluster/protocol';
 import type { Cluster } from '../cluster.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { OWN_CLUSTER } from '../tokens.js';
@@ -93,16 +101,18 @@ export class JobStatus {
 
   handlers(): ScheduleHandlerStatus[] {
     const now = this.clock.now();
-    return this.methods().filter(isScheduleKey).map((method) => {
-      const nodes = this.nodesOf(method);
-      const records = Array.from(this.records.keysOf(method), (key) => this.records.readable(key));
-      const running = records.filter((record) => record?.run?.owner).length;
-      const failing = records.filter((record) => record === undefined || isFailing(record)).length;
-      // Schedules may be overdue because they wait for a place.
-      const isStuck = running === 0 && records.some((record) => record && dueAt(record) < now - OVERDUE_MS);
-      const isBlocked = isStuck || (records.length > 0 && nodes.length === 0);
-      return { name: idOf(method), nodes, schedules: records.length, running, failing, isBlocked };
-    });
+    return this.methods()
+      .filter(isScheduleKey)
+      .map((method) => {
+        const nodes = this.nodesOf(method);
+        const records = Array.from(this.records.keysOf(method), (key) => this.records.readable(key));
+        const running = records.filter((record) => record?.run?.owner).length;
+        const failing = records.filter((record) => record === undefined || isFailing(record)).length;
+        // Schedules may be overdue because they wait for a place.
+        const isStuck = running === 0 && records.some((record) => record && dueAt(record) < now - OVERDUE_MS);
+        const isBlocked = isStuck || (records.length > 0 && nodes.length === 0);
+        return { name: idOf(method), nodes, schedules: records.length, running, failing, isBlocked };
+      });
   }
 
   /** The keys of the schedules, sorted. */
@@ -125,10 +135,18 @@ export class JobStatus {
     const record = this.records.readable(key);
     const own = this.local.all.get(method)?.method;
     const offers = this.placement.offersOf(method);
-    const { expression = '', timeZone = 'UTC' } = own?.timing ?? (record ? timingOf(record) : offers[0]) ?? {};
+    const { expression = '', timeZone = 'UTC' } =
+      own?.timing ?? (record ? timingOf(record) : offers[0]) ?? {};
     const nodes = this.nodesOf(method);
     const isDisabled = nodes.length === 0 && (offers.length > 0 || own?.isDisabled === true);
-    const { isPaused = false, run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
+    const {
+      isPaused = false,
+      run = null,
+      last = null,
+      succeededAt = null,
+      missed = 0,
+      upTo = 0,
+    } = record ?? {};
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
     return {
       id: idOf(key),
@@ -163,20 +181,32 @@ export class JobStatus {
     const before = this.clock.now() - OVERDUE_MS;
     const own = this.local.all.get(key)?.method;
     if (record === undefined)
-      return this.placement.offersOf(key).some(({ state, node }) => state === 'open' && node.startedAt < before);
+      return this.placement
+        .offersOf(key)
+        .some(({ state, node }) => state === 'open' && node.startedAt < before);
     const { run, upTo, nextAt } = record;
-    if (run?.owner) return !record.isPaused && run.startedAt < before && !nodes.some(({ up, incarnation }) => up && incarnation === run.owner);
+    if (run?.owner)
+      return (
+        !record.isPaused &&
+        run.startedAt < before &&
+        !nodes.some(({ up, incarnation }) => up && incarnation === run.owner)
+      );
     // A node of version 0.1 does not update `nextAt`.
     const next = (nextAt ?? 0) > upTo ? nextAt : own?.timing?.schedule?.next(upTo);
     return dueAt({ ...record, nextAt: next ?? null }) < before - (own?.initialDelayMs ?? 0);
   }
 
   private methods(): string[] {
-    return [...new Set([...this.local.all.keys(), ...this.placement.methods(), ...this.records.methods()])].sort();
+    return [
+      ...new Set([...this.local.all.keys(), ...this.placement.methods(), ...this.records.methods()]),
+    ].sort();
   }
 
   private nodesOf(method: string): string[] {
-    return this.placement.offersOf(method).flatMap(({ state, node }): string[] => (state === 'disabled' ? [] : [node.name])).sort();
+    return this.placement
+      .offersOf(method)
+      .flatMap(({ state, node }): string[] => (state === 'disabled' ? [] : [node.name]))
+      .sort();
   }
 }
 

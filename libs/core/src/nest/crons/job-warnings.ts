@@ -36,7 +36,8 @@ export class JobWarnings {
     const failing: string[] = [];
     const blocked: string[] = [];
     for (const { name, problem, history, nodes } of this.status.jobs()) {
-      if (problem === 'failing') failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
+      if (problem === 'failing')
+        failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
       if (problem === 'blocked') blocked.push(`the job ${name} cannot run: ${causeOf(nodes)}`);
     }
     for (const { name, nodes, failing: count, isBlocked } of this.status.handlers()) {
@@ -44,7 +45,11 @@ export class JobWarnings {
       if (isBlocked) blocked.push(`the schedules of the handler ${name} wait: ${causeOf(nodes)}`);
     }
     this.report('CLUSTER_JOB_FAILING', failing, 'no job keeps failing any more');
-    this.report('CLUSTER_JOB_BLOCKED', blocked.filter((line) => this.blocked.includes(line)), 'all jobs can run again');
+    this.report(
+      'CLUSTER_JOB_BLOCKED',
+      blocked.filter((line) => this.blocked.includes(line)),
+      'all jobs can run again',
+    );
     this.blocked = blocked;
   }
 

@@ -52,7 +52,11 @@ export function decoded(stored: StoredRecord | undefined): JobRegister | undefin
 }
 
 /** Writes or deletes the record if the register still has this revision; undefined: if it is absent. */
-export function writeOf(key: string, record: CronRecord | null, revision: number | undefined): RegisterOperation {
+export function writeOf(
+  key: string,
+  record: CronRecord | null,
+  revision: number | undefined,
+): RegisterOperation {
   const condition =
     revision === undefined ? { type: 'absent' as const } : { type: 'revision' as const, revision };
   if (record === null) return { type: 'delete', key, condition };

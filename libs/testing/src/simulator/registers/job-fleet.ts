@@ -110,10 +110,10 @@ export class JobFleet {
 
   /** A node requests a manual run at the time of the next tick, so that its write and the claim may conflict. */
   private askAtTick(): void {
-    const { leader, random, plan, world } = this;
+    const { leader, random, world } = this;
     const asked = pick([...this.nodes.values()], random);
     if (leader === undefined) return;
-    const waitMs = plan.schedule.next(leader.now) - leader.now;
+    const waitMs = INTERVAL_MS - (leader.now % INTERVAL_MS);
     world.scheduler.in(waitMs + random() * 3, () => {
       if (asked.node.isResponsive) asked.ask();
     });
@@ -139,6 +139,8 @@ function planOf(random: Random): JobPlan {
     timeZone: 'UTC',
     missed: pick(['once', 'each', 'skip'], random),
     guarantee: pick(['atLeastOnce', 'atLeastOnce', 'atMostOnce'], random),
+    // The checker of the schedules covers the limit. Here no tick may be given up.
+    attempts: Infinity,
     schedule: new Schedule({ isHourly: true, next }, () => 0),
   };
 }

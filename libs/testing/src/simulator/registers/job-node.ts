@@ -92,7 +92,10 @@ export class JobNode {
   ask(): void {
     if (this.known === undefined) return;
     const { record, revision } = this.known;
-    this.node.call(jobRecords.writeOf(JOB, { ...record, askedAt: this.now }, revision), () => undefined);
+    this.node.call(
+      jobRecords.writeOf(jobRecords.keyOf(JOB), { ...record, askedAt: this.now }, revision),
+      () => undefined,
+    );
   }
 
   end(): void {
@@ -108,8 +111,8 @@ export class JobNode {
 
   private carryOut(effect: JobEffect): void {
     if (effect.type === 'write') {
-      this.missed = effect.record.missed;
-      const operation = jobRecords.writeOf(JOB, effect.record, effect.revision);
+      this.missed = effect.record?.missed ?? 0;
+      const operation = jobRecords.writeOf(jobRecords.keyOf(JOB), effect.record, effect.revision);
       this.node.call(operation, (outcome) => this.answered(outcome));
     } else if (effect.type === 'run') this.run(effect.run);
   }

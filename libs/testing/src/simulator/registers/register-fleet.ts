@@ -8,6 +8,7 @@ import type {
   createElections,
   createHolder,
   createJob,
+  createScheduler,
   createRegisters,
   NodeEvent,
   Random,
@@ -22,6 +23,7 @@ import { JobFleet } from './job-fleet.js';
 import { LockClients } from './lock-clients.js';
 import { RegisterClients } from './register-clients.js';
 import { RegisterNode } from './register-node.js';
+import { ScheduleFleet } from './schedule-fleet.js';
 
 const PACE_MS = 40;
 
@@ -30,6 +32,7 @@ export interface RegisterImplementation {
   readonly createElections: typeof createElections;
   readonly createHolder: typeof createHolder;
   readonly createJob: typeof createJob;
+  readonly createScheduler?: typeof createScheduler;
   valueOf(text: string): string;
   textOf(value: string): string;
 }
@@ -42,6 +45,7 @@ export class RegisterFleet implements Checker {
   private readonly locks: LockClients;
   private readonly elections: ElectionFleet;
   private readonly jobs: JobFleet;
+  private readonly schedules: ScheduleFleet;
   private isWorking = false;
   /** The latest state of which a caller knows. */
   private lastVersion = 0;
@@ -58,6 +62,7 @@ export class RegisterFleet implements Checker {
     this.locks = new LockClients(world, this.random, implementation, () => this.living);
     this.elections = new ElectionFleet(world, this.random, implementation);
     this.jobs = new JobFleet(world, implementation.createJob);
+    this.schedules = new ScheduleFleet(world, implementation.createScheduler);
   }
 
   get living(): RegisterNode[] {
@@ -66,7 +71,10 @@ export class RegisterFleet implements Checker {
 
   /** Nothing waits for an answer. */
   get isReached(): boolean {
-    return this.isWorking || (this.clients.isReached && this.elections.isReached && this.jobs.isReached);
+    return (
+      this.isWorking ||
+      (this.clients.isReached && this.elections.isReached && this.jobs.isReached && this.schedules.isReached)
+    );
   }
 
   started(process: Process): void {
@@ -92,6 +100,7 @@ export class RegisterFleet implements Checker {
     node.start();
     this.elections.started(node);
     this.jobs.started(node);
+    this.schedules.started(node);
   }
 
   ended(process: Process): void {
@@ -100,6 +109,7 @@ export class RegisterFleet implements Checker {
     this.nodes.delete(process);
     this.elections.ended(node);
     this.jobs.ended(node);
+    this.schedules.ended(node);
     node.end();
     this.clients.ended(node);
     if (!this.hasLostMajority()) return;
@@ -107,6 +117,7 @@ export class RegisterFleet implements Checker {
     this.clients.mayLose();
     this.locks.lostMajority();
     this.jobs.mayLose();
+    this.schedules.mayLose();
     if (!this.areClocksApart()) return;
     this.locks.mayLose();
     this.elections.mayLose();
@@ -123,6 +134,7 @@ export class RegisterFleet implements Checker {
     this.clients.healed(this.living);
     this.elections.healed();
     this.jobs.healed();
+    this.schedules.healed();
   }
 
   startClients(): void {
@@ -130,6 +142,7 @@ export class RegisterFleet implements Checker {
     this.isWorking = true;
     this.clients.startPhase();
     this.jobs.startPhase();
+    this.schedules.startPhase();
     this.next();
   }
 

@@ -1,0 +1,39 @@
+import { handlerSettingsOf, jobSettingsOf, timesOf } from './job-options.js';
+
+it.each([
+  [120, '10:00'],
+  [-330, '17:30'],
+])('noon with the utcOffset %d is at %s UTC', (utcOffset, time) => {
+  const next = jobSettingsOf('0 12 * * *', { utcOffset }, 'job').timing?.schedule?.next(Date.UTC(2026, 0));
+  expect(next).toBe(Date.parse(`2026-01-01T${time}Z`));
+});
+
+it.each<[unknown, object, string]>([
+  [new Date(0), {}, 'has a Date'],
+  [undefined, {}, 'reads it from the configuration'],
+  ['@daily', { utcOffset: 60, timeZone: 'Europe/Warsaw' }, 'utcOffset'],
+  ['@daily', { waitForCompletion: false }, 'waitForCompletion'],
+  ['@daily', { attempts: 0 }, 'attempts'],
+  ['@daily', { attempts: 2, guarantee: 'atMostOnce' }, 'atMostOnce'],
+  ['@daily', { timeoutMs: 'soon' }, 'timeoutMs'],
+  ['@daily', { disabled: 'perhaps' }, 'disabled'],
+])('a job with %p and %j is refused', (expression, options, reason) => {
+  expect(() => jobSettingsOf(expression, options, 'job')).toThrow(reason);
+});
+
+it.each<[object, string]>([
+  [{}, 'either at or cron'],
+  [{ at: new Date(), cron: '@daily' }, 'either at or cron'],
+  [{ at: 1_800_000_000 }, 'milliseconds since 1970'],
+  [{ at: new Date(NaN) }, 'Invalid Date'],
+  [{ at: '2030-01-01T08:00' }, 'a text such as'],
+  [{ at: '2030-02-30T08:00Z' }, 'a text such as'],
+  [{ cron: '@daily', timeZone: 'Mars' }, 'Mars'],
+  [{ cron: '@daily', name: 7 }, 'name of a schedule'],
+])('invalid schedule %# is refused', (schedule, reason) => {
+  expect(() => timesOf('seat', { name: 'a', ...schedule })).toThrow(reason);
+});
+
+it('a handler has no slash, which separates it from the names of its schedules', () => {
+  expect(() => handlerSettingsOf('a/b', {})).toThrow('slash');
+});

@@ -1,0 +1,90 @@
+/**
+ * Checks schedules with one tick. Calls for one name do not overlap.
+ *
+ * - Q1, Q2, Q7: an acknowledged schedule is in the record of its name until it has completed, or until a later call has begun.
+ * - Q3: its tick does not begin early, or after it has completed. Runs of one name do not overlap.
+ * - Q4: no run begins after `cancelled`, and only the current one after `running`.
+ * - Q5: it begins at most `ATTEMPTS` times.
+ *
+ * A node that another one has found down may be late with anything.
+ */
+import type { CancelResult, CronRun, RunResult } from '@nest-cluster/protocol';
+
+export const ATTEMPTS = 2;
+
+interface Made {
+  readonly name: string;
+  readonly at: number;
+  isPromised: boolean;
+  /** The attempt that may still begin after a cancellation; 0 for none. */
+  lastAttempt: number;
+  readonly runs: Map<CronRun, RunResult | 'running'>;
+}
+
+export class ScheduleChecker {
+  private readonly made = new Map<string, Made>();
+  private readonly down = new Set<string | null>();
+
+  constructor(private readonly violation: (rule: string, what: string) => void) {}
+
+  /** A majority has lost its state. */
+  forget(): void {
+    this.made.clear();
+  }
+
+  foundDown(incarnation: string): void {
+    this.down.add(incarnation);
+  }
+
+  /** A call that replaces or cancels the schedule of this name begins. */
+  changing(name: string): void {
+    for (const made of this.named(name)) made.isPromised = false;
+  }
+
+  /** Returns a function for the acknowledgement. */
+  scheduling(name: string, id: string, at: number): () => void {
+    this.changing(name);
+    const made: Made = { name, at, isPromised: false, lastAttempt: Infinity, runs: new Map() };
+    this.made.set(id, made);
+    return () => void (made.isPromised = true);
+  }
+
+  cancelled(name: string, result: CancelResult, attempt: number): void {
+    for (const made of this.named(name))
+      made.lastAttempt = Math.min(made.lastAttempt, result === 'running' ? attempt : 0);
+  }
+
+  /** A read has found this schedule in the record. */
+  read(name: string, found: string | undefined): void {
+    for (const [id, made] of this.made)
+      if (made.name === name && made.isPromised && id !== found && ![...made.runs.values()].includes('done'))
+        this.violation('Q1', `the schedule ${id} of ${name} is gone, and has not completed`);
+  }
+
+  began(id: string, run: CronRun): void {
+    const made = this.made.get(id);
+    if (made === undefined) return;
+    const what = `the schedule ${id} of ${made.name} begins on ${run.node}`;
+    if (run.startedAt < made.at) this.violation('Q3', `${what} ${made.at - run.startedAt} ms early`);
+    if (made.runs.size >= ATTEMPTS) this.violation('Q5', `${what} after ${made.runs.size} attempts`);
+    if (!this.down.has(run.owner)) {
+      if (run.attempt > made.lastAttempt) this.violation('Q4', `${what} after it was cancelled`);
+      if (this.has(made, 'done')) this.violation('Q3', `${what} after it has completed`);
+      if (this.named(made.name).some((other) => this.has(other, 'running')))
+        this.violation('Q3', `${what} while another run continues`);
+    }
+    made.runs.set(run, 'running');
+  }
+
+  ended(id: string, run: CronRun, result: RunResult): void {
+    this.made.get(id)?.runs.set(run, result);
+  }
+
+  private has({ runs }: Made, state: RunResult | 'running'): boolean {
+    return [...runs].some(([{ owner }, result]) => result === state && !this.down.has(owner));
+  }
+
+  private named(name: string): Made[] {
+    return [...this.made.values()].filter((made) => made.name === name);
+  }
+}
