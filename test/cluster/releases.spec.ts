@@ -192,7 +192,10 @@ describe('a loaded cluster of the release eb46a5f0', () => {
       await last?.ask('create', 'early', 'of the release');
       expect(await last?.ask('tryLock', 'kept')).toBe(true);
       for (const call of ['pause', 'run']) await last?.ask('crons', call, 'yearly');
-      await until('the run has ended', async () => (await last?.ask<CronStatus[]>('crons', 'list'))?.[1]?.last);
+      await until(
+        'the run has ended',
+        async () => (await last?.ask<CronStatus[]>('crons', 'list'))?.[1]?.last,
+      );
       for (const { node } of old) await node.ask('load');
       await allWork();
 

@@ -35,7 +35,11 @@ ClusterCron('* * * * * *', { name: 'tick', missed: 'each' })(
   'tick',
   Object.getOwnPropertyDescriptor(Jobs.prototype, 'tick'),
 );
-ClusterCron('0 0 1 1 *', { name: 'yearly' })(Jobs.prototype, 'yearly', Object.getOwnPropertyDescriptor(Jobs.prototype, 'yearly'));
+ClusterCron('0 0 1 1 *', { name: 'yearly' })(
+  Jobs.prototype,
+  'yearly',
+  Object.getOwnPropertyDescriptor(Jobs.prototype, 'yearly'),
+);
 class App {}
 Module({ imports: [ClusterModule.forRoot()], providers: [Jobs] })(App);
 

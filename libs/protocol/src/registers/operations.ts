@@ -199,7 +199,8 @@ export class Operations {
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
     const kind = kindOf(key);
     if (
-      (isNew && table.counts[kind] >= Math.min(registersMax, kind === 'schedules' ? SCHEDULES_MAX : Infinity)) ||
+      (isNew &&
+        table.counts[kind] >= Math.min(registersMax, kind === 'schedules' ? SCHEDULES_MAX : Infinity)) ||
       bytes > Math.max(table.bytes, bytesMax * FILL_MAX[kind])
     )
       return this.answer(asked.from, asked.id, FULL);

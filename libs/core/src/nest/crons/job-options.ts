@@ -31,11 +31,11 @@ export interface ClusterRunOptions {
    * `attempts` or `backoffMs` is set. A clean shutdown uses up no attempt.
    */
   readonly attempts?: number;
-  /** Delay after the first run that throws. It doubles with each further one, up to an hour. Default 1 s. */
+  /** Delay after the first run that throws, in milliseconds. It doubles with each further one, up to an hour. Default 1 s. */
   readonly backoffMs?: number | string;
-  /** After this time the signal aborts, and the run has failed. Default: no limit. */
+  /** After so many milliseconds the signal aborts, and the run has failed. Default: no limit. */
   readonly timeoutMs?: number | string;
-  /** This node does not run the method. */
+  /** This node does not run the method. Default false. */
   readonly disabled?: boolean;
 }
 
@@ -47,13 +47,13 @@ export interface ClusterCronOptions extends ClusterRunOptions {
   readonly timeZone?: string;
   /** Instead of `timeZone`: minutes ahead of UTC. */
   readonly utcOffset?: number;
-  /** This node runs no tick for so long after its start. Earlier ticks are handled as `missed` says. */
+  /** This node runs no tick for so long after its start. Earlier ticks are handled as `missed` says. Default 0 ms. */
   readonly initialDelay?: number | string;
   /** A tick that is later than this does not run. Default: a second with `missed: 'skip'`, otherwise a day. */
   readonly threshold?: number | string;
-  /** As in `@Cron()`. Always true: runs of a job do not overlap. */
+  /** As in `@Cron()`. Default and only value true: runs of a job do not overlap. */
   readonly waitForCompletion?: true;
-  /** As in `@Cron()`. Always true: the timer of a job does not keep the process running. */
+  /** As in `@Cron()`. Default and only value true: the timer of a job does not keep the process running. */
   readonly unrefTimeout?: true;
 }
 
