@@ -149,6 +149,7 @@ describe('a clean shutdown', () => {
     );
     const left = runner().cluster.leave();
     await stage.cluster.advance(1_000);
+    expect(stage.ticks[0]?.signal.aborted).toBe(false);
     finish();
     await stage.cluster.finish(left);
     await stage.until(() => stage.cluster.leader?.get(ClusterCrons).list()[0]?.last?.result === 'done');
