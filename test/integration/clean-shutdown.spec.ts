@@ -195,6 +195,8 @@ describe('three nodes', () => {
     });
     expect(rows).toEqual([{ at: new Date(5) }, 'http', 'cluster', 'rpc', 'other']);
     await expect(leaderOf().get(Orders).fail('other')).rejects.toBe(ERRORS.other);
+    await cluster.finish(leaderOf().get(Orders).bill(new Order()));
+    expect(rows.at(-1)).not.toBeInstanceOf(Order);
   });
 
   it('do not run a forwarded call without a leader', async () => {

@@ -114,7 +114,7 @@ it(`${UPDATES} rolling updates of three nodes fail no request, and lose or doubl
   const endedAt = Date.now();
   await until('the job has caught up', () => ticks.some((tick) => tick > endedAt), 180_000);
   expect(ticks).toEqual(ticks.map((_, at) => Math.min(...ticks) + at * TICK_MS));
-  expect(Number(await get(serving[0] as Shop, 'total'))).toBe(orders);
+  for (const shop of serving) expect(Number(await get(shop, 'total'))).toBe(orders);
   expect([rows.length, new Set(rows).size]).toEqual([4 * orders, 4 * orders]);
   console.info(`${all.length - 3} nodes replaced, ${orders} requests, ${ticks.length} ticks`);
 }, 900_000);

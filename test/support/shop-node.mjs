@@ -3,7 +3,7 @@
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Controller, Get, Module, Param } from '@nestjs/common';
+import { applyDecorators, Controller, Get, Module, Param } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
@@ -87,7 +87,7 @@ class Shop {
 
 const decorators = {
   isReady: Get('ready'),
-  total: Get('total'),
+  total: applyDecorators(LeaderOnly({ forward: true }), Get('total')),
   order: Get('order/:id'),
   count: Get('count/:id'),
   note: OnClusterMessage('note', { concurrency: 100 }),

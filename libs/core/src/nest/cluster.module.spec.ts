@@ -252,7 +252,7 @@ describe('ClusterModule', () => {
       const built = await application(ClusterModule.forRoot(strategy));
       built.fail(new ClusterError('CLUSTER_BIND_FAILED', 'port 45893 is in use'));
       await expect(built.app.init()).rejects.toMatchObject({ code: 'CLUSTER_BIND_FAILED' });
-      expect(built.plane().log).toEqual(['listen', 'close']);
+      expect(built.plane().log).toEqual(['listen', 'leave', 'close']);
       expect(strategy.log).toEqual([]);
       expect(built.cluster.isStarted).toBe(false);
       await built.app.close();
@@ -473,6 +473,7 @@ describe('ClusterModule', () => {
       strategyStops();
       await closing;
       await turn();
+      expect(plane.log.slice(-2)).toEqual(['leave', 'close']);
       expect(lines.filter((line) => line.includes('could not rejoin'))).toEqual([]);
       await expect(discovery.discoverNow()).rejects.toMatchObject({ code: 'CLUSTER_NOT_STARTED' });
     });

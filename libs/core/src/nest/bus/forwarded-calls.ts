@@ -1,7 +1,7 @@
 /** `@LeaderOnly({ forward: true })`: a call as a request to the leader, with its result or error as the answer (B3). */
 import { HttpException } from '@nestjs/common';
 import { ClusterError, type ClusterErrorCode } from '@nest-cluster/protocol';
-import { isStream, plainBody } from '../../planes/index.js';
+import { plainBody } from '../../planes/index.js';
 import { asError } from '../../ports/unknown-value.js';
 import type { HandlerTarget } from '../events/handler.explorer.js';
 import { otherwiseOf, type ForwardSubscription } from '../leadership/leader-only.rules.js';
@@ -59,12 +59,7 @@ export function forward(
   return bus.handlers.add(
     topicHandler(subscription, leadership, label, async ({ body }): Promise<Outcome> => {
       try {
-        const result = await method.apply(instance, body as unknown[]);
-        if (isStream(result))
-          throw invalid(
-            `${label} returns a stream, which is not forwarded; use ClusterBus.stream(LEADER, …)`,
-          );
-        return { type: 'result', result: plainBody(result) };
+        return { type: 'result', result: await method.apply(instance, body as unknown[]) };
       } catch (error) {
         return thrownOf(asError(error));
       }

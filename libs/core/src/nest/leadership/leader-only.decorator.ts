@@ -26,6 +26,7 @@ import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
 import { handles } from '../events/handler.decorators.js';
 import { flagOption } from '../options/call-options.js';
+import { isStream, plainBody } from '../../planes/index.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
@@ -96,9 +97,14 @@ function forwardOf(
   { forward, timeoutMs }: LeaderOnlyOptions,
 ): ForwardSubscription | undefined {
   if (!flagOption('forward of @LeaderOnly()', forward, false)) return undefined;
-  // The result is a promise on the leader as well.
+  // Also for a call on the leader, so that a single node in development behaves like a cluster.
   const promised: Method = async function (...args) {
-    return method.apply(this, args);
+    const result = await method.apply(this, plainBody(args) as unknown[]);
+    if (!isStream(result)) return plainBody(result);
+    throw new ClusterError(
+      'CLUSTER_HANDLER_INVALID',
+      `${method.name}() returns a stream, which is not forwarded; use ClusterBus.stream() with LEADER`,
+    );
   };
   return { type: 'forward', timeoutMs, method: promised, senders: new WeakMap() };
 }

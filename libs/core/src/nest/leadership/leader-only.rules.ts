@@ -56,7 +56,11 @@ const ELECTION = 'nest-cluster:election';
 
 /** Without an election, the method belongs to the leader of the cluster. */
 export function markLeaderOnly(method: object, options: LeaderOnlyOptions, election?: string): void {
-  noteUnknown('@LeaderOnly()', options, ['otherwise', 'forward', 'timeoutMs']);
+  noteUnknown('@LeaderOnly()', options, [
+    'otherwise',
+    'forward',
+    ...(options.forward === undefined ? [] : ['timeoutMs']),
+  ]);
   const otherwise = choiceOption('otherwise of @LeaderOnly()', options.otherwise, ['throw', 'skip']);
   Reflect.defineMetadata(LEADER_ONLY, otherwise === undefined ? options : { otherwise }, method);
   if (election !== undefined) Reflect.defineMetadata(ELECTION, election, method);

@@ -105,6 +105,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnApplicationShut
     node.beginShutdown();
     await this.starting?.catch(() => undefined);
     await node.close(async () => {
+      await attempt('leave the cluster', () => this.plane?.leave());
       await attempt('close the store', () => store.close());
       await attempt('close the links', () => this.plane?.close());
     });

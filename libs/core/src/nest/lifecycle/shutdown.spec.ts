@@ -141,7 +141,7 @@ describe('N6: a start that is interrupted by the shutdown', () => {
     await until(() => planes.length > 0);
     await app.close();
     expect(await starting).toBe('CLUSTER_STOPPED');
-    expect(planes[0]?.log).toEqual(['close']);
+    expect(planes[0]?.log).toEqual(['leave', 'close']);
   });
 
   it('does not wait for the leadership provider, and stops it again once it has started', async () => {

@@ -65,10 +65,7 @@ export class NodeIncarnation {
     this.state = 'leaving';
     await this.run('release');
     await this.run('stop');
-    if (how === 'leave') {
-      await this.run('flush');
-      await attempt('leave the cluster', () => this.running.plane.leave());
-    }
+    if (how === 'leave') await this.run('flush');
     this.state = 'left';
   }
 

@@ -74,11 +74,12 @@ export class LocalNode {
   }
 
   async leave(): Promise<void> {
-    this.started();
+    const { plane } = this.started();
     const { incarnation } = this.life;
     if (incarnation === undefined || ['leaving', 'left'].includes(incarnation.state)) return;
     await incarnation.drain();
     await incarnation.end('leave');
+    await plane.leave();
     for (const part of this.parts) part.left?.();
     this.logger.log('this node left the cluster');
   }
