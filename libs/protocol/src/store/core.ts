@@ -6,7 +6,7 @@ import type { Instant } from '../instant.js';
 import { hasVote } from '../node.js';
 import { StoreEffects } from './effects.js';
 import type { ReplicaConfig } from './machine.js';
-import type { RecoveryMode } from './message.js';
+import type { Epoch, RecoveryMode } from './message.js';
 import type { StoreOptions } from './options.js';
 import { Pauses } from './pauses.js';
 import { Acknowledgements } from './replication/acknowledgements.js';
@@ -20,7 +20,9 @@ export type Signal =
   /** A transfer from the peer is complete, or has failed. `admitted`: a peer of another side may exchange entries again. */
   | { readonly type: 'pulled' | 'pullFailed' | 'admitted'; readonly peer: Peer }
   /** A joining node cannot complete its partial copy. */
-  | { readonly type: 'copyUseless' };
+  | { readonly type: 'copyUseless' }
+  /** The epoch has changed, so earlier copies of the clock are invalid. */
+  | { readonly type: 'renamed' };
 
 export class Core {
   readonly options: StoreOptions;
@@ -37,6 +39,7 @@ export class Core {
   phase: 'joining' | 'ready' = 'joining';
   /** The same on all nodes. `time`: hybrid time of its choice. */
   recovery: { readonly mode: RecoveryMode; readonly time: number };
+  epoch: Epoch = { id: 0, next: 0 };
   /** Number of all voters, including those that are down or unknown. */
   voterCount = 0;
   /** The parts that are in the middle of a change that peers must get whole or not at all (P4). */
@@ -89,6 +92,10 @@ export class Core {
     return this.recovery.mode === 'manual';
   }
 
+  isInEpoch({ epoch }: Peer): boolean {
+    return epoch === undefined || epoch.id === this.epoch.id;
+  }
+
   get isMidway(): boolean {
     return this.midway.size > 0;
   }
@@ -98,6 +105,7 @@ export class Core {
     const from = peer.state;
     if (from === state) return;
     invariant(PEER_STATES[from].includes(state), `a peer that is ${from} cannot become ${state}`);
+    invariant(state !== 'together' || this.isInEpoch(peer), 'only replicas of one epoch exchange entries');
     peer.state = state;
     if (peer.flow === 'streaming' || !isLinked(peer)) this.peers.setFlow(peer, 'idle');
     if (state === 'together') this.effects.push({ type: 'connected', node: peer.node });

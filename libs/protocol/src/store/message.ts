@@ -46,6 +46,14 @@ export interface Mark {
 /** `joining`: the replica does not have the whole store yet (S7). Only protocol 5 has `replacing`. */
 export type ReplicaPhase = 'joining' | 'ready' | 'replacing';
 
+/** Which origins a replica has retired (S10). */
+export interface Epoch {
+  /** Id of the last plan that it has carried out; 0 before the first. Later ones are higher. */
+  readonly id: number;
+  /** Id of its next plan, whose dots it knows; 0 if it has none. */
+  readonly next: number;
+}
+
 /** Messages between replicas. */
 export type StoreMessage =
   /** The identity and the clock of the sender. Sent when a link opens and every `clockIntervalMs` while it changes (S8). */
@@ -74,6 +82,8 @@ export type StoreMessage =
       readonly recoveryTime: number;
       /** True requests a clock in return: a full one, if this one is full. */
       readonly reply: boolean;
+      /** Missing in protocol 5. */
+      readonly epoch?: Epoch;
     }
   /**
    * New writes of the sender, in order and without gaps. The messages of the stream are numbered. `context` is the difference
@@ -144,6 +154,13 @@ export type StoreMessage =
   | { readonly type: 'recovery'; readonly mode: RecoveryMode; readonly time: number }
   /** The sender's stage in a choice. Repeated while it takes part (P4). */
   | { readonly type: 'choice'; readonly resolution: Resolution; readonly stage: ChoiceStage }
+  /** The plan that follows the epoch `after`: the dots to retire (S10). */
+  | {
+      readonly type: 'retire';
+      readonly after: number;
+      readonly id: number;
+      readonly origins: readonly { readonly replica: Replica; readonly counter: number }[];
+    }
   | Protocol5Message;
 
 /** The message of this type. */

@@ -37,6 +37,8 @@ export interface StoreOptions {
   readonly inboxMax: number;
   /** Number of waiting writes after which a step applies no further message. The next tick continues (S7). */
   readonly stepWritesMax: number;
+  /** Number of departed writers that one epoch retires. A side that misses more than so many may need a choice (S10). */
+  readonly retireAfter: number;
   /** Maximum number of marks of a side. The lowest ones are forgotten first (P4). */
   readonly marksMax: number;
   /** Maximum number of past choices in a clock of wire protocol 5. */
@@ -70,6 +72,7 @@ export const STORE_DEFAULTS: StoreOptions = {
   siblingsMax: 64,
   inboxMax: 65_536,
   stepWritesMax: 256,
+  retireAfter: 2_048,
   marksMax: 256,
   decreesMax: 64,
   skewMaxMs: 5 * 60_000,

@@ -23,6 +23,7 @@ import { SideMarks } from './partitions/side-marks.js';
 import { MIXED_RELEASES, type Protocol5Message } from './protocol-5.js';
 import { ClockExchange, type ClockMessage } from './replication/clock-exchange.js';
 import { WriteDelivery } from './replication/delivery.js';
+import { Epochs } from './replication/epochs.js';
 import { Handover } from './replication/handover.js';
 import { Lag } from './replication/lag.js';
 import { NextVoters } from './replication/next-voters.js';
@@ -57,6 +58,7 @@ class StoreReplica implements StoreMachine {
   private readonly marks: SideMarks;
   private readonly partitions: Partitions;
   private readonly recovery: Recovery;
+  private readonly epochs: Epochs;
   private readonly choices: Choices;
   private readonly differences: Differences;
   private readonly lifecycle: PeerLifecycle;
@@ -78,6 +80,7 @@ class StoreReplica implements StoreMachine {
     this.clocks = new ClockExchange(core, this.stream, this.receiver, this.marks, this.partitions);
     this.recovery = new Recovery(core, this.partitions, this.marks, this.clocks);
     this.readiness = new Readiness(core, this.receiver, this.clocks, this.marks);
+    this.epochs = new Epochs(core, this.stream, this.sender, this.receiver, this.clocks);
     this.differences = new Differences(core, this.partitions, this.receiver);
     this.choices = new Choices(
       core,
@@ -86,6 +89,7 @@ class StoreReplica implements StoreMachine {
       this.receiver,
       this.clocks,
       this.writing,
+      this.epochs,
     );
     this.lag = new Lag(core);
     this.originLimit = new OriginLimit(core, this.sender);
@@ -258,6 +262,8 @@ class StoreReplica implements StoreMachine {
         return this.receiver.takePart(peer, message);
       case 'recovery':
         return this.recovery.adopt(message.mode, message.time);
+      case 'retire':
+        return this.epochs.receive(message);
       case 'choice':
         return this.choices.receive(peer, message);
       case 'choose':
@@ -292,6 +298,7 @@ class StoreReplica implements StoreMachine {
     this.recovery.tick();
     this.choices.tick();
     this.differences.tick();
+    this.epochs.tick(this.isIdle);
     this.lag.tick();
     this.stream.flush();
     if (this.isQuiet) this.originLimit.forget();
@@ -304,14 +311,17 @@ class StoreReplica implements StoreMachine {
     this.clocks.sendLinkedJoiners();
   }
 
+  private get isIdle(): boolean {
+    return !this.core.isMidway && !this.writing.hasWork && this.partitions.chosen === undefined;
+  }
+
   /** No transfer, message or choice refers to origins. `OriginLimit` may then forget some. */
   private get isQuiet(): boolean {
     return (
       this.core.phase === 'ready' &&
       !this.receiver.isBusy &&
-      !this.writing.hasWork &&
-      this.core.peers.where(({ inbox }) => inbox.first !== undefined).length === 0 &&
-      !this.partitions.isAnyOpen
+      this.isIdle &&
+      this.core.peers.where(({ inbox }) => inbox.first !== undefined).length === 0
     );
   }
 
@@ -339,12 +349,18 @@ class StoreReplica implements StoreMachine {
       case 'admitted':
         this.restartStream(signal.peer);
         return this.core.hasStore ? this.receiver.want(signal.peer) : undefined;
+      case 'renamed':
+        this.handover.renamed();
+        this.nextVoters.renamed();
+        this.lag.tick();
+        return this.core.hasStore ? undefined : this.readiness.restart();
       case 'copyUseless':
         return this.restartJoin();
     }
   }
 
   private clockReceived(peer: Peer, message: ClockMessage): void {
+    if (!this.epochs.accepts(peer, message, this.isIdle)) return;
     const arrival = this.clocks.receive(peer, message);
     if (arrival === undefined) return;
     this.recovery.clockReceived(peer, message, !arrival.hadSide);

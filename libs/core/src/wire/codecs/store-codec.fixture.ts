@@ -147,6 +147,7 @@ export const comparison: MessageOf<'comparison'> = {
 const nodes = replicas.map(({ incarnation }) => incarnation);
 
 export const MESSAGES: StoreMessage[] = [
+  { type: 'retire', after: 0, id: 2 ** 52, origins: replicas.map((replica) => ({ replica, counter: 7 })) },
   ...replicas.map((origin, at): StoreMessage => ({
     type: 'choice',
     resolution: {

@@ -67,6 +67,7 @@ export const TYPES: readonly StoreMessage['type'][] = [
   'compare',
   'comparison',
   'choice',
+  'retire',
 ];
 export const MODES = ['automatic', 'manual'] as const satisfies readonly RecoveryMode[];
 export const PHASES = ['joining', 'ready', 'replacing'] as const satisfies readonly ReplicaPhase[];
@@ -94,7 +95,7 @@ export const REFUSALS = [
 export const LEFT_OUT = 'n';
 
 export const REPLICA_BYTES_MIN = INCARNATION_BYTES + 3;
-export const VOIDED_BYTES_MIN = REPLICA_BYTES_MIN + 1;
+export const COUNTER_BYTES_MIN = REPLICA_BYTES_MIN + 1;
 export const CLOCK_ENTRY_BYTES_MIN = 2;
 export const PAIR_BYTES_MIN = 2;
 export const DELTA_BYTES_MIN = 7;

@@ -33,7 +33,7 @@ import {
   SIDES_MAX,
   STATE_BYTES_MIN,
   TEXT_BYTES_MAX,
-  VOIDED_BYTES_MIN,
+  COUNTER_BYTES_MIN,
   type StoreBounds,
 } from './store-format.js';
 import { isValue } from './value-check.js';
@@ -167,11 +167,15 @@ export class StorePartsReader extends ByteReader {
       partition: this.id(),
       choice: this.choice(),
       sides: this.sides(),
-      voided: this.list(REPLICAS_MAX, VOIDED_BYTES_MIN, () => ({
-        replica: this.replica(),
-        counter: this.uint(),
-      })),
+      voided: this.counters(),
     };
+  }
+
+  protected counters(): { replica: Replica; counter: number }[] {
+    return this.list(REPLICAS_MAX, COUNTER_BYTES_MIN, () => ({
+      replica: this.replica(),
+      counter: this.uint(),
+    }));
   }
 
   protected mark(): Mark {

@@ -54,6 +54,7 @@ class StoreReader extends StorePartsReader {
           recovery: this.oneOf(MODES),
           recoveryTime: this.uint(),
           reply: this.flag(),
+          ...(this.protocol >= 6 && this.flag() && { epoch: { id: this.uint(), next: this.uint() } }),
         };
       case 'deltas':
         return {
@@ -139,6 +140,8 @@ class StoreReader extends StorePartsReader {
           states: this.states(this.bounds.reportKeysMax),
           total: this.uint(),
         };
+      case 'retire':
+        return { type, after: this.uint(), id: this.uint(), origins: this.counters() };
       case 'choice':
         return {
           type,

@@ -108,7 +108,11 @@ export class StorePartsWriter extends ByteWriter {
     this.id(partition);
     this.choice(choice);
     this.sides(sides);
-    this.list(voided, ({ replica, counter }) => {
+    this.counters(voided);
+  }
+
+  protected counters(counters: readonly { readonly replica: Replica; readonly counter: number }[]): void {
+    this.list(counters, ({ replica, counter }) => {
       this.replica(replica);
       this.uint(counter);
     });

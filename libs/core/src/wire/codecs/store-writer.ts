@@ -2,7 +2,7 @@
  * Encodes store messages: a type byte, then the fields in a fixed order. A value that does not fit its field
  * is a bug of this node, and throws.
  */
-import type { MessageOf, StoreMessage } from '@nest-cluster/protocol';
+import type { Epoch, MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { ClusterError } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import { printable } from '../../ports/printable.js';
@@ -32,7 +32,12 @@ class StoreWriter extends StorePartsWriter {
         this.list(message.decrees, (known) => this.knownDecree(known));
         this.byte(MODES.indexOf(message.recovery));
         this.uint(message.recoveryTime);
-        return this.flag(message.reply);
+        this.flag(message.reply);
+        return this.protocol >= 6 ? this.epoch(message.epoch) : undefined;
+      case 'retire':
+        this.uint(message.after);
+        this.uint(message.id);
+        return this.counters(message.origins);
       case 'deltas':
         this.uint(message.stream);
         this.flag(message.isStart);
@@ -116,6 +121,13 @@ class StoreWriter extends StorePartsWriter {
         this.states(message.states);
         return this.uint(message.total);
     }
+  }
+
+  private epoch(epoch: Epoch | undefined): void {
+    this.flag(epoch !== undefined);
+    if (epoch === undefined) return;
+    this.uint(epoch.id);
+    this.uint(epoch.next);
   }
 
   /** Their number is fixed, so it is not written. */

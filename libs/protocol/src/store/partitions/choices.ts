@@ -25,6 +25,7 @@ import type { Choice } from '../message-parts.js';
 import type { ChoiceStage, MessageOf, Resolution } from '../message.js';
 import { isProtocol5, MIXED_RELEASES, type RefusalCode } from '../protocol-5.js';
 import type { ClockExchange } from '../replication/clock-exchange.js';
+import type { Epochs } from '../replication/epochs.js';
 import { bestSource, isLinked, isPresent, isTogether, type Peer } from '../replication/peers.js';
 import type { TransferReceiver } from '../replication/transfer-receiver.js';
 import type { Writing } from '../replication/writing.js';
@@ -93,6 +94,7 @@ export class Choices {
     private readonly receiver: TransferReceiver,
     private readonly clocks: ClockExchange,
     private readonly writing: Writing,
+    private readonly epochs: Epochs,
   ) {}
 
   get nextDeadline(): number {
@@ -314,6 +316,7 @@ export class Choices {
 
   private applied(state: Running): void {
     const { resolution, compared } = state;
+    this.epochs.unite(this.listed(state));
     this.differences.tick();
     this.partitions.resolved(resolution.absent, [...(compared?.comparison.here.keys() ?? [])]);
     this.writing.resume();
@@ -322,7 +325,7 @@ export class Choices {
 
   private reunite(state: Running, active: readonly Peer[], knowing: readonly Peer[]): void {
     this.partitions.merge(knowing.filter((peer) => peer.state === 'apart' && active.includes(peer)));
-    if (active.some((peer) => !knowing.includes(peer))) return;
+    if (active.some((peer) => !knowing.includes(peer) || !this.core.isInEpoch(peer))) return;
     this.end(
       state.opposite.length === 0 || on(state.opposite, knowing).some(isTogether) ? undefined : INTERRUPTED,
     );

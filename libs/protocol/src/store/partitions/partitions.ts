@@ -98,7 +98,7 @@ export class Partitions {
 
   /** Starts the merge with these peers (P3, P4). */
   merge(peers: readonly Peer[]): void {
-    for (const peer of peers) {
+    for (const peer of peers.filter((each) => this.core.isInEpoch(each))) {
       this.record(peer, 'merging');
       this.admit(peer);
     }

@@ -65,6 +65,7 @@ export class Recovery {
   tick(): void {
     const { partitions } = this;
     if (partitions.chosen !== undefined) return;
+    if (!this.core.isManual) return partitions.merge(this.core.peers.where(({ state }) => state === 'apart'));
     partitions.merge(partitions.separated.equal());
     partitions.merge(partitions.separated.bridged());
   }
@@ -74,6 +75,8 @@ export class Recovery {
     this.adopt(message.recovery, message.recoveryTime);
     const { isManual } = core;
     const contact = { peer, message, isFirst, isManual };
+    if (!core.isInEpoch(peer))
+      return peer.state === 'apart' ? undefined : partitions.met(peer, true, message.apart);
     if (!this.followDecrees(contact)) return;
     if (core.phase === 'joining' && !this.prepareJoin(contact)) return;
     if (isManual && this.isSideless(contact)) this.release(peer);

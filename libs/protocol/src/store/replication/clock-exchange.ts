@@ -273,6 +273,7 @@ export class ClockExchange {
       recovery: mode,
       recoveryTime: time,
       reply,
+      epoch: core.epoch,
     };
   }
 }

@@ -13,6 +13,10 @@ export class Handover {
 
   constructor(private readonly core: Core) {}
 
+  renamed(): void {
+    this.goal = undefined;
+  }
+
   lacking(): readonly Peer[] {
     const { state, peers } = this.core;
     const goal = (this.goal ??= [...state.origins.vector()]);

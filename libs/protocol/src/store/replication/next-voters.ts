@@ -36,6 +36,10 @@ export class NextVoters {
     this.listVersion = version;
   }
 
+  renamed(): void {
+    this.next &&= { ...this.next, goal: this.core.state.origins.vector() };
+  }
+
   review(): void {
     if (!this.owesConsent || this.next === undefined) return;
     const { proposal } = this.next;

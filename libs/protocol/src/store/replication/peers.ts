@@ -3,7 +3,7 @@
  */
 import { invariant } from '../../error.js';
 import { hasVote, type Incarnation, type NodeInfo } from '../../node.js';
-import type { MessageOf } from '../message.js';
+import type { Epoch, MessageOf } from '../message.js';
 import type { Replica } from '../state/entry.js';
 import { StreamInbox } from './inbox.js';
 
@@ -55,6 +55,8 @@ export interface Peer {
   /** Changed by `Peers.setFlow`. */
   flow: Flow;
   report: Report;
+  /** Undefined before its first clock, and in protocol 5. */
+  epoch: Epoch | undefined;
   /** The replica in its last clock, and the index of that origin. Undefined and -1 before the first clock. */
   replica: Replica | undefined;
   origin: number;
@@ -153,10 +155,14 @@ export function isPresent(peer: Peer): boolean {
 export function forgetReplica(peer: Peer): void {
   peer.replica = undefined;
   peer.origin = -1;
+  peer.acks.counter = 0;
+  forgetClock(peer);
+}
+
+export function forgetClock(peer: Peer): void {
   peer.clock.length = 0;
   peer.report = { ...peer.report, ahead: 0 };
   peer.repair.aheadTaken = 0;
-  peer.acks.counter = 0;
   peer.repair.lateAt = undefined;
   peer.inbox.reset();
 }
@@ -177,6 +183,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     state: 'unlinked',
     flow: 'idle',
     report: NO_REPORT,
+    epoch: undefined,
     replica: undefined,
     origin: -1,
     clock: [],

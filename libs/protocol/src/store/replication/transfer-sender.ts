@@ -71,6 +71,8 @@ export class TransferSender {
   }
 
   begin(peer: Peer, pull: MessageOf<'pull'>): void {
+    // The peer does not know yet that the dots were renamed here.
+    if (peer.state === 'greeting' && !this.core.isInEpoch(peer)) return;
     if (this.core.isMidway) return void this.deferred.set(peer, pull);
     this.deferred.delete(peer);
     const { session, replicas, clock, isBlank } = pull;

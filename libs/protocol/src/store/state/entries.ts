@@ -15,9 +15,9 @@ import {
 } from './entry.js';
 import { Expiry } from './expiry.js';
 import { EntryTable } from './entry-table.js';
-import { bucketOf } from './key-map.js';
+import { ALL_BUCKETS, bucketOf } from './key-map.js';
 import type { Knowledge } from './knowledge.js';
-import { merge } from './merge.js';
+import { latestFirst, merge } from './merge.js';
 import type { Origin, Origins } from './origins.js';
 import { earliestExpiry, hasExpired, resolve, resolvedExpiry, sameDots } from './resolve.js';
 import type { DotContext } from './version-vector.js';
@@ -85,6 +85,45 @@ export class Entries {
       expiresAt: resolvedExpiry(entry),
     };
     this.install(key, bucket, entry, [sibling], this.causeOf(origin.index), false);
+  }
+
+  /** Origins whose identity may decide a conflict: as input of the resolver, or between equal times (S3). */
+  decidingOrigins(): Set<number> {
+    const deciding = new Set<number>();
+    for (const siblings of this.table.conflicts())
+      if (this.resolver !== undefined || siblings[0]?.time === siblings[1]?.time)
+        for (const { origin } of siblings) deciding.add(origin);
+    return deciding;
+  }
+
+  /** Gives siblings a dot of `into`, with the counter from `renamed`, unless that is 0 (S10). */
+  rename(into: Origin, renamed: (origin: number, counter: number) => number): void {
+    const { digests, origins } = this;
+    for (const bucket of ALL_BUCKETS) {
+      const conflicts = this.table.rename(bucket, into.index, (origin, old) => {
+        const counter = renamed(origin, old);
+        if (counter === 0) return 0;
+        digests.toggle(bucket, origins.at(origin), old);
+        digests.toggle(bucket, into, counter);
+        return counter;
+      });
+      for (const [key, entry] of conflicts) {
+        const siblings = siblingsOf(entry).map((one) => {
+          const counter = renamed(one.origin, one.counter);
+          return counter === 0 ? one : { ...one, origin: into.index, counter };
+        });
+        this.install(
+          key,
+          bucket,
+          entry,
+          siblings.sort(latestFirst(origins)),
+          this.causeOf(into.index),
+          false,
+        );
+      }
+    }
+    // The indexes of retired origins are used again.
+    this.causes.length = 0;
   }
 
   /** What a node with these siblings shows. */

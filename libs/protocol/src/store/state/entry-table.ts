@@ -137,6 +137,32 @@ export class EntryTable {
     for (const [key, slot] of this.slots) yield [key, this.read(slot)];
   }
 
+  conflicts(): Iterable<readonly Sibling[]> {
+    return this.several.values();
+  }
+
+  /**
+   * Gives the entries of a bucket the origin `into` and the counter from `renamed`, unless that is 0. It creates no objects, because all
+   * buckets change in one step. Returns the entries with several siblings, which it skips.
+   */
+  rename(
+    bucket: number,
+    into: number,
+    renamed: (origin: number, counter: number) => number,
+  ): (readonly [string, Entry])[] {
+    const skipped: (readonly [string, Entry])[] = [];
+    this.slots.bucket(bucket).forEach((slot, key) => {
+      if (this.several.has(slot)) return void skipped.push([key, this.read(slot)]);
+      const { fields } = this.pages[slot >>> PAGE_BITS] as Page;
+      const at = (slot & (PAGE - 1)) * FIELDS;
+      const counter = renamed(fields[at + ORIGIN] as number, fields[at + COUNTER] as number);
+      if (counter === 0) return;
+      fields[at + ORIGIN] = into;
+      fields[at + COUNTER] = counter;
+    });
+    return skipped;
+  }
+
   /** Whether a clock covers the dots of all siblings. Fast enough for a check after every step of a test. */
   isWithin(clock: VersionVector): boolean {
     for (const [index, { fields }] of this.pages.entries()) {

@@ -61,6 +61,19 @@ export class Knowledge {
     this.settle();
   }
 
+  /** Forgets all dots of these origins. No sibling may have one (I1). */
+  erase(indexes: ReadonlySet<number>): void {
+    for (const index of indexes) this.origins.reset(this.origins.at(index));
+    const erased = new Map(
+      [...new Set(this.ahead)].map((vector) => [
+        vector,
+        vector?.map((counter, index) => (indexes.has(index) ? 0 : counter)),
+      ]),
+    );
+    for (const [bucket, vector] of this.ahead.entries()) this.ahead[bucket] = erased.get(vector);
+    this.cached = undefined;
+  }
+
   /** Removes bucket clocks that the clock covers now. */
   settle(): void {
     if (this.count === 0) return;

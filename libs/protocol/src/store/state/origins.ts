@@ -117,6 +117,12 @@ export class Origins {
     this.note(origin);
   }
 
+  reset(origin: Origin): void {
+    origin.counter = 0;
+    this.logged -= origin.log.length;
+    origin.log.restart(1);
+  }
+
   /** A copy of the clock. */
   vector(): VersionVector {
     return this.list.map(({ counter }) => counter);

@@ -44,6 +44,27 @@ export class StoreState {
     return this.origins.list.every(({ counter }) => counter === 0) && !this.knowledge.isPartial;
   }
 
+  /** Renames these dots to consecutive ones of `into`, and removes the origins that have no others from the clock (S10). */
+  retire(listed: readonly { readonly replica: Replica; readonly counter: number }[], into: Replica): void {
+    const { origins, knowledge, entries } = this;
+    const highest = knowledge.highest();
+    const ranges = new Map<number, { readonly offset: number; readonly counter: number }>();
+    let offset = 0;
+    for (const { replica, counter } of listed) {
+      ranges.set(origins.of(replica).index, { offset, counter });
+      offset += counter;
+    }
+    const target = origins.of(into);
+    origins.raise(target, offset);
+    entries.rename(target, (origin, counter) => {
+      const range = ranges.get(origin);
+      return range !== undefined && counter <= range.counter ? range.offset + counter : 0;
+    });
+    const isSpent = (index: number): boolean =>
+      index !== origins.self.index && ranges.get(index)?.counter === highest[index];
+    knowledge.erase(new Set([...ranges.keys()].filter(isSpent)));
+  }
+
   /** For tests: throws if I1 is violated. Reads the whole store. */
   check(): void {
     const clock = this.origins.vector();

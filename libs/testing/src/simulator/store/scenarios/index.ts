@@ -20,6 +20,7 @@ import {
   concurrentWrites,
   longCut,
 } from './traffic.js';
+import { manyWriters } from './writers.js';
 
 /** `isStrict`: also draw scenarios that combine faults. Without it, they must be requested by name. */
 export function storeScenarios(
@@ -42,6 +43,7 @@ export function storeScenarios(
     rollingCut(fleet, weight),
     lateStarters(fleet, weight),
     manyRestarts(fleet, weight / 2),
+    manyWriters(fleet, weight / 2),
     interruptedCopy(fleet, weight),
     contradiction(fleet, clients, outcomes, weight),
     keepSteps(fleet, clients, outcomes, weight),
