@@ -265,13 +265,4 @@ export const STORE_MUTANTS = [
     scenarios: ['manyWriters'],
     options: ['--strict', '--nodes', '3'],
   },
-  {
-    fault: 'the dots of different writers are renamed to the same ones',
-    breaks: ['S2', 'S3', 'S4', 'S6', 'I3', 'P3'],
-    file: 'store/state/store-state.js',
-    find: 'range.offset + counter',
-    replace: '1',
-    scenarios: ['manyWriters'],
-    options: ['--strict', '--nodes', '3'],
-  },
 ] as const satisfies readonly Mutant[];

@@ -59,6 +59,7 @@ describe('writers that came and went (S10)', () => {
     const late = fleet.start('late');
     fleet.run(3_000);
     expectInSync(fleet);
+    expect(new Set(late.machine.dots().held.match(/=\S+/g)).size).toBe(10 * LIMIT);
     for (const site of [fleet.at(0), late]) expect(fleet.changes(site)).toHaveLength(10 * LIMIT);
     expect(fleet.at(0).effects.filter(({ type }) => type === 'partitionDetected')).toEqual([]);
   });
@@ -92,6 +93,23 @@ describe('writers that came and went (S10)', () => {
     fleet.run(1_000);
     expect(state.origins.list.length).toBeLessThan(8_192);
     expect(late.machine.status()).toMatchObject({ ready: true, size: 10_000, replicas: { inSync: 1 } });
+  });
+
+  it.each([false, true])('may include a node that returns, and writes before the renaming: %s', (writes) => {
+    const fleet = Fleet.ready(3, { options: { retireAfter: LIMIT } });
+    const [main, away] = [fleet.sites.slice(0, 2), fleet.at(2)];
+    fleet.set(away, 'planned', 'v');
+    fleet.run(100);
+    fleet.split(main, [away]);
+    comeAndGo(fleet, LIMIT, main);
+    fleet.heal();
+    if (writes) fleet.set(away, 'later', 'v');
+    comeAndGo(fleet, LIMIT + 1);
+    expectInSync(fleet);
+    if (!writes) fleet.set(away, 'later', 'v');
+    fleet.run(100);
+    const { held } = fleet.at(0).machine.dots();
+    expect(held).toContain(`later=${away.info.incarnation}.0:2 planned=${'0'.repeat(32)}`);
   });
 
   it('are retired despite a plan whose dots never arrive', () => {
