@@ -86,7 +86,8 @@ export class MachineDriver<Input, Effect> extends Stepper<Input | Turn, Effect> 
     if (deadline === -Infinity) {
       this.flushAtEnd = true;
       this.runtime.turnEnd(this.flush);
-    } else if (deadline <= this.runtime.mono()) this.soon ??= this.runtime.soon(this.tick);
+    } else if (deadline === Infinity) return;
+    else if (deadline <= this.runtime.mono()) this.soon ??= this.runtime.soon(this.tick);
     else this.timer.set(deadline);
   }
 

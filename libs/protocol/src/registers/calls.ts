@@ -213,11 +213,11 @@ export class Calls {
   }
 
   /** A state of another branch may lack the receipt, and get the effect in a later merge (V5). */
-  private canRepeat({ id, before }: Call): boolean {
-    const { table, self } = this.context;
+  private canRepeat({ before }: Call): boolean {
+    const { table } = this.context;
     invariant(before !== undefined, 'only a call that leaves a receipt is repeated');
     if (!this.hasReceipts || before.branch !== table.lineage?.id) return false;
-    return table.receipts.find(self, id, before.version) !== 'forgotten';
+    return table.receipts.reachBackTo(before.version);
   }
 }
 

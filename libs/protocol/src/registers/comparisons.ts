@@ -151,22 +151,41 @@ export class Comparisons {
 
   private review(round: Round): void {
     const waitedMs = this.context.now.mono - round.since;
+    // Most questions of a round have the same answers.
+    let last:
+      { readonly agreeing: readonly Incarnation[]; readonly result: Comparison | undefined } | undefined;
+    const count = (agreeing: readonly Incarnation[]): Comparison | undefined => {
+      if (
+        last?.agreeing.length !== agreeing.length ||
+        last.agreeing.some((peer, at) => peer !== agreeing[at])
+      )
+        last = { agreeing, result: this.count(agreeing, round) };
+      return last.result;
+    };
     for (const question of round.questions) {
       if (!question.isOpen) continue;
-      const result = this.resultOf(question, round);
+      const result = this.resultOf(question, round, count);
       if (result !== undefined) this.end(question, question.hasRegister ? 'conditional' : result);
       else if (waitedMs >= question.request.timeoutMs) this.end(question, 'late');
     }
     if (round.questions.every(({ isOpen }) => !isOpen)) this.rounds.delete(round.id);
   }
 
-  private resultOf({ request: { key, goal }, agreeing }: Question, round: Round): Comparison | undefined {
+  private resultOf(
+    { request: { key, goal }, agreeing }: Question,
+    round: Round,
+    count: (agreeing: readonly Incarnation[]) => Comparison | undefined,
+  ): Comparison | undefined {
     const { peers, config } = this.context;
     if (goal.type === 'spread')
       return [...peers.keys()].every((peer) => agreeing.includes(peer) || round.abstaining.has(peer))
         ? 'conditional'
         : undefined;
-    if (goal.type === 'current' && config.plainTime?.(key) === undefined) return undefined;
+    const result = count(agreeing);
+    return result && (goal.type === 'kind' || config.plainTime?.(key) !== undefined) ? result : undefined;
+  }
+
+  private count(agreeing: readonly Incarnation[], round: Round): Comparison | undefined {
     if (this.isQuorum(agreeing)) return 'plain';
     return this.isBestPossible(round, agreeing) ? 'unsure' : undefined;
   }

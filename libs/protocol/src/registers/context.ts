@@ -4,10 +4,14 @@
 import type { Instant } from '../instant.js';
 import { hasVote, speaks, type Incarnation, type NodeInfo } from '../node.js';
 import type { RegisterConfig, RegisterEffect } from './machine.js';
-import type { Conflict, Loss, RegisterMessage } from './message.js';
+import type { CallAnswer, Conflict, Loss, RegisterMessage } from './message.js';
 import { RegisterTable, sizeOf } from './register-table.js';
 import { VOTERS_PROTOCOL } from '../voter-list.js';
 import { Seats } from './seats.js';
+import { RECEIPTS_PROTOCOL } from './keys.js';
+
+/** Size of an answer without its value. */
+const ANSWER_BYTES = 64;
 
 export class RegisterContext {
   now: Instant = { mono: 0, wall: 0 };
@@ -34,6 +38,10 @@ export class RegisterContext {
   /** This node counts for a quorum (L5). */
   readonly votes: boolean;
   private readonly voters: ReadonlySet<string> | undefined;
+  /** The answers in the last effect, if that has the index `at`. */
+  private batch:
+    | { readonly to: Incarnation; readonly at: number; readonly answers: CallAnswer[]; bytes: number }
+    | undefined;
   private effects: RegisterEffect[] = [];
 
   constructor(readonly config: RegisterConfig) {
@@ -82,6 +90,27 @@ export class RegisterContext {
     if (to.length > 0) this.effects.push({ type: 'send', to, message });
   }
 
+  /** One acknowledgement releases many answers. Those that follow each other share a message. */
+  answer(to: Incarnation, answer: CallAnswer): void {
+    const { batch, effects } = this;
+    const bytes =
+      ANSWER_BYTES + ('register' in answer.outcome ? (answer.outcome.register?.value.length ?? 0) : 0);
+    if (
+      batch?.to === to &&
+      batch.at === effects.length - 1 &&
+      batch.bytes + bytes <= this.config.options.partBytes
+    ) {
+      batch.bytes += bytes;
+      if (batch.answers.push(answer) === 2)
+        effects[batch.at] = { type: 'send', to: [to], message: { type: 'answers', answers: batch.answers } };
+      return;
+    }
+    const node = this.peers.get(to);
+    if (node && speaks(node, RECEIPTS_PROTOCOL))
+      this.batch = { to, at: effects.length, answers: [answer], bytes };
+    this.send([to], answer);
+  }
+
   /** Sends a message that nodes of protocol 5 do not know to the others. */
   sendNew(to: readonly Incarnation[], message: RegisterMessage): void {
     const knows = (peer: Incarnation): boolean => {
@@ -113,6 +142,7 @@ export class RegisterContext {
   take(): RegisterEffect[] {
     const { effects } = this;
     this.effects = [];
+    this.batch = undefined;
     return effects;
   }
 }

@@ -29,6 +29,8 @@ export class Decider {
   private outbox: RegisterChange[] = [];
   /** The version of the last sent change. */
   private sent: number;
+  /** The version that a quorum had acknowledged when answers were last released. */
+  private committed = -1;
   /** Monotonic time of the next message to peers that have not followed yet. */
   private repeatAt = Infinity;
 
@@ -52,7 +54,7 @@ export class Decider {
       context,
       (change) => this.append(change),
       (to, id, outcome) =>
-        answer(to, id, outcome, 'version' in outcome && followers.needs(to, outcome.version)),
+        answer(to, id, outcome, 'version' in outcome && followers.needs(to, outcome.version, this.committed)),
     );
     this.lead([...context.peers.keys()]);
     const barMs = isDoubtful ? (context.seats.list?.lockMs ?? 0) : 0;
@@ -79,8 +81,10 @@ export class Decider {
   execute(asked: Asked): void {
     const { operation } = asked;
     if (operation.type === 'write' && isLock(operation.key)) this.seating?.lockAsked(operation.ttlMs);
+    // Answers are sent in order, and the earlier ones wait for an acknowledgement.
+    const isFirst = this.operations.first === undefined;
     this.operations.execute(asked);
-    this.release();
+    if (isFirst) this.release();
   }
 
   cancel(from: Incarnation, id: number): void {
@@ -186,6 +190,7 @@ export class Decider {
     const { first } = operations;
     const acknowledged = (caller: Incarnation): number => followers.acknowledged(caller, this.sent);
     if (first === undefined || first.version > acknowledged(first.from)) return;
+    this.committed = followers.acknowledged(undefined, 0);
     if (this.context.config.leads(this.token)) operations.release(acknowledged);
     else this.late();
   }

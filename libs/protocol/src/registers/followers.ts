@@ -81,7 +81,7 @@ export class Followers {
   }
 
   /** Whether a quorum has this version only if the caller has it, too. */
-  needs(caller: Incarnation, version: number): boolean {
-    return (this.acked.get(caller) ?? Infinity) < version && this.acknowledged(undefined, 0) < version;
+  needs(caller: Incarnation, version: number, committed: number): boolean {
+    return (this.acked.get(caller) ?? Infinity) < version && committed < version;
   }
 }

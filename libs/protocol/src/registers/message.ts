@@ -169,6 +169,17 @@ export interface Loss {
 /** Whether a node wants to vote. `later`: it does not have the store yet. `never`: it shuts down, or is an observer. */
 export type SeatWish = 'now' | 'later' | 'never';
 
+/** The answer of the leader to `ask`. */
+export interface CallAnswer {
+  readonly type: 'answer';
+  /** Id of the question. */
+  readonly id: number;
+  /** Its result. */
+  readonly outcome: RegisterOutcome;
+  /** The quorum includes the receiver, so the outcome is unknown unless it follows the sender and has this version. */
+  readonly needsCopy: boolean;
+}
+
 /** Messages between the replicas of the registers. */
 export type RegisterMessage =
   /** A new leader asks for the last state. The receiver ignores leaders of earlier terms from now on. */
@@ -226,13 +237,8 @@ export type RegisterMessage =
       readonly operation: RegisterOperation;
       readonly attempt?: Attempt | undefined;
     }
-  | {
-      readonly type: 'answer';
-      readonly id: number;
-      readonly outcome: RegisterOutcome;
-      /** The quorum includes the receiver, so the outcome is unknown unless it follows the sender and has this version. */
-      readonly needsCopy: boolean;
-    }
+  | CallAnswer
+  | { readonly type: 'answers'; readonly answers: readonly CallAnswer[] }
   /** Sent to all peers by nodes that use a list of voters. */
   | { readonly type: 'seat'; readonly wish: SeatWish }
   /** The list of the leader; null if its lease cannot keep one. */

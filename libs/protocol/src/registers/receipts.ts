@@ -2,7 +2,6 @@
  * The calls behind the latest changes (K5). Receipts are replicated with their changes, so a leader that has the effect of a call also
  * recognizes its repetition.
  */
-import { Fifo } from '../fifo.js';
 import type { Incarnation } from '../node.js';
 import type { Receipt, ReceiptList } from './message.js';
 
@@ -11,8 +10,11 @@ export const RECEIPTS_MAX = 16_384;
 
 export class Receipts {
   private after: number;
-  private readonly order = new Fifo<Receipt>();
-  private readonly byCaller = new Map<Incarnation, Map<number, Receipt>>();
+  /** A ring with one array for each field. Objects would live just long enough to burden the garbage collector. */
+  private readonly callers: Incarnation[] = [];
+  private readonly calls: number[] = [];
+  private readonly versions: number[] = [];
+  private next = 0;
 
   constructor({ after, all }: ReceiptList) {
     this.after = after;
@@ -20,27 +22,32 @@ export class Receipts {
   }
 
   get list(): ReceiptList {
-    const all = [...this.byCaller.values()].flatMap((calls) => [...calls.values()]);
-    return { after: this.after, all: all.sort((one, other) => one.version - other.version) };
+    const all = this.callers.map((caller, at) => ({
+      caller,
+      call: this.calls[at] as number,
+      version: this.versions[at] as number,
+    }));
+    return { after: this.after, all: [...all.slice(this.next), ...all.slice(0, this.next)] };
   }
 
-  add(receipt: Receipt): void {
-    const calls = this.byCaller.get(receipt.caller) ?? new Map<number, Receipt>();
-    this.byCaller.set(receipt.caller, calls.set(receipt.call, receipt));
-    this.order.push(receipt);
-    const oldest = this.order.size > RECEIPTS_MAX ? this.order.shift() : undefined;
-    if (oldest !== undefined) this.drop(oldest);
+  add({ caller, call, version }: Receipt): void {
+    const { next } = this;
+    this.after = this.versions[next] ?? this.after;
+    this.callers[next] = caller;
+    this.calls[next] = call;
+    this.versions[next] = version;
+    this.next = (next + 1) % RECEIPTS_MAX;
   }
 
-  /** The version in which a call was executed that began after `since`. */
+  /** The version in which a call was executed that began after `since`. Repetitions are rare, so there is no index. */
   find(caller: Incarnation, call: number, since: number): number | 'never' | 'forgotten' {
-    return this.byCaller.get(caller)?.get(call)?.version ?? (since >= this.after ? 'never' : 'forgotten');
+    const { calls } = this;
+    for (let at = calls.indexOf(call); at >= 0; at = calls.indexOf(call, at + 1))
+      if (this.callers[at] === caller) return this.versions[at] as number;
+    return this.reachBackTo(since) ? 'never' : 'forgotten';
   }
 
-  private drop({ caller, call, version }: Receipt): void {
-    const calls = this.byCaller.get(caller);
-    calls?.delete(call);
-    if (calls?.size === 0) this.byCaller.delete(caller);
-    this.after = version;
+  reachBackTo(version: number): boolean {
+    return version >= this.after;
   }
 }

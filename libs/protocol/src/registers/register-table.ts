@@ -89,7 +89,8 @@ export class RegisterTable {
     const previous = this.registers.get(key);
     if (previous === undefined && register === undefined) return;
     this.bytes += sizeOf(key, register) - sizeOf(key, previous);
-    this.counts[kindOf(key)] += Number(previous === undefined) - Number(register === undefined);
+    if (previous === undefined || register === undefined)
+      this.counts[kindOf(key)] += previous === undefined ? 1 : -1;
     if (register === undefined) this.registers.delete(key);
     else this.registers.set(key, register);
     if (register !== undefined && (register.ttlMs > 0 || isEntry(key)))

@@ -203,6 +203,10 @@ class Registers implements RegisterMachine {
           operation: message.operation,
           attempt: message.attempt,
         });
+      case 'answers':
+        return message.answers.forEach((answer) =>
+          calls.answered(from, answer.id, this.counted(from, answer)),
+        );
       case 'answer':
         return calls.answered(from, message.id, this.counted(from, message));
       case 'cancel':
@@ -212,7 +216,7 @@ class Registers implements RegisterMachine {
 
   private answer(to: Incarnation, id: number, outcome: RegisterOutcome, needsCopy = false): void {
     if (to === this.context.self) this.calls.answered(to, id, outcome);
-    else this.context.send([to], { type: 'answer', id, outcome, needsCopy });
+    else this.context.answer(to, { type: 'answer', id, outcome, needsCopy });
   }
 
   /** The outcome, unless it needs the copy of this replica, which has left the leader meanwhile. */
@@ -225,6 +229,7 @@ class Registers implements RegisterMachine {
 
 /** A false term or version could make all later ones too large (W7). */
 function hasPlausibleNumbers(message: RegisterMessage, wall: number): boolean {
+  if (message.type === 'ask' || message.type === 'answer') return true;
   if ('term' in message && !isPlausible(message.term, wall)) return false;
   if ('lineage' in message && !isPlausible(message.lineage?.generation ?? 0, wall)) return false;
   return versionIn(message) <= plausibleMax(wall);

@@ -1,4 +1,5 @@
 import type { ClusterStore } from '@nest-cluster/core';
+import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { seededRandom } from '@nest-cluster/protocol';
 import { ClusterTestingModule, type TestNode } from './index.js';
 
@@ -222,6 +223,39 @@ it.each(SEEDS)(
         for (const client of clients) client.check(store.peek(client.key), name);
       expect(clients.flatMap(({ faults }) => faults.slice(0, 1))).toEqual([]);
       expect(far.store.size).toBe(clients.filter(({ value }) => value !== undefined).length);
+    }
+  },
+);
+
+it.each(SEEDS)(
+  'simultaneous takeovers under cuts and handovers count each update once, seed %i (K5, K6)',
+  async (seed) => {
+    await start(seed, seed % 4 === 0 ? 5 : 3);
+    const random = seededRandom(seed);
+    const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
+    const turns = async (most: number): Promise<void> => {
+      for (let left = random() * most; left > 1; left--)
+        await new Promise<void>((resolve) => far.get<Runtime>(RUNTIME).soon(resolve));
+    };
+    const count = async (key: string): Promise<number[]> => {
+      await turns(10);
+      await anyNode().store.set(key, 10);
+      const updates = [1, 2, 3, 4].map(() =>
+        turns(20).then(() => anyNode().store.update<number>(key, (value = 0) => value - 1)),
+      );
+      return (await Promise.all(updates)).sort((one, other) => one - other);
+    };
+    for (let round = 0; round < 4; round++) {
+      const keys = KEYS.map((key) => `${key}.${round}`);
+      const counts = Promise.all(keys.map(count));
+      await turns(30);
+      if (random() < 0.3) void cluster.leader?.leadership.stepDown();
+      else cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
+      await cluster.advance(random() * 900);
+      cluster.heal();
+      expect(await cluster.finish(counts)).toEqual(keys.map(() => [6, 7, 8, 9]));
+      await cluster.advance(4_000);
+      expect(keys.map(shown)).toEqual(keys.map(() => [6]));
     }
   },
 );

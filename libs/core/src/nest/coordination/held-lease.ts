@@ -31,6 +31,7 @@ export class HeldLease {
   private readonly driver: MachineDriver<HolderInput, HolderEffect>;
   private grant!: (token: number | undefined) => void;
   private deny!: (error: unknown) => void;
+  private released: (() => void) | undefined;
   private finish!: () => void;
   /** Id and timeout of the last call. */
   private callId = 0;
@@ -49,11 +50,7 @@ export class HeldLease {
     });
     this.ended = new Promise((resolve) => (this.finish = resolve));
     this.holder = createHolder({ key, value, ttlMs, waitMs, renewals: RENEWALS, isPrivate: false });
-    this.driver = new MachineDriver(
-      this.holder,
-      { carryOut: (effect) => this.carryOut(effect), failed: (error) => this.stop(error) },
-      decisions.runtime,
-    );
+    this.driver = new MachineDriver<HolderInput, HolderEffect>(this.holder, this, decisions.runtime);
     this.feed({ type: 'acquire' });
   }
 
@@ -65,6 +62,13 @@ export class HeldLease {
     this.driver.feed(input);
   }
 
+  /** Calls `released` once, after the first attempt. Without a leader, the attempts continue. */
+  release(keepMs: number, released: () => void): void {
+    if (this.isOver) return released();
+    this.released = released;
+    this.feed({ type: 'release', keepMs });
+  }
+
   /** Rejects `acquired` if that is pending, and gives the lease up. */
   cancel(reason: unknown): void {
     this.deny(reason);
@@ -73,6 +77,7 @@ export class HeldLease {
 
   /** The registers have answered the last call. */
   settle(outcome: RegisterOutcome): void {
+    this.attempted();
     this.feed({ type: 'answered', outcome });
   }
 
@@ -83,7 +88,11 @@ export class HeldLease {
     this.lost?.(error.message);
   }
 
-  private carryOut(effect: HolderEffect): void {
+  failed(error: Error): void {
+    this.stop(error);
+  }
+
+  carryOut(effect: HolderEffect): void {
     switch (effect.type) {
       case 'call':
         return this.call(effect.operation);
@@ -116,5 +125,11 @@ export class HeldLease {
     this.driver.end();
     this.decisions.registers.cancel(this.callId);
     this.finish();
+    this.attempted();
+  }
+
+  private attempted(): void {
+    this.released?.();
+    this.released = undefined;
   }
 }

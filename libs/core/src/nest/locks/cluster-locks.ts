@@ -2,7 +2,7 @@
  * Locks of the cluster (X1 to X5). The leader grants them, and a quorum stores them.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ALL_LOCKS_BAR, barOf, ClusterError, STORE_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
+import { ALL_LOCKS_BAR, barOf, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, Samples, StoreValue } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
@@ -52,10 +52,11 @@ const RELEASE_MS = 1_000;
  */
 @Injectable()
 export class ClusterLocks {
-  /** All calls whose leases have not ended. */
-  private readonly claims = new Set<LockClaim>();
-  /** The call that last got each key. */
-  private readonly holders = new TransientMap<string, LockClaim>();
+  /** All calls whose leases have not ended. The discarded tables of a `Set` would keep them alive until a full garbage collection. */
+  private readonly slots: (LockClaim | undefined)[] = [];
+  private readonly freeSlots: number[] = [];
+  /** The slot of the call that last got each register. */
+  private readonly holders = new Map<string, number>();
   /** Number of calls that have failed, and may have got their lock since. */
   private withdrawn = 0;
   /** What new calls get. It narrows during a shutdown. */
@@ -71,7 +72,7 @@ export class ClusterLocks {
   ) {
     this.followShutdown(node);
     decisions.registers.listeners.set('lock', ({ change: { key, register }, previous }) => {
-      const claim = register === undefined ? this.holders.get(key) : undefined;
+      const claim = register === undefined && this.holders.size > 0 ? this.holderOf(key) : undefined;
       if (claim?.state === 'holding' && claim.value === previous?.value)
         for (const lease of claim.leases) lease.feed({ type: 'doubt' });
     });
@@ -140,7 +141,7 @@ export class ClusterLocks {
 
   /** Reads the counters, for metrics. */
   counters(): LockCounters {
-    const held = [...this.claims].filter(({ state }) => state === 'holding').length;
+    const held = this.claims.filter(({ state }) => state === 'holding').length;
     return { held, lost: this.lost, waitSeconds: this.waits.read() };
   }
 
@@ -149,6 +150,15 @@ export class ClusterLocks {
     const prefix = nameOf('');
     const counts = [...this.decisions.registers.waiting()].filter(([name]) => name.startsWith(prefix));
     return new Map(counts.map(([name, count]) => [name.slice(prefix.length), count]));
+  }
+
+  private get claims(): LockClaim[] {
+    return this.slots.filter((claim) => claim !== undefined);
+  }
+
+  private holderOf(name: string): LockClaim | undefined {
+    const slot = this.holders.get(name);
+    return slot === undefined ? undefined : this.slots[slot];
   }
 
   private call<Result>(
@@ -174,7 +184,8 @@ export class ClusterLocks {
     const since = this.runtime.mono();
     const aborted = (): void => claim.cancel(signal?.reason);
     signal?.addEventListener('abort', aborted);
-    this.claims.add(claim);
+    const slot = this.freeSlots.pop() ?? this.slots.length;
+    this.slots[slot] = claim;
     try {
       const token = await claim.take(this.cluster.self.name, since + (admits === 'all' ? waitMs : 0));
       if (typeof token === 'number') return new Lock(keys[0], keys, token, claim);
@@ -183,26 +194,24 @@ export class ClusterLocks {
     } finally {
       signal?.removeEventListener('abort', aborted);
       this.waits.add(this.runtime.mono() - since);
-      void (claim.state === 'holding' ? this.keep(claim) : this.withdraw(claim));
+      this.follow(claim, slot);
     }
   }
 
-  private async keep(claim: LockClaim): Promise<void> {
-    const names = claim.request.keys.map(nameOf);
-    for (const name of names) this.holders.set(name, claim);
-    await claim.ended;
-    this.claims.delete(claim);
-    for (const name of names) if (this.holders.get(name) === claim) this.holders.delete(name);
-  }
-
-  private async withdraw(claim: LockClaim): Promise<void> {
+  /** Frees the slot when the leases have ended. Those of a failed call end now. */
+  private follow(claim: LockClaim, slot: number): void {
+    const hasFailed = claim.state !== 'holding';
     claim.cancel(undefined);
-    if (++this.withdrawn > WITHDRAWN_MAX)
+    if (!hasFailed) for (const name of claim.names) this.holders.set(name, slot);
+    else if (++this.withdrawn > WITHDRAWN_MAX)
       for (const lease of claim.leases)
         lease.stop(new ClusterError('CLUSTER_BUSY', 'too many calls have failed'));
-    await claim.ended;
-    this.withdrawn--;
-    this.claims.delete(claim);
+    void claim.ended.then(() => {
+      if (hasFailed) this.withdrawn--;
+      for (const name of claim.names) if (this.holders.get(name) === slot) this.holders.delete(name);
+      this.slots[slot] = undefined;
+      this.freeSlots.push(slot);
+    });
   }
 
   private taken(key: string, { waitMs }: LockRequest): ClusterError {
@@ -219,7 +228,7 @@ export class ClusterLocks {
       const bar = registers.peek(ALL_LOCKS_BAR) ?? registers.peek(barOf(nameOf(key)));
       return bar === undefined ? '' : '; a node that the cluster has lost may still hold it';
     }
-    if (this.holders.get(nameOf(key))?.state !== 'holding') return `; ${holderIn(register.value)} holds it`;
+    if (this.holderOf(nameOf(key))?.state !== 'holding') return `; ${holderIn(register.value)} holds it`;
     // To know the caller, each promise of the process would have to carry a context.
     const mayBeNested = waitMs > 0 && this.ageOf(key) >= waitMs;
     return `; another call on this node holds it${mayBeNested ? '. If this call is nested in that one, it waits for itself' : ''}`;
@@ -239,7 +248,7 @@ export class ClusterLocks {
     let deadline: Cancel | undefined;
     node.register('locks', {
       connect: () => (this.admits = 'all'),
-      drain: () => (earlier = [...this.claims]),
+      drain: () => (earlier = this.claims),
       handOver: (timeoutMs) => {
         deadline = this.runtime.after(timeoutMs, () => {
           this.admits = 'free';
@@ -267,8 +276,8 @@ export class ClusterLocks {
 
   /** Work that ignores its signal keeps its lock until the time to live ends. */
   private async releaseAll(): Promise<void> {
-    await this.interrupt([...this.claims], RELEASE_MS);
-    const free = [...this.claims].filter(({ work }) => work === undefined);
+    await this.interrupt(this.claims, RELEASE_MS);
+    const free = this.claims.filter(({ work }) => work === undefined);
     for (const claim of free) void claim.release();
     await settlesWithin(RELEASE_MS, Promise.all(free.map(({ ended }) => ended)), this.runtime);
     for (const { leases } of this.claims) for (const lease of leases) lease.stop(leaving());

@@ -14,8 +14,8 @@ import { HeldLease } from '../coordination/held-lease.js';
 import { leaseSignal } from '../lease-signal.js';
 import type { LockRequest } from './lock-options.js';
 
-/** Maximum time that `release()` waits for a leader, in milliseconds. The attempts continue after it. */
-const RELEASE_MS = 10_000;
+/** V8 may allocate an array literal in the old generation, where it would keep the whole call alive after its end. */
+const NO_LEASES: readonly HeldLease[] = [];
 
 /** Name of the register of a lock. */
 export function nameOf(key: string): string {
@@ -26,7 +26,9 @@ export class LockClaim {
   state: 'waiting' | 'holding' | 'lost' | 'released' = 'waiting';
   /** Set while the function of `run` is under way. */
   work: Promise<unknown> | undefined;
-  readonly leases: HeldLease[] = [];
+  /** Names of its registers. */
+  readonly names: readonly string[];
+  leases = NO_LEASES;
   /** The value of its registers. */
   value = '';
   /** Created when it is needed: most locks are released without it, and errors are slow to create. */
@@ -40,7 +42,9 @@ export class LockClaim {
     readonly request: LockRequest,
     private readonly decisions: Decisions,
     private readonly lost: () => void,
-  ) {}
+  ) {
+    this.names = request.keys.map(nameOf);
+  }
 
   get signal(): AbortSignal {
     if (this.controller === undefined) {
@@ -75,10 +79,15 @@ export class LockClaim {
       const value = StoreValue.of({ holder, id: runtime.id() }, STORE_DEFAULTS.valueBytesMax).text;
       this.value = value;
       let token = 0;
-      for (const key of keys) {
-        const plan = { key: nameOf(key), value, ttlMs, waitMs: Math.max(0, until - runtime.mono()) };
+      for (const [at, key] of keys.entries()) {
+        const plan = {
+          key: this.names[at] as string,
+          value,
+          ttlMs,
+          waitMs: Math.max(0, until - runtime.mono()),
+        };
         const lease = new HeldLease(plan, decisions, (why) => this.lose(key, why));
-        this.leases.push(lease);
+        this.leases = this.leases.concat(lease);
         const revision = await decisions.turn.spend(lease.acquired);
         if (this.state !== 'waiting') throw this.cancelledBy;
         if (revision === undefined) return key;
@@ -87,7 +96,8 @@ export class LockClaim {
       const lapsed = keys.find((_key, at) => !this.leases[at]?.isHeld);
       if (lapsed === undefined) return this.hold(token);
       if (runtime.mono() >= until) return lapsed;
-      for (const lease of this.leases.splice(0)) lease.feed({ type: 'release', keepMs: 0 });
+      for (const lease of this.leases) lease.feed({ type: 'release', keepMs: 0 });
+      this.leases = NO_LEASES;
     }
   }
 
@@ -110,14 +120,13 @@ export class LockClaim {
     const { runtime } = this.decisions;
     this.state = 'released';
     this.abort('CLUSTER_LOCK_LOST', `the lock on ${this.request.keys.join(', ')} was released`);
-    const keepMs = Math.max(0, this.keptUntil - runtime.mono());
-    for (const lease of this.leases) lease.feed({ type: 'release', keepMs });
+    const keepMs = this.request.holdMinMs && Math.max(0, this.keptUntil - runtime.mono());
     return new Promise((resolve) => {
-      const cancel = runtime.background(RELEASE_MS, resolve);
-      void this.ended.then(() => {
-        cancel();
-        resolve();
-      });
+      let left = this.leases.length;
+      const released = (): void => {
+        if (--left === 0) resolve();
+      };
+      for (const lease of this.leases) lease.release(keepMs, released);
     });
   }
 

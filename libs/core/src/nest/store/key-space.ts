@@ -74,7 +74,8 @@ export class KeySpace {
 
   /** Undefined without an entry. */
   owner(key: string): KeyKind | undefined {
-    return KINDS.find((kind) => this.entriesOf(kind)?.read(key) !== undefined);
+    for (const kind of KINDS) if (this.entriesOf(kind)?.read(key) !== undefined) return kind;
+    return undefined;
   }
 
   isEphemeral(key: string): boolean {

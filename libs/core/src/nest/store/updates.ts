@@ -19,6 +19,8 @@ const ATTEMPTS_WITHOUT_TURN = 3;
 interface Update {
   readonly ttlMs: number;
   readonly change: (value: unknown) => unknown;
+  /** The function runs in the asynchronous context of its caller. */
+  readonly context: AsyncResource;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -53,7 +55,13 @@ export class Updates {
     this.pending++;
     try {
       return await new Promise<Value>((resolve, reject) => {
-        const update = { ttlMs, change: AsyncResource.bind(change), resolve, reject } as Update;
+        const update = {
+          ttlMs,
+          change,
+          context: new AsyncResource('ClusterUpdate'),
+          resolve,
+          reject,
+        } as Update;
         const others = this.waiting.get(key);
         if (others !== undefined) return void others.push(update);
         this.waiting.set(key, [update]);
@@ -106,7 +114,7 @@ export class Updates {
       const { resolve, reject } = update;
       try {
         const next = synchronous(
-          update.change(last === undefined ? value : last.copy()),
+          update.context.runInAsyncScope(update.change, undefined, last === undefined ? value : last.copy()),
           'the function of update()',
         );
         last = this.budget.admit(key, next);

@@ -34,6 +34,7 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'propose',
   'consent',
   'unseated',
+  'answers',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];

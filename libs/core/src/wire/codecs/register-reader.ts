@@ -1,5 +1,6 @@
 /** Decodes messages about registers. Decoded messages always match their type, whatever bytes the peer sent (W5). */
 import type {
+  CallAnswer,
   Condition,
   Conflict,
   Lineage,
@@ -41,6 +42,14 @@ export function decodeRegisters(bytes: Uint8Array, protocol?: number): RegisterM
   return reader.isComplete ? message : undefined;
 }
 
+/** Most changes come from the same node as the one before. Replicas keep these texts, so equal ones share their memory. */
+function sharing(): (text: string) => string {
+  let last = '';
+  return (text) => (text === last ? last : (last = text));
+}
+
+const [sharedCaller, sharedWriter] = [sharing(), sharing()];
+
 class RegisterReader extends ByteReader {
   message(): RegisterMessage | undefined {
     const type = TYPES[this.byte() - CHANNELS.registers];
@@ -65,7 +74,11 @@ class RegisterReader extends ByteReader {
       case 'ask':
         return this.ask(type);
       case 'answer':
-        return { type, id: this.uint(), outcome: this.outcome(), needsCopy: this.flag() };
+        return this.answer();
+      case 'answers':
+        return this.protocol < 6
+          ? undefined
+          : { type, answers: this.list(CHANGES_MAX, 3, () => this.answer()) };
       case 'cancel':
         return { type, id: this.uint() };
       case 'seat':
@@ -106,7 +119,11 @@ class RegisterReader extends ByteReader {
   }
 
   private receipt(): Receipt {
-    return { caller: this.utf8(CALLER_BYTES_MAX) as Incarnation, call: this.uint(), version: this.uint() };
+    return {
+      caller: sharedCaller(this.utf8(CALLER_BYTES_MAX)) as Incarnation,
+      call: this.uint(),
+      version: this.uint(),
+    };
   }
 
   private comparison(type: 'compare' | 'compared'): RegisterMessage {
@@ -176,7 +193,7 @@ class RegisterReader extends ByteReader {
     const ttlMs = this.uint(MS_MAX);
     const value = this.value();
     return this.adds()
-      ? { revision, ttlMs, value, writer: this.utf8(WRITER_BYTES_MAX) }
+      ? { revision, ttlMs, value, writer: sharedWriter(this.utf8(WRITER_BYTES_MAX)) }
       : { revision, ttlMs, value };
   }
 
@@ -227,6 +244,10 @@ class RegisterReader extends ByteReader {
     if (type === 'revision') return { type, revision: this.uint() };
     if (type === undefined || (type === 'present' && this.protocol < 6)) this.fail();
     return { type: type ?? 'none' };
+  }
+
+  private answer(): CallAnswer {
+    return { type: 'answer', id: this.uint(), outcome: this.outcome(), needsCopy: this.flag() };
   }
 
   private outcome(): RegisterOutcome {

@@ -1,5 +1,6 @@
 /** Encodes messages about registers. */
 import type {
+  CallAnswer,
   Condition,
   Lineage,
   Loss,
@@ -88,9 +89,10 @@ class RegisterWriter extends ByteWriter {
         }
         return;
       case 'answer':
-        this.uint(message.id);
-        this.outcome(message.outcome);
-        return this.flag(message.needsCopy);
+        return this.answer(message);
+      case 'answers':
+        this.uint(message.answers.length);
+        return message.answers.forEach((answer) => this.answer(answer));
       case 'cancel':
         return this.uint(message.id);
       case 'seat':
@@ -217,6 +219,12 @@ class RegisterWriter extends ByteWriter {
     );
     if (condition.type === 'revision') this.uint(condition.revision);
     if (condition.type === 'absent' && this.adds(condition.since)) this.uint(condition.since);
+  }
+
+  private answer({ id, outcome, needsCopy }: CallAnswer): void {
+    this.uint(id);
+    this.outcome(outcome);
+    this.flag(needsCopy);
   }
 
   private outcome(outcome: RegisterOutcome): void {
