@@ -53,13 +53,13 @@ describe.each(INPUT_DEVICES)('commands on the page, by $name', (hand) => {
 
   it('runs, pauses and resumes a scheduled job', async () => {
     const opened = await stage.open(cluster.node('n2@test'));
-    const job = opened.page.locator('#job-list li');
+    const job = opened.page.locator('#job-list li', { hasText: 'backup' });
     await hand.press(job.getByRole('button', { name: 'Run now' }));
-    await opened.says('#job-list', /last run .* ago: done/);
+    await opened.says('[data-key="true backup"]', /last run .* ago: done/);
     await hand.press(job.getByRole('button', { name: 'Pause' }));
-    await opened.says('#job-list', /backup: paused/);
+    await opened.says('#job-list', /backup paused/);
     await hand.press(job.getByRole('button', { name: 'Resume' }));
-    await opened.says('#job-list', /backup: next run in/);
+    await opened.says('#job-list', /backup scheduled/);
     expect(await job.count()).toBe(1);
   });
 

@@ -14,6 +14,7 @@ import { RequestGuard } from './http/request.guard.js';
 import { RequestHook } from './http/request-hook.js';
 import { UnknownRouteController } from './http/unknown-route.controller.js';
 import { CronsController } from './crons/crons.controller.js';
+import { SchedulesController } from './crons/schedules.controller.js';
 import { LoadController } from './load/load.controller.js';
 import { LoadReadings } from './load/load-readings.js';
 import { LocksController } from './locks/locks.controller.js';
@@ -61,6 +62,7 @@ const CONTROLLERS = [
   ElectionsController,
   LocksController,
   CronsController,
+  SchedulesController,
   PartitionsController,
   EventsController,
   HistoryController,

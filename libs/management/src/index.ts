@@ -16,3 +16,4 @@ export type { KeyPage } from './store/key-page.js';
 export type { EntryResponse } from './store/keys.controller.js';
 export type { DifferenceResponse, SideDifference } from './store/partitions.controller.js';
 export * from './deprecated.js';
+export type { SchedulesResponse } from './crons/schedules.controller.js';

@@ -1,5 +1,5 @@
 /** Scheduled jobs over REST, under both adapters. Each response is validated against the OpenAPI document. */
-import { ClusterCron } from '@nest-cluster/core';
+import { ClusterCron, ClusterCrons } from '@nest-cluster/core';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ADAPTERS, startNodes, type ManagedNode } from '../../support/management-app.js';
 import { until } from '../../support/virtual-nodes.js';
@@ -46,6 +46,30 @@ describe.each(ADAPTERS)('scheduled jobs on %s', (adapter) => {
     expect((await shown())[0]).toMatchObject({ next: null });
     await act('resume');
     await until('both nodes show it', async () => (await shown()).every((job) => job?.['paused'] === false));
+  });
+
+  it('that were made at run time come in pages, and can be cancelled', async () => {
+    const crons = (nodes[0] as ManagedNode).app.get(ClusterCrons);
+    const made = Promise.all(
+      ['a', 'b/c'].map((name) => crons.schedule('seat', { name, cron: '@yearly', data: { n: 1n } })),
+    );
+    await until('it has them', () => crons.list({}).length === 2);
+    const call = (method: 'GET' | 'POST', path: string) =>
+      (calls[0] as DocumentedApi).call(method, `/cluster/${path}`);
+    const first = JSON.parse((await call('GET', 'schedules?limit=1')).text) as { cursor: string };
+    expect(first).toMatchObject({
+      handlers: [{ schedules: 2 }],
+      schedules: [{ name: 'seat/a', state: 'blocked', data: '{ n: 1n }' }],
+    });
+    expect((await call('GET', `schedules?cursor=${first.cursor}`)).body).toMatchObject({
+      schedules: [{ name: 'seat/b/c' }],
+      cursor: null,
+    });
+    for (const status of [202, 404])
+      expect(await call('POST', 'schedules/seat%2Fb%2Fc/cancel')).toMatchObject({ status });
+    expect(await call('POST', 'schedules/seat/run')).toMatchObject({ status: 404 });
+    expect(await call('POST', 'crons/report%2Fyear/cancel')).toMatchObject({ status: 400 });
+    await made;
   });
 
   it('are unknown under other names, and take no other action', async () => {

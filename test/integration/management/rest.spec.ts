@@ -51,6 +51,8 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/partitions/{id}/diff',
       '/cluster/partitions/{id}/resolve',
       '/cluster/recover',
+      '/cluster/schedules',
+      '/cluster/schedules/{name}/{action}',
       '/cluster/ui',
     ]);
   });

@@ -1,10 +1,10 @@
-/** Scheduled jobs. The cluster records what an operator asks for, and the leader does it. */
+/** Scheduled jobs. The cluster records what an operator asks for, and the node of the job does it. */
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { nameOf } from '../http/input.js';
+import { nameOf, oneOf } from '../http/input.js';
 import { ManagementController } from '../http/management-controller.decorator.js';
-import { notFound } from '../http/problem.js';
+import { badRequest, notFound } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { cronOperations } from '../openapi/operations.js';
@@ -32,9 +32,19 @@ export interface CronResponse {
   } | null;
   /** The last run that has ended; null before the first one. */
   readonly last: CronStatus['last'];
+  /** `failed`: its last run has. `blocked`: it waits, and no node runs it. */
+  readonly state: 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
+  /** The last runs, latest first. */
+  readonly history: CronStatus['history'];
+  /** Number of runs in a row that have failed. */
+  readonly failures: number;
+  /** Names of the nodes that can run it. */
+  readonly nodes: readonly string[];
+  /** False for a `@Cron()` method with `@LeaderOnly()`, which takes no commands. */
+  readonly recorded: boolean;
 }
 
-const ACTIONS = ['run', 'pause', 'resume'] as const;
+const ACTIONS = ['run', 'pause', 'resume', 'cancel'] as const;
 
 @ManagementController('crons')
 export class CronsController {
@@ -45,30 +55,83 @@ export class CronsController {
 
   @Get()
   @Operation(cronOperations.list)
-  list(@Res() response: HttpResponse): void {
-    answer(response, 200, this.crons.list().map(responseOf));
+  list(@Req() request: HttpRequest, @Res() response: HttpResponse): void {
+    const others = oneOf(request, 'all', ['true', 'false']) === 'true' ? this.crons.leaderOnly() : [];
+    answer(response, 200, [
+      ...this.crons.list().map(responseOf),
+      ...others.map((job) => ({ ...responseOf(job), recorded: false })),
+    ]);
   }
 
   @Post(':name/:action')
   @Operation(cronOperations.act)
   async act(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    // Another action is no call, which `nameOf` rejects.
-    const action = ACTIONS.find((known) => pathOf(request).replace(/\/$/, '').endsWith(`/${known}`)) ?? 'run';
+    const action = actionOf(request);
     const name = nameOf(request, this.management.path, 'crons', action);
-    if (!this.crons.list().some((job) => job.name === name))
-      throw notFound(`no job is named ${JSON.stringify(name)}`);
+    const job = this.crons.list().find((each) => each.name === name);
+    if (job === undefined) throw notFound(`no job is named ${JSON.stringify(name)}`);
+    if (action === 'cancel' && (job.nodes.length > 0 || job.isDisabled))
+      throw badRequest('a node has this job; pause it instead');
+    if (action === 'run' && job.isDisabled) throw badRequest('this job is disabled on all nodes');
     await this.crons[action](name);
     answer(response, 202, { job: name, accepted: action });
   }
 }
 
-function responseOf({ isPaused, running, ...status }: CronStatus): CronResponse {
-  const { name, expression, timeZone, next, missed, last } = status;
+/** Another action is no call, which `nameOf` rejects. */
+export function actionOf(request: HttpRequest): (typeof ACTIONS)[number] {
+  return ACTIONS.find((known) => pathOf(request).replace(/\/$/, '').endsWith(`/${known}`)) ?? 'run';
+}
+
+function stateOf({ problem, isDisabled, isPaused, running, failures }: CronStatus): CronResponse['state'] {
+  if (problem === 'blocked') return 'blocked';
+  if (running?.owner) return 'running';
+  if (isDisabled) return 'disabled';
+  if (isPaused) return 'paused';
+  if (running) return 'retrying';
+  return failures > 0 || problem === 'failing' ? 'failed' : 'scheduled';
+}
+
+export function responseOf(status: CronStatus): CronResponse {
+  const {
+    id: name,
+    expression,
+    timeZone,
+    next,
+    missed,
+    isPaused,
+    running,
+    history,
+    failures,
+    nodes,
+    last: end,
+  } = status;
+  const last = end && {
+    scheduledAt: end.scheduledAt,
+    endedAt: end.endedAt,
+    node: end.node,
+    result: end.result,
+    error: end.error,
+  };
   const run = running && {
     node: running.node,
     scheduledAt: running.scheduledAt,
     startedAt: running.startedAt,
     attempt: running.attempt,
   };
-  return { name, expression, timeZone, next, paused: isPaused, missed, running: run, last };
+  return {
+    name,
+    expression,
+    timeZone,
+    next,
+    paused: isPaused,
+    missed,
+    running: run,
+    last,
+    state: stateOf(status),
+    history,
+    failures,
+    nodes,
+    recorded: true,
+  };
 }

@@ -33,14 +33,17 @@ export function assertNoEmptyKey(request: HttpRequest): void {
 const METHODS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'GET, HEAD, PUT'],
   [
-    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
+    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
     'GET, HEAD',
   ],
   [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
   [/^keys\/.+$/, 'GET, HEAD, PUT, DELETE'],
   [/^locks\/.+$/, 'DELETE'],
   [/^elections\/[^/]+$/, 'DELETE'],
-  [/^(recover|nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|crons\/[^/]+\/(run|pause|resume))$/, 'POST'],
+  [
+    /^(recover|nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|(crons|schedules)\/[^/]+\/(run|pause|resume|cancel))$/,
+    'POST',
+  ],
 ];
 
 /** The error for a request that no handler answers. `path`: the management path. */

@@ -16,6 +16,13 @@ export interface NodeReport {
   readonly store: { readonly ready: boolean; readonly size: number };
   /** Its current problems. */
   readonly warnings: readonly ReportedWarning[];
+  /** Versions of nest-cluster and Node, resident memory, and use of one core since the last report. Null from earlier versions. */
+  readonly process?: {
+    readonly version: string;
+    readonly nodeVersion: string;
+    readonly memoryBytes: number;
+    readonly cpuPercent: number;
+  } | null;
   /** Traffic of all its links since they were opened. */
   readonly traffic: { readonly bytesIn: number; readonly bytesOut: number };
 }
@@ -70,6 +77,7 @@ export function readReport(answer: unknown): NodeReport | undefined {
     sees: texts(answer['sees']),
     store: { ready: store['ready'] === true, size: count(store['size']) },
     warnings: readWarnings(answer['warnings']),
+    process: readProcess(answer['process']),
     traffic: { bytesIn: count(traffic['bytesIn']), bytesOut: count(traffic['bytesOut']) },
   };
 }
@@ -80,6 +88,19 @@ export function readTraffic(answer: unknown): readonly LinkTraffic[] {
     if (!isRecord(link) || typeof link['node'] !== 'string') return [];
     return { node: link['node'], bytesIn: count(link['bytesIn']), bytesOut: count(link['bytesOut']) };
   });
+}
+
+function readProcess(process: unknown): NodeReport['process'] {
+  if (!isRecord(process)) return null;
+  const [version = '', nodeVersion = ''] = texts([process['version'], process['nodeVersion']]).map((text) =>
+    text.slice(0, 64),
+  );
+  return {
+    version,
+    nodeVersion,
+    memoryBytes: count(process['memoryBytes']),
+    cpuPercent: count(process['cpuPercent']),
+  };
 }
 
 function readWarnings(warnings: unknown): readonly ReportedWarning[] {

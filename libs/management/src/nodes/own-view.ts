@@ -4,12 +4,14 @@ import { Cluster, ClusterLeadership, ClusterStore, type ControlPlaneCounters } f
 import { NODE_RUNTIME, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { NodeRpc } from './node-rpc.js';
 import type { LinkTraffic, NodeReport } from './node-report.js';
+import { ProcessMeter } from './process-meter.js';
 
 /** Minimum time between two reads of the control plane's counters, in milliseconds. */
 const COUNTED_MS = 250;
 
 @Injectable()
 export class OwnView {
+  private readonly meter = new ProcessMeter();
   private counted: Promise<ControlPlaneCounters | undefined> | undefined;
   private countedAt = -Infinity;
 
@@ -35,6 +37,7 @@ export class OwnView {
       sees: linked.map(({ name }) => name),
       store: { ready: store.ready, size: store.size },
       warnings: cluster.warnings,
+      process: this.meter.read(),
       traffic: { bytesIn: counters?.transport.bytesIn ?? 0, bytesOut: counters?.transport.bytesOut ?? 0 },
     };
   }

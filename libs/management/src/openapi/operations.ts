@@ -152,17 +152,33 @@ export const lockOperations: Operations<'list' | 'release'> = {
 export const cronOperations: Operations<'list' | 'act'> = {
   list: {
     summary: 'List the scheduled jobs, sorted',
+    query: { all: { ...choice('true', 'false'), description: 'also @Cron() methods with @LeaderOnly()' } },
     answer: { description: 'the jobs', schema: { type: 'array', items: answers.cron } },
   },
   act: {
-    summary: 'Run a job now, start no more runs of it, or end its pause',
+    summary: 'Run a job now, start no more runs of it, end its pause, or forget one that no node has',
     path: {
       name: bounded(KEY_CHARS_MAX, 'name of a job, percent-encoded'),
-      action: choice('run', 'pause', 'resume'),
+      action: choice('run', 'pause', 'resume', 'cancel'),
     },
     status: 202,
     answer: { description: 'the cluster has recorded the request', schema: answers.cronAction },
     errors: [404, 503],
+  },
+};
+
+const { prefix: _none, ...schedulePage } = page('', 'schedules per page');
+
+export const scheduleOperations: Operations<'list' | 'act'> = {
+  list: {
+    summary: 'List the schedules that were made at run time, sorted',
+    query: { ...schedulePage, handler: text('only those of this handler'), failing: choice('true', 'false') },
+    answer: { description: 'a page of schedules, and all handlers', schema: answers.schedules },
+  },
+  act: {
+    ...cronOperations.act,
+    summary: 'Run, pause, resume or delete a schedule',
+    path: { ...cronOperations.act.path, name: bounded(KEY_CHARS_MAX, 'handler/name, percent-encoded') },
   },
 };
 

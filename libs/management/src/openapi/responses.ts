@@ -49,6 +49,14 @@ const view = object(
     leader: orNull(leader),
     store: object({ ready: flag(), size: whole() }),
     warnings,
+    process: orNull(
+      object({
+        version: text('of nest-cluster'),
+        nodeVersion: text(),
+        memoryBytes: whole('resident'),
+        cpuPercent: whole('100 is one core'),
+      }),
+    ),
     traffic: object({ bytesIn: whole(), bytesOut: whole() }),
     at: milliseconds,
   },
@@ -253,7 +261,15 @@ export const load: Schema = object({
   ),
 });
 
-export const cron: Schema = object({
+const runEnd = {
+  scheduledAt: milliseconds,
+  endedAt: milliseconds,
+  node: text(),
+  result: choiceOf<CronResult>({ done: true, failed: true, interrupted: true }),
+  error: orNull(text('message of the error of a failed run')),
+};
+
+const cronProperties = {
   name: text(),
   expression: text('the cron expression'),
   timeZone: text(),
@@ -263,18 +279,37 @@ export const cron: Schema = object({
   running: orNull(
     object({ node: text(), scheduledAt: milliseconds, startedAt: milliseconds, attempt: whole() }),
   ),
-  last: orNull(
+  last: orNull(object(runEnd)),
+  state: choice('scheduled', 'running', 'retrying', 'failed', 'blocked', 'paused', 'disabled'),
+  history: list(object({ ...runEnd, startedAt: orNull(milliseconds), attempt: orNull(whole()) })),
+  failures: whole('number of runs in a row that have failed'),
+  nodes: list(text('name of a node that can run it')),
+  recorded: flag('false for a @Cron() method with @LeaderOnly()'),
+};
+
+export const cron: Schema = object(cronProperties);
+
+export const schedules: Schema = object({
+  handlers: list(
     object({
-      scheduledAt: milliseconds,
-      endedAt: milliseconds,
-      node: text(),
-      result: choiceOf<CronResult>({ done: true, failed: true, interrupted: true }),
-      error: orNull(text('message of the error of a failed run')),
+      name: text(),
+      nodes: names,
+      schedules: whole(),
+      running: whole(),
+      failing: whole(),
+      isBlocked: flag(),
     }),
   ),
+  schedules: list(
+    object({ ...cronProperties, at: orNull(milliseconds), data: orNull(text('a short text for people')) }),
+  ),
+  cursor: orNull(text('cursor of the next page')),
 });
 
-export const cronAction: Schema = object({ job: text(), accepted: choice('run', 'pause', 'resume') });
+export const cronAction: Schema = object({
+  job: text(),
+  accepted: choice('run', 'pause', 'resume', 'cancel'),
+});
 
 const changedEntries = list(
   object({

@@ -77,7 +77,7 @@ export const MARKUP = `
             <tr>
               <th scope="col">Node</th><th scope="col">Status</th><th scope="col">Sees</th>
               <th scope="col">Its leader</th><th scope="col">Its state</th><th scope="col">Up for</th>
-              <th scope="col">Protocol</th>
+              <th scope="col">Memory</th><th scope="col">CPU</th><th scope="col">Version</th><th scope="col">Protocol</th>
             </tr>
           </thead>
           <tbody id="node-rows"></tbody>
@@ -90,6 +90,7 @@ export const MARKUP = `
           <dt>Does not see</dt><dd id="detail-misses" tabindex="0"></dd>
           <dt>Its store</dt><dd id="detail-store"></dd>
           <dt>Started</dt><dd id="detail-started"></dd>
+          <dt>Node.js</dt><dd id="detail-runtime"></dd>
           <dt>Address</dt><dd id="detail-address"></dd>
           <dt>Incarnation</dt><dd id="detail-incarnation"></dd>
         </dl>
@@ -102,6 +103,23 @@ export const MARKUP = `
       </div>
     </section>
   </div>
+  <section id="jobs" tabindex="-1" class="card" aria-labelledby="jobs-title" hidden>
+    <h2 id="jobs-title">Scheduled jobs</h2>
+    <ul id="job-list"></ul>
+    <div id="schedules" hidden>
+      <h3>Schedules made at run time</h3>
+      <div class="row">
+        <div id="schedule-handlers" class="row" role="group" aria-label="Filter by handler"></div>
+        <label><input type="checkbox" id="schedules-failing"> Only failing</label>
+      </div>
+      <ul id="schedule-list"></ul>
+      <div class="row">
+        <button type="button" id="schedules-previous" hidden>Previous</button>
+        <span id="schedules-page" role="status"></span>
+        <button type="button" id="schedules-next" hidden>Next</button>
+      </div>
+    </div>
+  </section>
   <div class="columns">
     <section id="store" tabindex="-1" class="card" aria-labelledby="store-title">
       <h2 id="store-title">Store</h2>
@@ -154,10 +172,6 @@ export const MARKUP = `
         <h2 id="elections-title">Elections by name</h2>
         <p id="election-count" role="status"></p>
         <ul id="election-list"></ul>
-      </section>
-      <section id="jobs" tabindex="-1" class="card" aria-labelledby="jobs-title" hidden>
-        <h2 id="jobs-title">Scheduled jobs</h2>
-        <ul id="job-list"></ul>
       </section>
       <section id="partitions" tabindex="-1" class="card" aria-labelledby="partitions-title">
         <h2 id="partitions-title">Partitions</h2>

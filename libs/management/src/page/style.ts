@@ -141,6 +141,22 @@ ul.keys { max-height: 18rem; overflow: auto; font-family: ui-monospace, Consolas
 ul.keys li { content-visibility: auto; contain-intrinsic-size: auto 1.4rem; }
 #editor { border-top: 1px solid var(--line); margin-top: .75rem; padding-top: .5rem; }
 
+#nodes table { font-size: .875rem; }
+#jobs { margin-top: 1rem; }
+.job { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)) 18.5rem; gap: .25rem 1rem; align-items: start; padding: .6rem 0; border-top: 1px solid var(--line); overflow-wrap: anywhere; }
+@media (max-width: 60rem) { .job { grid-template-columns: minmax(0, 1fr); } }
+.job p, .job .actions { margin: 0; }
+.job .error, .job details { grid-column: 1 / -1; font-size: .875rem; }
+.job .error { padding: .25rem .6rem; border-radius: .4rem; background: var(--red-bg); color: var(--red); }
+.job summary { cursor: pointer; color: var(--blue); width: fit-content; }
+.job td:last-child { white-space: normal; min-width: 16rem; }
+.badge { padding: .1rem .5rem; border-radius: 1rem; font-size: .8rem; white-space: nowrap; background: var(--ground); }
+.marks { display: flex; gap: 1px; font-size: .7rem; text-align: center; }
+.marks span { flex: 0 1 .85rem; border-radius: .15rem; }
+[data-job=running] .badge, .marks .done { background: var(--green-bg); color: var(--green); }
+[data-job=retrying] .badge, [data-job=paused] .badge, .marks .interrupted { background: var(--yellow-bg); color: var(--yellow); }
+[data-job=failed] .badge, [data-job=blocked] .badge, .marks .failed { background: var(--red); color: var(--on); }
+
 .partition { border-top: 1px solid var(--line); padding: .25rem 0; }
 .partition.waiting { border: 2px solid var(--red); border-radius: .5rem; padding: .25rem .75rem; }
 #log { max-height: 24rem; overflow: auto; font-size: .9rem; }

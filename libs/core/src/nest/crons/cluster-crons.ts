@@ -22,6 +22,7 @@ import { checkNames, timesOf, whole, type ClusterSchedule } from './job-options.
 import { JobPlacement } from './job-placement.js';
 import { JobRecords } from './job-records.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
+import { LeaderCrons } from './leader-crons.js';
 import { idOf, keyOf, scheduleKeyOf } from './records.js';
 
 /** A page of the schedules that were made at run time. */
@@ -69,6 +70,7 @@ export class ClusterCrons {
     @Inject(JobRecords) private readonly records: JobRecords,
     @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(LeaderCrons) private readonly leaderCrons: LeaderCrons,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
@@ -85,6 +87,11 @@ export class ClusterCrons {
       .filter((key) => idOf(key) > (query.after ?? ''))
       .slice(0, limit)
       .map((key) => this.status.of(key));
+  }
+
+  /** The `@Cron()` methods with `@LeaderOnly()`, each with its last 10 runs on the live nodes. They cannot be run or paused. */
+  leaderOnly(): CronStatus[] {
+    return this.leaderCrons.list();
   }
 
   /** The handlers that a node has or a schedule names, sorted by name. */

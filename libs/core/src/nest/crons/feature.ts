@@ -6,8 +6,9 @@ import { JobPlacement } from './job-placement.js';
 import { JobRecords } from './job-records.js';
 import { JobStatus } from './job-status.js';
 import { JobWarnings } from './job-warnings.js';
+import { LeaderCrons } from './leader-crons.js';
 
 export const CRONS: Feature = {
-  providers: [JobRecords, JobPlacement, CronJobs, JobStatus, JobWarnings],
+  providers: [JobRecords, JobPlacement, CronJobs, JobStatus, JobWarnings, LeaderCrons],
   offers: [OWN_CRONS, ClusterCrons],
 };

@@ -76,7 +76,8 @@ export interface ScheduleHandlerStatus {
   readonly isBlocked: boolean;
 }
 
-const FAILURES = 3;
+/** So many failed runs in a row are a problem. */
+export const FAILURES = 3;
 /** Work that is so late does not merely wait for an election, in milliseconds. */
 const OVERDUE_MS = 30_000;
 

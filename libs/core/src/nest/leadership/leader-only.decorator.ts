@@ -19,6 +19,7 @@ import {
   originOf,
   otherwiseOf,
   refusesAnyway,
+  watchedCall,
   type LeaderOnlyOptions,
   type ForwardSubscription,
 } from './leader-only.rules.js';
@@ -118,7 +119,9 @@ function guard(method: Method, isAsync: boolean, forward: ForwardSubscription | 
     origin ??= originOf(guarded);
     const hasClient = forward !== undefined || origin !== 'code';
     const attempt = attemptUnder(leadership, hasClient, () =>
-      traced(`leader work ${what}`, {}, () => (forward?.method ?? method).apply(this, args)),
+      traced(`leader work ${what}`, {}, () =>
+        watchedCall(this, guarded, () => (forward?.method ?? method).apply(this, args)),
+      ),
     );
     if (attempt.isDone) return attempt.result;
     const send = forward?.senders.get(this);

@@ -112,3 +112,18 @@ export function originOf(method: object): 'http' | 'graphql' | 'rpc' | 'ws' | 'e
 export function leads(leadership: Pick<Leadership, 'isLeader'> | undefined): boolean {
   return leadership?.isLeader() === true;
 }
+
+/** Makes the call, and returns or throws what it does. */
+type CallWatcher = (call: () => unknown) => unknown;
+
+const watchers = new WeakMap<object, Map<object, CallWatcher>>();
+
+/** The watcher gets each call of this method that runs on this node. */
+export function watchCalls(instance: object, method: object, watcher: CallWatcher): void {
+  watchers.set(instance, new Map(watchers.get(instance)).set(method, watcher));
+}
+
+export function watchedCall(instance: object, method: object, call: () => unknown): unknown {
+  const watcher = watchers.get(instance)?.get(method);
+  return watcher ? watcher(call) : call();
+}

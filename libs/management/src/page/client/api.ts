@@ -11,6 +11,7 @@ import type {
   LoadResponse,
   LocksResponse,
   NodeDetailResponse,
+  SchedulesResponse,
 } from '@nest-cluster/management';
 import { untilReleased } from './pointer.js';
 import type { AccessToken } from './access-token.js';
@@ -60,9 +61,10 @@ export class Api {
   locks = () => this.call<LocksResponse>('GET', '/locks');
   releaseLock = (key: string, token: number) =>
     this.call('DELETE', `/locks/${encodeURIComponent(key)}?fencingToken=${token}`);
-  jobs = () => this.call<readonly CronResponse[]>('GET', '/crons');
-  changeJob = (name: string, action: string) =>
-    this.call('POST', `/crons/${encodeURIComponent(name)}/${action}`);
+  jobs = () => this.call<readonly CronResponse[]>('GET', '/crons?all=true');
+  schedules = (query: URLSearchParams) => this.call<SchedulesResponse>('GET', `/schedules?${query}`);
+  changeJob = (kind: string, name: string, action: string) =>
+    this.call('POST', `/${kind}/${encodeURIComponent(name)}/${action}`);
   stepDown = () => this.call('DELETE', '/leader');
   elections = () => this.call<ElectionsResponse>('GET', '/elections');
   endElection = (name: string) => this.call('DELETE', `/elections/${encodeURIComponent(name)}`);

@@ -38,7 +38,7 @@ class Page {
   private readonly groups = new GroupList(this.api);
   private readonly locks = new LockList(this.api);
   private readonly load = new LoadCharts(this.api);
-  private readonly jobs = new JobList(this.api);
+  private readonly jobs = new JobList(this.api, () => this.draw());
   private readonly elections = new ElectionList(this.api);
   private readonly partitions = new PartitionList(this.api, () => this.askNow());
   private cluster: ClusterResponse | undefined;
@@ -167,7 +167,7 @@ class Page {
     const { cluster, nodes } = this;
     if (cluster === undefined) return;
     const now = Date.now();
-    drawOverview(cluster, now);
+    drawOverview(cluster, now, this.jobs.findings);
     nodes.draw(cluster, now);
     drawTopology(cluster, now, {
       chosen: nodes.chosen,

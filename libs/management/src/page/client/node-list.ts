@@ -100,8 +100,8 @@ export class NodeList {
 
   private row(name: string): HTMLTableRowElement {
     const choose = button(name, () => this.open(name), { class: 'plain' });
-    const cells = ['status', 'sees', 'leader', 'state', 'up', 'protocol'].map((kind) =>
-      element('td', { class: kind }),
+    const cells = ['status', 'sees', 'leader', 'state', 'up', 'memory', 'cpu', 'version', 'protocol'].map(
+      (kind) => element('td', { class: kind }),
     );
     return element('tr', {}, element('th', { scope: 'row' }, choose), ...cells);
   }
@@ -112,7 +112,11 @@ export class NodeList {
     row.querySelector('button')?.setAttribute('aria-pressed', String(node.name === this.chosen));
     const { view } = node;
     const hasView = node.up && view !== null;
+    const usage = hasView ? view.process : null;
     const texts = {
+      version: usage?.version ?? '–',
+      memory: usage ? bytes(usage.memoryBytes) : '–',
+      cpu: usage ? `${usage.cpuPercent}%` : '–',
       status: `${STATUS_SIGNS[node.status]} ${node.status}${node.role === 'observer' ? ', observes' : ''}${node.self ? ', this node' : ''}${node.leader ? ', leads' : ''}`,
       sees: hasView ? `${node.sees.length}` : '–',
       leader: hasView ? (view.leader?.node ?? 'none') : '–',
@@ -133,6 +137,7 @@ export class NodeList {
   private drawDetail(node: NodeResponse, cluster: ClusterResponse, now: number): void {
     const { view } = node;
     setText(part('detail-name'), node.name);
+    setText(part('detail-runtime'), view?.process?.nodeVersion ?? 'unknown');
     setText(part('detail-address'), node.address);
     setText(part('detail-incarnation'), node.incarnation);
     setText(part('detail-sees'), node.sees.length > 0 ? node.sees.join(', ') : 'it did not answer');

@@ -17,7 +17,7 @@ const WEIGHT_WORDS: Readonly<Record<Finding['weight'], string>> = {
   note: 'Note',
 };
 
-export function drawOverview(cluster: ClusterResponse, now: number): void {
+export function drawOverview(cluster: ClusterResponse, now: number, ofJobs: readonly Finding[]): void {
   const { state, size, leader, store, since } = cluster;
   document.title = `${STATE_SIGNS[state]} ${cluster.cluster} – ${state}`;
   setText(part('cluster-name'), cluster.cluster);
@@ -47,7 +47,7 @@ export function drawOverview(cluster: ClusterResponse, now: number): void {
   drawVoters(cluster);
   for (const mode of ['automatic', 'manual'])
     part(`recovery-${mode}`).setAttribute('aria-pressed', String(cluster.recovery === mode));
-  const findings = diagnose(cluster, now);
+  const findings = [...diagnose(cluster, now), ...ofJobs];
   const isQuiet = findings.every(({ weight }) => weight === 'note');
   setText(
     part('state-words'),

@@ -1,0 +1,115 @@
+/** One job or schedule: its state, its commands, and its last runs. */
+import type { CronResponse } from '@nest-cluster/management';
+import { arrange, button, element, setText, show } from './dom.js';
+import { counted, duration, named } from './format.js';
+
+export type ShownJob = CronResponse & { readonly at?: number | null; readonly data?: string | null };
+export type JobAction = 'run' | 'pause' | 'resume' | 'cancel';
+
+const RUN_SIGNS = { done: '✓', failed: '✕', interrupted: '!' } as const;
+const RUN_COLUMNS = ['Started', 'Duration', 'Node', 'Attempt', 'Result', 'Error'];
+
+export function jobRow(name: string, act: (action: JobAction) => unknown): HTMLLIElement {
+  const pause = button('Pause', () => act(pause.textContent === 'Pause' ? 'pause' : 'resume'), {
+    class: 'pause',
+  });
+  const line = (kind: string): HTMLElement => element('p', { class: kind });
+  const head = element('tr', {}, ...RUN_COLUMNS.map((title) => element('th', { scope: 'col' }, title)));
+  const table = element('table', {}, element('thead', {}, head), element('tbody'));
+  return element(
+    'li',
+    { class: 'job' },
+    element(
+      'div',
+      {},
+      element('strong', {}, name),
+      ' ',
+      element('span', { class: 'badge' }),
+      line('small timing'),
+    ),
+    element('div', {}, line('next'), line('small where')),
+    element('div', {}, line('last'), element('p', { class: 'marks', 'aria-hidden': 'true' })),
+    element(
+      'div',
+      { class: 'actions', role: 'group', 'aria-label': name },
+      button('Run now', () => act('run'), { class: 'run' }),
+      pause,
+      button('Delete…', () => act('cancel'), { class: 'danger' }),
+    ),
+    line('error'),
+    element(
+      'details',
+      {},
+      element('summary'),
+      element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': `Runs of ${name}` }, table),
+    ),
+  );
+}
+
+export function fillJobRow(row: Element, job: ShownJob, now: number): void {
+  const { history, next, running, recorded, nodes } = job;
+  const [latest] = history;
+  const find = (selector: string): HTMLElement => row.querySelector(selector) as HTMLElement;
+  const timing = job.at ? `once, ${dateTime(job.at)}` : `${job.expression} ${job.timeZone}`;
+  const upcoming =
+    next === null
+      ? 'no next run'
+      : next < now - 1_000
+        ? `due since ${duration(now - next)}`
+        : `next run in ${duration(next - now)}`;
+  const texts = {
+    '.badge': job.state,
+    '.timing': [timing, recorded ? job.data : '@Cron with @LeaderOnly'].filter(Boolean).join(' · '),
+    '.next':
+      running && job.state === 'running'
+        ? `on ${running.node} for ${duration(now - running.startedAt)}, attempt ${running.attempt}`
+        : upcoming,
+    '.where': [next && dateTime(next), nodes.length > 0 ? named(nodes, 3) : 'no node has it']
+      .filter(Boolean)
+      .join(' · '),
+    '.last':
+      (latest ? `last run ${duration(now - latest.endedAt)} ago: ${latest.result}` : 'no run yet') +
+      (job.missed > 0 ? `; ${job.missed} missed` : ''),
+    '.pause': job.paused ? 'Resume' : 'Pause',
+    '.error':
+      job.failures > 0
+        ? `${counted(job.failures, 'failed run')} in a row: ${latest?.error ?? 'its node went down'}`
+        : '',
+    summary: `History of ${counted(history.length, 'run')}`,
+  };
+  for (const [selector, text] of Object.entries(texts)) setText(find(selector), text);
+  row.setAttribute('data-job', job.state);
+  show(find('.actions'), recorded && job.state !== 'disabled');
+  show(find('.danger'), 'at' in job || nodes.length === 0);
+  show(find('.error'), job.failures > 0);
+  show(find('details'), history.length > 0);
+  find('.marks').replaceChildren(
+    ...history.map(({ result }) => element('span', { class: result }, RUN_SIGNS[result])).reverse(),
+  );
+  arrange(
+    find('tbody'),
+    history,
+    (run) => `${run.scheduledAt} ${run.attempt} ${run.endedAt}`,
+    pastRunRow,
+    () => undefined,
+  );
+}
+
+function pastRunRow({
+  startedAt,
+  endedAt,
+  node,
+  attempt,
+  result,
+  error,
+}: CronResponse['history'][number]): Element {
+  const ms = endedAt - (startedAt ?? endedAt);
+  const times =
+    startedAt === null ? ['–', '–'] : [dateTime(startedAt), ms < 10_000 ? `${ms} ms` : duration(ms)];
+  const cells = [...times, node, String(attempt ?? '–'), `${RUN_SIGNS[result]} ${result}`, error ?? ''];
+  return element('tr', {}, ...cells.map((text) => element('td', {}, text)));
+}
+
+function dateTime(at: number): string {
+  return new Date(at).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
+}
