@@ -112,6 +112,8 @@ const acts = {
   resolve: (id, choice) => store.resolve(id, choice),
   recovery: (mode) => store.setRecovery(mode),
   crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
+  size: () => store.size,
+  clear: () => store.clear(),
   create: (key, value) => store.update(key, () => value),
   store: (method, ...args) => store[method](...args),
   decrement: (key) => store.update(key, (count) => count - 1),

@@ -125,7 +125,7 @@ export class ClusterCrons {
           ? undefined
           : scheduledRecord(record, timing, definition, this.clock.now()),
       );
-      if (this.hasWarned) return;
+      if (this.hasWarned || this.records.isDurable) return;
       this.hasWarned = true;
       new TextLogger('ClusterCrons').warn('schedules are kept in memory, so a stop of all nodes loses them');
     });

@@ -63,7 +63,7 @@ type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 /** Maximum length of a recorded error message. */
 const MESSAGE_CHARS_MAX = 1_000;
 /** The node is not in the cluster, so no write can succeed. */
-const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED'];
+const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUSTER_STORE_NOT_READY'];
 /** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
 const REVIEW_MS = 100;
 /** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */

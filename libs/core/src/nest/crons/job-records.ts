@@ -7,15 +7,24 @@ import {
   type JobOutcome,
   type JobRegister,
 } from '@nest-cluster/protocol';
-import { asError } from '../../ports/unknown-value.js';
+import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
+import { asError, messageOf } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';
-import { RegisterRecords, type RecordStore } from './record-store.js';
+import type { Cluster } from '../cluster.js';
+import { LocalNode } from '../node/local-node.js';
+import { MirrorStore } from '../store/engine/mirror-store.js';
+import { TextLogger } from '../text-logger.js';
+import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
+import { EngineRecords } from './engine-records.js';
+import { RegisterRecords, type RecordListener, type RecordStore } from './record-store.js';
 import { decoded, idOf, isScheduleKey, methodKeyOf, type StoredRecord } from './records.js';
 
 /** Names, expressions and data of all schedules together (Q6). What their runs add is bounded for each, and never refused here. */
 const SCHEDULE_BYTES_MAX = 8 * 1024 * 1024;
 /** Each conflict means that another write has succeeded. */
 const CONFLICTS_MAX = 1_000;
+/** Interval at which the leader moves records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
+const MOVE_MS = 330;
 
 @Injectable()
 export class JobRecords {
@@ -25,10 +34,33 @@ export class JobRecords {
   /** The size of each schedule in the copy, or that this node is writing. */
   private readonly sizes = new Map<string, number>();
   private bytes = 0;
-  private readonly store: RecordStore;
+  private store: RecordStore;
+  private moving: AbortController | undefined;
 
-  constructor(@Inject(Decisions) decisions: Decisions) {
-    this.store = new RegisterRecords(decisions, (key, stored) => this.learn(key, stored));
+  constructor(
+    @Inject(Decisions) decisions: Decisions,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    const learn: RecordListener = (key, stored) => this.learn(key, stored);
+    this.store = new RegisterRecords(decisions, learn);
+    node.register('job records', {
+      bound: ({ store }) => {
+        if (store instanceof MirrorStore)
+          this.store = new EngineRecords(store, decisions, () => cluster.protocol, learn);
+      },
+      enter: () => {
+        this.moving = new AbortController();
+        if (this.store instanceof EngineRecords) void this.keepMoving(this.store, this.moving.signal);
+      },
+      release: () => this.moving?.abort(),
+    });
+  }
+
+  /** They survive a stop of all nodes. */
+  get isDurable(): boolean {
+    return this.store instanceof EngineRecords;
   }
 
   subscribe(changed: (key: string) => void): void {
@@ -85,6 +117,23 @@ export class JobRecords {
       }
     }
     throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
+  }
+
+  private async keepMoving(store: EngineRecords, signal: AbortSignal): Promise<void> {
+    let hasFailed = false;
+    while (!signal.aborted) {
+      try {
+        if (this.cluster.self.leader) await store.move();
+        hasFailed = false;
+      } catch (error) {
+        if (!hasFailed && !signal.aborted)
+          new TextLogger('ClusterCrons').warn(
+            `the records of jobs cannot move to or from the engine yet: ${messageOf(error)}`,
+          );
+        hasFailed = true;
+      }
+      await pause(MOVE_MS, signal, inBackground(this.runtime));
+    }
   }
 
   private reserve(key: string, record: CronRecord): void {

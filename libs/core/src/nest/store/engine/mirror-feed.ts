@@ -10,6 +10,7 @@ import { LimitLog } from '../../lease-register/limit-log.js';
 import { RequestLog } from '../../lease-register/request-log.js';
 import { entryOf, type MirroredEntry } from './entry-record.js';
 import type { Mirror } from './mirror.js';
+import { isReserved, type ReservedEntries } from './reserved-entries.js';
 import { TextLogger } from '../../text-logger.js';
 import { inTurns, nextTurn } from '../../../ports/in-turns.js';
 
@@ -49,6 +50,7 @@ export class MirrorFeed {
     private readonly engine: StoreEngine,
     private readonly system: string,
     private readonly mirror: Mirror,
+    private readonly reserved: ReservedEntries,
     private readonly listener: FeedListener,
     private readonly runtime: Runtime,
   ) {
@@ -107,9 +109,14 @@ export class MirrorFeed {
 
   private async list(signal: AbortSignal): Promise<void> {
     const listed = new Map<string, MirroredEntry>();
-    const take = (entry: StoreEngineEntry): void => void listed.set(entry.key, entryOf(entry));
+    const reserved = new Map<string, StoreEngineEntry>();
+    const take = (entry: StoreEngineEntry): void => {
+      if (isReserved(entry.key)) reserved.set(entry.key, entry);
+      else listed.set(entry.key, entryOf(entry));
+    };
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
+    await inTurns(this.reserved.replace(reserved), this.runtime, () => signal.throwIfAborted());
     let lacking = 0;
     const steps = this.mirror.replace(listed, revision, this.runtime.wall(), () => lacking++);
     await inTurns(steps, this.runtime, () => signal.throwIfAborted());
@@ -131,7 +138,10 @@ export class MirrorFeed {
     });
     const changed = (change: StoreEngineChange): void => {
       if (signal.aborted) return;
-      this.mirror.change(change, this.runtime.wall());
+      if (isReserved(change.key)) {
+        this.reserved.change(change);
+        this.mirror.revision = Math.max(this.mirror.revision, change.revision);
+      } else this.mirror.change(change, this.runtime.wall());
       this.advanced();
     };
     try {

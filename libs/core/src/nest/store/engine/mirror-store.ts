@@ -12,7 +12,7 @@ import {
   type StoreStatus,
 } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../../planes/index.js';
-import type { StoreEngine } from '../../../ports/store-engine.js';
+import type { StoreEngine, StoreEngineEntry } from '../../../ports/store-engine.js';
 import type {
   ApplicationValue,
   ConditionalStore,
@@ -29,6 +29,7 @@ import type { Runtime } from '../../../ports/runtime.js';
 import { StoreEngineRequests, type RequestedWrite } from './engine-requests.js';
 import { MirrorFeed } from './mirror-feed.js';
 import { Mirror } from './mirror.js';
+import { isReserved, RESERVED_PREFIX, ReservedEntries } from './reserved-entries.js';
 import { TextLogger } from '../../text-logger.js';
 import { inBatches, inTurns } from '../../../ports/in-turns.js';
 
@@ -45,6 +46,7 @@ interface Running {
 }
 
 export class MirrorStore implements StoreProvider {
+  readonly reserved = new ReservedEntries();
   isReady = false;
   isLagging = false;
   private unreadableAt = -Infinity;
@@ -82,6 +84,7 @@ export class MirrorStore implements StoreProvider {
       this.engine,
       this.name,
       mirror,
+      this.reserved,
       {
         ready: () => {
           if (this.isReady) return;
@@ -167,7 +170,7 @@ export class MirrorStore implements StoreProvider {
   readonly conditions: ConditionalStore = {
     current: async <Value>(key: string) => {
       // Another key, or the marker of a system, could answer for an invalid one.
-      checkKey(key, STORE_DEFAULTS.keyBytesMax);
+      checkOwnKey(key);
       const entry = await this.requests.read((signal) => this.engine.read(key, signal));
       if (entry === undefined) return { value: undefined, revision: 'absent' };
       const record = entryOf(entry);
@@ -195,6 +198,15 @@ export class MirrorStore implements StoreProvider {
       return wasThere || typeof expected === 'number';
     },
   };
+
+  readReserved(key: string): Promise<StoreEngineEntry | undefined> {
+    return this.requests.read((signal) => this.engine.read(RESERVED_PREFIX + key, signal));
+  }
+
+  /** Like a conditional write. */
+  async writeReserved(key: string, bytes: Uint8Array | null, expected: StoreRevision): Promise<number> {
+    return this.requests.write(this.engine, { key: RESERVED_PREFIX + key, bytes, expected }, this.started());
+  }
 
   status(): StoreStatus {
     return {
@@ -247,7 +259,7 @@ export class MirrorStore implements StoreProvider {
 
   /** Resolves with the new revision, when the copy of this node has the change (S1). */
   private change(write: RequestedWrite): Promise<number> {
-    checkKey(write.key, STORE_DEFAULTS.keyBytesMax);
+    checkOwnKey(write.key);
     if (this.requests.pending >= this.settings.writesMax) this.running?.listener.busy?.();
     return this.requests.write(this.engine, write, this.started());
   }
@@ -289,6 +301,15 @@ export class MirrorStore implements StoreProvider {
       `there is no partition ${partition}: all nodes share the store in ${this.name}`,
     );
   }
+}
+
+function checkOwnKey(key: string): void {
+  checkKey(key, STORE_DEFAULTS.keyBytesMax);
+  if (isReserved(key))
+    throw new ClusterError(
+      'CLUSTER_KEY_INVALID',
+      `keys that begin with ${RESERVED_PREFIX} hold the records of jobs; use another key`,
+    );
 }
 
 function isOver(expiresAt: number, now: number): boolean {

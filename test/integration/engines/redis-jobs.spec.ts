@@ -1,0 +1,81 @@
+/** Records of jobs and schedules in a real Redis server (Q1). */
+import {
+  ClusterCron,
+  ClusterCrons,
+  OnClusterSchedule,
+  OnStoreWritten,
+  type ClusterTick,
+} from '@nest-cluster/core';
+import { redisStore } from '@nest-cluster/redis';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { until } from '../../support/until.js';
+import { describeRedis, startRedis } from './redis-server.js';
+
+const ticks: number[] = [];
+const seats: unknown[] = [];
+const events: object[] = [];
+
+class Jobs {
+  @ClusterCron('* * * * * *', { name: 'each', missed: 'each' })
+  each({ scheduledAt }: ClusterTick): void {
+    ticks.push(scheduledAt);
+  }
+
+  @ClusterCron('0 0 1 1 *', { name: 'paused' })
+  paused(): void {}
+
+  @OnStoreWritten()
+  written(event: object): void {
+    events.push(event);
+  }
+}
+
+class Seats {
+  @OnClusterSchedule('seat')
+  release({ data }: ClusterTick): void {
+    seats.push(data);
+  }
+}
+
+describeRedis('jobs with the store in Redis', () => {
+  const closing: (() => Promise<unknown>)[] = [];
+  afterAll(async () => {
+    for (const close of closing.reverse()) await close();
+  });
+
+  it('keep ticks, pauses and schedules across clear() and a stop of all nodes', async () => {
+    const server = await startRedis();
+    closing.push(() => server.close());
+    let hasRestarted = false;
+    const cluster = await ClusterTestingModule.start({
+      nodes: ['a'],
+      options: { store: redisStore({ url: `redis://127.0.0.1:${server.port}` }) },
+      module: (node) => ({ imports: [node], providers: hasRestarted ? [Jobs, Seats] : [Jobs] }),
+    });
+    closing.push(() => cluster.close());
+    const node = cluster.node('a');
+    await until('a tick has run', () => ticks.length);
+    await node.get(ClusterCrons).pause('paused');
+    const at = Date.now() + 1_000;
+    await node.get(ClusterCrons).schedule('seat', { name: '7', at, data: 'żółć' });
+    expect([node.store.size, events]).toEqual([0, []]);
+    await expect(node.store.delete('nest-cluster:reserved:cron:paused')).rejects.toMatchObject({
+      code: 'CLUSTER_KEY_INVALID',
+    });
+    await node.store.clear();
+    await node.stop();
+    const end = Date.now() + 2_000;
+    await until('ticks were due meanwhile', () => Date.now() > end);
+
+    hasRestarted = true;
+    await node.start();
+    await until(
+      'all have run',
+      () => (ticks.at(-1) ?? 0) > end && seats.length > 0 && node.get(ClusterCrons).list({}).length === 0,
+    );
+    expect(seats).toEqual(['żółć']);
+    expect(ticks).toEqual(ticks.map((_, index) => (ticks[0] ?? 0) + index * 1_000));
+    expect(node.get(ClusterCrons).list()[1]).toMatchObject({ name: 'paused', isPaused: true });
+    expect([node.store.size, events]).toEqual([0, []]);
+  });
+});
