@@ -12,7 +12,8 @@ export const MARKUP = `
   <p id="connection" role="status" data-live="false">connecting…</p>
 </header>
 <nav aria-label="Parts of this page">
-  <a href="#load">Load</a> <a href="#picture">Picture</a> <a href="#nodes">Nodes</a> <a href="#store">Store</a>
+  <a href="#load">Load</a> <a href="#picture">Picture</a> <a href="#nodes">Nodes</a> <a href="#jobs" id="jobs-link" hidden>Jobs</a>
+  <a href="#store">Store</a>
   <a href="#groups">Groups</a> <a href="#locks">Locks</a> <a href="#partitions">Partitions</a> <a href="#events">Events</a>
 </nav>
 <main id="main" tabindex="-1">

@@ -141,6 +141,7 @@ ul.keys { max-height: 18rem; overflow: auto; font-family: ui-monospace, Consolas
 ul.keys li { content-visibility: auto; contain-intrinsic-size: auto 1.4rem; }
 #editor { border-top: 1px solid var(--line); margin-top: .75rem; padding-top: .5rem; }
 
+@media (min-width: 70rem) { .columns:has(#nodes) { grid-template-columns: minmax(0, 1fr) minmax(0, 2fr); } }
 #nodes table { font-size: .875rem; }
 #jobs { margin-top: 1rem; }
 .job { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)) 18.5rem; gap: .25rem 1rem; align-items: start; padding: .6rem 0; border-top: 1px solid var(--line); overflow-wrap: anywhere; }

@@ -45,7 +45,7 @@ export class JobList {
     if (answers === undefined || request < this.shownRequest) return;
     this.shownRequest = request;
     const [jobs, page] = answers;
-    show(part('jobs'), jobs.length + page.handlers.length > 0);
+    for (const id of ['jobs', 'jobs-link']) show(part(id), jobs.length + page.handlers.length > 0);
     this.drawRows('job-list', 'crons', jobs);
     this.drawSchedules(page);
     const troubled = [

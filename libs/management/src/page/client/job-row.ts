@@ -73,7 +73,7 @@ export function fillJobRow(row: Element, job: ShownJob, now: number): void {
     '.pause': job.paused ? 'Resume' : 'Pause',
     '.error':
       job.failures > 0
-        ? `${counted(job.failures, 'failed run')} in a row: ${latest?.error ?? 'its node went down'}`
+        ? `${job.failures > 1 ? `${job.failures} failed runs in a row` : 'Failed'}: ${latest?.error ?? 'its node went down'}`
         : '',
     summary: `History of ${counted(history.length, 'run')}`,
   };
