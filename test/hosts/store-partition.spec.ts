@@ -154,9 +154,12 @@ describe.each(['automatic', 'manual'])('five hosts, recovery %s', (recovery) => 
     expect(size).toBe(42);
     expect(await n5().ask('get', 'k-both-3')).toEqual({ majority: 3 });
     expect(await n5().ask('get', 'k-gone-right')).toBe(1);
-    const [report] = await heard(n4(), 'partitionHealed');
-    expect(report?.dropped).toBe(41);
-    expect([...(report?.droppedKeys ?? [])].sort()).toEqual(changes);
+    const report = await until(
+      'the partition is over',
+      async () => (await heard(n4(), 'partitionHealed'))[0],
+    );
+    expect(report.dropped).toBe(41);
+    expect([...(report.droppedKeys ?? [])].sort()).toEqual(changes);
   });
 
   it('merges waiting partitions when any node switches to automatic', async () => {
