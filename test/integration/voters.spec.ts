@@ -107,6 +107,24 @@ describe.each([
     expect(await node(stayer).store.get('key')).toBe(1);
   });
 
+  it.each(['quorum', 'all'] as const)(
+    'S2: a node that has left does not acknowledge its last write alone, with ack %s',
+    async (ack) => {
+      await start('ab', { ...options(), shutdownTimeoutMs: 1_000 });
+      const { store } = node('a');
+      let outcome: Promise<string> | undefined;
+      beforeLeave.mockImplementationOnce(() => {
+        cluster.split(['a'], ['b']);
+        outcome = store.set('last', 1, { ack }).then(
+          () => 'acknowledged',
+          () => 'rejected',
+        );
+      });
+      await stop('a');
+      expect([await outcome, await node('b').store.get('last')]).toEqual(['rejected', undefined]);
+    },
+  );
+
   it('V2: fewer nodes than sizeMin decide nothing until another one starts', async () => {
     await start('abc', { ...options(), sizeMin: 2 });
     await claim('a', 'seat');

@@ -61,6 +61,7 @@ export class Leadership {
   /** Last time at which there was a leader, or the start of this node. */
   private ledAt: number;
   private hasLeft = false;
+  private missedVoters = false;
 
   constructor(
     private readonly config: LeadershipConfig,
@@ -237,6 +238,10 @@ export class Leadership {
   /** Only the oldest node recovers, so that all get the same list. */
   private reviewMajority(now: Instant): void {
     const { missing, members, self } = this;
+    // Another survivor may have a later list, which still has a majority. It answers with that list.
+    if (missing.length > 0 && !this.missedVoters)
+      for (const { node } of members.up()) this.changes.inform(node.incarnation);
+    this.missedVoters = missing.length > 0;
     if (missing.length === 0) return this.lostMajority.reset();
     const rule = this.lostMajority.review(now.mono, this.leader !== null);
     if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))

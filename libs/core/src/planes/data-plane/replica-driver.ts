@@ -102,6 +102,8 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
 
   /** Reports the quorum size, the number of all voters, and the live members. */
   counted(needed: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
+    // A node that has left knows no voters. Without its last list, a quorum of one would be this node itself (S2).
+    if (voting === undefined && this.listVersion !== undefined) return;
     const list = voting?.list;
     const up = list ? voting.votersUp : present.filter((node) => hasVote(this.config.voters, node)).length;
     const { quorum } = this;

@@ -4,7 +4,7 @@
  */
 import { Fifo } from '../../fifo.js';
 import { isObserver, type Incarnation } from '../../node.js';
-import { reachedByMajority, type Seat } from '../../voter-list.js';
+import { hasSeat, reachedByMajority, type Seat } from '../../voter-list.js';
 import type { StoreEffects } from '../effects.js';
 import type { AckLevel } from '../machine.js';
 import { isPresent, type Peers } from './peers.js';
@@ -127,6 +127,7 @@ export class Acknowledgements {
       if (!isObserver(peer.node) && isPresent(peer) && peer.state !== 'apart')
         lowest = Math.min(lowest, Math.max(peer.acks.counter, peer.acks.since));
     }
-    return lowest;
+    // A node without a seat may be leaving, so its own copy is never enough (V2).
+    return lowest === Infinity && !hasSeat(this.listed, this.self) ? this.ackedByListed() : lowest;
   }
 }
