@@ -249,7 +249,7 @@ it.each(SEEDS)(
       const keys = KEYS.map((key) => `${key}.${round}`);
       const counts = Promise.all(keys.map(count));
       await turns(30);
-      if (random() < 0.3) void cluster.leader?.leadership.stepDown();
+      if (random() < 0.3) cluster.leader?.leadership.stepDown();
       else cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
       await cluster.advance(random() * 900);
       cluster.heal();
