@@ -95,6 +95,14 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     scenarios: ['lateAnswers', 'pauses'],
   },
   {
+    fault: 'a repeated call gets a lock that a merge has barred',
+    breaks: ['X1'],
+    file: 'registers/operations.js',
+    find: 'isRepeated && !this.isBarred(operation.key)',
+    replace: 'isRepeated',
+    scenarios: ['forgottenVotes'],
+  },
+  {
     fault: 'a renewed register expires',
     breaks: ['L1', 'L3', 'X1'],
     file: 'registers/expiries.js',

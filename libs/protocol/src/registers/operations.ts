@@ -84,7 +84,8 @@ export class Operations {
         return this.conclude(asked, 'done', undefined);
       case 'write': {
         const isRepeated = operation.isUnique && register?.value === operation.value;
-        if (isRepeated) return this.conclude(asked, 'done', register);
+        // A merge can keep a lock that was never granted, while a holder from the other state still has it (V5).
+        if (isRepeated && !this.isBarred(operation.key)) return this.conclude(asked, 'done', register);
         if (this.isMet(operation, register) && !this.isBarred(operation.key))
           return this.write(asked as Asked<WriteOperation>);
         const waits = operation.condition.type === 'absent' && operation.waitMs > 0;
