@@ -9,7 +9,7 @@ import { speaks, type Incarnation } from '../node.js';
 import { isLock, RECEIPTS_PROTOCOL } from './keys.js';
 import { TransientMap } from '../transient-map.js';
 import type { RegisterContext } from './context.js';
-import type { Attempt, RegisterOperation, RegisterOutcome } from './message.js';
+import type { Attempt, CallQuestion, RegisterOperation, RegisterOutcome } from './message.js';
 import { NO_LEADER } from './operations.js';
 import type { Asked } from './waiters.js';
 import { isCrowded } from './room.js';
@@ -32,6 +32,9 @@ interface Call {
 /** Interval of attempts at a leader that does not decide yet, in milliseconds. */
 const RETRY_MS = 20;
 
+/** Size of a question without its key and value. */
+const ASK_BYTES = 64;
+
 const UNKNOWN: RegisterOutcome = { type: 'unknown' };
 
 export class Calls {
@@ -42,6 +45,9 @@ export class Calls {
   /** The term in which this node decides, or follows the leader. */
   private term: number | undefined;
   private leader: Incarnation | undefined;
+  /** The questions of this turn share a message. */
+  private outbox:
+    { readonly to: Incarnation; readonly asks: [CallQuestion, ...CallQuestion[]]; bytes: number } | undefined;
   private retryAt = Infinity;
   /** Monotonic time of the first timeout, or earlier. */
   private timeoutAt = Infinity;
@@ -53,7 +59,15 @@ export class Calls {
   ) {}
 
   get nextDeadline(): number {
-    return Math.min(this.retryAt, this.timeoutAt);
+    return this.outbox === undefined ? Math.min(this.retryAt, this.timeoutAt) : -Infinity;
+  }
+
+  /** Call it before each input but a call, so that no later message or link overtakes the questions. */
+  flush(): void {
+    if (this.outbox === undefined) return;
+    const { to, asks } = this.outbox;
+    this.outbox = undefined;
+    this.context.send([to], asks.length === 1 ? asks[0] : { type: 'asks', asks });
   }
 
   add(id: number, operation: RegisterOperation, timeoutMs: number): void {
@@ -209,7 +223,17 @@ export class Calls {
         ? { ...operation, waitMs: Math.max(0, call.waitsUntil - context.now.mono) }
         : operation;
     if (leader === context.self) this.own.execute({ from: leader, id, operation: sent, attempt });
-    else context.send([leader], { type: 'ask', id, operation: sent, attempt });
+    else this.ask(leader, { type: 'ask', id, operation: sent, attempt });
+  }
+
+  private ask(to: Incarnation, question: CallQuestion): void {
+    const { operation } = question;
+    if (this.outbox === undefined) this.outbox = { to, asks: [question], bytes: 0 };
+    else this.outbox.asks.push(question);
+    invariant(this.outbox.to === to, 'the questions for a leader are sent before the next one is known');
+    this.outbox.bytes +=
+      ASK_BYTES + operation.key.length + (operation.type === 'write' ? operation.value.length : 0);
+    if (!this.hasReceipts || this.outbox.bytes >= this.context.config.options.partBytes) this.flush();
   }
 
   /** A state of another branch may lack the receipt, and get the effect in a later merge (V5). */

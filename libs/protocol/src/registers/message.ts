@@ -169,6 +169,17 @@ export interface Loss {
 /** Whether a node wants to vote. `later`: it does not have the store yet. `never`: it shuts down, or is an observer. */
 export type SeatWish = 'now' | 'later' | 'never';
 
+/** Asks the leader to execute an operation. */
+export interface CallQuestion {
+  readonly type: 'ask';
+  /** The answer has the same id. */
+  readonly id: number;
+  /** What to do. */
+  readonly operation: RegisterOperation;
+  /** Unless a second execution is harmless. */
+  readonly attempt?: Attempt | undefined;
+}
+
 /** The answer of the leader to `ask`. */
 export interface CallAnswer {
   readonly type: 'answer';
@@ -230,13 +241,8 @@ export type RegisterMessage =
     }
   /** The sender has the leader's state up to this version. */
   | { readonly type: 'ack'; readonly term: number; readonly version: number }
-  /** Asks the leader to execute an operation. */
-  | {
-      readonly type: 'ask';
-      readonly id: number;
-      readonly operation: RegisterOperation;
-      readonly attempt?: Attempt | undefined;
-    }
+  | CallQuestion
+  | { readonly type: 'asks'; readonly asks: readonly CallQuestion[] }
   | CallAnswer
   | { readonly type: 'answers'; readonly answers: readonly CallAnswer[] }
   /** Sent to all peers by nodes that use a list of voters. */

@@ -60,6 +60,7 @@ class Registers implements RegisterMachine {
 
   step(input: RegisterInput, now: Instant): RegisterEffect[] {
     this.context.now = now;
+    if (input.type !== 'call') this.calls.flush();
     this.handle(input);
     this.calls.follows(this.isLed ? this.context.table.current.term : undefined);
     const { isBlocked } = this.leader;
@@ -196,6 +197,10 @@ class Registers implements RegisterMachine {
         return this.comparisons.asked(from, message);
       case 'compared':
         return this.comparisons.answered(from, message);
+      case 'asks':
+        return message.asks.forEach(({ id, operation, attempt }) =>
+          leader.execute({ from, id, operation, attempt }),
+        );
       case 'ask':
         return leader.execute({
           from,

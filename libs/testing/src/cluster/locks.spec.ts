@@ -88,6 +88,8 @@ describe('locks', () => {
     const options = { ttlMs: 3_600_000, waitMs: 0 };
     const lock = (await locksOf(one).acquire('a', options)) as Lock;
     const failed = locksOf(one).acquire('b', options);
+    // The question leaves at the end of the turn, and its answer meets the cut.
+    await new Promise<void>((resolve) => one.get<Runtime>(RUNTIME).turnEnd(resolve));
     cluster.split([one.name], [leader.name, other.name]);
     await cluster.finish(Promise.allSettled([failed, lock.release()]));
     expect(locksOf(leader).list()).toHaveLength(2);

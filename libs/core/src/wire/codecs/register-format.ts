@@ -35,6 +35,7 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'consent',
   'unseated',
   'answers',
+  'asks',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];

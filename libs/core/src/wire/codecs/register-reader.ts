@@ -1,6 +1,7 @@
 /** Decodes messages about registers. Decoded messages always match their type, whatever bytes the peer sent (W5). */
 import type {
   CallAnswer,
+  CallQuestion,
   Condition,
   Conflict,
   Lineage,
@@ -73,6 +74,13 @@ class RegisterReader extends ByteReader {
         return { type, term: this.uint(), version: this.uint() };
       case 'ask':
         return this.ask(type);
+      case 'asks':
+        return this.protocol < 6
+          ? undefined
+          : {
+              type,
+              asks: this.list(CHANGES_MAX, 4, () => this.ask('ask')).filter((ask) => ask !== undefined),
+            };
       case 'answer':
         return this.answer();
       case 'answers':
@@ -203,7 +211,7 @@ class RegisterReader extends ByteReader {
     return text;
   }
 
-  private ask(type: 'ask'): RegisterMessage | undefined {
+  private ask(type: 'ask'): CallQuestion | undefined {
     const id = this.uint();
     const operation = this.operation();
     if (!this.adds()) return operation && { type, id, operation };

@@ -1,6 +1,7 @@
 /** Encodes messages about registers. */
 import type {
   CallAnswer,
+  CallQuestion,
   Condition,
   Lineage,
   Loss,
@@ -72,9 +73,10 @@ class RegisterWriter extends ByteWriter {
         this.uint(message.term);
         return this.uint(message.version);
       case 'ask':
-        this.uint(message.id);
-        this.operation(message.operation);
-        return this.attempt(message.attempt);
+        return this.ask(message);
+      case 'asks':
+        this.uint(message.asks.length);
+        return message.asks.forEach((ask) => this.ask(ask));
       case 'compare':
         this.uint(message.round);
         this.uint(message.keys.length);
@@ -219,6 +221,12 @@ class RegisterWriter extends ByteWriter {
     );
     if (condition.type === 'revision') this.uint(condition.revision);
     if (condition.type === 'absent' && this.adds(condition.since)) this.uint(condition.since);
+  }
+
+  private ask({ id, operation, attempt }: CallQuestion): void {
+    this.uint(id);
+    this.operation(operation);
+    this.attempt(attempt);
   }
 
   private answer({ id, outcome, needsCopy }: CallAnswer): void {
