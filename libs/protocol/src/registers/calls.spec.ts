@@ -112,3 +112,16 @@ describe('a call whose answer is lost (K5)', () => {
     expect([a.machine.registers.get('k')?.value, b.outcomes.get(id)]).toEqual(['v', undefined]);
   });
 });
+
+it('an answer that counts on the copy of its caller is not believed without that copy (K3)', () => {
+  const cluster = new RegisterCluster('abc', {}, () => 6);
+  const [a, b, c] = cluster.nodes as [RegisterNode, RegisterNode, RegisterNode];
+  cluster.lead(a, 10);
+  cluster.letThrough = ({ type }, from) => from !== a || type !== 'changes';
+  const id = b.write('k', 'v');
+  cluster.pass(10);
+  expect(b.outcomes.get(id)).toBeUndefined();
+  cluster.crash(a);
+  cluster.lead(c, 30);
+  expect(b.outcomes.get(id)).toMatchObject({ type: 'done', register: { revision: 30_001 } });
+});
