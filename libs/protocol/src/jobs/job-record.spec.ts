@@ -234,3 +234,11 @@ it('a record of version 0.1 keeps its run, its last result and its count', () =>
   expect(historyOf(job.record)).toMatchObject([{ attempt: 1 }, { attempt: 2 }, last]);
   expect(job.record.missed).toBe(7);
 });
+
+it('a node whose clock is behind does not repeat the tick of a schedule early (Q3)', () => {
+  const job = new Job(planOf({ schedule: null }));
+  const at = START + 2 * MINUTE;
+  job.set({ nextAt: at, definition: { id: '1', at, data: '' } });
+  job.isOwnerUp = false;
+  expect([2, 1, 2].map((minute) => job.claim(minute)?.attempt)).toEqual([1, undefined, 2]);
+});

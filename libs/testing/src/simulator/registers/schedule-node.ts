@@ -77,7 +77,7 @@ export class ScheduleNode {
   get hasWork(): boolean {
     return this.names.some((name) => {
       const { run, nextAt, definition } = this.known(name)?.record ?? {};
-      const dueAt = run ? (run.retryAt ?? 0) : (nextAt ?? Infinity);
+      const dueAt = run ? Math.max(run.retryAt ?? 0, run.scheduledAt) : (nextAt ?? Infinity);
       return definition?.data !== UNHANDLED && dueAt <= this.node.process.host.wall();
     });
   }
