@@ -352,7 +352,8 @@ function retry(plan: JobPlan, record: CronRecord, run: CronRun, now: number, by:
       : { ...withPastRun(record, run, 'interrupted', null, now), token: (record.token ?? 0) + 1 };
   if (run.isReplaced) return { type: 'write', record: { ...noted, run: null } };
   // The clock of this node may be behind that of the node which claimed it.
-  if (record.definition && !run.isManual && record.askedAt === null && run.scheduledAt > now) return wait(run.scheduledAt);
+  if (record.definition && !run.isManual && record.askedAt === null && run.scheduledAt > now)
+    return wait(run.scheduledAt);
   if (run.owner === null && retryAt !== undefined)
     return retryAt > now && record.askedAt === null
       ? wait(retryAt)

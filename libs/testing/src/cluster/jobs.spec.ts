@@ -67,6 +67,15 @@ describe('the node of a job (C6)', () => {
     expect(new Set(nodes).size).toBeGreaterThan(1);
   });
 
+  it('is only the leader while a rolling update may be renaming it', async () => {
+    await stage.start(() => [[ClusterCron(EACH_SECOND, { name: 'old' })]]);
+    await stage.giveFollowers([[ClusterCron(EACH_SECOND, { name: 'new' })]]);
+    await stage.cluster.advance(3_000);
+    expect(new Set(stage.ticks.map(({ job }) => job))).toEqual(new Set(['old']));
+    await stage.cluster.skip(600_000);
+    await stage.until(() => stage.ticks.some(({ job }) => job === 'new'));
+  });
+
   it('is missed by all nodes when it has gone, until the job is cancelled', async () => {
     await stage.start((name) => (name === 'c' ? [[ClusterCron(EACH_SECOND, { name: 'job' })]] : []));
     await stage.until(() => stage.ticks.length > 0);

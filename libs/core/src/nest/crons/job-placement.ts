@@ -2,9 +2,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, runnerOf, type NodeInfo } from '@nest-cluster/protocol';
 import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { OWN_LEADERSHIP } from '../tokens.js';
+import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { isScheduleKey } from './records.js';
 
 /** What a node announces about one of its methods. */
@@ -24,6 +25,8 @@ export interface NodeOffer extends Offer {
 
 /** The entry which says that a node has announced all its methods. Nodes of version 0.1 announce nothing. */
 const COMPLETE = '';
+/** Two jobs that look alike are different ones if their nodes have run side by side for so long, in milliseconds. */
+const ROLLING_MS = 600_000;
 
 @Injectable()
 export class JobPlacement {
@@ -36,6 +39,7 @@ export class JobPlacement {
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.space = entries.space('jobs', {
       written: (entry) => this.learn(entry, entry.value.peek()),
@@ -80,7 +84,7 @@ export class JobPlacement {
     );
   }
 
-  private mayHave(leader: string, method: string, [other]: readonly Offer[]): boolean {
+  private mayHave(leader: string, method: string, [other]: readonly NodeOffer[]): boolean {
     const offer = this.offers.get(method)?.get(leader);
     if (offer !== undefined) return offer.state !== 'disabled';
     if (isScheduleKey(method)) return false;
@@ -88,7 +92,9 @@ export class JobPlacement {
     // While a rolling update renames a job, its ticks must not run under both names.
     return [...this.offers.values()].some((offers) => {
       const own = offers.get(leader);
-      return own !== undefined && other !== undefined && isSameWork(own, other);
+      if (own === undefined || other === undefined || offers.has(other.node.incarnation)) return false;
+      const isRolling = Math.max(own.node.startedAt, other.node.startedAt) > this.runtime.wall() - ROLLING_MS;
+      return isRolling && isSameWork(own, other);
     });
   }
 
@@ -107,10 +113,11 @@ export class JobPlacement {
   }
 }
 
+/** The method may have been renamed too, so only the classes are compared. */
 function isSameWork(one: Offer, other: Offer): boolean {
   return (
     one.state !== 'disabled' &&
-    one.label === other.label &&
+    one.label.split('.')[0] === other.label.split('.')[0] &&
     one.expression === other.expression &&
     one.timeZone === other.timeZone
   );
