@@ -4,7 +4,7 @@
  * - Q1, Q2, Q7: an acknowledged schedule is in the record of its name until it has completed, or until a later call has begun.
  * - Q3: its tick does not begin early, or after it has completed. Runs of one name do not overlap.
  * - Q4: no run begins after `cancelled`, and only the current one after `running`.
- * - Q5: it begins at most `ATTEMPTS` times.
+ * - Q5: it begins at most `ATTEMPTS` times, and each of them counts.
  *
  * A node that another one has found down may be late with anything.
  */
@@ -67,6 +67,8 @@ export class ScheduleChecker {
     const what = `the schedule ${id} of ${made.name} begins on ${run.node}`;
     if (run.startedAt < made.at) this.violation('Q3', `${what} ${made.at - run.startedAt} ms early`);
     if (made.runs.size >= ATTEMPTS) this.violation('Q5', `${what} after ${made.runs.size} attempts`);
+    if ([...made.runs.keys()].some(({ attempt }) => attempt === run.attempt))
+      this.violation('Q5', `${what} as attempt ${run.attempt} again`);
     if (!this.down.has(run.owner)) {
       if (run.attempt > made.lastAttempt) this.violation('Q4', `${what} after it was cancelled`);
       if (this.has(made, 'done')) this.violation('Q3', `${what} after it has completed`);
