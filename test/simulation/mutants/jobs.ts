@@ -95,7 +95,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     find: 'const { retryAt, ...tick } = run;',
     replace:
       'if (run.owner !== null) run = { ...run, attempt: run.attempt - 1 }; const { retryAt, ...tick } = run;',
-    scenarios: ['crashLeader', 'handover', 'chaos'],
+    scenarios: ['split', 'pauses', 'chaos'],
   },
   {
     fault: 'a schedule without a handler is dropped',
