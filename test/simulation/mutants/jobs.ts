@@ -119,6 +119,6 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     file: 'jobs/scheduler.js',
     find: 'this.leads && !led',
     replace: 'false',
-    scenarios: ['crashLeader', 'handover', 'chaos'],
+    scenarios: ['split', 'pauses', 'chaos'],
   },
 ];
