@@ -2,7 +2,13 @@
 import { Logger } from '@nestjs/common';
 import { HealthIndicatorService } from '@nestjs/terminus';
 import { ClusterCacheLoader, ClusterKeyv, type ClusterKeyvOptions } from '@nest-cluster/cache';
-import { ClusterBus, ClusterLocks, type ClusterError, type ClusterOptions } from '@nest-cluster/core';
+import {
+  ClusterBus,
+  ClusterCrons,
+  ClusterLocks,
+  type ClusterError,
+  type ClusterOptions,
+} from '@nest-cluster/core';
 import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Keyv } from 'keyv';
@@ -122,6 +128,17 @@ it('shows another limit on every node for a while', async () => {
   await expectEverywhere('degraded', ['CLUSTER_LIMIT_REACHED']);
   await cluster.advance(30_000);
   await expectEverywhere('up', []);
+});
+
+it('shows the limit of schedules on every node', async () => {
+  await start({});
+  const crons = cluster.node('a').get(ClusterCrons);
+  const later = { at: cluster.now + 1e9, data: 'x'.repeat(60_000) };
+  const all = Array.from({ length: 150 }, (_, index) =>
+    crons.schedule('mail', { name: `${index}`, ...later }),
+  );
+  expect(await outcome(Promise.all(all))).toBe('CLUSTER_BUSY');
+  await expectEverywhere('degraded', ['CLUSTER_LIMIT_REACHED']);
 });
 
 describe('the cache', () => {

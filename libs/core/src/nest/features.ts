@@ -21,9 +21,9 @@ import { LocalNode } from './node/local-node.js';
 import type { Feature } from './node/node-part.js';
 import { HTTP } from './http/feature.js';
 import type { Environment } from '../ports/cluster-strategy.js';
-// Typings keep only such imports, and need them for the options that these features add.
-import './elections/feature.js';
-import './discovery/feature.js';
+// Typings keep only such lines, and need them for the options that these features add.
+export type { ELECTIONS } from './elections/feature.js';
+export type { DISCOVERY } from './discovery/feature.js';
 
 export const FEATURES: readonly Feature[] = [
   {

@@ -93,7 +93,11 @@ export class ClusterBus<Topics extends object = object> {
       resumed: (node, dropped) => this.logger.log(`${node.name} reads again; it missed ${dropped} messages`),
     });
     this.inGroups = new Groups(entries, events, runtime);
-    this.leaderWait = new LeaderWait(() => this.mayFindLeader(), runtime);
+    this.leaderWait = new LeaderWait(
+      () => this.mayFindLeader(),
+      runtime,
+      () => limits.refused('messages'),
+    );
   }
 
   /**

@@ -21,6 +21,7 @@ export class LeaderWait {
   constructor(
     private readonly isOver: () => boolean,
     private readonly runtime: Runtime,
+    private readonly refused?: () => void,
   ) {}
 
   /**
@@ -28,10 +29,12 @@ export class LeaderWait {
    * monotonic clock.
    */
   next(until: number, signal: AbortSignal | undefined): Promise<void> {
-    if (this.waiting.length >= WAITING_MAX)
+    if (this.waiting.length >= WAITING_MAX) {
+      this.refused?.();
       return Promise.reject(
         new ClusterError('CLUSTER_BUSY', `${WAITING_MAX} requests wait for a leader already; it did not run`),
       );
+    }
     return new Promise((wake) => {
       if (this.waiting.length === 0) this.checkLater(CHECK_MS);
       this.waiting.push({ until, signal, wake });

@@ -11,6 +11,7 @@ import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
 import { asError, messageOf } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';
 import type { Cluster } from '../cluster.js';
+import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
 import { TextLogger } from '../text-logger.js';
@@ -41,6 +42,7 @@ export class JobRecords {
     @Inject(Decisions) decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(LocalNode) node: LocalNode,
+    @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     const learn: RecordListener = (key, stored) => this.learn(key, stored);
@@ -140,12 +142,14 @@ export class JobRecords {
     if (!isScheduleKey(key)) return;
     const growth = sizeOf(key, record) - (this.sizes.get(key) ?? 0);
     const isOneTooMany = !this.sizes.has(key) && this.sizes.size >= SCHEDULES_MAX;
-    if (isOneTooMany || (growth > 0 && this.bytes + growth > SCHEDULE_BYTES_MAX))
+    if (isOneTooMany || (growth > 0 && this.bytes + growth > SCHEDULE_BYTES_MAX)) {
+      this.limits.refused('schedules');
       throw new ClusterError(
         'CLUSTER_BUSY',
         `${idOf(key)} was not scheduled: there are ${this.sizes.size} schedules with ${this.bytes} bytes, and the limit is ${SCHEDULES_MAX} ` +
           'with 8 MiB. Cancel those that have failed, keep large data in a database, or use a queue',
       );
+    }
     this.count(key, record);
   }
 

@@ -17,6 +17,7 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { NamedLeadership } from './named-leadership.js';
 import { leaderAnnounced } from './handover.js';
 import { Leadership } from './leadership.js';
+import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
 
 /** An election by name. */
@@ -58,6 +59,7 @@ export class ClusterLeadership extends Leadership {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RUNTIME) runtime: Runtime = NODE_RUNTIME,
     @Optional() @Inject(LocalNode) private readonly node?: LocalNode,
+    @Optional() @Inject(SharedLimits) private readonly sharedLimits?: SharedLimits,
   ) {
     super(runtime);
   }
@@ -84,11 +86,13 @@ export class ClusterLeadership extends Leadership {
     const known = this.entered.get(name);
     if (known !== undefined) return known;
     checkKey(name, NAME_BYTES_MAX);
-    if (this.entered.size >= ELECTIONS_MAX)
+    if (this.entered.size >= ELECTIONS_MAX) {
+      this.sharedLimits?.refused('elections');
       throw new ClusterError(
         'CLUSTER_BUSY',
         `this node is a candidate in ${ELECTIONS_MAX} elections already`,
       );
+    }
     const election = new NamedLeadership(name, this.events, this.runtime);
     this.entered.set(name, election);
     this.candidacies?.enter(election);

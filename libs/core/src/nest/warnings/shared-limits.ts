@@ -11,14 +11,16 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from './warnings.js';
 
 /** The order is that of the flags in the entry. */
-const LIMITS = ['store', 'registers', 'writes', 'ephemeral', 'messages'] as const;
+const LIMITS = ['store', 'registers', 'writes', 'ephemeral', 'messages', 'elections', 'schedules'] as const;
 export type Limit = (typeof LIMITS)[number];
 
 const REFUSED: Readonly<Record<Exclude<Limit, 'store'>, string>> = {
   registers: 'conditional entries, exact rate limits or locks: there are too many, or too many calls wait',
   writes: 'writes: too many wait for their acknowledgements (store.writesMax)',
   ephemeral: "members of groups and entries with lifetime 'node': no more fit",
-  messages: 'messages or requests: too many wait for a slow node or handler',
+  messages: 'messages or requests: too many wait for a slow node or handler, or for a leader',
+  elections: 'elections by name: it is a candidate in too many',
+  schedules: 'schedules: no more fit',
 };
 
 /** Time after its last refusal for which a limit counts as reached, in milliseconds. */
