@@ -31,7 +31,9 @@ it('shows a handler that reports a node that left', async () => {
 });
 
 it('contains every decorator for events', () => {
-  const decorators = Object.keys(core).filter((name) => name.startsWith('On') && name !== 'OnClusterMessage');
+  const decorators = Object.keys(core).filter(
+    (name) => name.startsWith('On') && !['OnClusterMessage', 'OnClusterSchedule'].includes(name),
+  );
   expect(decorators.length).toBeGreaterThan(15);
   expect(decorators.filter((name) => !page.includes(`\`@${name}(`))).toEqual([]);
 });

@@ -133,8 +133,8 @@ it('shows another limit on every node for a while', async () => {
 it('shows the limit of schedules on every node', async () => {
   await start({});
   const crons = cluster.node('a').get(ClusterCrons);
-  const later = { at: cluster.now + 1e9, data: 'x'.repeat(60_000) };
-  const all = Array.from({ length: 150 }, (_, index) =>
+  const later = { at: cluster.now + 1e9, data: 'x'.repeat(16_000) };
+  const all = Array.from({ length: 540 }, (_, index) =>
     crons.schedule('mail', { name: `${index}`, ...later }),
   );
   expect(await outcome(Promise.all(all))).toBe('CLUSTER_BUSY');

@@ -13,7 +13,7 @@ describe('a store that lags behind', () => {
   it('keeps the cluster from being green (N7)', async () => {
     const planes: DataPlane[] = [];
     const controls: FakePlane[] = [];
-    const module = await Test.createTestingModule({ imports: [ClusterModule.forRoot({ size: 1 })] })
+    const module = await Test.createTestingModule({ imports: [ClusterModule.forRoot()] })
       .overrideProvider(CREATE_CONTROL_PLANE)
       .useValue(fakePlanes(controls))
       .overrideProvider(CREATE_DATA_PLANE)
