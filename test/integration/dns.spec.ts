@@ -111,7 +111,7 @@ suite('dns, with a real server', () => {
     const a = await start('a', { query: `elsewhere.${ZONE}` }, { bind: '::1', port });
     const b = await start('b', { query: SHOP, type: 'AAAA', port }, { bind: '::1' });
     await until('the name was asked for', () => discovery(b).answeredAt !== undefined);
-    expect(seen(b)).toBe('b up');
+    await allSee([b], 'b up');
     await server.publish('shop AAAA ::1');
     await allSee([a, b], 'a up,b up');
     await server.publish('other TXT x');
@@ -127,7 +127,7 @@ suite('dns, with a real server', () => {
     const a = await start('a', settings, { bind: '127.0.0.2', port: one });
     const b = await start('b', { query: `elsewhere.${ZONE}` }, { bind: '::1', port: two });
     await finds(a, `127.0.0.2:${one}`);
-    expect(seen(a)).toBe('a up');
+    await allSee([a], 'a up');
     await server.publish(...hosts, `_cluster._tcp SRV 0 0 ${one} one`, `_cluster._tcp SRV 9 0 ${two} two`);
     await finds(a, `127.0.0.2:${one}`, `[::1]:${two}`);
     await allSee([a, b], 'a up,b up');

@@ -51,7 +51,7 @@ describeRedis('Redis in operation', () => {
     await Promise.all(nodes.map(useEverything));
     expect(await ask(port, 'ACL', 'LOG')).not.toMatch(/object,(?!client)/);
     await ask(port, 'ACL', 'SETUSER', 'shop', '-hset');
-    await expect(nodes[0]?.store.set('a', 1)).rejects.toThrow('grant the user the rights');
+    await expect(nodes[0]?.store.set('a', 1)).rejects.toThrow('grant the user the permissions');
   });
 
   it('takes a new password from the client', async () => {

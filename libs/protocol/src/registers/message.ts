@@ -19,6 +19,8 @@ export interface Register {
   readonly ttlMs: number;
   /** Name of the node that wrote an entry of the store. Unknown if it has passed a node of protocol 5. */
   readonly writer?: string;
+  /** Hybrid time of that write, which a plain entry keeps when it moves here. Unknown like `writer`. */
+  readonly time?: number;
 }
 
 /** What must be true for a write (K2). */
@@ -48,6 +50,7 @@ export type RegisterOperation =
       readonly isUnique: boolean;
       /** The node that wrote the value as a plain entry. Default: the caller. */
       readonly writer?: string;
+      readonly time?: number;
     }
   | { readonly type: 'delete'; readonly key: string; readonly condition: Condition }
   /** Starts the time to live again. */

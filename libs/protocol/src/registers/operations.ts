@@ -195,8 +195,13 @@ export class Operations {
     const isNew = !table.all.has(key);
     const revision = table.current.version + 1;
     const writer = isEntry(key) ? (asked.operation.writer ?? this.context.nameOf(asked.from)) : undefined;
+    const { time } = asked.operation;
     const register: Register =
-      writer === undefined ? { value, ttlMs, revision } : { value, ttlMs, revision, writer };
+      writer === undefined
+        ? { value, ttlMs, revision }
+        : time === undefined
+          ? { value, ttlMs, revision, writer }
+          : { value, ttlMs, revision, writer, time };
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
     const kind = kindOf(key);
     if (

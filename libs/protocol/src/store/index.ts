@@ -3,7 +3,7 @@ export { createReplica } from './replica.js';
 export { STORE_DEFAULTS, type StoreOptions } from './options.js';
 export { contentOf } from './checks.js';
 export { isDiscoveryComplete, type ClusterSnapshot } from './discovery.js';
-export { wallOf } from './state/hybrid-time.js';
+export { timeBefore, wallOf } from './state/hybrid-time.js';
 export { textOf, type EntryView, type ReadValue, type Replica, type StoredValue } from './state/entry.js';
 export type * from './machine.js';
 export type * from './message.js';

@@ -11,8 +11,13 @@ let leader: TestNode;
 let near: TestNode;
 let far: TestNode;
 
-async function start(seed: number, nodes = 3): Promise<void> {
-  cluster = await ClusterTestingModule.start({ seed, nodes, module: (node) => ({ imports: [node] }) });
+async function start(seed: number, nodes = 3, store = {}): Promise<void> {
+  cluster = await ClusterTestingModule.start({
+    seed,
+    nodes,
+    options: { store },
+    module: (node) => ({ imports: [node] }),
+  });
   leader = cluster.leader as TestNode;
   [near, far] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
 }
@@ -86,6 +91,31 @@ describe('one key has one history (K6)', () => {
     expect(shown('k')).toEqual(['second']);
     await cluster.advance(4_000);
     expect(shown('k')).toEqual([undefined]);
+  });
+
+  it('a node that lags behind the leader keeps a new plain write with the value of an earlier one', async () => {
+    await near.store.set('k', 100);
+    cutOff(far, [leader]);
+    await cluster.finish(near.store.update<number>('k', (count = 0) => count + 1));
+    await near.store.delete('k');
+    await near.store.set('k', 100);
+    await cluster.advance(10);
+    cluster.heal();
+    await cluster.advance(2_000);
+    expect(shown('k')).toEqual([100]);
+  });
+
+  it('a conditional write that arrives late does not outdate a plain write that followed it', async () => {
+    await cluster.close();
+    await start(1, 3, { writeTimeoutMs: 300 });
+    cutOff(far, [leader]);
+    await near.store.set('k', 'first', { if: 'absent' });
+    await near.store.delete('k');
+    await near.store.set('k', 'second');
+    await cluster.advance(900);
+    cluster.heal();
+    await cluster.advance(2_000);
+    expect(shown('k')).toEqual(['second']);
   });
 
   it('a delete of such a node deletes it', async () => {

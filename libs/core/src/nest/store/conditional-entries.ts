@@ -6,6 +6,7 @@ import {
   type Register,
   type RegisterChange,
   storedBytes,
+  timeBefore,
 } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
 import type { ApplicationChange, LastWrite } from '../../ports/store-provider.js';
@@ -20,8 +21,8 @@ const SPACE = 'store';
 /** Time after which another node gets its turn if a node does not end its own, in milliseconds. */
 const TURN_MS = 1_000;
 
-/** `replaced`: the value before, if a call has changed it. A copy of the state may instead undo a write that no quorum had. */
-export type ConditionalChange = ApplicationChange & { readonly replaced: string | undefined };
+/** `replaced`: the register before, if a call has changed it. A copy of the state may instead undo a write that no quorum had. */
+export type ConditionalChange = ApplicationChange & { readonly replaced: Register | undefined };
 
 @Injectable()
 export class ConditionalEntries {
@@ -62,8 +63,10 @@ export class ConditionalEntries {
     return this.values.entries();
   }
 
-  /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision. */
-  lastWrite(key: string): (LastWrite & { readonly at: number }) | undefined {
+  /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision, and `stamp` its writer's hybrid time. */
+  lastWrite(
+    key: string,
+  ): (LastWrite & { readonly at: number; readonly stamp: number | undefined }) | undefined {
     const { registers, leaderName } = this.decisions;
     const register = registers.peek(`${SPACE}:${key}`);
     const writtenAt = registers.writtenAt(`${SPACE}:${key}`);
@@ -74,6 +77,7 @@ export class ConditionalEntries {
       node: register.writer ?? leaderName,
       time: register.revision,
       at,
+      stamp: register.time,
       expiresAt: register.ttlMs && at + register.ttlMs,
     };
   }
@@ -83,8 +87,14 @@ export class ConditionalEntries {
     return (await this.decisions.execute({ type: 'read', key: this.nameOf(key) })).register;
   }
 
-  /** `writer`: the node that wrote the value as a plain entry. */
-  write(key: string, value: unknown, ttlMs: number, condition: Condition, writer?: string): Promise<Decided> {
+  /** `plain`: the write of the value as a plain entry. */
+  write(
+    key: string,
+    value: unknown,
+    ttlMs: number,
+    condition: Condition,
+    plain?: LastWrite,
+  ): Promise<Decided> {
     const { text } = StoreValue.of(value, this.valueBytesMax);
     const write = {
       type: 'write',
@@ -94,8 +104,9 @@ export class ConditionalEntries {
       condition,
       waitMs: 0,
       isUnique: false,
+      time: plain?.time ?? timeBefore(this.runtime.wall()),
     } as const;
-    return this.decisions.execute(writer === undefined ? write : { ...write, writer });
+    return this.decisions.execute(plain === undefined ? write : { ...write, writer: plain.node });
   }
 
   delete(key: string, condition: Condition): Promise<Decided> {
@@ -124,7 +135,7 @@ export class ConditionalEntries {
   private follow({ key: name, register, receipt }: RegisterChange, previous: Register | undefined): void {
     const { decisions } = this;
     const key = name.slice(SPACE.length + 1);
-    const replaced = receipt && previous?.value;
+    const replaced = receipt && previous;
     // As for plain entries, an expiry names the writer.
     const actor = receipt
       ? decisions.registers.nameOf(receipt.caller)

@@ -7,7 +7,7 @@
  * - An ephemeral entry beside another one is withdrawn by its node.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { wallOf } from '@nest-cluster/protocol';
+import { wallOf, type Register } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { EphemeralEntries, StoreValue } from '../../planes/index.js';
 import { inTurns } from '../../ports/in-turns.js';
@@ -111,7 +111,7 @@ export class KeySpace {
     return (this.conditional.read(key) ?? this.ephemeral.read(key)) !== undefined;
   }
 
-  changed(kind: KeyKind, change: ApplicationChange, replaced?: string): void {
+  changed(kind: KeyKind, change: ApplicationChange, replaced?: Register): void {
     const { key } = change;
     const other = this.readBeside(kind, key);
     const overlap = this.overlaps.get(key) ?? (other && { shown: other });
@@ -133,7 +133,9 @@ export class KeySpace {
    * example because it was written on the small side of a partition.
    */
   isOutdated(key: string, { time, value }: PlainEntry): boolean {
-    const at = this.conditional.lastWrite(key)?.at ?? -Infinity;
+    const write = this.conditional.lastWrite(key);
+    if (write === undefined) return false;
+    const at = Math.min(write.at, wallOf(write.stamp ?? Infinity));
     return (
       wallOf(time) < at - 2 * this.options.store.writeTimeoutMs && !isSame(value, this.conditional.read(key))
     );
@@ -151,7 +153,7 @@ export class KeySpace {
     return undefined;
   }
 
-  private resolve(key: string, overlap: Overlap, replaced: string | undefined): void {
+  private resolve(key: string, overlap: Overlap, replaced: Register | undefined): void {
     const { provider } = this.access;
     this.overlaps.set(key, overlap);
     if (this.owner(key) !== 'ephemeral' && this.ephemeral.withdraw(key))
@@ -161,9 +163,15 @@ export class KeySpace {
     const plain = this.plain(key);
     if (plain === undefined || !provider?.isReady || provider.conditions || this.options.role === 'observer')
       return;
-    const hasMovedOn = plain.value.text === replaced && !isSame(plain.value, this.conditional.read(key));
+    // This copy of the register may be older than the plain entry. Only the writers' times can tell, not values or times of arrival.
+    const isStamped = this.conditional.lastWrite(key)?.stamp !== undefined;
+    const hasMovedOn =
+      plain.time === replaced?.time &&
+      plain.value.text === replaced.value &&
+      !isSame(plain.value, this.conditional.read(key));
     // If the store refuses, the key stays contested.
-    if (hasMovedOn || this.isOutdated(key, plain)) provider.delete(key, 'local').catch(() => undefined);
+    if (hasMovedOn || (isStamped && this.isOutdated(key, plain)))
+      provider.delete(key, 'local').catch(() => undefined);
     if (this.owner(key) === 'plain' && this.conditional.read(key) !== undefined) this.contested.next(key);
   }
 

@@ -189,13 +189,10 @@ export class Takeovers implements ConditionalStore {
   }
 
   /** Step 2. Resolves with the new revision; with undefined if the register has changed. */
-  private async copy(
-    key: string,
-    { value, expiresAt, node }: PlainEntry,
-    condition: Condition,
-  ): Promise<number | undefined> {
+  private async copy(key: string, plain: PlainEntry, condition: Condition): Promise<number | undefined> {
+    const { value, expiresAt } = plain;
     const ttlMs = expiresAt && Math.max(1, Math.ceil(expiresAt - this.runtime.wall()));
-    const { type, register } = await this.conditional.write(key, value, ttlMs, condition, node);
+    const { type, register } = await this.conditional.write(key, value, ttlMs, condition, plain);
     return type === 'done' ? register?.revision : undefined;
   }
 

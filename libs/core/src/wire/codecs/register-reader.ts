@@ -200,9 +200,10 @@ class RegisterReader extends ByteReader {
     if (revision === 0) return undefined;
     const ttlMs = this.uint(MS_MAX);
     const value = this.value();
-    return this.adds()
-      ? { revision, ttlMs, value, writer: sharedWriter(this.utf8(WRITER_BYTES_MAX)) }
-      : { revision, ttlMs, value };
+    const writer = this.adds() ? sharedWriter(this.utf8(WRITER_BYTES_MAX)) : undefined;
+    const time = this.adds() ? this.uint() : undefined;
+    if (writer === undefined) return { revision, ttlMs, value };
+    return time === undefined ? { revision, ttlMs, value, writer } : { revision, ttlMs, value, writer, time };
   }
 
   private value(): string {
@@ -239,6 +240,7 @@ class RegisterReader extends ByteReader {
           waitMs: this.uint(MS_MAX),
           isUnique: this.flag(),
           ...(this.adds() && { writer: this.utf8(WRITER_BYTES_MAX) }),
+          ...(this.adds() && { time: this.uint() }),
         };
       case undefined:
         this.fail();

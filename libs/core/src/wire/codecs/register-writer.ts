@@ -188,6 +188,7 @@ class RegisterWriter extends ByteWriter {
     this.uint(Math.ceil(register.ttlMs));
     this.value(register.value);
     if (this.adds(register.writer)) this.utf8(register.writer, WRITER_BYTES_MAX);
+    if (this.adds(register.time)) this.uint(register.time);
   }
 
   private value(text: string): void {
@@ -212,6 +213,7 @@ class RegisterWriter extends ByteWriter {
         this.uint(Math.ceil(operation.waitMs));
         this.flag(operation.isUnique);
         if (this.adds(operation.writer)) this.utf8(operation.writer, WRITER_BYTES_MAX);
+        if (this.adds(operation.time)) this.uint(operation.time);
     }
   }
 

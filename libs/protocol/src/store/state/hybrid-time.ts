@@ -28,3 +28,8 @@ export class HybridTime {
 export function wallOf(time: number): number {
   return Math.floor(time / TICKS_PER_MS);
 }
+
+/** The last hybrid time before this millisecond. A clock that reads it issues only later ones. */
+export function timeBefore(wall: number): number {
+  return Math.max(0, Math.floor(wall) * TICKS_PER_MS - 1);
+}
