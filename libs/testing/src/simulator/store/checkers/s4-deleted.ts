@@ -41,8 +41,12 @@ export function deleted(fleet: StoreFleet): StoreChecker {
         else known.push(operation);
       }
     },
-    effect(_node, { type }) {
-      if (type === 'dropped') for (const word of fleet.phase.restored) deletes.delete(word);
+    effect(node, news) {
+      if (news.type !== 'dropped' || news.isOwn) return;
+      // The kept side writes these words again. That undoes only earlier deletes, and none of its own.
+      for (const { key } of news.dropped.entries)
+        for (const word of fleet.visible(node, key))
+          deletes.set(word, deletes.get(word)?.filter((each) => each.node === node) ?? []);
     },
     acked(operation) {
       if (operation.kind === 'write' || operation.seen.length === 0 || operation.ack !== 'quorum') return;

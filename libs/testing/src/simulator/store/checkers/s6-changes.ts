@@ -10,6 +10,10 @@ export function changes(fleet: StoreFleet): StoreChecker {
   const report = new Map<StoreNode, Map<string, string>>();
   /** Words that a reported word has replaced. */
   const past = new Map<StoreNode, Set<string>>();
+  /** A restored word returns only on the dropped side. A node reports its changes before it reports the drop. */
+  const returned = new Map<StoreNode, string>();
+  /** Nodes whose side was kept in their last partition. One that the choice has left out reports nothing. */
+  const kept = new WeakSet<StoreNode>();
   const compared = new WeakSet<Snapshot>();
 
   return {
@@ -17,6 +21,20 @@ export function changes(fleet: StoreFleet): StoreChecker {
     ended(node) {
       report.delete(node);
       past.delete(node);
+      returned.delete(node);
+    },
+    effect(node, news) {
+      if (news.type === 'partitionDetected') kept.delete(node);
+      if (news.type !== 'dropped') return;
+      if (!news.isOwn) return void kept.add(node);
+      kept.delete(node);
+      returned.delete(node);
+      for (const word of fleet.phase.restored) past.get(node)?.delete(word);
+    },
+    converged() {
+      for (const [node, what] of returned)
+        if (kept.has(node)) fleet.violate('S6', `${what}, although its side was kept`);
+      returned.clear();
     },
     phaseStarted: () => past.clear(),
     changed(node, change) {
@@ -40,8 +58,11 @@ export function changes(fleet: StoreFleet): StoreChecker {
       const words = past.get(node) ?? new Set<string>();
       past.set(node, words);
       for (const word of after.split(' ')) {
-        if (words.has(word) && !fleet.phase.restored.has(word))
-          fleet.violate('S6', `${node.name} reports ${word} of ${key} after a later write`);
+        if (words.has(word)) {
+          const what = `${node.name} reports ${word} of ${key} after a later write`;
+          if (fleet.phase.restored.has(word)) returned.set(node, what);
+          else fleet.violate('S6', what);
+        }
         fleet.operations.extend(words, fleet.operations.seenBy(word));
       }
     },
