@@ -76,7 +76,7 @@ const MUTANTS: readonly Mutant[] = [
     fault: 'a leader without the state does not wait for locks',
     breaks: ['X1'],
     file: 'registers/decider.js',
-    find: 'barMs > 0',
+    find: 'leftMs > 0',
     replace: 'false',
     scenarios: ['votersCutOff'],
   },

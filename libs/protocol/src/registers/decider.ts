@@ -19,7 +19,16 @@ export type AnswerCall = (to: Incarnation, id: number, outcome: RegisterOutcome,
 /** Interval of repeated messages to peers that have not answered, in milliseconds. */
 export const REPEAT_MS = 50;
 
+/** Locks from before the monotonic time `since` may have unknown holders. */
+interface Doubt {
+  readonly since: number;
+  /** A list has the longest time to live. A state may have missed it, so those that callers ask for count as well. */
+  readonly knowsLongest: boolean;
+  barMs: number;
+}
+
 export class Decider {
+  private readonly doubt: Doubt | undefined;
   private readonly followers: Followers;
   private readonly operations: Operations;
   private readonly seating: Seating | undefined;
@@ -57,8 +66,11 @@ export class Decider {
         answer(to, id, outcome, 'version' in outcome && followers.needs(to, outcome.version, this.committed)),
     );
     this.lead([...context.peers.keys()]);
-    const barMs = isDoubtful ? (context.seats.list?.lockMs ?? 0) : 0;
-    if (barMs > 0) this.operations.barLocks(barMs);
+    const { list } = context.seats;
+    // Without a state and a list, a restart of a majority looks like the first start, which must not wait.
+    if (isDoubtful && (list !== undefined || this.base !== null))
+      this.doubt = { since: context.now.mono, knowsLongest: list !== undefined, barMs: 0 };
+    this.barLocks(list?.lockMs ?? table.lockMs);
     if (isDoubtful) this.operations.barElections();
     const probe = (): void => this.append({ key: PROBE, register: undefined });
     this.seating = context.config.list && new Seating(context, context.config.list, token, followers, probe);
@@ -80,7 +92,10 @@ export class Decider {
 
   execute(asked: Asked): void {
     const { operation } = asked;
-    if (operation.type === 'write' && isLock(operation.key)) this.seating?.lockAsked(operation.ttlMs);
+    if (operation.type === 'write' && isLock(operation.key)) {
+      this.seating?.lockAsked(operation.ttlMs);
+      if (this.doubt?.knowsLongest === false) this.barLocks(operation.ttlMs);
+    }
     // Answers are sent in order, and the earlier ones wait for an acknowledgement.
     const isFirst = this.operations.first === undefined;
     this.operations.execute(asked);
@@ -203,6 +218,15 @@ export class Decider {
 
   private get version(): number {
     return this.context.table.current.version;
+  }
+
+  /** Grants no lock until an unknown one with this time to live has ended (X1). */
+  private barLocks(ttlMs: number): void {
+    const { doubt, context } = this;
+    if (doubt === undefined || ttlMs <= doubt.barMs) return;
+    doubt.barMs = ttlMs;
+    const leftMs = Math.ceil(ttlMs - (context.now.mono - doubt.since));
+    if (leftMs > 0) this.operations.barLocks(leftMs);
   }
 
   /** Followers ignore a leader until membership has reported it. */

@@ -1,6 +1,7 @@
 /** What a leader grants if it may lack acknowledged changes, and when a new node is ready. */
 import type { NodeInfo } from '../node.js';
 import type { KeptList } from '../voter-list.js';
+import { ABSENT, RegisterCluster, type RegisterNode } from './cluster.fixture.js';
 import { REGISTER_DEFAULTS, type RegisterEffect, type RegisterInput } from './machine.js';
 import { createRegisters } from './registers.js';
 
@@ -81,4 +82,50 @@ it('V3: a new node gets the list before each message with which it begins to fol
   feed({ type: 'message', from: b.incarnation, message: { type: 'fetch', term: 10 } });
   const sent = effects.flatMap((effect) => (effect.type === 'send' ? effect.message.type : []));
   expect(sent).toEqual(['seat', 'voters', 'lead', 'voters', 'state']);
+});
+
+describe('X1: without a list of voters', () => {
+  function three() {
+    const cluster = new RegisterCluster('abc');
+    const [first, second, third] = cluster.nodes as [RegisterNode, RegisterNode, RegisterNode];
+    const lock = (node: RegisterNode, name: string, ttlMs: number): string | undefined => {
+      const id = node.write(`lock:${name}`, node.name, ABSENT, { ttlMs });
+      cluster.pass(10);
+      return node.outcomes.get(id)?.type;
+    };
+    const restart = (node: RegisterNode): RegisterNode => {
+      cluster.crash(node);
+      return cluster.start(node.name);
+    };
+    cluster.lead(first, 10);
+    return { cluster, first, second, third, lock, restart };
+  }
+
+  it.each([
+    ['the survivor has seen', 3_000, 100],
+    ['a caller asks for', 100, 3_000],
+  ])('a lost majority bars locks for the longest time that %s', (_, seenMs, askedMs) => {
+    const { cluster, first, second, third, lock, restart } = three();
+    lock(first, 'seen', seenMs);
+    cluster.pass(4_000);
+    cluster.isolate(third);
+    expect(lock(first, 'missed', 3_000)).toBe('done');
+    restart(first);
+    restart(second);
+    cluster.lead(third, 20);
+    cluster.pass(2_500);
+    expect(lock(third, 'missed', askedMs)).toBe('conflict');
+    cluster.pass(500);
+    expect(lock(third, 'missed', askedMs)).toBe('done');
+  });
+
+  it('the first start and a rolling restart bar nothing', () => {
+    const { cluster, first, lock, restart } = three();
+    expect(lock(first, 'first', LOCK_MS)).toBe('done');
+    for (const [at, node] of cluster.alive.entries()) {
+      const next = restart(node);
+      cluster.lead(next, 20 + 10 * at);
+      expect(lock(next, next.name, LOCK_MS)).toBe('done');
+    }
+  });
 });

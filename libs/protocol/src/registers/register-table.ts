@@ -4,7 +4,7 @@
 import type { Lineage, Position, Register, RegisterChange } from './message.js';
 import type { RegisterEffect } from './machine.js';
 import { kindOf, type RegisterKind } from './room.js';
-import { isEntry, isRenewable } from './keys.js';
+import { ALL_LOCKS_BAR, isEntry, isLock, isRenewable } from './keys.js';
 import { Receipts } from './receipts.js';
 import { invariant } from '../error.js';
 
@@ -27,6 +27,8 @@ export class RegisterTable {
    */
   isSpare = false;
   bytes = 0;
+  /** The longest time to live of a lock that this replica has seen, in milliseconds. */
+  lockMs = 0;
   readonly counts: Record<RegisterKind, number> = {
     rateLimits: 0,
     entries: 0,
@@ -93,6 +95,8 @@ export class RegisterTable {
       this.counts[kindOf(key)] += previous === undefined ? 1 : -1;
     if (register === undefined) this.registers.delete(key);
     else this.registers.set(key, register);
+    if (register !== undefined && register.ttlMs > this.lockMs && (isLock(key) || key === ALL_LOCKS_BAR))
+      this.lockMs = register.ttlMs;
     if (register !== undefined && (register.ttlMs > 0 || isEntry(key)))
       this.writtenAt.set(key, this.mono() - (change.ageMs ?? 0));
     else this.writtenAt.delete(key);

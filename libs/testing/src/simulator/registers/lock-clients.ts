@@ -15,11 +15,16 @@ type Client = Pick<RegisterNode, 'name' | 'process' | 'call' | 'ended' | 'isResp
 
 const LOCKS = 2;
 const POLL_MS = 20;
+/** Restarted voters elect no leader this soon, so a lock has one holder for this time whatever they forget. */
+const SHORT_MS = 1_500;
 
 interface Held {
   readonly node: Client;
   readonly holder: Holder;
   readonly key: string;
+  /** Number of foundings before the grant. */
+  founding: number;
+  isShort: boolean;
 }
 
 export class LockClients {
@@ -27,6 +32,7 @@ export class LockClients {
   /** The highest token of each lock that a client got. */
   private readonly tokens = new Map<string, number>();
   private count = 0;
+  private foundings = 0;
 
   constructor(
     private readonly world: World,
@@ -52,7 +58,7 @@ export class LockClients {
       renewals: 3,
       isPrivate: false,
     });
-    const held: Held = { node, holder, key };
+    const held: Held = { node, holder, key, founding: this.foundings, isShort: true };
     const { thread } = node.process.main;
     const known = this.tokens.get(key) ?? 0;
     let calls = 0;
@@ -68,9 +74,11 @@ export class LockClients {
           if (call === calls) driver.feed({ type: 'answered', outcome });
         });
       } else if (effect.type === 'acquired') {
+        held.founding = this.foundings;
+        thread.after(SHORT_MS, () => (held.isShort = false));
         this.acquired(held, effect.token, known);
         if (random() < 0.1) driver.feed({ type: 'limit', forMs: random() * ttlMs });
-        thread.after(longMs ?? random() * (random() < 0.2 ? 2 * ttlMs : 1_500), release);
+        thread.after(longMs ?? random() * (random() < 0.2 ? 2 * ttlMs : SHORT_MS), release);
       }
     };
     const failed = (error: Error): void => world.violate('throws', error.stack ?? error.message);
@@ -83,9 +91,9 @@ export class LockClients {
     driver.feed({ type: 'acquire' });
   }
 
-  /** A majority has lost its state. Without a list of voters, the next leader cannot know of the current holders (K3). */
-  lostMajority(): void {
-    this.held.clear();
+  /** A leader has reached no node with a state or a list. It cannot tell that from the first start (K3). */
+  founded(): void {
+    this.foundings++;
   }
 
   /** Replicas have forgotten the tokens, and wall clocks differ. */
@@ -109,15 +117,20 @@ export class LockClients {
 
   private check(): void {
     const living = this.living();
-    const holders = new Map<string, Client>();
+    const holders = new Map<string, Held[]>();
     for (const held of this.held) {
       const { node, holder, key } = held;
       if (node.ended) this.held.delete(held);
       if (!living.includes(node) || node.process.halted || !isHeld(holder.lease, node.process.host.read()))
         continue;
-      const other = holders.get(key);
-      if (other !== undefined) this.world.violate('X1', `${other.name} and ${node.name} hold ${key}`);
-      holders.set(key, node);
+      const others = holders.get(key) ?? [];
+      const other = others.find((each) => !isForgotten(each, held) && !isForgotten(held, each));
+      if (other !== undefined) this.world.violate('X1', `${other.node.name} and ${node.name} hold ${key}`);
+      holders.set(key, [...others, held]);
     }
   }
+}
+
+function isForgotten(earlier: Held, later: Held): boolean {
+  return earlier.founding < later.founding && !earlier.isShort;
 }

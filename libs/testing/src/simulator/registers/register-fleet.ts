@@ -47,6 +47,8 @@ export class RegisterFleet implements Checker {
   private readonly jobs: JobFleet;
   private readonly schedules: ScheduleFleet;
   private isWorking = false;
+  /** A majority has lost its state since a leader last began without one. */
+  private mayFound = false;
   /** The latest state of which a caller knows. */
   private lastVersion = 0;
   /** Maximum offset of a wall clock at the start of a process, in milliseconds. */
@@ -93,6 +95,10 @@ export class RegisterFleet implements Checker {
       answered: (version) => {
         this.lastVersion = Math.max(this.lastVersion, version);
       },
+      leadsEmpty: () => {
+        if (this.mayFound) this.locks.founded();
+        this.mayFound = false;
+      },
       violation: (rule, what) => world.violate(rule, what),
     });
     this.nodes.set(process, node);
@@ -115,7 +121,7 @@ export class RegisterFleet implements Checker {
     if (!this.hasLostMajority()) return;
     this.lastVersion = 0;
     this.clients.mayLose();
-    this.locks.lostMajority();
+    this.mayFound = true;
     this.jobs.mayLose();
     this.schedules.mayLose();
     if (!this.areClocksApart()) return;

@@ -29,6 +29,8 @@ export interface RegisterAround {
   readonly voters: readonly string[] | undefined;
   /** The leader has answered an operation in this version of the state. */
   answered(version: number): void;
+  /** This node decides, and has no register, not even a session. */
+  leadsEmpty?(): void;
   violation(rule: string, what: string): void;
 }
 
@@ -63,7 +65,11 @@ export class RegisterNode {
       self: info,
       options,
       ...(voters && { voters }),
-      leads: (token) => process.isLeader() && process.lease.token === token,
+      leads: (token) => {
+        const leads = process.isLeader() && process.lease.token === token;
+        if (leads && this.machine.registers.size === 0 && this.machine.position) around.leadsEmpty?.();
+        return leads;
+      },
     });
     this.registers = new RegisterDriver(
       this.machine,
