@@ -52,6 +52,12 @@ export interface Epoch {
   readonly id: number;
   /** Id of its next plan, whose dots it knows; 0 if it has none. */
   readonly next: number;
+  /** Wall-clock time at which the oldest of the stores in this one began empty; 0 if unknown yet. */
+  readonly oldest: number;
+  /** The same for the youngest. */
+  readonly youngest: number;
+  /** `youngest` at the last retirement. No dot of a younger store was renamed. */
+  readonly retired: number;
 }
 
 /** Messages between replicas. */

@@ -54,7 +54,16 @@ class StoreReader extends StorePartsReader {
           recovery: this.oneOf(MODES),
           recoveryTime: this.uint(),
           reply: this.flag(),
-          ...(this.protocol >= 6 && this.flag() && { epoch: { id: this.uint(), next: this.uint() } }),
+          ...(this.protocol >= 6 &&
+            this.flag() && {
+              epoch: {
+                id: this.uint(),
+                next: this.uint(),
+                oldest: this.uint(),
+                youngest: this.uint(),
+                retired: this.uint(),
+              },
+            }),
         };
       case 'deltas':
         return {

@@ -128,6 +128,9 @@ class StoreWriter extends StorePartsWriter {
     if (epoch === undefined) return;
     this.uint(epoch.id);
     this.uint(epoch.next);
+    this.uint(epoch.oldest);
+    this.uint(epoch.youngest);
+    this.uint(epoch.retired);
   }
 
   /** Their number is fixed, so it is not written. */

@@ -185,3 +185,26 @@ describe.each(['automatic', 'manual'] as const)(
     });
   },
 );
+
+describe('a store that began empty while the last holder of an older one was cut off (S2, S10)', () => {
+  it.each(['automatic', 'manual'] as const)('meets it like any other side with %s recovery', (recovery) => {
+    const fleet = Fleet.ready(3, { options: { retireAfter: LIMIT, recovery } });
+    comeAndGo(fleet, 3 * LIMIT);
+    for (const at of [1, 2]) fleet.crash(fleet.at(at));
+    const young = fleet.start('y1', []);
+    const second = fleet.start('y2', [young]);
+    fleet.run(10_000);
+    // Only a separation gives a side a stable mark.
+    comeAndGo(fleet, 2, [young, second]);
+    fleet.run(10_000);
+    fleet.set(young, 'young', 'v');
+    fleet.run(100);
+    fleet.heal();
+    fleet.run(6_000);
+    expect(waitingAt(young)).toHaveLength(recovery === 'manual' ? 1 : 0);
+    fleet.give(young, { type: 'recovery', mode: 'automatic' });
+    fleet.run(6_000);
+    expectInSync(fleet);
+    expect(young.machine.size).toBe(3 * LIMIT + 3);
+  });
+});

@@ -8,6 +8,7 @@
  *   as many again, and all members have the plan    that replica carries it out
  *   a peer has carried out the plan of this node    this node does the same, however long it was away
  *   a joining node meets another epoch              it joins that epoch with an empty store
+ *   a store that began anew meets another epoch     it joins that epoch with its entries, because none of its dots was renamed
  *   a ready node meets another epoch                no merge could tell deleted from new entries, so the sides wait for a choice
  */
 import { invariant } from '../../error.js';
@@ -28,6 +29,8 @@ type Plan = MessageOf<'retire'>;
 const REVIEW_MS = 1_000;
 /** Limit of the dots in a plan. Only forged counters reach it (W7). */
 const DOTS_MAX = 2 ** 50;
+/** A store of protocol 5 counts as older than all others. */
+const PROTOCOL_5: Epoch = { id: 0, next: 0, oldest: 1, youngest: 1, retired: 0 };
 
 export class Epochs {
   private plan: Plan | undefined;
@@ -72,6 +75,7 @@ export class Epochs {
   /** Returns false if this clock is useless, because one of the two nodes changes its epoch. */
   accepts(peer: Peer, { epoch: theirs, phase, reply }: ClockMessage, isIdle: boolean): boolean {
     const { core, plan } = this;
+    if (theirs === undefined || theirs.id === core.epoch.id) this.inherit(theirs ?? PROTOCOL_5);
     // No plan is carried out while a node of protocol 5 is a member.
     if (theirs === undefined) return true;
     if (theirs.id > core.state.origins.counterMax) return false;
@@ -92,7 +96,9 @@ export class Epochs {
       if (!this.covers(plan)) this.enter(core.epoch.id);
       else if (isIdle) this.retire(plan);
     } else if (!core.hasStore) this.join(peer, theirs);
-    else if (phase !== 'joining' && (theirs.next === 0 || theirs.next !== core.epoch.id)) return true;
+    else if (beganAfter(core.epoch, theirs)) {
+      if (isIdle) this.moveTo(theirs);
+    } else if (phase !== 'joining' && !canFollow(theirs, core.epoch)) return true;
     else if (reply) this.clocks.sendClock([peer], false);
     return false;
   }
@@ -100,17 +106,18 @@ export class Epochs {
   /** An operator has reunited this node with these peers. All continue in the latest of their epochs. */
   unite(peers: readonly Peer[]): void {
     for (const { epoch } of peers)
-      if (epoch !== undefined && epoch.id > this.core.epoch.id) this.enter(epoch.id);
+      if (epoch !== undefined && epoch.id > this.core.epoch.id) this.follow(epoch);
     this.disconnect(this.core.peers.where((peer) => isTogether(peer) && !this.core.isInEpoch(peer)));
   }
 
   /** A joining node follows the latest epoch of the ready peers; without those, of the joining ones. */
-  private join(peer: Peer, { id }: Epoch): void {
+  private join(peer: Peer, theirs: Epoch): void {
+    const { id } = theirs;
     const { core } = this;
     const ready = core.peers.where((other) => isLinked(other) && other.report.phase === 'ready');
     const isLatest = ready.includes(peer) && ready.every(({ epoch }) => (epoch?.id ?? 0) <= id);
     if (ready.length > 0 ? !isLatest : id < core.epoch.id) return;
-    this.enter(id);
+    this.follow(theirs);
     if (!core.state.isBlank) core.signal({ type: 'copyUseless' });
     this.reconnect();
   }
@@ -155,7 +162,7 @@ export class Epochs {
   private setPlan(plan: Plan): void {
     const { core } = this;
     this.plan = plan;
-    core.epoch = { id: core.epoch.id, next: plan.id };
+    core.epoch = { ...core.epoch, next: plan.id };
     this.clocks.sendClock(core.peers.where(isLinked), true, false);
   }
 
@@ -164,13 +171,36 @@ export class Epochs {
     invariant(plan.after === core.epoch.id && !core.isMidway, 'a plan applies to a whole store of its epoch');
     this.stream.flush();
     core.state.retire(plan.origins, originOf(plan.id));
+    core.epoch = { ...core.epoch, retired: core.epoch.youngest };
     this.enter(plan.id);
     this.reconnect();
   }
 
+  private moveTo(theirs: Epoch): void {
+    this.stream.flush();
+    this.follow(theirs);
+    this.reconnect();
+  }
+
+  private follow(theirs: Epoch): void {
+    this.inherit(theirs);
+    this.enter(theirs.id);
+  }
+
+  /** This node may get dots of that store from now on. */
+  private inherit({ oldest, youngest, retired }: Epoch): void {
+    const { epoch } = this.core;
+    this.core.epoch = {
+      ...epoch,
+      oldest: Math.min(epoch.oldest || oldest, oldest || epoch.oldest),
+      youngest: Math.max(epoch.youngest, youngest),
+      retired: Math.max(epoch.retired, retired),
+    };
+  }
+
   private enter(id: number): void {
     this.plan = undefined;
-    this.core.epoch = { id, next: 0 };
+    this.core.epoch = { ...this.core.epoch, id, next: 0 };
   }
 
   private reconnect(): void {
@@ -189,6 +219,16 @@ export class Epochs {
       this.receiver.drop(peer);
     }
   }
+}
+
+/** Stores with a common dot have a common beginning, so a wrong wall clock cannot make this true for them. */
+function beganAfter(one: Epoch, other: Epoch): boolean {
+  return one.id === 0 && one.oldest > other.retired;
+}
+
+/** Whether a ready replica gets from one epoch to the other by itself. */
+function canFollow(from: Epoch, to: Epoch): boolean {
+  return (from.next !== 0 && from.next === to.id) || beganAfter(from, to);
 }
 
 function originOf(epoch: number): Replica {

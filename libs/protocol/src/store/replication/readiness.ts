@@ -116,6 +116,9 @@ export class Readiness {
     this.isReviewing = false;
     if (this.state.type !== 'ready' || this.core.phase !== 'joining') return;
     this.core.phase = 'ready';
+    const { epoch, now } = this.core;
+    const began = Math.max(1, Math.floor(now.wall));
+    if (epoch.oldest === 0) this.core.epoch = { ...epoch, oldest: began, youngest: began };
     this.core.effects.push({ type: 'ready', isComplete: this.state.isComplete });
     this.marks.raise('joined');
     this.clocks.sendClocks();
