@@ -1,11 +1,21 @@
 /** Finds the name that a misspelt one stands for. */
 import { folded } from './typed-value.js';
 
+/** What other libraries call an option. */
+const SYNONYMS = new Map([
+  ['retries', 'attempts'],
+  ['retry', 'attempts'],
+  ['maxretries', 'attempts'],
+]);
+
 /** `; did you mean …?`, or nothing without known names. */
 export function didYouMean(name: string, known: readonly string[]): string {
   const typed = folded(name.slice(0, 100));
   const [best] = known
-    .map((candidate) => ({ candidate, cost: costOf(typed, folded(candidate)) }))
+    .map((candidate) => ({
+      candidate,
+      cost: candidate === SYNONYMS.get(typed) ? 0 : costOf(typed, folded(candidate)),
+    }))
     .sort((one, other) => one.cost - other.cost);
   return best === undefined ? '' : `; did you mean ${best.candidate}?`;
 }

@@ -60,8 +60,8 @@ export interface StoreProvider {
   counters(): StoreCounters;
   /** Changes the recovery mode on all nodes (P4). */
   recover(mode: RecoveryMode): void;
-  /** Dry run of a merge (P4). Rejects with `CLUSTER_PARTITION_UNKNOWN`. */
-  diff(partition: string): Promise<PartitionDiff>;
+  /** Dry run of a merge (P4). Rejects with `CLUSTER_PARTITION_UNKNOWN`. Leaves out the deletes of keys that have moved elsewhere. */
+  diff(partition: string, hasMoved?: (key: string) => boolean): Promise<PartitionDiff>;
   /** Like `diff`, with all keys and copies of their values. Undefined if the store has no sides. */
   changes?(partition: string): Promise<PartitionChanges<unknown>> | undefined;
   /** What recent `keep` choices have dropped, latest first. Undefined if the store has no sides. */

@@ -21,8 +21,8 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 let parser: unknown;
 
 /** Throws `CLUSTER_OPTIONS_INVALID`. */
-export function scheduleOf(expression: string, timeZone: string): Schedule {
-  return kept(schedules, `${expression}\0${timeZone}`, () => parsed(expression, timeZone));
+export function scheduleOf(expression: string, timeZone: string, whose?: string): Schedule {
+  return kept(schedules, `${expression}\0${timeZone}`, () => parsed(expression, timeZone, whose));
 }
 
 /** The time zone that is so many minutes ahead of UTC. */
@@ -43,7 +43,7 @@ function installedParser(): unknown {
   return isSupported(own) ? own : exportOf('cron', 'CronTime', '@nestjs/schedule');
 }
 
-function parsed(expression: string, timeZone: string): Schedule {
+function parsed(expression: string, timeZone: string, whose: string | undefined): Schedule {
   parser ??= installedParser();
   if (typeof parser !== 'function')
     throw new ClusterError(
@@ -63,7 +63,7 @@ function parsed(expression: string, timeZone: string): Schedule {
     const [reason] = messageOf(error).split('\n');
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
-      `the schedule '${expression}' with time zone ${timeZone} is invalid: ${reason}`,
+      `the schedule '${expression}' with time zone ${timeZone} is invalid${whose === undefined ? '' : ` for ${whose}`}: ${reason}`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { didYouMean } from '../../ports/nearest-name.js';
 import { handlerSettingsOf, jobSettingsOf, timesOf } from './job-options.js';
 
 it.each([
@@ -10,6 +11,7 @@ it.each([
 
 it.each<[unknown, object, string]>([
   [new Date(0), {}, 'has a Date'],
+  ['61 * * * *', {}, 'is invalid for the job job'],
   [undefined, {}, 'reads it from the configuration'],
   ['@daily', { utcOffset: 60, timeZone: 'Europe/Warsaw' }, 'utcOffset'],
   ['@daily', { waitForCompletion: false }, 'waitForCompletion'],
@@ -36,4 +38,8 @@ it.each<[object, string]>([
 
 it('a handler has no slash, which separates it from the names of its schedules', () => {
   expect(() => handlerSettingsOf('a/b', {})).toThrow('slash');
+});
+
+it('retries stands for attempts', () => {
+  expect(didYouMean('retries', ['missed', 'attempts'])).toBe('; did you mean attempts?');
 });

@@ -141,7 +141,7 @@ export function jobSettingsOf(
   return {
     ...run,
     key: keyOf(name),
-    timing: { expression, timeZone, schedule: scheduleOf(expression, timeZone) },
+    timing: { expression, timeZone, schedule: scheduleOf(expression, timeZone, whose) },
     rules: { ...run.rules, lateMs: duration(`threshold of ${whose}`, options.threshold, 1) },
     concurrency: 1,
     initialDelayMs: duration(`initialDelay of ${whose}`, options.initialDelay, 0) ?? 0,
@@ -186,7 +186,7 @@ export function timesOf(
   if (typeof cron !== 'string' || cron.length > 1_024)
     throw invalidOption(`cron of ${whose}`, cron, 'a cron expression');
   const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });
-  return { timing: { expression: cron, timeZone, schedule: scheduleOf(cron, timeZone) }, at: null };
+  return { timing: { expression: cron, timeZone, schedule: scheduleOf(cron, timeZone, whose) }, at: null };
 }
 
 /** Throws `CLUSTER_KEY_INVALID`. */

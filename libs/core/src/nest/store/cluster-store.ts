@@ -6,6 +6,7 @@
 import { Injectable } from '@nestjs/common';
 import {
   ClusterError,
+  type ChangedEntry,
   type DroppedChanges,
   type PartitionChanges,
   type PartitionDiff,
@@ -188,22 +189,26 @@ export class ClusterStore extends ReadableStore {
    */
   diff(partition: string): Promise<PartitionDiff> {
     return this.turn.run(async () => {
-      return this.access.running().diff(partition);
+      return this.access.running().diff(partition, (key) => this.isConditional(key));
     });
   }
 
   /** Like `diff`, with all changed keys of both sides and their values. Save it before a `keep` (P4). */
   partitionChanges(partition: string): Promise<PartitionChanges<unknown>> {
     return this.turn.run(async () => {
-      const changes = this.access.running().changes?.(partition);
-      if (changes !== undefined) return changes;
+      const changes = await this.access.running().changes?.(partition);
+      if (changes !== undefined)
+        return { here: this.withoutMoves(changes.here), there: this.withoutMoves(changes.there) };
       throw new ClusterError('CLUSTER_PARTITION_UNKNOWN', 'a store in an engine has no sides to compare');
     });
   }
 
   /** What `keep` has dropped, latest choice first. Each node that took part keeps up to 32 MiB in memory for 24 hours (P4). */
   droppedChanges(): readonly DroppedChanges<unknown>[] {
-    return this.access.running().dropped?.() ?? [];
+    return (this.access.running().dropped?.() ?? []).map((dropped) => {
+      const entries = this.withoutMoves(dropped.entries);
+      return { ...dropped, entries, total: dropped.total - dropped.entries.length + entries.length };
+    });
   }
 
   /**
@@ -218,6 +223,11 @@ export class ClusterStore extends ReadableStore {
       const known = provider.status().partitions.find(({ id }) => id === partition);
       return provider.resolve(partition, choiceOf(choice, known));
     });
+  }
+
+  /** A key that becomes conditional loses its plain entry (K6). An operator who repeated that as a delete would remove a live value. */
+  private withoutMoves(entries: readonly ChangedEntry<unknown>[]): ChangedEntry<unknown>[] {
+    return entries.filter(({ key, value }) => value !== undefined || !this.isConditional(key));
   }
 
   private get conditions(): ConditionalStore {

@@ -38,7 +38,9 @@ export function choiceOf(choice: PartitionChoice, partition: Partition | undefin
   const nodes = partition?.sides.flatMap((side) => side.nodes) ?? [];
   const named = nodes.find(({ name, incarnation }) => name === choice.side || incarnation === choice.side);
   if (partition !== undefined && named === undefined) {
-    const names = nodes.map(({ name }) => name).join(', ');
+    const names = viewOf(partition)
+      .sides.map((side) => `[${side.join(', ')}]`)
+      .join(' and ');
     throw new ClusterError(
       'CLUSTER_PARTITION_UNKNOWN',
       `${choice.side} is on no side of the partition. The sides are: ${names}`,

@@ -7,6 +7,7 @@ import { ClusterError, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
 import type { StoreValue } from '../../planes/index.js';
 import type { ConditionalStore } from '../../ports/store-provider.js';
 import { synchronous } from '../../ports/unknown-value.js';
+import { TextLogger } from '../text-logger.js';
 import { isConditionFailure } from './conditional-store.js';
 import type { StoreBudget } from './store-budget.js';
 
@@ -36,6 +37,7 @@ export class Updates {
   /** Updates that wait for the current write to their key. */
   private readonly waiting = new Map<string, Update[]>();
   private pending = 0;
+  private hasWarned = false;
 
   constructor(
     private readonly store: () => ConditionalStore,
@@ -106,6 +108,15 @@ export class Updates {
     }
   }
 
+  /** No error, because undefined is a valid value. */
+  private warnOfUndefined(key: string): void {
+    if (this.hasWarned) return;
+    this.hasWarned = true;
+    new TextLogger('ClusterStore').warn(
+      `the function of update() returned nothing, so ${key} becomes undefined; return the new value`,
+    );
+  }
+
   /** Calls the functions one after the other. One that fails changes nothing. `last`: undefined if all failed. */
   private apply(key: string, batch: readonly Update[], value: unknown): Applied {
     let last: StoreValue | undefined;
@@ -118,6 +129,7 @@ export class Updates {
           'the function of update()',
         );
         last = this.budget.admit(key, next);
+        if (next === undefined) this.warnOfUndefined(key);
         ttlMs = update.ttlMs;
         return () => resolve(next);
       } catch (error) {

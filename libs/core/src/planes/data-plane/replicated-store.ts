@@ -169,8 +169,21 @@ export class ReplicatedStore implements StoreProvider {
     this.running().feed({ type: 'recovery', mode });
   }
 
-  async diff(partition: string): Promise<PartitionDiff> {
-    return (await this.requests.diff(this.running(), partition)).diff;
+  async diff(partition: string, hasMoved: (key: string) => boolean = () => false): Promise<PartitionDiff> {
+    const { diff, changes } = await this.requests.diff(this.running(), partition);
+    const movedIn = (entries: PartitionChanges['here']): Set<string> =>
+      new Set(entries.filter(({ key, value }) => value === undefined && hasMoved(key)).map(({ key }) => key));
+    const [here, there] = [movedIn(changes.here), movedIn(changes.there)];
+    return {
+      partition,
+      here: { keys: diff.here.keys.filter((key) => !here.has(key)), total: diff.here.total - here.size },
+      sides: diff.sides.map((side) => ({
+        ...side,
+        deleted: side.deleted.filter((key) => !there.has(key)),
+        conflicts: side.conflicts.filter((key) => !there.has(key)),
+        total: side.total - there.size,
+      })),
+    };
   }
 
   async changes(partition: string): Promise<PartitionChanges<unknown>> {

@@ -8,7 +8,7 @@
  *   as many again, and all members have the plan    that replica carries it out
  *   a peer has carried out the plan of this node    this node does the same, however long it was away
  *   a joining node meets another epoch              it joins that epoch with an empty store
- *   a store that began anew meets another epoch     it joins that epoch with its entries, because none of its dots was renamed
+ *   a store that began empty meets another epoch    it joins that epoch with its entries, because none of its dots was renamed
  *   a ready node meets another epoch                no merge could tell deleted from new entries, so the sides wait for a choice
  */
 import { invariant } from '../../error.js';
