@@ -48,8 +48,7 @@ describeRedis('the records of jobs', () => {
       );
       for (const [at, started] of (await forkNodes(program, names, env)).entries())
         nodes.set(names[at] ?? '', started);
-      // Once the voters are listed, the cluster does not become green with an old node.
-      if (program === CURRENT || old.length === 0) await green([...nodes.values()]);
+      await green([...nodes.values()]);
       const end = Date.now() + 2_000;
       await until('the job goes on', () => (ticks().at(-1) ?? 0) > end);
     };

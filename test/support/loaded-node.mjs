@@ -112,6 +112,7 @@ const acts = {
   resolve: (id, choice) => store.resolve(id, choice),
   recovery: (mode) => store.setRecovery(mode),
   crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
+  stepDown: () => leadership.stepDown(),
   size: () => store.size,
   clear: () => store.clear(),
   create: (key, value) => store.update(key, () => value),

@@ -113,7 +113,7 @@ export interface VoterConfiguration {
 export interface VoterRecord {
   /** Token of the term that wrote the first list. */
   readonly founding: number;
-  /** Number of recoveries since then (V8). */
+  /** Number of recoveries (V8) and of returns to counting. */
   readonly generation: number;
   /** The node that began this generation. */
   readonly founder: Incarnation;

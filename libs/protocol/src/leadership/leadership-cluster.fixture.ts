@@ -25,6 +25,8 @@ interface ClusterNode {
 
 export interface LeadershipClusterOptions {
   readonly size?: number;
+  /** If given, these nodes speak protocol 5, and the others can keep a list of voters. */
+  readonly older?: readonly string[];
   readonly voters?: readonly string[];
   /** Names of the observers (N8). */
   readonly observers?: readonly string[];
@@ -55,6 +57,7 @@ export class LeadershipCluster {
       dataPort: 0,
       startedAt: this.wall,
       priority,
+      ...(this.options.older && { protocol: this.options.older.includes(id) ? 5 : 6 }),
       ...(this.options.observers?.includes(name) && { role: 'observer' }),
     };
   }
@@ -70,6 +73,7 @@ export class LeadershipCluster {
         random: seededRandom(this.nodes.size + 1),
         members: () => this.membersAt(id),
         ...(size === undefined ? {} : { size }),
+        ...(info.protocol === 6 && { sizeMin: 2 }),
         ...(voters === undefined ? {} : { voters }),
       },
       this.now,

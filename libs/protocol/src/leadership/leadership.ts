@@ -93,7 +93,18 @@ export class Leadership {
     this.changeEvents = new ChangeEvents(this.electorate, config.size);
     const { electorate, members, voters, voter, candidate, effects } = this;
     const listed = config.votes === false ? undefined : this.listed;
-    this.changes = new VoterChanges({ self, electorate, listed, members, voters, voter, candidate, effects });
+    this.changes = new VoterChanges({
+      self,
+      electorate,
+      listed,
+      members,
+      voters,
+      voter,
+      candidate,
+      effects,
+      leaseMs: options.leaseMs,
+      count: (at) => chooseElectorate(config, at),
+    });
     this.contacts = new Contacts(self.incarnation, members);
     this.search = config.search && new Search(config.search, this.contacts, now.mono);
     const seats = (): readonly Seat[] | undefined => listed?.record?.list.voters;
@@ -218,6 +229,7 @@ export class Leadership {
       this.electorate.nextDeadline(),
       this.voters.abstaining.nextDeadline(),
       this.hint.nextDeadline(),
+      this.changes.nextDeadline,
       this.lostMajority.nextDeadline(now),
       this.search?.nextDeadline(now) ?? Infinity,
       this.leaderlessAt > now ? this.leaderlessAt : Infinity,
@@ -318,6 +330,7 @@ export class Leadership {
       this.lostMajority.led(now.mono);
     }
     this.reviewMajority(now);
+    this.changes.review(now.mono);
     this.electorate.leaderless(now.mono >= this.leaderlessAt);
     this.voters.recount(this.members);
     this.settleVoters(now);

@@ -1,4 +1,4 @@
-/** Spreads the list of voters between the nodes (V1), and ends a lost majority (V8). */
+/** Spreads the list of voters between the nodes (V1), ends a lost majority (V8), and ends the list for a node of protocol 5. */
 import type { LeadershipMessage, VoterRecord } from '../message.js';
 import { speaks, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
 import { SEATS_MAX, VOTERS_PROTOCOL } from '../voter-list.js';
@@ -6,7 +6,7 @@ import type { Candidate } from './candidate.js';
 import type { LeadershipEffects } from './effects.js';
 import type { Electorate } from './electorate/electorate.js';
 import type { ListedElectorate } from './electorate/listed-electorate.js';
-import { isSameGeneration, supersedes } from './electorate/voter-record.js';
+import { endOf, isEnd, isSameGeneration, supersedes } from './electorate/voter-record.js';
 import type { Voter } from './lease/voter.js';
 import type { LiveMembers } from './live-members.js';
 import type { LiveVoters } from './live-voters.js';
@@ -21,17 +21,22 @@ export interface VoterChangesParts {
   readonly voter: Voter;
   readonly candidate: Candidate;
   readonly effects: LeadershipEffects;
+  readonly leaseMs: number;
+  /** Creates the electorate that decides without a list. */
+  readonly count: (now: number) => Electorate;
 }
 
 export class VoterChanges {
   /** Number of recoveries without a list that this node took part in. */
   recoveries = 0;
+  /** Monotonic time at which the list ends. */
+  nextDeadline = Infinity;
 
   constructor(private readonly parts: VoterChangesParts) {}
 
-  /** Sends the list to a node, if there is one. */
+  /** Sends the list or its end to a node, if there is one. */
   inform(to: Incarnation): void {
-    const record = this.parts.listed?.record;
+    const record = this.parts.listed?.record ?? this.parts.listed?.end;
     if (record) this.send(to, { type: 'voters', record });
   }
 
@@ -39,10 +44,28 @@ export class VoterChanges {
   compare(from: Incarnation, theirs: VoterRecord | undefined, now: number): boolean {
     const { listed } = this.parts;
     if (listed === undefined) return true;
+    if (theirs && theirs.generation < (listed.end?.generation ?? 0)) {
+      this.inform(from);
+      return false;
+    }
+    if (theirs && isEnd(theirs)) {
+      if (theirs.generation > (listed.record?.generation ?? 0)) this.endList(listed, theirs, now);
+      else if (listed.record) this.inform(from);
+      return false;
+    }
     if (theirs && supersedes(theirs, listed.record)) this.adopt(listed, theirs, now);
     if (!supersedes(listed.record, theirs)) return true;
     this.inform(from);
     return false;
+  }
+
+  /** Nodes of protocol 5 elect and acknowledge by their number, which a list would not notice. So all nodes count again. */
+  review(now: number): void {
+    const { listed, leaseMs } = this.parts;
+    if (!listed?.record || !listed.mustEnd) return void (this.nextDeadline = Infinity);
+    // The first list of a rolling update can begin while the last older node is still leaving.
+    if (this.nextDeadline === Infinity) this.nextDeadline = now + (listed.record.isFirst ? leaseMs : 0);
+    if (now >= this.nextDeadline) this.endList(listed, endOf(listed.record), now);
   }
 
   /** Continues without these voters, on all nodes in contact. `mayRun`: some of them may only be cut off. */
@@ -65,6 +88,22 @@ export class VoterChanges {
     for (const { node, status } of members.view.members())
       if (status === 'down' && ended.has(node.name)) electorate.processEnded(node, now);
     electorate.restartSteps?.();
+  }
+
+  private endList(listed: ListedElectorate, end: VoterRecord, now: number): void {
+    const { candidate, voter, voters, members, effects, count } = this.parts;
+    listed.end = end;
+    if (listed.record === undefined) return;
+    this.nextDeadline = Infinity;
+    candidate.endTerm('leaseTaken');
+    listed.countAgain(count(now), now);
+    // Also makes up for the abstention after a restart, which the list has cut short (L4).
+    voter.pause(now);
+    for (const member of members.up()) {
+      voters.count(member);
+      this.inform(member.node.incarnation);
+    }
+    if (voter.voterId !== undefined) effects.sendToAll(voter.statement(now));
   }
 
   private adopt(listed: ListedElectorate, record: VoterRecord, now: number): void {

@@ -167,6 +167,7 @@ export class Seats {
       this.mayBeOld = mayBeOld === true;
       this.pending = undefined;
       if (isLater || !mayBeOld) this.last = list;
+      if (list === undefined && this.isCountedAgain) this.dropList();
     } else if (this.pending !== undefined) {
       this.pending = undefined;
       this.writtenIn = token;
@@ -181,7 +182,21 @@ export class Seats {
     this.tellWish([leader]);
     // A leader of an earlier version counts the voters.
     const node = this.context.peers.get(leader);
-    if (node && !speaks(node, VOTERS_PROTOCOL)) this.last = undefined;
+    if ((node && !speaks(node, VOTERS_PROTOCOL)) || this.isCountedAgain) this.dropList();
+  }
+
+  /** With the nodes' own votes, a member of an earlier version ends the list. */
+  private get isCountedAgain(): boolean {
+    const { config, peers } = this.context;
+    if (config.list?.engineLeaseMs) return false;
+    return [...peers.values()].some((node) => !isObserver(node) && !speaks(node, VOTERS_PROTOCOL));
+  }
+
+  private dropList(): void {
+    this.last = undefined;
+    // No later list will end an open proposal, and plain writes would wait for its voters.
+    if (this.preparing) this.context.emit({ type: 'prepare', proposal: { id: 0, after: 0, voters: [] } });
+    this.preparing = undefined;
   }
 
   /** Monotonic time of the first survey of this node with the current list. A leader that decides changes the list. */

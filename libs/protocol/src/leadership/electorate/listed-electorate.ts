@@ -6,19 +6,21 @@
  * only after a quorum has accepted the current one with its ballot, and only by one seat. So all lists with which a lease is still
  * possible differ by one seat at most, and their majorities have a voter in common (L1).
  *
- * Until there is a list, the `counted` electorate decides.
+ * Until there is a list, the `counted` electorate decides. It does so again after a node of protocol 5 has joined.
  */
 import type { Guarantee } from '../../event.js';
 import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
 import { isObserver, isUp, speaks, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
 import { VOTERS_PROTOCOL, type KeptList, type Seat, type VoterList } from '../../voter-list.js';
 import { isSame } from '../lease/ballot.js';
-import type { LiveMembers, View } from '../live-members.js';
+import { withoutObservers, type LiveMembers, type View } from '../live-members.js';
 import type { Electorate } from './electorate.js';
 import { majority } from './majority.js';
 
 export class ListedElectorate implements Electorate {
   record: VoterRecord | undefined;
+  /** The record that has last ended a list. Those of earlier generations are void. */
+  end: VoterRecord | undefined;
   /** The list that another system keeps with the lease (V7). */
   external: VoterList | undefined;
   /** The list that a quorum has last accepted from this node. */
@@ -31,7 +33,7 @@ export class ListedElectorate implements Electorate {
   private readonly older = new Set<Incarnation>();
 
   constructor(
-    private readonly counted: Electorate,
+    private counted: Electorate,
     private readonly members: LiveMembers,
     private readonly sizeMin: number,
     private readonly size = 0,
@@ -60,7 +62,16 @@ export class ListedElectorate implements Electorate {
     if (voters === undefined) return undefined;
     const up = this.upAmong(voters).length;
     if (up < majority(voters.length)) return Math.min(up, this.quorum - 1);
-    return this.list && Math.max(up, Math.min(this.members.view.upCount, this.sizeMin));
+    // Older nodes get no seat in another system, but they can take its lease, and then all nodes count.
+    const unseated = this.external ? this.older.size : 0;
+    return this.list && Math.max(up + unseated, Math.min(this.members.view.upCount, this.sizeMin));
+  }
+
+  /** A live member cannot use the list. Only a majority of the list may end it, or both sides of a partition could elect. */
+  get mustEnd(): boolean {
+    if (this.record === undefined || this.older.size === 0) return false;
+    const { voters } = this.record.list;
+    return this.upAmong(voters).length >= majority(voters.length);
   }
 
   get votersMax(): number {
@@ -89,7 +100,7 @@ export class ListedElectorate implements Electorate {
 
   isQuorum(voterIds: ReadonlySet<string>): boolean {
     if (this.record === undefined) return true;
-    // Older nodes elect by their number, as after a rollback.
+    // Older nodes elect by their number, also before the list has ended.
     if (this.older.size > 0 && voterIds.size < majority(this.members.view.upCount)) return false;
     const { voters } = this.record.list;
     return voters.filter(({ incarnation }) => voterIds.has(incarnation)).length >= majority(voters.length);
@@ -117,6 +128,15 @@ export class ListedElectorate implements Electorate {
     return { ...record, generation: record.generation + 1, founder: incarnation, isFirst: false, list };
   }
 
+  /** Drops the list. `counted` is a new electorate, because the previous one has not seen the members since the first list. */
+  countAgain(counted: Electorate, now: number): void {
+    const { members } = this;
+    const changes = members.up().map((is) => ({ was: undefined, is, isObserver: isObserver(is.node) }));
+    counted.observe(withoutObservers({ ...members.view, changes }), now);
+    this.counted = this.counting ?? counted;
+    this.record = this.accepted = this.wanted = undefined;
+  }
+
   /** The next list of this term. It differs from the current one by one seat at most. */
   want(token: number, list: VoterList): void {
     this.wanted = { token, list };
@@ -132,9 +152,10 @@ export class ListedElectorate implements Electorate {
     const list = this.wanted?.list;
     this.wanted = undefined;
     if (list === undefined) return;
+    const generation = this.end?.generation ?? 0;
     this.record = record
       ? { ...record, list, step: record.step + 1 }
-      : { founding: token, generation: 0, founder: ballot.proposer, ballot, step: 0, isFirst: true, list };
+      : { founding: token, generation, founder: ballot.proposer, ballot, step: 0, isFirst: true, list };
   }
 
   granted(configuration: VoterConfiguration | undefined): void {

@@ -1,0 +1,94 @@
+import type { VoterRecord } from '../message.js';
+import { LEADERSHIP_DEFAULTS } from '../options.js';
+import { LeadershipCluster } from './leadership-cluster.fixture.js';
+
+const { leaseMs } = LEADERSHIP_DEFAULTS;
+
+describe('a list of voters and a node of protocol 5', () => {
+  let cluster: LeadershipCluster;
+  const listAt = (id: string) =>
+    cluster
+      .node(id)
+      .machine.voting.list?.voters.map(({ name }) => name)
+      .join('');
+
+  function keep(ids: string): void {
+    const [leader = ''] = cluster.leaders();
+    const token = cluster.token(leader);
+    const voters = ids.split('').map((id) => cluster.node(id).info);
+    cluster.input(leader, {
+      type: 'keepList',
+      token,
+      list: { version: token, author: null, voters, lockMs: 0 },
+    });
+  }
+
+  function settle(): void {
+    for (let step = 0; step < 100; step++) {
+      cluster.pass(leaseMs / 20);
+      expect(cluster.leaders().length).toBeLessThan(2);
+    }
+  }
+
+  function found(ids: string): void {
+    cluster = new LeadershipCluster({ size: 3, older: ['x'] });
+    for (const id of ids) cluster.join(id);
+    settle();
+    keep(ids);
+    expect(listAt('a')).toBe(ids);
+  }
+
+  it('counts the vote of that node, after a pause of one lease', () => {
+    found('ab');
+    cluster.join('x');
+    expect(cluster.node('a').machine.abstainingVoters).toHaveLength(3);
+    settle();
+    cluster.crash('b');
+    settle();
+    expect(listAt('a')).toBeUndefined();
+    expect(cluster.leaders()).toHaveLength(1);
+  });
+
+  it('does not let a minority of the list count itself', () => {
+    found('abcde');
+    for (const id of 'cde') cluster.crash(id);
+    cluster.join('x');
+    settle();
+    expect(cluster.leaders()).toEqual([]);
+  });
+
+  it('never returns to the ended list, and begins a new one', () => {
+    found('abc');
+    const records: VoterRecord[] = [];
+    cluster.loses = ({ message }) => {
+      if (message.type === 'accept' && message.record) records.push(message.record);
+      return false;
+    };
+    settle();
+    const message = { type: 'voters', record: records[0] as VoterRecord } as const;
+    const late = { type: 'message', from: cluster.node('c').info.incarnation, message } as const;
+    cluster.join('x');
+    cluster.crash('x', 'left');
+    cluster.input('a', late);
+    expect(listAt('a')).toBeUndefined();
+    settle();
+    keep('ab');
+    cluster.input('a', late);
+    expect(['a', 'b', 'c'].map(listAt)).toEqual(['ab', 'ab', 'ab']);
+  });
+
+  it.each([
+    { fate: 'leaves', list: 'ab' },
+    { fate: 'stays', list: undefined },
+  ])('has the list $list if one begins beside that node, which $fate', ({ fate, list }) => {
+    cluster = new LeadershipCluster({ size: 3, older: ['x'] });
+    for (const id of 'ab') cluster.join(id);
+    settle();
+    cluster.join('x');
+    keep('ab');
+    if (fate === 'leaves') cluster.crash('x', 'left');
+    settle();
+    expect(['a', 'b'].map(listAt)).toEqual([list, list]);
+    expect(cluster.leaders()).toHaveLength(1);
+  });
+});
