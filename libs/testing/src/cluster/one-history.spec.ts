@@ -179,13 +179,17 @@ class Client {
   constructor(
     readonly key: string,
     private readonly random: () => number,
+    /** It writes only two values, so equal values are not the same write. */
+    private readonly repeats: boolean,
   ) {}
 
   async act({ store, name }: TestNode): Promise<void> {
     this.isBusy = true;
     const at = cluster.now % 100_000;
     try {
-      this.log.push(`${at} ${name} ${await this.call(store, this.log.length + 1)} -> ${this.value}`);
+      this.log.push(
+        `${at} ${name} ${await this.call(store, this.repeats ? Math.round(this.random()) : this.log.length + 1)} -> ${this.value}`,
+      );
     } catch (error) {
       this.faults.push(`${String(error)} at ${at} on ${name} after ${this.log.slice(-5).join(', ')}`);
     }
@@ -201,7 +205,7 @@ class Client {
     const { key } = this;
     const dice = this.random();
     // Among plain calls, a write stays beside a later call that has not seen it, and wins over a delete (S3, S4).
-    const isConcurrent = this.isPlain && store.peek(key) !== this.value;
+    const isConcurrent = this.isPlain && (this.repeats || store.peek(key) !== this.value);
     if (dice < 0.55 && !isConcurrent) {
       const value = dice < 0.3 ? next : undefined;
       await (value === undefined ? store.delete(key) : store.set(key, value));
@@ -235,7 +239,7 @@ it.each(SEEDS)(
     await start(seed, seed % 4 === 0 ? 5 : 3);
     const random = seededRandom(seed);
     const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
-    const clients = KEYS.map((key) => new Client(key, random));
+    const clients = KEYS.map((key, at) => new Client(key, random, at % 2 === 1));
     const work = async (steps: number): Promise<void> => {
       for (let step = 0; step < steps; step++) {
         for (const client of clients) if (!client.isBusy && random() < 0.6) void client.act(anyNode());
