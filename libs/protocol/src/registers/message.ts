@@ -21,6 +21,8 @@ export interface Register {
   readonly writer?: string;
   /** Hybrid time of that write, which a plain entry keeps when it moves here. Unknown like `writer`. */
   readonly time?: number;
+  /** Hybrid time of the last plain entry that has moved here. Later writes keep it. */
+  readonly movedTime?: number;
 }
 
 /** What must be true for a write (K2). */

@@ -196,12 +196,11 @@ export class Operations {
     const revision = table.current.version + 1;
     const writer = isEntry(key) ? (asked.operation.writer ?? this.context.nameOf(asked.from)) : undefined;
     const { time } = asked.operation;
-    const register: Register =
-      writer === undefined
-        ? { value, ttlMs, revision }
-        : time === undefined
-          ? { value, ttlMs, revision, writer }
-          : { value, ttlMs, revision, writer, time };
+    const movedTime = asked.operation.writer === undefined ? table.all.get(key)?.movedTime : time;
+    const register: { -readonly [Field in keyof Register]: Register[Field] } = { value, ttlMs, revision };
+    if (writer !== undefined) register.writer = writer;
+    if (time !== undefined) register.time = time;
+    if (movedTime !== undefined) register.movedTime = movedTime;
     const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
     const kind = kindOf(key);
     if (

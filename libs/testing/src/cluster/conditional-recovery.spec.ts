@@ -23,7 +23,7 @@ it('a key that became conditional during a partition is not listed as deleted (P
   const { store } = leader;
   store.setRecovery('manual');
   for (const key of ['old', 'gone']) await store.set(key, 10);
-  await cluster.advance(20_000);
+  await cluster.advance(500);
   cluster.split([far.name], [leader.name, near.name]);
   await cluster.advance(6_000);
   await store.set('new', 10);

@@ -63,10 +63,8 @@ export class ConditionalEntries {
     return this.values.entries();
   }
 
-  /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision, and `stamp` its writer's hybrid time. */
-  lastWrite(
-    key: string,
-  ): (LastWrite & { readonly at: number; readonly stamp: number | undefined }) | undefined {
+  /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision. */
+  lastWrite(key: string): (LastWrite & { readonly at: number; readonly register: Register }) | undefined {
     const { registers, leaderName } = this.decisions;
     const register = registers.peek(`${SPACE}:${key}`);
     const writtenAt = registers.writtenAt(`${SPACE}:${key}`);
@@ -77,7 +75,7 @@ export class ConditionalEntries {
       node: register.writer ?? leaderName,
       time: register.revision,
       at,
-      stamp: register.time,
+      register,
       expiresAt: register.ttlMs && at + register.ttlMs,
     };
   }

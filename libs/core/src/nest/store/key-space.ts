@@ -134,11 +134,11 @@ export class KeySpace {
    */
   isOutdated(key: string, { time, value }: PlainEntry): boolean {
     const write = this.conditional.lastWrite(key);
-    if (write === undefined) return false;
-    const at = Math.min(write.at, wallOf(write.stamp ?? Infinity));
-    return (
-      wallOf(time) < at - 2 * this.options.store.writeTimeoutMs && !isSame(value, this.conditional.read(key))
-    );
+    if (write === undefined || write.register.value === value.text) return false;
+    // It has moved already, or lost to one that has. `keep` writes such entries again.
+    if (time <= (write.register.movedTime ?? -1)) return true;
+    const at = Math.min(write.at, wallOf(write.register.time ?? Infinity));
+    return wallOf(time) < at - 2 * this.options.store.writeTimeoutMs;
   }
 
   private entriesOf(kind: KeyKind): Pick<StoreProvider, 'read' | 'entries' | 'lastWrite'> | undefined {
@@ -164,7 +164,7 @@ export class KeySpace {
     if (plain === undefined || !provider?.isReady || provider.conditions || this.options.role === 'observer')
       return;
     // This copy of the register may be older than the plain entry. Only the writers' times can tell, not values or times of arrival.
-    const isStamped = this.conditional.lastWrite(key)?.stamp !== undefined;
+    const isStamped = this.conditional.lastWrite(key)?.register.time !== undefined;
     const hasMovedOn =
       plain.time === replaced?.time &&
       plain.value.text === replaced.value &&

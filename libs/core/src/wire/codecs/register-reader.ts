@@ -200,10 +200,11 @@ class RegisterReader extends ByteReader {
     if (revision === 0) return undefined;
     const ttlMs = this.uint(MS_MAX);
     const value = this.value();
-    const writer = this.adds() ? sharedWriter(this.utf8(WRITER_BYTES_MAX)) : undefined;
-    const time = this.adds() ? this.uint() : undefined;
-    if (writer === undefined) return { revision, ttlMs, value };
-    return time === undefined ? { revision, ttlMs, value, writer } : { revision, ttlMs, value, writer, time };
+    const register: { -readonly [Field in keyof Register]: Register[Field] } = { value, ttlMs, revision };
+    if (this.adds()) register.writer = sharedWriter(this.utf8(WRITER_BYTES_MAX));
+    if (this.adds()) register.time = this.uint();
+    if (this.adds()) register.movedTime = this.uint();
+    return register;
   }
 
   private value(): string {

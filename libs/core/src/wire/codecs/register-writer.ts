@@ -189,6 +189,7 @@ class RegisterWriter extends ByteWriter {
     this.value(register.value);
     if (this.adds(register.writer)) this.utf8(register.writer, WRITER_BYTES_MAX);
     if (this.adds(register.time)) this.uint(register.time);
+    if (this.adds(register.movedTime)) this.uint(register.movedTime);
   }
 
   private value(text: string): void {
