@@ -127,7 +127,8 @@ suite('dns, with a real server', () => {
     const a = await start('a', settings, { bind: '127.0.0.2', port: one });
     const b = await start('b', { query: `elsewhere.${ZONE}` }, { bind: '::1', port: two });
     await finds(a, `127.0.0.2:${one}`);
-    await allSee([a], 'a up');
+    await until('a has entered', () => seen(a).includes('a up'));
+    expect(seen(a)).toBe('a up');
     await server.publish(...hosts, `_cluster._tcp SRV 0 0 ${one} one`, `_cluster._tcp SRV 9 0 ${two} two`);
     await finds(a, `127.0.0.2:${one}`, `[::1]:${two}`);
     await allSee([a, b], 'a up,b up');

@@ -1,4 +1,5 @@
 // The simulator under its released names. It is loaded at the first use, so that an application's tests do not load it.
+// oxlint-disable-next-line import/default -- `export =` is the default export of a CommonJS module
 import loadSimulator from './load-simulator.cjs';
 import type {
   FullImplementation,
