@@ -1,3 +1,4 @@
+import { Logger } from '@nestjs/common';
 import { didYouMean } from '../../ports/nearest-name.js';
 import { handlerSettingsOf, jobSettingsOf, timesOf } from './job-options.js';
 
@@ -14,13 +15,21 @@ it.each<[unknown, object, string]>([
   ['61 * * * *', {}, 'is invalid for the job job'],
   [undefined, {}, 'reads it from the configuration'],
   ['@daily', { utcOffset: 60, timeZone: 'Europe/Warsaw' }, 'utcOffset'],
-  ['@daily', { waitForCompletion: false }, 'waitForCompletion'],
   ['@daily', { attempts: 0 }, 'attempts'],
   ['@daily', { attempts: 2, guarantee: 'atMostOnce' }, 'atMostOnce'],
   ['@daily', { timeoutMs: 'soon' }, 'timeoutMs'],
   ['@daily', { disabled: 'perhaps' }, 'disabled'],
 ])('a job with %p and %j is refused', (expression, options, reason) => {
   expect(() => jobSettingsOf(expression, options, 'job')).toThrow(reason);
+});
+
+it.each(['waitForCompletion', 'unrefTimeout'])('a job with %s: false starts, and logs it', (option) => {
+  const warn = jest.spyOn(Logger.prototype, 'warn').mockImplementation();
+  jobSettingsOf('@daily', { [option]: true }, 'job');
+  expect(warn).not.toHaveBeenCalled();
+  jobSettingsOf('@daily', { [option]: false }, 'job');
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`${option} has no effect`)]]);
+  warn.mockRestore();
 });
 
 it.each<[object, string]>([

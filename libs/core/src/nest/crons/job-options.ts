@@ -92,19 +92,9 @@ export interface JobSettings {
 const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
 const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
 const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'disabled'];
-const ALWAYS_TRUE = {
-  waitForCompletion: 'runs of a job never overlap',
-  unrefTimeout: 'the node keeps the process running, not the job',
-} as const;
-const CRON_OPTIONS = [
-  ...RUN_OPTIONS,
-  ...Object.keys(ALWAYS_TRUE),
-  'name',
-  'timeZone',
-  'utcOffset',
-  'initialDelay',
-  'threshold',
-];
+/** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
+const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'];
+const CRON_OPTIONS = [...RUN_OPTIONS, 'name', 'timeZone', 'utcOffset', 'initialDelay', 'threshold'];
 const BACKOFF_MS = 1_000;
 const HANDLER_BYTES_MAX = 128;
 const NAME_BYTES_MAX = 256;
@@ -121,10 +111,8 @@ export function jobSettingsOf(
   const name = options.name ?? defaultName;
   checkKey(name, STORE_DEFAULTS.keyBytesMax);
   const whose = `the job ${name}`;
-  noteUnknown(whose, options, CRON_OPTIONS);
-  for (const [option, reason] of Object.entries(ALWAYS_TRUE))
-    if (flagOf(Reflect.get(options, option)) === false)
-      throw invalidOption(`${option} of ${whose}`, false, `true or left out: ${reason}`);
+  const holding = ALWAYS_TRUE.filter((option) => flagOf(Reflect.get(options, option)) !== false);
+  noteUnknown(whose, options, [...CRON_OPTIONS, ...holding]);
   if (expression instanceof Date)
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
