@@ -1,6 +1,7 @@
 // Runs the benchmarks.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { buildOf, CURRENT } from './builds.mjs';
 import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchEngines } from './engines/main.mjs';
@@ -18,6 +19,7 @@ const BENCHES = {
 };
 
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
+  --beside  a commit or a built checkout to measure as well; may be repeated
   --quick   fewer and shorter rounds
   --peers   installs other systems in a temporary folder, and measures them as well
   --check   fails if a ratio misses its bound, or is worse than at the last release
@@ -28,11 +30,13 @@ const chosen = positionals.length > 0 ? positionals : Object.keys(BENCHES);
 
 function readArguments() {
   const flag = { type: 'boolean', default: false };
-  const options = { quick: flag, peers: flag, check: flag, save: flag, help: flag };
+  const beside = { type: 'string', multiple: true, default: [] };
+  const options = { beside, quick: flag, peers: flag, check: flag, save: flag, help: flag };
   try {
     const given = parseArgs({ allowPositionals: true, options });
     const unknown = given.positionals.filter((name) => !BENCHES[name]);
     if (unknown.length > 0) throw new Error(`Unknown: ${unknown.join(', ')}`);
+    given.values.builds = [CURRENT, ...given.values.beside.map(buildOf)];
     if (!given.values.help) return given;
     console.log(USAGE);
     process.exit(0);
@@ -58,7 +62,7 @@ const WORSE = 1.3;
 const ratios = {};
 const behind = [];
 
-function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost }) {
+function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost, beside = [] }) {
   const bound = atLeast === undefined ? (atMost === undefined ? '' : `≤ ${atMost}`) : `≥ ${atLeast}`;
   const isMissed = (atLeast !== undefined && ratio < atLeast) || (atMost !== undefined && ratio > atMost);
   const range = spread === undefined ? '' : ` (${spread.map((each) => each.toFixed(2)).join('–')})`;
@@ -70,6 +74,8 @@ function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost }) {
     bound,
     isMissed ? 'MISSED' : '',
   );
+  for (const [at, other] of beside.entries())
+    print(`  ${values.builds[at + 1].name}`, other.figure, '', other.ratio?.toFixed(2) ?? '');
   if (bound === '') return;
   ratios[what] = Number(ratio.toFixed(3));
   const before = last[what];

@@ -1,13 +1,14 @@
 // Starts and ends the processes of a benchmark, and waits for conditions in them.
 import { fork } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 
 const STORE = fileURLToPath(new URL('store/store-node.mjs', import.meta.url));
 const BASELINE = fileURLToPath(new URL('store/baseline-node.mjs', import.meta.url));
 const WAIT_MS = 120_000;
 
-let gossipPort = 46_000;
+/** Differs between runs, which may overlap. */
+let gossipPort = randomInt(20_000, 30_000);
 
 /** Settings of a new cluster on loopback. On a shared port, each cluster would log the datagrams of the others. */
 export function clusterEnv(size) {
