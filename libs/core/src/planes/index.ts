@@ -42,3 +42,6 @@ export { createTcpTransport, type TcpTransportOptions } from '../wire/index.js';
 export { usableBytes } from '../wire/index.js';
 
 export type { VoterNews } from './registers/register-driver.js';
+// The disk, which the store and the registers share.
+export { DiskDriver, type DiskState } from './disk/disk-driver.js';
+export type { DiskHandle, DiskUser, DiskWriter } from './disk/disk-handle.js';

@@ -5,6 +5,7 @@ import type { TopicHandlers } from '../bus/topic-handlers.js';
 import type { LinkSecurity } from '../../wire/index.js';
 import type { TransportFactory } from '../control-plane/config.js';
 import type { Runtime } from '../../ports/runtime.js';
+import type { DiskHandle } from '../disk/disk-handle.js';
 import type { PlaneMachine } from './plane-machine.js';
 
 export interface DataPlaneConfig {
@@ -37,6 +38,8 @@ export interface DataPlaneConfig {
   /** A choice for a partition needs a register (P4). */
   readonly registers: { call(operation: RegisterOperation, timeoutMs: number): Promise<RegisterOutcome> };
   readonly machines: readonly PlaneMachine[];
+  /** Loaded before each incarnation starts. Undefined if the data is only in memory. */
+  readonly disk?: DiskHandle | undefined;
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
   /** Replaces TCP. */

@@ -71,7 +71,7 @@ export class DataPlaneIncarnation {
     const { self, plainTime } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
     const prepareStore = (proposal: Proposal): void => this.replica.feed({ type: 'prepare', proposal });
-    const { leads, voters, list } = this.config;
+    const { leads, voters, list, disk } = this.config;
     const runtime = runtimeOf(this.config);
     for (const machine of this.config.machines)
       machine.start({
@@ -79,6 +79,7 @@ export class DataPlaneIncarnation {
         links: this.links,
         voters,
         list,
+        disk,
         leads,
         plainTime,
         runtime,

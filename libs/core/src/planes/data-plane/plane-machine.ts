@@ -1,6 +1,7 @@
 /** How a feature runs its state machine over the links of the data plane. */
 import type { Incarnation, ListOptions, NodeEvent, NodeInfo, Proposal, Voting } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
+import type { DiskHandle } from '../disk/disk-handle.js';
 import type { Links } from './links.js';
 
 /** What a machine gets from each incarnation of its node. */
@@ -12,6 +13,8 @@ export interface MachineLife {
   readonly plainTime?: (key: string) => number | undefined;
   readonly voters?: readonly string[] | undefined;
   readonly list?: ListOptions | undefined;
+  /** Undefined if the data is only in memory. */
+  readonly disk?: DiskHandle | undefined;
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
   readonly runtime: Runtime;

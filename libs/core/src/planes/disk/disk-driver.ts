@@ -1,0 +1,210 @@
+/**
+ * Runs the disk of a node, through all its incarnations. One call is in flight; commits that arrive meanwhile form the next
+ * transaction, in order.
+ *
+ *   state       next                  meaning
+ *   loading     working, failed       before each incarnation
+ *   working     failed                a commit is durable when it ends
+ *   failed      rewriting             a call failed or took too long; the file is never written again (R5)
+ *   rewriting   working, failed       the users write their whole state to a new file
+ *   closed
+ */
+import type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskRows, DiskTable } from '../../ports/disk.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { DiskHandle, DiskUser, DiskWriter } from './disk-handle.js';
+
+export type DiskState = 'loading' | 'working' | 'failed' | 'rewriting' | 'closed';
+
+/** A write that takes longer counts as failed, in milliseconds. */
+export const SYNC_MS_MAX = 10_000;
+/** Pauses before a new file is tried, in milliseconds. */
+const RETRY_MS = { first: 500, max: 8_000 };
+
+interface Commit {
+  readonly user: DiskUser;
+  readonly batches: readonly DiskBatch[];
+  readonly isWhole: boolean;
+}
+
+export class DiskDriver implements DiskHandle {
+  state: DiskState = 'loading';
+  /** Why the disk does not work. Set until a new file is complete. */
+  failure: Error | undefined;
+  readonly counters = { commits: 0, commitMs: 0, failures: 0 };
+  private rows: Partial<DiskRows> = {};
+  private readonly users = new Set<DiskUser>();
+  /** Users whose state is not whole in the new file yet. */
+  private incomplete = new Set<DiskUser>();
+  private queue: Commit[] = [];
+  /** `overdue`: counted as failed, but it has not ended, so no other call can begin. */
+  private call: 'none' | 'scheduled' | 'running' | 'overdue' = 'none';
+  private waiting: (() => void)[] = [];
+  private retryMs = RETRY_MS.first;
+  private cancelRetry: Cancel | undefined;
+
+  /** `changed` is called when `failure` was set or cleared. */
+  constructor(
+    readonly disk: Disk,
+    private readonly runtime: Pick<Runtime, 'after' | 'soon' | 'mono'>,
+    private readonly changed: () => void = () => undefined,
+  ) {}
+
+  /** Detaches all users, stores what they have committed, and reads the rows for the next incarnation. */
+  load(done: (result: DiskLoad) => void): void {
+    this.detach();
+    this.whenIdle(() => {
+      if (this.state === 'closed' || this.call === 'overdue')
+        return done({ type: 'refused', error: this.failure ?? new Error('the disk is closed') });
+      this.state = 'loading';
+      this.disk.load((result) => {
+        if (result.type === 'loaded' && this.state === 'loading') {
+          this.rows = result.rows;
+          this.state = this.failure === undefined ? 'working' : 'failed';
+        }
+        done(result);
+      });
+    });
+  }
+
+  takeRows(table: DiskTable): Iterable<DiskRow> {
+    const { [table]: rows, ...others } = this.rows;
+    if (rows === undefined) throw new Error(`the table ${table} is not loaded for this incarnation`);
+    this.rows = others;
+    return rows;
+  }
+
+  attach(user: DiskUser): DiskWriter {
+    this.users.add(user);
+    if (this.state === 'failed') {
+      this.runtime.soon(() => this.users.has(user) && this.state === 'failed' && user.failed());
+      this.retryLater();
+    }
+    return {
+      commit: (batches, isWhole = false) => {
+        if (!this.users.has(user) || (this.state !== 'working' && this.state !== 'rewriting')) return;
+        this.queue.push({ user, batches, isWhole });
+        this.schedule();
+      },
+    };
+  }
+
+  /** The incarnation has ended. Its users are not called again, and a file that they began is never completed. */
+  detach(): void {
+    this.users.clear();
+    this.cancelRetry?.();
+    if (this.state !== 'rewriting') return;
+    this.state = 'failed';
+    this.queue = [];
+  }
+
+  /** Calls `act` when all commits have ended or failed; at once if there are none. */
+  whenIdle(act: () => void): void {
+    if (this.call === 'none' || this.call === 'overdue') act();
+    else this.waiting.push(act);
+  }
+
+  /** Stores what was committed, and releases the files. */
+  close(done: DiskDone): void {
+    this.detach();
+    this.whenIdle(() => {
+      this.state = 'closed';
+      this.disk.close(done);
+    });
+  }
+
+  /** Waits for the end of the turn, so that commits with one cause share a sync. */
+  private schedule(): void {
+    if (this.call !== 'none') return;
+    this.call = 'scheduled';
+    this.runtime.soon(() => this.next());
+  }
+
+  private next(): void {
+    this.call = 'none';
+    if (this.state === 'rewriting' && this.incomplete.size === 0) this.completeFile();
+    else if (this.queue.length > 0) this.commit();
+    else for (const act of this.waiting.splice(0)) act();
+  }
+
+  private commit(): void {
+    const commits = this.queue.splice(0);
+    const batches = commits.flatMap((commit) => commit.batches);
+    const since = this.runtime.mono();
+    this.run(
+      (done) => this.disk.commit(batches, done),
+      () => {
+        this.counters.commits++;
+        this.counters.commitMs += this.runtime.mono() - since;
+        for (const { user, isWhole } of commits) {
+          if (isWhole) this.incomplete.delete(user);
+          if (this.users.has(user)) user.persisted();
+        }
+      },
+    );
+  }
+
+  private beginFile(): void {
+    if (this.call !== 'none') return this.retryLater();
+    this.run(
+      (done) => this.disk.beginFile(done),
+      () => {
+        if (this.users.size === 0) return;
+        this.state = 'rewriting';
+        this.incomplete = new Set(this.users);
+        for (const user of this.users) user.rewrite();
+      },
+    );
+  }
+
+  private completeFile(): void {
+    this.run(
+      (done) => this.disk.completeFile(done),
+      () => {
+        this.state = 'working';
+        this.failure = undefined;
+        this.retryMs = RETRY_MS.first;
+        for (const user of this.users) user.recovered();
+        this.changed();
+      },
+    );
+  }
+
+  private run(begin: (done: DiskDone) => void, succeeded: () => void): void {
+    this.call = 'running';
+    // After a pause of this thread, the answer may be waiting to be read.
+    let cancel = this.runtime.after(SYNC_MS_MAX, () => {
+      cancel = this.runtime.soon(() => {
+        this.call = 'overdue';
+        this.fail(new Error(`a write has not ended after ${SYNC_MS_MAX / 1000} s`));
+        for (const act of this.waiting.splice(0)) act();
+      });
+    });
+    begin((error) => {
+      cancel();
+      if (this.call === 'overdue') return void (this.call = 'none');
+      if (error === undefined) succeeded();
+      else this.fail(error);
+      this.next();
+    });
+  }
+
+  private fail(error: Error): void {
+    const wasFailed = this.state === 'failed';
+    if (this.failure === undefined) this.counters.failures++;
+    this.state = 'failed';
+    this.failure = error;
+    this.queue = [];
+    if (!wasFailed) for (const user of this.users) user.failed();
+    this.retryLater();
+    this.changed();
+  }
+
+  private retryLater(): void {
+    this.cancelRetry?.();
+    if (this.users.size === 0) return;
+    this.cancelRetry = this.runtime.after(this.retryMs, () => {
+      this.retryMs = Math.min(2 * this.retryMs, RETRY_MS.max);
+      this.beginFile();
+    });
+  }
+}

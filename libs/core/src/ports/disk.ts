@@ -1,0 +1,61 @@
+/**
+ * The disk of one node: rows in tables, whose meaning it does not know. Calls end with a callback, never synchronously, so
+ * that the simulator can run a disk without promises. They take effect in order.
+ */
+
+/** Files store the position in this list, so add new tables at the end. */
+export const DISK_TABLES = ['store', 'registers', 'voters'] as const;
+
+/** A table of a disk. */
+export type DiskTable = (typeof DISK_TABLES)[number];
+
+/** A key, which must be well-formed Unicode, and its bytes. */
+export type DiskRow = readonly [key: string, bytes: Uint8Array];
+
+/** Changes of one table. */
+export interface DiskBatch {
+  readonly table: DiskTable;
+  /** Deletes all rows of the table first. */
+  readonly clear?: boolean;
+  /** Applied in order. A key without bytes is deleted. The bytes must not change afterwards. */
+  readonly rows: readonly (readonly [key: string, bytes: Uint8Array | undefined])[];
+}
+
+/** The rows of each table, in any order. Each table can be iterated once. Bytes may be views of a larger page. */
+export type DiskRows = Readonly<Record<DiskTable, Iterable<DiskRow>>>;
+
+/** A disk is loaded whole and verified, or not at all: a missing row would delete its key on all nodes (R4). */
+export type DiskLoad =
+  | { readonly type: 'loaded'; readonly rows: DiskRows }
+  | { readonly type: 'damaged'; readonly reason: string }
+  /** The files may be intact, so they must stay as they are. */
+  | { readonly type: 'refused'; readonly error: Error };
+
+/** Ends a call of a disk. */
+export type DiskDone = (error?: Error) => void;
+
+/** The disk of one node. After an error, no `commit` follows until `beginFile`: a failed sync is never repeated. */
+export interface Disk {
+  /** Where the data is, for messages. */
+  readonly location: string;
+  /** Size of its files. */
+  readonly bytes: number;
+  /** Reads the last complete file, and drops an incomplete one. A new disk has no rows. */
+  load(done: (result: DiskLoad) => void): void;
+  /** Keeps a damaged file under another name. The next `load` finds no rows. */
+  moveAside(done: DiskDone): void;
+  /** Applies all batches or none, and ends after the sync. */
+  commit(batches: readonly DiskBatch[], done: DiskDone): void;
+  /** Further commits go to a new, empty file. A crash before `completeFile` leaves the old one. */
+  beginFile(done: DiskDone): void;
+  /** Replaces the old file with the new one. */
+  completeFile(done: DiskDone): void;
+  /** Releases the files. */
+  close(done: DiskDone): void;
+}
+
+/** What the option `store.disk` takes. `disk()` of `@nest-cluster/disk` creates it. */
+export interface DiskProvider {
+  /** Called once for each node, with the name of its cluster. */
+  openDisk(cluster: string): Disk | Promise<Disk>;
+}
