@@ -110,3 +110,7 @@ export { DISK_TABLES } from './ports/disk.js';
 export type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskRows, DiskTable } from './ports/disk.js';
 export { DiskDriver, type DiskHandle, type DiskUser, type DiskWriter } from './planes/index.js';
 export { MemoryDisk, type MemoryFile } from './planes/disk/memory-disk.js';
+export { ConditionalEntries } from './nest/store/conditional-entries.js';
+export { KeySpace } from './nest/store/key-space.js';
+export { KeyWrites } from './nest/store/key-writes.js';
+export { Takeovers } from './nest/store/takeovers.js';

@@ -3,13 +3,17 @@
  * write of a key when a quorum has nothing else, and a key has no conditional entry if no node of a quorum has one. No leader takes part.
  *
  * Nothing is copied here. While the nodes differ, the question is repeated, and the replication of the store catches up.
+ *
+ * The quorums of a move and of a delete have a node in common. If the delete came first there, that node does not confirm the move.
+ * Otherwise it tells the deleting node of the move.
  */
 import { speaks, type Incarnation } from '../node.js';
 import { reachedByMajority } from '../voter-list.js';
 import type { RegisterContext } from './context.js';
-import { ENTRY_PREFIX, RECEIPTS_PROTOCOL } from './keys.js';
+import { ALL_KEYS, ENTRY_PREFIX, RECEIPTS_PROTOCOL } from './keys.js';
 import type { Comparison, RegisterInput } from './machine.js';
 import type { RegisterMessageOf, Sighting } from './message.js';
+import { Moves } from './moves.js';
 
 /** Most keys in one message. */
 const COMPARED_KEYS_MAX = 256;
@@ -25,7 +29,7 @@ interface Question {
   readonly request: Request;
   /** Nodes whose answer meets the goal. */
   readonly agreeing: Incarnation[];
-  hasRegister: boolean;
+  found: 'conditional' | 'moving' | undefined;
   isOpen: boolean;
 }
 
@@ -35,6 +39,10 @@ interface Round {
   readonly questions: readonly Question[];
   /** Nodes that cannot tell: they speak protocol 5, or have no store yet. */
   readonly abstaining: Set<Incarnation>;
+  /** This many of the first questions announce a move. */
+  readonly moves: number;
+  /** Number of this node's plain writes before the round. */
+  readonly written: number;
   readonly since: number;
   quickRepeats: number;
   repeatMs: number;
@@ -46,6 +54,7 @@ export class Comparisons {
   nextDeadline = Infinity;
   private unsent: Question[] = [];
   private readonly rounds = new Map<number, Round>();
+  private readonly moves = new Moves();
   private lastRound = 0;
   private open = 0;
 
@@ -56,11 +65,25 @@ export class Comparisons {
   }
 
   add(request: Request): void {
-    const question: Question = { request, agreeing: [], hasRegister: false, isOpen: true };
+    const { mono } = this.context.now;
+    const found = this.isMoving(request.key) ? 'moving' : undefined;
+    const question: Question = { request, agreeing: [], found, isOpen: true };
+    if (isMove(question)) this.moves.add(request.key, mono);
     // The store limits the number of its deletes.
     const isCrowded = ++this.open > this.context.config.options.callsMax && request.goal.type !== 'kind';
     if (isCrowded) this.end(question, 'full');
     else this.unsent.push(question);
+  }
+
+  isMoving(key: string): boolean {
+    return this.moves.has(key, this.context.now.mono);
+  }
+
+  /** No round has the id 0, so the answers are ignored. */
+  announce(key: string): void {
+    const { context } = this;
+    this.moves.add(key, context.now.mono);
+    context.sendNew([...context.peers.keys()], { type: 'compare', round: 0, keys: [key], moves: 1 });
   }
 
   flush(): void {
@@ -68,9 +91,13 @@ export class Comparisons {
     if (unsent.length === 0) return;
     this.unsent = [];
     for (let at = 0; at < unsent.length; at += COMPARED_KEYS_MAX) {
+      const questions = unsent.slice(at, at + COMPARED_KEYS_MAX);
+      const moves = questions.filter(isMove);
       const round: Round = {
         id: ++this.lastRound,
-        questions: unsent.slice(at, at + COMPARED_KEYS_MAX),
+        questions: [...moves, ...questions.filter((question) => !isMove(question))],
+        moves: moves.length,
+        written: context.config.plainCount?.(context.self) ?? 0,
         abstaining: new Set(),
         since: context.now.mono,
         repeatMs: REPEAT_MS_MIN + this.rounds.size,
@@ -92,18 +119,21 @@ export class Comparisons {
     }
   }
 
-  asked(from: Incarnation, { round, keys }: RegisterMessageOf<'compare'>): void {
+  asked(from: Incarnation, { round, keys, moves }: RegisterMessageOf<'compare'>): void {
     const { context } = this;
     const sightings: Sighting[] = [];
+    const { mono } = context.now;
+    for (const key of keys.slice(0, moves)) this.moves.add(key, mono);
     for (const key of keys) {
       const time = context.config.plainTime?.(key);
       if (time !== undefined)
-        sightings.push({ time, revision: context.table.all.get(ENTRY_PREFIX + key)?.revision ?? 0 });
+        sightings.push({ time, revision: this.revisionOf(key), isMoving: this.isMoving(key) });
     }
-    context.send([from], { type: 'compared', round, sightings });
+    const applied = context.config.plainCount?.(from) ?? 0;
+    context.send([from], { type: 'compared', round, sightings, applied });
   }
 
-  answered(from: Incarnation, { round: id, sightings }: RegisterMessageOf<'compared'>): void {
+  answered(from: Incarnation, { round: id, sightings, applied }: RegisterMessageOf<'compared'>): void {
     const round = this.rounds.get(id);
     if (round === undefined) return;
     if (sightings.length === 0) round.abstaining.add(from);
@@ -112,20 +142,35 @@ export class Comparisons {
     for (const [at, question] of round.questions.entries()) {
       const sighting = sightings[at];
       if (sighting === undefined || !question.isOpen || question.agreeing.includes(from)) continue;
-      question.hasRegister ||= sighting.revision > 0;
-      if (this.meets(question.request, sighting)) question.agreeing.push(from);
+      if (this.mayExist(question.request.key, sighting)) question.found = 'conditional';
+      else if (sighting.isMoving) question.found ??= 'moving';
+      if (this.meets(question.request, sighting, applied >= round.written)) question.agreeing.push(from);
       else differs = true;
     }
     this.review(round);
     if (differs && this.rounds.has(id) && round.quickRepeats-- > 0) this.send(round, [from]);
   }
 
-  private meets({ key, goal }: Request, { time: theirs, revision }: Sighting): boolean {
-    if (goal.type === 'kind') return true;
+  private revisionOf(key: string): number {
+    const { all, counts, position } = this.context.table;
+    if (key !== ALL_KEYS) return all.get(ENTRY_PREFIX + key)?.revision ?? 0;
+    return counts.entries + counts.rateLimits > 0 ? (position?.version ?? 0) : 0;
+  }
+
+  /** A peer that lags may have a register whose end this node has seen. */
+  private mayExist(key: string, { revision }: Sighting): boolean {
+    return (
+      revision > 0 && (revision > (this.context.table.position?.version ?? 0) || this.revisionOf(key) > 0)
+    );
+  }
+
+  private meets({ key, goal }: Request, { time: theirs, revision }: Sighting, hasWrites: boolean): boolean {
+    if (goal.type === 'kind') return hasWrites;
     // A peer without the plain entry has nothing left to lose.
     if (goal.type === 'spread') return revision >= goal.revision || theirs === 0;
-    // Such a peer may have deleted it.
     const own = this.context.config.plainTime?.(key);
+    if (goal.type === 'move') return theirs === goal.time || own !== goal.time;
+    // A peer without the entry may have deleted it.
     return own !== undefined && (theirs === 0 ? own === 0 : own >= theirs);
   }
 
@@ -141,11 +186,12 @@ export class Comparisons {
     this.nextDeadline = Math.min(this.nextDeadline, round.repeatAt);
   }
 
-  private send({ id, questions }: Round, to: readonly Incarnation[]): void {
+  private send({ id, questions, moves }: Round, to: readonly Incarnation[]): void {
     this.context.sendNew(to, {
       type: 'compare',
       round: id,
       keys: questions.map(({ request }) => request.key),
+      moves,
     });
   }
 
@@ -165,7 +211,7 @@ export class Comparisons {
     for (const question of round.questions) {
       if (!question.isOpen) continue;
       const result = this.resultOf(question, round, count);
-      if (result !== undefined) this.end(question, question.hasRegister ? 'conditional' : result);
+      if (result !== undefined) this.end(question, question.found ?? result);
       else if (waitedMs >= question.request.timeoutMs) this.end(question, 'late');
     }
     if (round.questions.every(({ isOpen }) => !isOpen)) this.rounds.delete(round.id);
@@ -218,4 +264,8 @@ export class Comparisons {
     this.open--;
     this.context.emit({ type: 'compared', id: question.request.id, result });
   }
+}
+
+function isMove({ request }: Question): boolean {
+  return request.goal.type === 'move';
 }

@@ -4,3 +4,4 @@ export { createRegisters } from './registers.js';
 export * from './holder.js';
 export { ALL_LOCKS_BAR, barOf } from './keys.js';
 export { kindOf, SCHEDULES_MAX } from './room.js';
+export { ALL_KEYS } from './keys.js';

@@ -51,3 +51,6 @@ export function isBar(key: string): boolean {
 export function isRenewable(key: string, { ttlMs }: Register): boolean {
   return ttlMs > 0 && !isEntry(key) && !isBar(key);
 }
+
+/** Stands for every key of the store in the calls of a `clear`. It is one byte too long for an entry. */
+export const ALL_KEYS: string = '*'.repeat(513);

@@ -81,19 +81,26 @@ export interface RegisterConfig {
   readonly leads: (token: number) => boolean;
   /** Hybrid time of the plain entry with this key; 0 without one. Undefined while this node has no store. */
   readonly plainTime?: (key: string) => number | undefined;
+  /** Number of the plain writes and deletes of this node that have been applied here. */
+  readonly plainCount?: (node: Incarnation) => number;
 }
 
 /** What a comparison of a key of the store waits for (K6). */
 export type ComparisonGoal =
-  /** A quorum has answered. */
+  /** A quorum has answered after it got the plain deletes of this node. */
   | { readonly type: 'kind' }
   /** This node has the last acknowledged plain write or delete. */
   | { readonly type: 'current' }
+  /** A quorum has the plain entry with this time, and knows that it is about to move. Or this node no longer has it. */
+  | { readonly type: 'move'; readonly time: number }
   /** All linked nodes have the conditional entry, in this revision or a later one. */
   | { readonly type: 'spread'; readonly revision: number };
 
-/** `conditional`: a peer has a conditional entry. `unsure`: too few nodes can tell. `late` and `full`: the goal was not reached. */
-export type Comparison = 'plain' | 'conditional' | 'unsure' | 'late' | 'full';
+/**
+ * `conditional`: a peer has a conditional entry. `moving`: a plain entry may be on its way to become one. `unsure`: too few nodes can tell.
+ * `late` and `full`: the goal was not reached.
+ */
+export type Comparison = 'plain' | 'conditional' | 'moving' | 'unsure' | 'late' | 'full';
 
 /** Inputs of the machine. */
 export type RegisterInput =
@@ -132,6 +139,8 @@ export type RegisterInput =
       readonly goal: ComparisonGoal;
       readonly timeoutMs: number;
     }
+  /** Tells all peers at once that the plain entry with this key is about to move (K6). */
+  | { readonly type: 'announceMove'; readonly key: string }
   /** Ends a call without an answer. It may still be executed. */
   | { readonly type: 'cancel'; readonly id: number }
   /** The turn has ended: sends pending messages only. */
@@ -170,6 +179,8 @@ export interface RegisterMachine {
   readonly position: Position | undefined;
   /** Monotonic time of the last write of an entry, or of a register that expires. It may be too late, but never too early. */
   writtenAt(key: string): number | undefined;
+  /** Whether a node may have announced lately that the plain entry with this key moves. */
+  isMoving(key: string): boolean;
   /** The name of this node or of a linked one. */
   nameOf(node: Incarnation): string | undefined;
   /** Number of operations that wait at this node as the leader, by register. */

@@ -126,6 +126,8 @@ export interface Sighting {
   readonly time: number;
   /** Revision of its conditional entry; 0 without one. */
   readonly revision: number;
+  /** A node has lately announced that it moves the plain entry into the register. */
+  readonly isMoving: boolean;
 }
 
 /** A part of the history of a state. */
@@ -262,9 +264,21 @@ export type RegisterMessage =
   | { readonly type: 'unseated' }
   | { readonly type: 'lost'; readonly loss: Loss }
   /** Asks any node what it has for these keys of the store. */
-  | { readonly type: 'compare'; readonly round: number; readonly keys: readonly string[] }
+  | {
+      readonly type: 'compare';
+      readonly round: number;
+      readonly keys: readonly string[];
+      /** This many of the first keys are about to move. */
+      readonly moves: number;
+    }
   /** One sighting for each key; none if the sender does not have the store yet. */
-  | { readonly type: 'compared'; readonly round: number; readonly sightings: readonly Sighting[] }
+  | {
+      readonly type: 'compared';
+      readonly round: number;
+      readonly sightings: readonly Sighting[];
+      /** Number of the receiver's plain writes that the sender has. */
+      readonly applied: number;
+    }
   /** The caller does not wait for the answer any more. */
   | { readonly type: 'cancel'; readonly id: number };
 

@@ -12,10 +12,12 @@ import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
 import { FILL_MAX, isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
 import {
+  ALL_KEYS,
   ALL_LOCKS_BAR,
   BAR_VALUE,
   barOf,
   ELECTIONS_BAR,
+  ENTRY_PREFIX,
   isBar,
   isElection,
   isSession,
@@ -80,7 +82,9 @@ export class Operations {
       }
       case 'delete':
         if (!this.isMet(operation, register)) return this.conclude(asked, 'conflict', register);
-        if (register !== undefined) this.delete(operation.key, asked);
+        // The delete of an absent entry counts for `since`, so it stops a move that is under way (K6).
+        if (register !== undefined || (isEntry(operation.key) && operation.condition.type === 'absent'))
+          this.delete(operation.key, asked);
         return this.conclude(asked, 'done', undefined);
       case 'write': {
         const isRepeated = operation.isUnique && register?.value === operation.value;
@@ -218,7 +222,8 @@ export class Operations {
 
   private delete(key: string, asked?: Asked): void {
     this.change(key, undefined, asked);
-    if (isEntry(key)) this.deletions[bucketOf(key)] = this.context.table.current.version;
+    if (key === ENTRY_PREFIX + ALL_KEYS) this.deletions.fill(this.context.table.current.version);
+    else if (isEntry(key)) this.deletions[bucketOf(key)] = this.context.table.current.version;
     this.expiries.deleted(key);
     for (const freed of isBar(key) ? this.waiters.counts().keys() : [key]) {
       if (this.context.table.all.has(freed) || this.isBarred(freed)) continue;

@@ -50,6 +50,10 @@ class Registers implements RegisterMachine {
     return this.context.table.writtenAt.get(key);
   }
 
+  isMoving(key: string): boolean {
+    return this.comparisons.isMoving(key);
+  }
+
   nameOf(node: Incarnation): string | undefined {
     return this.context.nameOf(node);
   }
@@ -137,6 +141,8 @@ class Registers implements RegisterMachine {
         return calls.add(input.id, input.operation, input.timeoutMs);
       case 'cancel':
         return calls.cancel(input.id);
+      case 'announceMove':
+        return this.comparisons.announce(input.key);
       case 'compare':
         return this.comparisons.add(input);
       case 'flush':

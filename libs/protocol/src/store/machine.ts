@@ -291,6 +291,8 @@ export interface StoreMachine {
   cache(key: string, value: ReadValue): void;
   /** The stored entry of a key. The caller checks `expiresAt`. */
   lookup(key: string): (EntryView & { readonly writer: Replica }) | undefined;
+  /** Number of the writes and deletes of this node that have been applied here. */
+  counterOf(node: Incarnation): number;
   /** Keys that are visible. */
   readonly size: number;
   /** Estimated memory of all entries. */

@@ -120,6 +120,12 @@ class StoreReplica implements StoreMachine {
     return entry && { ...entry, writer: origins.at(entry.origin).replica };
   }
 
+  counterOf(node: Incarnation): number {
+    const { state, self, peers } = this.core;
+    const replica = node === self.incarnation ? self : peers.get(node)?.replica;
+    return replica && state.origins.isKnown(replica) ? state.origins.of(replica).counter : 0;
+  }
+
   entries(): IterableIterator<readonly [string, EntryView]> {
     return this.core.state.entries.table[Symbol.iterator]();
   }

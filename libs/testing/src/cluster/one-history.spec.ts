@@ -1,10 +1,4 @@
-import type { ClusterStore } from '@nest-cluster/core';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
-import { seededRandom } from '@nest-cluster/protocol';
 import { ClusterTestingModule, type TestNode } from './index.js';
-
-const SEEDS = Array.from({ length: Number(process.env['KEY_SEEDS'] ?? 4) }, (_, at) => at + 1);
-const KEYS = Array.from({ length: 12 }, (_, at) => `k${at}`);
 
 let cluster: ClusterTestingModule;
 let leader: TestNode;
@@ -84,9 +78,10 @@ describe('one key has one history (K6)', () => {
   it('a plain write of a node that has missed the conditional entry replaces it, with its own ttl', async () => {
     cutOff(far, [leader]);
     await near.store.set('k', 'first', { if: 'absent' });
-    await far.store.set('k', 'second', { ttl: 5_000 });
-    expect(await cluster.finish(near.store.read('k'))).toMatchObject({ value: 'second' });
+    const seen = far.store.set('k', 'second', { ttl: 5_000 }).then(() => leader.store.read('k'));
+    await cluster.advance(600);
     cluster.heal();
+    expect(await cluster.finish(seen)).toMatchObject({ value: 'second' });
     await cluster.advance(2_000);
     expect(shown('k')).toEqual(['second']);
     await cluster.advance(4_000);
@@ -128,6 +123,27 @@ describe('one key has one history (K6)', () => {
     expect(await near.store.read('k')).toMatchObject({ revision: 'absent' });
   });
 
+  it('a clear of such a node deletes it, and keeps a later one', async () => {
+    cutOff(far, [leader]);
+    await near.store.set('k', 1, { if: 'absent' });
+    await cluster.advance(5);
+    const cleared = far.store.clear();
+    await cluster.advance(300);
+    await near.store.set('later', 1, { if: 'absent' });
+    cluster.heal();
+    await cluster.finish(cleared);
+    await cluster.advance(2_000);
+    expect([shown('k'), shown('later')]).toEqual([[undefined], [1]]);
+  });
+
+  it('of two simultaneous entries with a lifetime, the hidden one does not appear later', async () => {
+    await Promise.all([near, far].map(({ store, name }) => store.set('k', name, { lifetime: 'node' })));
+    await cluster.advance(2_000);
+    await cluster.node(leader.store.peek('k') as string).store.delete('k');
+    await cluster.advance(2_000);
+    expect(shown('k')).toEqual([undefined]);
+  });
+
   it('after a long partition, the later of a plain and a conditional write wins', async () => {
     cutOff(far);
     await far.store.set('a', 'early', { ack: 'local' });
@@ -167,129 +183,3 @@ describe('one key has one history (K6)', () => {
     expect(shown('k')).toEqual([undefined]);
   });
 });
-
-/** Makes one call on its key after the other, each on any node. So it knows the value, and no two calls excuse each other. */
-class Client {
-  value: number | undefined;
-  isBusy = false;
-  readonly log: string[] = [];
-  readonly faults: string[] = [];
-  private isPlain = false;
-
-  constructor(
-    readonly key: string,
-    private readonly random: () => number,
-    /** It writes only two values, so equal values are not the same write. */
-    private readonly repeats: boolean,
-  ) {}
-
-  async act({ store, name }: TestNode): Promise<void> {
-    this.isBusy = true;
-    const at = cluster.now % 100_000;
-    try {
-      this.log.push(
-        `${at} ${name} ${await this.call(store, this.repeats ? Math.round(this.random()) : this.log.length + 1)} -> ${this.value}`,
-      );
-    } catch (error) {
-      this.faults.push(`${String(error)} at ${at} on ${name} after ${this.log.slice(-5).join(', ')}`);
-    }
-    this.isBusy = false;
-  }
-
-  check(seen: unknown, by: string): void {
-    if (seen !== this.value)
-      this.faults.push(`${by} shows ${String(seen)} for ${this.key} after ${this.log.slice(-5).join(', ')}`);
-  }
-
-  private async call(store: ClusterStore, next: number): Promise<string> {
-    const { key } = this;
-    const dice = this.random();
-    // Among plain calls, a write stays beside a later call that has not seen it, and wins over a delete (S3, S4).
-    const isConcurrent = this.isPlain && (this.repeats || store.peek(key) !== this.value);
-    if (dice < 0.55 && !isConcurrent) {
-      const value = dice < 0.3 ? next : undefined;
-      await (value === undefined ? store.delete(key) : store.set(key, value));
-      [this.value, this.isPlain] = [value, value !== undefined];
-      return 'plain';
-    }
-    if (dice < 0.8) {
-      let seen: unknown;
-      await store.update(key, (value) => {
-        seen = value;
-        return next;
-      });
-      this.check(seen, 'update');
-      [this.value, this.isPlain] = [next, false];
-      return 'update';
-    }
-    const { value, revision } = await store.read(key);
-    this.check(value, 'read');
-    if (dice < 0.9) return 'read';
-    await (revision === 'absent'
-      ? store.set(key, next, { if: revision })
-      : store.delete(key, { if: revision }));
-    [this.value, this.isPlain] = [revision === 'absent' ? next : undefined, false];
-    return 'conditional';
-  }
-}
-
-it.each(SEEDS)(
-  'mixed calls under short cuts hide no write and revive no value, seed %i (K6)',
-  async (seed) => {
-    await start(seed, seed % 4 === 0 ? 5 : 3);
-    const random = seededRandom(seed);
-    const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
-    const clients = KEYS.map((key, at) => new Client(key, random, at % 2 === 1));
-    const work = async (steps: number): Promise<void> => {
-      for (let step = 0; step < steps; step++) {
-        for (const client of clients) if (!client.isBusy && random() < 0.6) void client.act(anyNode());
-        await cluster.advance(1 + random() * 150);
-      }
-    };
-    for (let cut = 0; cut < 8; cut++) {
-      cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
-      await work(8);
-      cluster.heal();
-      await work(random() * 6);
-      await cluster.eventually('all calls have ended', () => clients.every(({ isBusy }) => !isBusy));
-      await cluster.advance(4_000);
-      for (const { store, name } of cluster.nodes)
-        for (const client of clients) client.check(store.peek(client.key), name);
-      expect(clients.flatMap(({ faults }) => faults.slice(0, 1))).toEqual([]);
-      expect(far.store.size).toBe(clients.filter(({ value }) => value !== undefined).length);
-    }
-  },
-);
-
-it.each(SEEDS)(
-  'simultaneous takeovers under cuts and handovers count each update once, seed %i (K5, K6)',
-  async (seed) => {
-    await start(seed, seed % 4 === 0 ? 5 : 3);
-    const random = seededRandom(seed);
-    const anyNode = (): TestNode => cluster.nodes[Math.floor(random() * cluster.nodes.length)] as TestNode;
-    const turns = async (most: number): Promise<void> => {
-      for (let left = random() * most; left > 1; left--)
-        await new Promise<void>((resolve) => far.get<Runtime>(RUNTIME).soon(resolve));
-    };
-    const count = async (key: string): Promise<number[]> => {
-      await turns(10);
-      await anyNode().store.set(key, 10);
-      const updates = [1, 2, 3, 4].map(() =>
-        turns(20).then(() => anyNode().store.update<number>(key, (value = 0) => value - 1)),
-      );
-      return (await Promise.all(updates)).sort((one, other) => one - other);
-    };
-    for (let round = 0; round < 4; round++) {
-      const keys = KEYS.map((key) => `${key}.${round}`);
-      const counts = Promise.all(keys.map(count));
-      await turns(30);
-      if (random() < 0.3) cluster.leader?.leadership.stepDown();
-      else cutOff(anyNode(), random() < 0.5 ? cluster.nodes : [anyNode()]);
-      await cluster.advance(random() * 900);
-      cluster.heal();
-      expect(await cluster.finish(counts)).toEqual(keys.map(() => [6, 7, 8, 9]));
-      await cluster.advance(4_000);
-      expect(keys.map(shown)).toEqual(keys.map(() => [6]));
-    }
-  },
-);

@@ -111,6 +111,12 @@ export class ConditionalEntries {
     return this.decisions.execute({ type: 'delete', key: this.nameOf(key), condition });
   }
 
+  /** Stops the moves of plain entries that are under way for this key, or for `ALL_KEYS`. Resolves with the register if there is one. */
+  async fence(key: string): Promise<Register | undefined> {
+    const condition: Condition = { type: 'absent' };
+    return (await this.decisions.execute({ type: 'delete', key: `${SPACE}:${key}`, condition })).register;
+  }
+
   async takeTurn(key: string, isNeeded: boolean): Promise<(() => void) | undefined> {
     const { decisions } = this;
     const name = `turn:${key}`;

@@ -11,12 +11,14 @@ import { Subject } from 'rxjs';
 export class EphemeralStoreEntries {
   /**
    * Entries by key, sorted by the uptime of their nodes, longest first. There are several only if nodes set a
-   * key at the same time, or without a connection. Readers see the first.
+   * key at the same time, or without a connection. Readers see the first, and the others are withdrawn by their nodes (K6).
    */
   private readonly byKey = new Map<string, readonly SeenEntry[]>();
   private readonly space: EphemeralSpace;
   /** The changes that readers see. */
   readonly changes = new Subject<ApplicationChange>();
+  /** Keys of this node that an older node has set, too. */
+  readonly outranked = new Subject<string>();
 
   constructor(entries: EphemeralEntries) {
     this.space = entries.space('store', {
@@ -76,9 +78,13 @@ export class EphemeralStoreEntries {
     const [first] = after;
     if (first === undefined) this.byKey.delete(key);
     else this.byKey.set(key, after);
-    if (first === before[0]) return;
+    if (first !== before[0]) this.announce(entry, first);
+    if (after.findIndex(({ isOwn }) => isOwn) > 0) this.outranked.next(key);
+  }
+
+  private announce({ key, node, isOwn }: SeenEntry, first: SeenEntry | undefined): void {
     if (first === undefined)
-      this.changes.next({ type: 'deleted', key, node: node.name, local: entry.isOwn, expired: false });
+      this.changes.next({ type: 'deleted', key, node: node.name, local: isOwn, expired: false });
     else
       this.changes.next({
         type: 'written',

@@ -58,6 +58,7 @@ export class KeySpace {
   ) {
     this.ephemeral = new EphemeralStoreEntries(entries);
     this.ephemeral.changes.subscribe((change) => this.changed('ephemeral', change));
+    this.ephemeral.outranked.subscribe((key) => this.withdraw(key, 'at the same time'));
     conditional.changes.subscribe((change) => this.changed('conditional', change, change.replaced));
   }
 
@@ -156,10 +157,7 @@ export class KeySpace {
   private resolve(key: string, overlap: Overlap, replaced: Register | undefined): void {
     const { provider } = this.access;
     this.overlaps.set(key, overlap);
-    if (this.owner(key) !== 'ephemeral' && this.ephemeral.withdraw(key))
-      this.logger.warn(
-        `${key} no longer belongs to this node: another node has written it without a lifetime`,
-      );
+    if (this.owner(key) !== 'ephemeral') this.withdraw(key, 'without a lifetime');
     const plain = this.plain(key);
     if (plain === undefined || !provider?.isReady || provider.conditions || this.options.role === 'observer')
       return;
@@ -173,6 +171,11 @@ export class KeySpace {
     if (hasMovedOn || (isStamped && this.isOutdated(key, plain)))
       provider.delete(key, 'local').catch(() => undefined);
     if (this.owner(key) === 'plain' && this.conditional.read(key) !== undefined) this.contested.next(key);
+  }
+
+  private withdraw(key: string, how: string): void {
+    if (this.ephemeral.withdraw(key))
+      this.logger.warn(`${key} no longer belongs to this node: another node has written it ${how}`);
   }
 
   /** A value that only moves from one kind to another causes no event. */

@@ -3,15 +3,21 @@
  * about that in both ways:
  *
  * - The register is gone. The leader refuses, and the call becomes a plain one.
- * - The register is not here yet. A plain write moves into it later. A delete leaves no trace, so it asks a quorum for a register.
+ * - The register is not here yet. A node of the quorum has it, and says so when it gets the plain write. A delete leaves no trace, so it
+ *   asks a quorum for a register, or for a move into one.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import {
+  ALL_KEYS,
   ClusterError,
   STORE_DEFAULTS,
+  timeBefore,
   TransientMap,
+  wallOf,
   type AckLevel,
+  type ComparisonGoal,
   type Condition,
+  type Register,
 } from '@nest-cluster/protocol';
 import { checkKey, type StoreValue } from '../../planes/index.js';
 import { inBatches } from '../../ports/in-turns.js';
@@ -26,6 +32,7 @@ import { Takeovers } from './takeovers.js';
 const CLEARED_AT_ONCE = 512;
 /** How long a plain delete waits for the leader if no quorum can tell whether the key is conditional, in milliseconds. */
 const UNSURE_MS = 1_000;
+const KIND: ComparisonGoal = { type: 'kind' };
 const ANY: Condition = { type: 'none' };
 const PRESENT: Condition = { type: 'present' };
 
@@ -55,12 +62,12 @@ export class KeyWrites {
 
   write(store: StoreProvider, key: string, value: StoreValue, ttlMs: number, ack: AckLevel): Promise<void> {
     if (this.deletes.size > 0) this.deletes.delete(key);
-    if (!this.isDecided(store, key)) return store.write(key, value, ttlMs, ack);
+    if (!this.isDecided(store, key)) return this.writePlain(store, key, value, ttlMs, ack);
     return this.decide(
       key,
       store.read(key) !== undefined,
       (condition) => this.conditional.write(key, value, ttlMs, condition),
-      (isDone) => (isDone ? undefined : store.write(key, value, ttlMs, ack)),
+      (isDone) => (isDone ? undefined : this.writePlain(store, key, value, ttlMs, ack)),
     );
   }
 
@@ -73,18 +80,28 @@ export class KeyWrites {
         key,
         store.read(key) !== undefined || !conditional.isDeclared(key),
         () => conditional.delete(key, PRESENT),
-        (isDone) => isDone || (!conditional.isDeclared(key) && store.delete(key, ack)),
+        (isDone) => isDone || (!conditional.isDeclared(key) && this.deletePlain(store, key, ack)),
       );
-    const asksQuorum = ack !== 'local' && store.isReady && !store.conditions && this.decisions.hasGuarantee;
-    return asksQuorum ? this.deleteBoth(store, key, ack) : store.delete(key, ack);
+    return this.deletePlain(store, key, ack);
   }
 
   async clear(store: StoreProvider, ack: AckLevel): Promise<void> {
-    const keys = Array.from(this.conditional.entries(), ([key]) => key);
+    const { conditional } = this;
+    const { runtime } = this.decisions;
+    const startedAt = runtime.wall();
+    const keys = (): string[] => Array.from(conditional.entries(), ([key]) => key);
     await Promise.all([
       store.clear(ack),
-      inBatches(keys, CLEARED_AT_ONCE, this.decisions.runtime, (key) => this.conditional.delete(key, ANY)),
+      inBatches(keys(), CLEARED_AT_ONCE, runtime, (key) => conditional.delete(key, ANY)),
     ]);
+    if (!this.asksQuorum(store, ack)) return;
+    if ((await this.look(ALL_KEYS)) === 'plain' && conditional.size === 0) return;
+    // With the answer, this node has the registers that it had missed.
+    await conditional.fence(ALL_KEYS);
+    await inBatches(keys(), CLEARED_AT_ONCE, runtime, async (key) => {
+      const register = conditional.lastWrite(key)?.register;
+      if (register !== undefined && isOlder(register, startedAt)) await conditional.delete(key, PRESENT);
+    });
   }
 
   private isDecided(store: StoreProvider, key: string): boolean {
@@ -123,43 +140,81 @@ export class KeyWrites {
     });
   }
 
-  private async deleteBoth(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
-    const plain = store.delete(key, ack);
-    const [wasPlain, wasConditional] = await Promise.all([plain, this.deleteUnseen(key, plain)]);
-    return wasPlain || wasConditional;
+  private asksQuorum(store: StoreProvider, ack: AckLevel): boolean {
+    return ack !== 'local' && store.isReady && !store.conditions && this.decisions.hasGuarantee;
   }
 
-  /** Deletes a register that has not reached this node, unless this node writes the key again meanwhile. */
-  private async deleteUnseen(key: string, plain: Promise<boolean>): Promise<boolean> {
-    const { decisions, conditional } = this;
+  private writePlain(
+    store: StoreProvider,
+    key: string,
+    value: StoreValue,
+    ttlMs: number,
+    ack: AckLevel,
+  ): Promise<void> {
+    const written = store.write(key, value, ttlMs, ack);
+    if (ack === 'local' || store.conditions !== undefined) return written;
+    return written.then(() => (this.decisions.registers.isMoving(key) ? this.awaitMove(key) : undefined));
+  }
+
+  /** A later conditional call asks only the leader, so the write must be in the register before it resolves. */
+  private async awaitMove(key: string): Promise<void> {
+    try {
+      if (this.conditional.read(key) !== undefined || (await this.look(key)) === 'conditional')
+        await this.takeovers.current(key);
+    } catch (cause) {
+      throw new ClusterError(
+        'CLUSTER_QUORUM_UNAVAILABLE',
+        `${key} has a conditional entry, and no leader has confirmed this write in time; it may still spread`,
+        { cause },
+      );
+    }
+  }
+
+  /** Also deletes a register that has not reached this node, unless this node writes the key again meanwhile. */
+  private async deletePlain(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
+    if (!this.asksQuorum(store, ack)) return store.delete(key, ack);
+    const startedAt = this.decisions.runtime.wall();
+    const time = store.lastWrite?.(key)?.time;
     const deletes = this.deletes.get(key) ?? { calls: 0 };
     this.deletes.set(key, deletes);
     deletes.calls++;
     try {
-      const result = await decisions.registers.compare(
-        key,
-        { type: 'kind' },
-        this.options.store.writeTimeoutMs,
-      );
-      if (result === 'late')
-        throw new ClusterError(
-          'CLUSTER_QUORUM_UNAVAILABLE',
-          `no quorum has confirmed the delete of ${key} in time; it may still spread`,
-        );
-      // The changes of the leader arrive before its answer.
-      if (result === 'unsure' && decisions.leaderName !== '')
-        await settlesWithin(UNSURE_MS, conditional.current(key), decisions.runtime);
-      const isConditional =
-        result === 'conditional' || (result === 'unsure' && conditional.read(key) !== undefined);
-      // A delete that the store has refused must change nothing.
-      if (isConditional) await plain;
-      return (
-        isConditional &&
-        this.deletes.get(key) === deletes &&
-        (await conditional.delete(key, PRESENT)).type === 'done'
-      );
+      const plain = store.delete(key, ack);
+      // The store holds the delete back or refuses it. The question must follow it.
+      if (time !== undefined && store.read(key) !== undefined) await plain;
+      const [wasPlain, found] = await Promise.all([plain, this.look(key)]);
+      if (found === 'plain') return wasPlain;
+      const register = await this.conditional.fence(key);
+      if (register === undefined || this.deletes.get(key) !== deletes) return wasPlain;
+      // A register that was created because the plain entry was gone must stay, or one delete would take effect twice.
+      const hasMoved = register.movedTime !== undefined && register.movedTime <= (time ?? Infinity);
+      const wasThere = found === 'conditional' && (time === undefined || isOlder(register, startedAt));
+      if (!hasMoved && !wasThere) return wasPlain;
+      return (await this.conditional.delete(key, PRESENT)).type === 'done' || wasPlain;
     } finally {
       if (--deletes.calls === 0 && this.deletes.get(key) === deletes) this.deletes.delete(key);
     }
   }
+
+  /** What a quorum knows of a register for this key. */
+  private async look(key: string): Promise<'plain' | 'moving' | 'conditional'> {
+    const { decisions } = this;
+    const result = await decisions.registers.compare(key, KIND, this.options.store.writeTimeoutMs);
+    if (result === 'late' || result === 'full')
+      throw new ClusterError(
+        'CLUSTER_QUORUM_UNAVAILABLE',
+        `no quorum has confirmed the delete of ${key === ALL_KEYS ? 'all keys' : key} in time; it may still spread`,
+      );
+    if (result !== 'unsure') return result;
+    if (decisions.leaderName === '') return 'plain';
+    // The changes of the leader arrive before its answer.
+    await settlesWithin(UNSURE_MS, this.conditional.fence(key), decisions.runtime);
+    const isThere = key === ALL_KEYS ? this.conditional.size > 0 : this.conditional.read(key) !== undefined;
+    return isThere ? 'conditional' : 'plain';
+  }
+}
+
+/** Whether its value, or the plain entry that it comes from, was written before this wall time. */
+function isOlder({ movedTime, time = 0 }: Register, wall: number): boolean {
+  return movedTime === undefined ? time < timeBefore(wall) : wallOf(movedTime) <= wall;
 }

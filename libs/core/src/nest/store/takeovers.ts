@@ -2,8 +2,8 @@
  * Conditional calls on keys that may have a plain entry (K6). A plain entry moves into the register in three steps, and any node can
  * continue after any of them:
  *
- * 1. A quorum confirms that the entry is current.
- * 2. The register gets its value, unless the register has changed since before step 1.
+ * 1. A quorum confirms that the entry is current. From then on, it sends the deletes of this key to the leader.
+ * 2. The register gets its value, unless the leader has written or deleted the key since before step 1.
  * 3. The plain entry is deleted on a quorum.
  *
  * Only then does the call change the register. So the value is always in one of both places, and it cannot move a second time.
@@ -14,6 +14,7 @@ import {
   hashText,
   kindOf,
   STORE_DEFAULTS,
+  type ComparisonGoal,
   type Condition,
   type Register,
 } from '@nest-cluster/protocol';
@@ -59,6 +60,9 @@ export class Takeovers implements ConditionalStore {
   ) {
     keys.contested.subscribe((key) => {
       this.contested.add(key);
+      if (keys.plain(key)?.time === conditional.lastWrite(key)?.register.time) return this.sweepLater();
+      // This reaches the writer before the acknowledgement of its write.
+      decisions.registers.announceMove(key);
       if (keys.plain(key)?.value.text === conditional.read(key)?.text) this.sweepLater();
       else void this.sweep();
     });
@@ -122,6 +126,8 @@ export class Takeovers implements ConditionalStore {
       const { plain, since } = found;
       if (expected !== undefined && expected !== revisionOf(plain))
         throw conditionFailed(key, revisionOf(plain));
+      await this.catchUp(key, { type: 'move', time: plain.time });
+      if (!this.has(key, plain)) continue;
       const revision = await this.copy(key, plain, { type: 'absent', since });
       if (revision === undefined) continue;
       await this.remove(key, plain, revision);
@@ -173,10 +179,10 @@ export class Takeovers implements ConditionalStore {
   }
 
   /** Step 1. */
-  private async catchUp(key: string): Promise<void> {
+  private async catchUp(key: string, goal: ComparisonGoal = { type: 'current' }): Promise<void> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const { writeTimeoutMs } = this.options.store;
-    const result = await this.decisions.registers.compare(key, { type: 'current' }, writeTimeoutMs);
+    const result = await this.decisions.registers.compare(key, goal, writeTimeoutMs);
     if (result === 'full') throw this.decisions.errorOf({ type: 'refused', reason: 'full' }, 0);
     if (result !== 'late') return;
     const cause = this.access.isReady
@@ -197,11 +203,15 @@ export class Takeovers implements ConditionalStore {
   }
 
   /** Step 3. A later plain write stays, and moves next. */
-  private async remove(key: string, { time, value }: PlainEntry, revision: number): Promise<void> {
+  private async remove(key: string, plain: PlainEntry, revision: number): Promise<void> {
     await this.decisions.registers.compare(key, { type: 'spread', revision }, SPREAD_MS);
-    const now = this.keys.plain(key);
-    if (now?.time === time && now.value.equals(value)) await this.access.running().delete(key, 'local');
+    if (this.has(key, plain)) await this.access.running().delete(key, 'local');
     await this.catchUp(key);
+  }
+
+  private has(key: string, { time, value }: PlainEntry): boolean {
+    const now = this.keys.plain(key);
+    return now?.time === time && now.value.equals(value);
   }
 
   private sweepLater(): void {

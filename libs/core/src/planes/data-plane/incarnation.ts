@@ -82,6 +82,7 @@ export class DataPlaneIncarnation {
         disk,
         leads,
         plainTime,
+        plainCount: (node) => this.machine.counterOf(node),
         runtime,
         prepareStore,
         failed,

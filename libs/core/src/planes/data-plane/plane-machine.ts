@@ -11,6 +11,7 @@ export interface MachineLife {
   readonly links: Links;
   /** Hybrid time of the plain entry with this key; 0 without one. Undefined while this node has no store. */
   readonly plainTime?: (key: string) => number | undefined;
+  readonly plainCount?: (node: NodeInfo['incarnation']) => number;
   readonly voters?: readonly string[] | undefined;
   readonly list?: ListOptions | undefined;
   /** Undefined if the data is only in memory. */

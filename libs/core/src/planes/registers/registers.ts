@@ -46,12 +46,24 @@ export class Registers implements PlaneMachine {
     this.subscribers.push(subscriber);
   }
 
-  start({ self, links, voters, list, leads, plainTime, runtime, prepareStore, failed }: MachineLife): void {
+  start({
+    self,
+    links,
+    voters,
+    list,
+    leads,
+    plainTime,
+    plainCount,
+    runtime,
+    prepareStore,
+    failed,
+  }: MachineLife): void {
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
       leads,
       ...(plainTime && { plainTime }),
+      ...(plainCount && { plainCount }),
       ...(voters && { voters }),
       list,
     });
@@ -150,6 +162,14 @@ export class Registers implements PlaneMachine {
   /** Monotonic time of the last write of an entry or a lock. It may be too late, but never too early. */
   writtenAt(key: string): number | undefined {
     return this.life?.machine.writtenAt(key);
+  }
+
+  isMoving(key: string): boolean {
+    return this.life?.machine.isMoving(key) === true;
+  }
+
+  announceMove(key: string): void {
+    this.life?.driver.feed({ type: 'announceMove', key });
   }
 
   /** The name of this node or of a linked one. */

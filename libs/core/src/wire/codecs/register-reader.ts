@@ -137,12 +137,18 @@ class RegisterReader extends ByteReader {
   private comparison(type: 'compare' | 'compared'): RegisterMessage {
     const round = this.uint();
     if (type === 'compare')
-      return { type, round, keys: this.list(COMPARED_KEYS_MAX, 2, () => this.utf8(REGISTER_KEY_BYTES_MAX)) };
+      return {
+        type,
+        round,
+        keys: this.list(COMPARED_KEYS_MAX, 2, () => this.utf8(REGISTER_KEY_BYTES_MAX)),
+        moves: this.uint(),
+      };
     const sightings = this.list(COMPARED_KEYS_MAX, 2, () => ({
       time: this.uint(),
       revision: this.uint(),
+      isMoving: this.uint() > 0,
     }));
-    return { type, round, sightings };
+    return { type, round, sightings, applied: this.uint() };
   }
 
   private place(): Position | null {

@@ -81,15 +81,16 @@ class RegisterWriter extends ByteWriter {
         this.uint(message.round);
         this.uint(message.keys.length);
         for (const key of message.keys) this.utf8(key, REGISTER_KEY_BYTES_MAX);
-        return;
+        return this.uint(message.moves);
       case 'compared':
         this.uint(message.round);
         this.uint(message.sightings.length);
-        for (const { time, revision } of message.sightings) {
+        for (const { time, revision, isMoving } of message.sightings) {
           this.uint(time);
           this.uint(revision);
+          this.uint(Number(isMoving));
         }
-        return;
+        return this.uint(message.applied);
       case 'answer':
         return this.answer(message);
       case 'answers':
