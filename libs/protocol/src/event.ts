@@ -57,6 +57,8 @@ export interface Voting {
   readonly missing: readonly NodeName[];
   /** Number of recoveries without a list. */
   readonly recoveries: number;
+  /** With a disk: the highest fencing token that this node knows (R3). */
+  readonly tokenMax?: number;
   /** Silent addresses, while this node looks for a running cluster; undefined afterwards (V4). */
   readonly awaited: readonly Address[] | undefined;
 }

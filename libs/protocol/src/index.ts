@@ -1,4 +1,5 @@
 // The pure state machines of a cluster: membership, leadership, store, ephemeral entries, registers, elections and jobs.
+export * from './directory.js';
 export * from './error.js';
 export * from './event.js';
 export * from './fifo.js';

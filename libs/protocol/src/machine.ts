@@ -5,8 +5,20 @@
 import type { NodeEvent } from './event.js';
 import type { Instant } from './instant.js';
 import type { Message } from './message.js';
-import type { Address, Incarnation, NodeInfo } from './node.js';
+import type { Address, Incarnation, NodeInfo, NodeName } from './node.js';
 import type { VoterList } from './voter-list.js';
+
+/** What the disks mean for the vote of a node. */
+export interface DiskStanding {
+  /** Earlier processes on its directory may have voted for tokens up to this one (R3). */
+  readonly tokenMin: number;
+  /** The next process will begin above this token, so this one may vote up to it. 0 before its first commit. */
+  readonly tokenLimit: number;
+  /** The voters have disks, and this node knows their directories (R2). */
+  readonly hasRoster: boolean;
+  /** The voters whose directories are out of reach; empty if the others are enough. */
+  readonly missing: readonly NodeName[];
+}
 
 /** What the main thread sends to the control plane about the voters. */
 export type VoterCommand =
@@ -14,6 +26,7 @@ export type VoterCommand =
   | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
   /** Another system keeps this list (V7). */
   | { readonly type: 'useList'; readonly list: VoterList | undefined }
+  | { readonly type: 'disks'; readonly standing: DiskStanding }
   /** An operator says that the missing voters with these names have ended (V8). */
   | { readonly type: 'recover'; readonly ended: readonly string[] };
 

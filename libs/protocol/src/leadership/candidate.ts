@@ -24,6 +24,8 @@ export interface CandidateConfig {
 export class Candidate {
   readonly proposer: Proposer;
   standsBack = false;
+  /** Too many directories of the voters are out of reach (R2). */
+  lacksDisks = false;
   private readonly self: Incarnation;
   private readonly options: LeadershipOptions;
   private lagMs = 0;
@@ -156,6 +158,8 @@ export class Candidate {
     return (
       this.options.candidate &&
       !this.standsBack &&
+ !this.lacksDisks &&
+ this.voter.tokenLimit > 0 &&
       this.voter.voterId !== undefined &&
       this.members.has(this.self) &&
       this.lagMs < this.options.stallMs &&

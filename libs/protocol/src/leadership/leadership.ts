@@ -2,9 +2,10 @@
  * Leadership (L1 to L8): this node as a voter and as a candidate, and what it knows about the current leader.
  * The caller provides members and clock readings.
  */
+import { directoryOf } from '../directory.js';
 import type { Guarantee, Leader, Member, Voting } from '../event.js';
 import { isClockJump, type Instant } from '../instant.js';
-import type { NodeEffect, NodeInput } from '../machine.js';
+import type { DiskStanding, NodeEffect, NodeInput } from '../machine.js';
 import { isLeadershipMessage, type LeadershipMessage, type VoterConfiguration } from '../message.js';
 import { bySeniority, isObserver, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
 import type { LeadershipOptions, LostMajority, SearchOptions } from '../options.js';
@@ -62,6 +63,7 @@ export class Leadership {
   private ledAt: number;
   private hasLeft = false;
   private missedVoters = false;
+  private disks: DiskStanding | undefined;
 
   constructor(
     private readonly config: LeadershipConfig,
@@ -132,7 +134,8 @@ export class Leadership {
 
   /** Number of live members with a vote. */
   get votersUp(): number {
-    return this.listed?.votersUp ?? this.voters.size;
+    const up = this.listed?.votersUp ?? this.voters.size;
+ return this.candidate.lacksDisks ? Math.min(up, this.quorum - 1) : up;
   }
 
   get voting(): Voting {
@@ -141,7 +144,8 @@ export class Leadership {
       list: listed?.list,
       kept: listed?.kept,
       votersUp,
-      missing,
+      missing: [...missing, ...(this.disks?.missing ?? [])],
+ ...(directoryOf(this.self.incarnation) && { tokenMax: this.voter.acceptor.tokenMax }),
       recoveries: this.changes.recoveries,
       awaited: this.search?.awaited,
     };
@@ -185,6 +189,9 @@ export class Leadership {
       case 'useList':
         if (this.listed) this.listed.external = input.list;
         break;
+      case 'disks':
+ this.heed(input.standing);
+ break;
       case 'recover': {
         const { missing } = this;
         if (missing.length > 0 && missing.every((name) => input.ended.includes(name)))
@@ -236,6 +243,13 @@ export class Leadership {
     );
   }
 
+  private heed(standing: DiskStanding): void {
+    this.disks = standing;
+    this.voter.acceptor.learnToken(standing.tokenMin);
+    this.voter.tokenLimit = standing.tokenLimit;
+    this.candidate.lacksDisks = standing.missing.length > 0;
+  }
+
   /** The voters that prevent a quorum. A list in another system needs no recovery (V7). */
   private get missing(): readonly NodeName[] {
     // New nodes have made up a quorum, but its leader still waits for the state of these voters (K3).
@@ -254,8 +268,8 @@ export class Leadership {
     if (missing.length > 0 && !this.missedVoters)
       for (const { node } of members.up()) this.changes.inform(node.incarnation);
     this.missedVoters = missing.length > 0;
-    if (missing.length === 0) return this.lostMajority.reset();
-    const rule = this.lostMajority.review(now.mono, this.leader !== null);
+    if (missing.length === 0 || this.candidate.lacksDisks) return this.lostMajority.reset();
+    const rule = this.lostMajority.review(now.mono, this.leader !== null, this.disks?.hasRoster);
     if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
       this.changes.recover(missing, now.mono, rule === 'sized');
   }

@@ -6,6 +6,7 @@
  *   sized      a quorum of `size`, which was not exceeded   at most `size` nodes run, and too few addresses are silent
  *   full       `size`, which was not exceeded               at most `size` nodes run; silent addresses have had their 30 s (V4)
  *   replaced   a new one for each missing voter             no address is silent
+ *   returned   a majority of the voters' directories        no address is silent
  *   alone      any                                          discovery has listed only them for 30 s
  */
 import { isObserver, isUp, type Incarnation, type NodeInfo } from '../node.js';
@@ -19,7 +20,7 @@ const PATIENCE_MS = 30_000;
 /** Time in which nodes that have just met exchange their lists, in milliseconds. */
 const MEETING_MS = 250;
 
-export type RecoveryRule = 'sized' | 'full' | 'replaced' | 'alone';
+export type RecoveryRule = 'sized' | 'full' | 'replaced' | 'returned' | 'alone';
 
 export interface LostMajorityConfig {
   readonly size?: number;
@@ -73,8 +74,8 @@ export class LostMajorityWatch {
     if (this.dueAt.size > 0) this.dueAt.clear();
   }
 
-  /** Returns the rule by which the missing voters count as ended. `isLed`: after `sized`, only their state is still missing. */
-  review(now: number, isLed: boolean): RecoveryRule | undefined {
+  /** Returns the rule by which the missing voters count as ended. `isLed`: after `sized`, only their state is still missing. `hasDisks`: a majority of the roster is up. */
+  review(now: number, isLed: boolean, hasDisks = false): RecoveryRule | undefined {
     const { contacts, config, dueAt } = this;
     const { size = 0, sizeMin = 1, search } = config;
     const [voters, silent, up] = [
@@ -91,6 +92,7 @@ export class LostMajorityWatch {
       ['sized', fits && silent < sizeMin, MEETING_MS, knownAt],
       ['full', fits && up === size, PATIENCE_MS, now],
       ['replaced', silent === 0 && this.areReplaced(voters), config.options.leaseMs, knownAt],
+      ['returned', silent === 0 && hasDisks && !isLed, config.options.leaseMs, knownAt],
       ['alone', isAlone, PATIENCE_MS, answeredAt],
     ];
     for (const [rule, holds, forMs] of rules) {

@@ -2,12 +2,11 @@
  * The list of voters in the record of a lease (V7). A new holder copies it in the write with which it takes the lease, so it knows the
  * last list of all earlier holders.
  */
-import type { Incarnation, NodeName } from '../node.js';
-import { SEATS_MAX, type KeptList, type Seat, type VoterList } from '../voter-list.js';
+import { isIncarnation, itemsOf, seatsOf } from '../seat-json.js';
+import type { KeptList, VoterList } from '../voter-list.js';
 import type { LeaseRecord } from './lease-record.js';
 
-/** Limits of the wire, over which the list is passed on. */
-const NAME_BYTES_MAX = 255;
+/** Limit of the wire, over which the list is passed on. */
 const LOCK_MS_MAX = 2 ** 50;
 
 export class StoredList {
@@ -77,7 +76,7 @@ export function listFromText(text: string | undefined): VoterList | undefined {
     !Array.isArray(seats)
   )
     return undefined;
-  const voters = seats.slice(0, SEATS_MAX).flatMap(seatOf);
+  const voters = seatsOf(seats);
   return voters.length === seats.length ? { version, author, lockMs, voters } : undefined;
 }
 
@@ -89,24 +88,7 @@ function parsed(text: string | undefined): unknown {
   }
 }
 
-function seatOf(value: unknown): Seat[] {
-  const [name, incarnation] = itemsOf(value);
-  return isName(name) && isIncarnation(incarnation) ? [{ name, incarnation }] : [];
-}
-
-function itemsOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
 function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
-function isIncarnation(value: unknown): value is Incarnation {
-  return typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
-}
-
-function isName(value: unknown): value is NodeName {
-  if (typeof value !== 'string' || !/^[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+$/u.test(value)) return false;
-  return encodeURIComponent(value).replaceAll(/%../g, '.').length <= NAME_BYTES_MAX;
-}

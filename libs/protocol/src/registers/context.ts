@@ -7,6 +7,8 @@ import type { RegisterConfig, RegisterEffect } from './machine.js';
 import type { CallAnswer, Conflict, Loss, RegisterMessage } from './message.js';
 import { RegisterTable, sizeOf } from './register-table.js';
 import { VOTERS_PROTOCOL } from '../voter-list.js';
+import type { Persistence } from './persistence.js';
+import { Roster } from './roster.js';
 import { Seats } from './seats.js';
 import { RECEIPTS_PROTOCOL } from './keys.js';
 
@@ -27,10 +29,16 @@ export class RegisterContext {
   promised = 0;
   private promisedTo: Incarnation | undefined;
   readonly table = new RegisterTable(
-    (effect) => this.effects.push(effect),
+    (effect) => {
+this.disk?.touch(effect.change.key);
+this.effects.push(effect);
+},
     () => this.now.mono,
   );
   readonly seats: Seats;
+  readonly roster = new Roster(this);
+  /** Undefined without a disk. */
+  disk: Persistence | undefined;
   /** This node looks for a running cluster (V4). */
   isSearching = false;
   /** What has happened since this node last began to follow or to decide. Without a list, it shows whether changes may be lost. */
@@ -55,6 +63,13 @@ export class RegisterContext {
     return (node === this.self ? this.config.self : this.peers.get(node))?.name;
   }
 
+  /** The disk of this node has failed, and the others are too few for a quorum (R5). */
+  get lacksDisks(): boolean {
+    if (!this.disk?.isFailed) return false;
+    const works = (peer: Incarnation): boolean => this.isVoter(peer) && this.seats.wishes.get(peer) !== 'failed';
+    return [...this.peers.keys()].filter(works).length < this.needed;
+  }
+
   isVoter(incarnation: Incarnation): boolean {
     const node = this.peers.get(incarnation);
     return node !== undefined && hasVote(this.voters, node);
@@ -65,6 +80,8 @@ export class RegisterContext {
    * may have forgotten a token.
    */
   claim(token: number, promised = 0): number {
+    // An earlier process on this disk may have promised any term that it had reserved.
+    this.promised = Math.max(this.promised, this.disk?.tokenMin ?? 0);
     this.promised = Math.max(token, this.promised + 1, promised + 1);
     this.promisedTo = this.self;
     return this.promised;

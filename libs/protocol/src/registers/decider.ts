@@ -11,7 +11,7 @@ import { Operations } from './operations.js';
 import { startOf } from './replica.js';
 import type { Asked } from './waiters.js';
 import { Seating } from './seating.js';
-import { isLock, PROBE } from './keys.js';
+import { isLock, ROSTER } from './keys.js';
 
 /** `needsCopy`: the quorum includes the caller, which has not acknowledged the version of the outcome yet. */
 export type AnswerCall = (to: Incarnation, id: number, outcome: RegisterOutcome, needsCopy?: boolean) => void;
@@ -56,6 +56,7 @@ export class Decider {
     this.base = table.position ?? null;
     table.begin({ term, version: startOf(term, this.base?.version) });
     table.isSpare = false;
+    table.isLoaded = false;
     this.sent = this.version;
     const followers = new Followers(context);
     this.followers = followers;
@@ -72,8 +73,9 @@ export class Decider {
       this.doubt = { since: context.now.mono, knowsLongest: list !== undefined, barMs: 0 };
     this.barLocks(list?.lockMs ?? table.lockMs);
     if (isDoubtful) this.operations.barElections();
-    const probe = (): void => this.append({ key: PROBE, register: undefined });
-    this.seating = context.config.list && new Seating(context, context.config.list, token, followers, probe);
+    const append = (change: RegisterChange): void => this.append(change);
+    if (table.all.has(ROSTER) && (isDoubtful || !context.config.list)) append({ key: ROSTER, register: undefined });
+    this.seating = context.config.list && new Seating(context, context.config.list, token, followers, append);
     this.seating?.review();
   }
 

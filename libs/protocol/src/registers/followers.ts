@@ -1,4 +1,5 @@
 /** What the followers of the leader have in its term. */
+import { directoryOf } from '../directory.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { reachedByMajority } from '../voter-list.js';
@@ -17,7 +18,7 @@ export class Followers {
 
   /** The version that this node has; -1 if it does not follow. */
   versionOf(node: Incarnation): number {
-    return node === this.context.self ? Infinity : (this.acked.get(node) ?? -1);
+    return node === this.context.self ? (this.context.disk?.version ?? Infinity) : (this.acked.get(node) ?? -1);
   }
 
   /** This peer does not count until it acknowledges again. */
@@ -57,9 +58,15 @@ export class Followers {
 
   /**
    * The version that a quorum has when the caller gets its answer: by then, the caller has all changes that were sent to it, up to
-   * the version `sent`.
+   * the version `sent`. A caller with a disk counts only after its commit (R1).
    */
   acknowledged(caller: Incarnation | undefined, sent: number): number {
+    const early = caller && directoryOf(caller) === undefined ? caller : undefined;
+    const stored = this.context.roster.reached('majority', (node) => this.versionOf(node));
+    return Math.min(stored, this.reachedByQuorum(early, sent));
+  }
+
+  private reachedByQuorum(caller: Incarnation | undefined, sent: number): number {
     const { seats, config, needed } = this.context;
     const { list } = seats;
     if (list === undefined) return this.reachedBy(needed, caller, sent);
@@ -72,9 +79,10 @@ export class Followers {
 
   private reachedBy(nodes: number, caller: Incarnation | undefined, sent: number): number {
     const { context, acked, congested } = this;
-    const others = nodes - Number(context.votes);
+    const own = context.votes ? context.disk?.version : undefined;
+    const others = nodes - Number(context.votes && own === undefined);
     if (others <= 0) return Infinity;
-    const versions: number[] = [];
+    const versions = own === undefined ? [] : [own];
     for (const [peer, version] of acked)
       if (context.isVoter(peer)) versions.push(peer === caller && !congested.has(peer) ? sent : version);
     return versions.sort((one, other) => other - one)[others - 1] ?? -1;

@@ -12,6 +12,9 @@ export const ELECTIONS_BAR = `${BARRED}election:`;
 /** No register has this key, so its deletion changes only the version. */
 export const PROBE = 'probe:';
 
+/** The directories of the voters (R2). */
+export const ROSTER = 'roster:';
+
 /** The encoding of `null`. A bar has no content. */
 export const BAR_VALUE = 'n';
 

@@ -16,6 +16,7 @@ import { Decider, REPEAT_MS, type AnswerCall } from './decider.js';
 import type { RegisterMessageOf } from './message.js';
 import { NO_LEADER } from './operations.js';
 import type { RegisterReplica } from './replica.js';
+import type { Groups } from './roster-value.js';
 import { Survey } from './survey.js';
 import type { Asked } from './waiters.js';
 import { forked, founded, isForeign, ORIGINAL } from './lineage.js';
@@ -29,6 +30,9 @@ interface Term {
 interface Surveyed extends Term {
   readonly survey: Survey;
   readonly isDoubtful: boolean;
+  readonly isAfterStop: boolean;
+  /** The roster that the survey has used. */
+  readonly groups: Groups;
 }
 
 type LeaderState =
@@ -81,6 +85,11 @@ export class RegisterLeader {
     this.ask(token, survey);
     this.review();
   }
+
+  /** Too many directories are lost, so only a new term can answer again (V8). */
+  waived(): void {
+ if (this.state.type === 'deciding') this.start(this.state.token);
+}
 
   /** Another node leads, or this one has lost its lease. */
   end(): void {
@@ -159,7 +168,8 @@ export class RegisterLeader {
     const { state } = this;
     if (state.type !== 'fetching' || state.source !== from) return;
     state.survey.closed(from);
-    if (hasState) this.collect(state);
+    // A later state may name other voters, which may have a still later one (R2).
+    if (hasState && state.groups === this.context.roster.groups) this.collect(state);
     else this.start(state.token);
   }
 
@@ -186,8 +196,9 @@ export class RegisterLeader {
     if (state.type === 'deciding') return state.decider.review();
     if (state.type !== 'surveying' || !context.config.leads(state.token)) return;
     const { token, term, survey } = state;
-    const { finding } = survey;
-    if (finding !== 'open') return this.collect({ token, term, survey, isDoubtful: finding === 'doubtful' });
+    const { finding, isAfterStop } = survey;
+ const { groups } = context.roster;
+    if (finding !== 'open') return this.collect({ token, term, survey, groups, isAfterStop, isDoubtful: finding === 'doubtful' });
     // Another system gives its lease to any node, also to one that is cut off from the voters (V7).
     if (survey.isBlocked && context.seats.list && context.config.list?.engineLeaseMs)
       context.emit({ type: 'stepDown' });
@@ -217,15 +228,17 @@ export class RegisterLeader {
     const { survey, token, term } = state;
     this.state = { ...state, repeatAt: context.now.mono + REPEAT_MS };
     this.ask(token, survey);
-    if (survey.source !== undefined && context.table.position === undefined)
+    const needsCopy = context.table.position === undefined || context.table.isLoaded || context.roster.isBinding;
+    if (survey.source !== undefined && needsCopy)
       this.replica.fetch(survey.source, term);
   }
 
-  private decide({ token, term, survey, isDoubtful }: Surveyed): void {
+  private decide({ token, term, survey, isDoubtful, isAfterStop, groups }: Surveyed): void {
     const { context } = this;
     const { table, seats, self } = context;
     const { position, lineage = survey.lineage ?? ORIGINAL } = table;
-    const mayLack = isDoubtful || seats.mayBeOld || seats.list?.author === null;
+    const mayMissVoters = seats.mayBeOld || seats.list?.author === null || (isAfterStop && context.config.isUncounted === true);
+    const mayLack = isDoubtful || (groups.length === 0 && mayMissVoters);
     if (position === undefined) table.lineage = founded(self, term);
     else table.lineage = mayLack ? forked({ position, lineage }, self, term) : lineage;
     // Without a state and a list, a restart of all nodes looks like the first start.
@@ -233,6 +246,8 @@ export class RegisterLeader {
     else if (position !== undefined && isDoubtful) context.report({ cause: 'votersLost', conflicts: [] });
     if (isDoubtful) seats.doubted = seats.version;
     context.since = 'nothing';
+    // A copy that the survey did not wait for must not replace this state.
+    this.replica.end();
     // The lease may only be late. Otherwise, membership reports the next leader.
     const decider = new Decider(this.context, token, term, this.answer, () => this.start(token), isDoubtful);
     this.state = { type: 'deciding', token, term, decider };

@@ -6,8 +6,10 @@
  * messages are pending. The driver should then step a `flush` at the end of the current turn.
  */
 import type { Instant } from '../instant.js';
-import type { Incarnation, NodeInfo } from '../node.js';
+import type { DiskStanding } from '../machine.js';
+import type { Incarnation, NodeInfo, NodeName } from '../node.js';
 import type {
+  Lineage,
   Loss,
   Position,
   Register,
@@ -67,6 +69,37 @@ export interface RegisterStatus {
   readonly isNeeded: boolean;
 }
 
+/** What a disk has besides the registers. */
+export interface StoredHead {
+  /** The id of the directory, for its next process. */
+  readonly directory: string;
+  /** No process on this directory has voted for a higher token. */
+  readonly tokenLimit: number;
+  /** Undefined without a state. */
+  readonly position: Position | undefined;
+  /** Where the state comes from. */
+  readonly lineage: Lineage | undefined;
+  /** The state is a copy that does not count for a quorum. */
+  readonly isSpare: boolean;
+}
+
+/** A register on a disk. */
+export interface StoredRegister extends Pick<RegisterChange, 'key' | 'register'> {
+  /** Wall time of the write of an entry, in milliseconds. */
+  readonly writtenAt?: number | undefined;
+}
+
+/** The content of a disk. */
+export interface StoredRegisters {
+  /** Undefined for an empty disk. */
+  readonly head: StoredHead | undefined;
+  /** In any order. */
+  readonly registers: readonly StoredRegister[];
+}
+
+/** `persisted` or `failed` ends a commit. After `rewrite`, the disk needs the whole state, which is durable at `recovered`. */
+export type DiskNews = 'persisted' | 'failed' | 'rewrite' | 'recovered';
+
 /** Configuration of the registers of a node. */
 export interface RegisterConfig {
   /** This node. */
@@ -77,6 +110,8 @@ export interface RegisterConfig {
   readonly options: RegisterOptions;
   /** Default: there is no list, and the voters are counted. */
   readonly list?: ListOptions | undefined;
+  /** Neither names nor a `size` say how many voters there are. */
+  readonly isUncounted?: boolean;
   /** Whether this node leads with this token now. Must read the lease at each call (L1). */
   readonly leads: (token: number) => boolean;
   /** Hybrid time of the plain entry with this key; 0 without one. Undefined while this node has no store. */
@@ -104,6 +139,13 @@ export type Comparison = 'plain' | 'conditional' | 'moving' | 'unsure' | 'late' 
 
 /** Inputs of the machine. */
 export type RegisterInput =
+  /** The first input of a node with a disk. */
+  | { readonly type: 'load'; readonly stored: StoredRegisters }
+  | { readonly type: 'disk'; readonly news: DiskNews }
+  /** The election knows of this token. The disk must reserve the next ones (R3). */
+  | { readonly type: 'reserve'; readonly token: number }
+  /** An operator says that the directories of these voters are lost (V8). */
+  | { readonly type: 'waive'; readonly names: readonly NodeName[] }
   | { readonly type: 'linkOpened'; readonly peer: NodeInfo }
   | { readonly type: 'linkClosed'; readonly incarnation: Incarnation }
   /** The send queue of this peer's link is full. */
@@ -149,6 +191,12 @@ export type RegisterInput =
 
 /** Effects that the driver must execute. */
 export type RegisterEffect =
+  /** Store this atomically. Ends with `disk`. */
+  | { readonly type: 'persist'; readonly head: StoredHead; readonly registers: readonly StoredRegister[] }
+  /** Pass this to the control plane. */
+  | { readonly type: 'disks'; readonly standing: DiskStanding }
+  /** Pass this to the store. It may begin when it has merged these nodes; undefined: not yet (R2). */
+  | { readonly type: 'holders'; readonly nodes: readonly Incarnation[] | undefined }
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: RegisterMessage }
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
   | { readonly type: 'compared'; readonly id: number; readonly result: Comparison }

@@ -3,7 +3,7 @@
  *
  * Every list has a limit (W5). The codec drops messages that exceed one.
  */
-import type { Incarnation } from '../node.js';
+import type { Incarnation, NodeName } from '../node.js';
 import type { Proposal, VoterList } from '../voter-list.js';
 
 /** A value as the driver encoded it, with one byte per character. */
@@ -69,8 +69,8 @@ export type RegisterOutcome =
   /** The leader may have executed the operation. A read shows it. */
   | { readonly type: 'unknown' };
 
-/** `noLeader`: no node leads, or none could be reached in time. `full`: a limit is reached. */
-export type RefusalReason = 'noLeader' | 'full';
+/** `noLeader`: no node leads, or none could be reached in time. `full`: a limit is reached. `disk`: too few disks work; never sent. */
+export type RefusalReason = 'noLeader' | 'full' | 'disk';
 
 /** The term in which a state was last changed, and its last version. States are ordered by term, then by version. */
 export interface Position {
@@ -173,8 +173,8 @@ export interface Loss {
   readonly conflicts: readonly Conflict[];
 }
 
-/** Whether a node wants to vote. `later`: it does not have the store yet. `never`: it shuts down, or is an observer. */
-export type SeatWish = 'now' | 'later' | 'never';
+/** Whether a node wants to vote. `later`: it does not have the store yet. `never`: it shuts down, or is an observer. `failed`: its disk does not work. */
+export type SeatWish = 'now' | 'later' | 'never' | 'failed';
 
 /** Asks the leader to execute an operation. */
 export interface CallQuestion {
@@ -209,6 +209,8 @@ export type RegisterMessage =
       readonly position: Position | null;
       /** The sender has copied its state since it started, but has not followed a leader yet. */
       readonly isSpare: boolean;
+ /** The sender has its state from its disk, and has not followed a leader yet. */
+ readonly isLoaded?: true;
       readonly lineage?: Lineage | undefined;
     }
   /** The sender has promised this term, or a later one than that of the receiver, to another leader. */
@@ -262,6 +264,8 @@ export type RegisterMessage =
   | { readonly type: 'consent'; readonly id: number }
   /** The leader knows that the receiver shuts down. It has no seat, and none is on its way. */
   | { readonly type: 'unseated' }
+  /** An operator says that the directories of these voters are lost (V8). */
+  | { readonly type: 'waive'; readonly names: readonly NodeName[] }
   | { readonly type: 'lost'; readonly loss: Loss }
   /** Asks any node what it has for these keys of the store. */
   | {

@@ -26,6 +26,8 @@ export class RegisterTable {
    * count for a quorum. It prevents that everything is lost if the other nodes restart as well (K3).
    */
   isSpare = false;
+  /** The state is from the disk, and this replica has followed no leader since. */
+  isLoaded = false;
   bytes = 0;
   /** The longest time to live of a lock that this replica has seen, in milliseconds. */
   lockMs = 0;
@@ -42,7 +44,7 @@ export class RegisterTable {
   readonly writtenAt = new Map<string, number>();
 
   constructor(
-    private readonly emit: (effect: RegisterEffect) => void,
+    private readonly emit: (effect: Extract<RegisterEffect, { readonly type: 'changed' }>) => void,
     private readonly mono: () => number,
   ) {}
 

@@ -6,8 +6,10 @@ import type { Incarnation } from '../node.js';
 import { Calls } from './calls.js';
 import { Comparisons } from './comparisons.js';
 import { RegisterContext } from './context.js';
+import { DiskReports } from './disk-reports.js';
+import { Persistence } from './persistence.js';
 import { RegisterLeader } from './leader.js';
-import type { RegisterConfig, RegisterEffect, RegisterInput, RegisterMachine } from './machine.js';
+import type { DiskNews, RegisterConfig, RegisterEffect, RegisterInput, RegisterMachine } from './machine.js';
 import type { Position, Register, RegisterMessage, RegisterMessageOf, RegisterOutcome } from './message.js';
 import { RegisterReplica } from './replica.js';
 import { StatusReports } from './status-reports.js';
@@ -24,6 +26,9 @@ class Registers implements RegisterMachine {
   private readonly calls: Calls;
   private readonly comparisons: Comparisons;
   private readonly reports: StatusReports;
+  private readonly diskReports: DiskReports;
+  /** Answers of a leader of protocol 5, which counts this node before its commit (R1). */
+  private readonly early: (readonly [Incarnation, RegisterMessageOf<'answer'>])[] = [];
   private wasBlocked = false;
 
   constructor(config: RegisterConfig) {
@@ -34,6 +39,7 @@ class Registers implements RegisterMachine {
     );
     this.calls = new Calls(this.context, this.leader);
     this.comparisons = new Comparisons(this.context);
+    this.diskReports = new DiskReports(this.context);
     this.reports = new StatusReports(this.context);
   }
 
@@ -66,6 +72,8 @@ class Registers implements RegisterMachine {
     this.context.now = now;
     if (input.type !== 'call') this.calls.flush();
     this.handle(input);
+    this.diskReports.review(this.isLed);
+    if (this.context.roster.isWaived) this.leader.waived();
     this.calls.follows(this.isLed ? this.context.table.current.term : undefined);
     const { isBlocked } = this.leader;
     if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
@@ -76,7 +84,9 @@ class Registers implements RegisterMachine {
 
   nextDeadline(): number {
     if (this.leader.waits || this.replica.waits || this.comparisons.waits) return -Infinity;
+    if (this.context.disk?.waits) return -Infinity;
     return Math.min(
+ this.context.roster.nextDeadline,
       this.leader.nextDeadline,
       this.calls.nextDeadline,
       this.comparisons.nextDeadline,
@@ -92,6 +102,16 @@ class Registers implements RegisterMachine {
   private handle(input: RegisterInput): void {
     const { context, leader, replica, calls } = this;
     switch (input.type) {
+      case 'load':
+        context.disk = new Persistence(context);
+        return context.disk.load(input.stored);
+      case 'disk':
+        return this.hear(input.news);
+      case 'reserve':
+        return context.disk?.reserve(input.token);
+      case 'waive':
+        context.sendNew([...context.peers.keys()], input);
+        return context.roster.waive(input.names);
       case 'linkOpened':
         context.peers.set(input.peer.incarnation, input.peer);
         context.seats.tellWish([input.peer.incarnation]);
@@ -148,6 +168,7 @@ class Registers implements RegisterMachine {
       case 'flush':
         this.comparisons.flush();
         leader.flush();
+        context.disk?.flush();
         return replica.flush();
       case 'tick':
         leader.tick();
@@ -157,7 +178,7 @@ class Registers implements RegisterMachine {
   }
 
   private receive(from: Incarnation, message: RegisterMessage): void {
-    const { leader, replica, calls, context } = this;
+    const { leader, replica, context } = this;
     if (!context.peers.has(from) || !hasPlausibleNumbers(message, context.now.wall)) return;
     switch (message.type) {
       case 'survey':
@@ -197,6 +218,8 @@ class Registers implements RegisterMachine {
       case 'unseated':
         if (from === context.leader) context.seats.unseated();
         return;
+      case 'waive':
+ return context.roster.waive(message.names);
       case 'lost':
         return context.emit(message);
       case 'compare':
@@ -216,13 +239,29 @@ class Registers implements RegisterMachine {
         });
       case 'answers':
         return message.answers.forEach((answer) =>
-          calls.answered(from, answer.id, this.counted(from, answer)),
+          this.answered(from, answer),
         );
       case 'answer':
-        return calls.answered(from, message.id, this.counted(from, message));
+        return this.answered(from, message);
       case 'cancel':
         return leader.cancel(from, message.id);
     }
+  }
+
+  private hear(news: DiskNews): void {
+    this.context.disk?.hear(news);
+    this.context.seats.setWish();
+    this.replica.stored();
+    this.leader.review();
+    for (const [from, answer] of this.early.splice(0)) this.answered(from, answer);
+  }
+
+  private answered(from: Incarnation, answer: RegisterMessageOf<'answer'>): void {
+    const { disk, config } = this.context;
+    const outcome = this.counted(from, answer);
+    const isEarly = disk && answer.needsCopy && 'version' in outcome && disk.version < outcome.version;
+    if (isEarly && !disk.isFailed && this.early.length < config.options.callsMax) this.early.push([from, answer]);
+    else this.calls.answered(from, answer.id, isEarly ? { type: 'unknown' } : outcome);
   }
 
   private answer(to: Incarnation, id: number, outcome: RegisterOutcome, needsCopy = false): void {

@@ -50,8 +50,8 @@ export class RegisterReplica {
   survey(from: Incarnation, term: number): void {
     if (!this.promise(from, term)) return;
     const { context } = this;
-    const { position = null, isSpare, lineage } = context.table;
-    context.send([from], { type: 'surveyed', term, position, isSpare, lineage });
+    const { position = null, isSpare, isLoaded, lineage } = context.table;
+    context.send([from], { type: 'surveyed', term, position, isSpare, lineage, ...(isLoaded && { isLoaded }) });
     // The leader may have to wait for another node, and its own state may be the only one that is reachable.
     if (position === null) this.fetch(from, term);
   }
@@ -167,7 +167,7 @@ export class RegisterReplica {
     if (context.table.bytes > 2 * context.config.options.bytesMax) return;
     for (const change of changes) context.table.apply(change);
     context.table.position = { term, version };
-    this.owesAck = true;
+    this.owesAck ||= context.disk === undefined;
   }
 
   /** This replica follows the leader and has its state up to this version, so it counts for a quorum. */
@@ -192,9 +192,15 @@ export class RegisterReplica {
   flush(): void {
     const { state, context } = this;
     const { position } = context.table;
-    if (this.owesAck && state.type === 'following' && position !== undefined)
-      context.send([state.leader], { type: 'ack', ...position });
+    const version = context.disk?.version ?? position?.version ?? -1;
+    if (this.owesAck && state.type === 'following' && position !== undefined && version >= 0)
+      context.send([state.leader], { type: 'ack', term: position.term, version });
     this.owesAck = false;
+  }
+
+  /** The disk has a later version. */
+  stored(): void {
+    this.owesAck = true;
   }
 
   private merge(
@@ -224,6 +230,7 @@ export class RegisterReplica {
     this.context.seats.followed(leader);
     this.state = { type: 'following', leader };
     this.context.table.isSpare = false;
+    this.context.table.isLoaded = false;
     this.owesAck = true;
   }
 }

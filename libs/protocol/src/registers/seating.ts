@@ -12,8 +12,10 @@ import type { Incarnation } from '../node.js';
 import { areSameSeats, hasSeat, reachedByMajority, type Seat } from '../voter-list.js';
 import type { RegisterContext } from './context.js';
 import type { Followers } from './followers.js';
-import { isBar, isLock } from './keys.js';
+import { isBar, isLock, PROBE } from './keys.js';
 import type { ListOptions } from './machine.js';
+import type { RegisterChange } from './message.js';
+import { RosterChange } from './roster-change.js';
 import { Proposals } from './proposals.js';
 import { startOf } from './replica.js';
 
@@ -22,6 +24,7 @@ const UNLINKED_MS = 500;
 
 export class Seating {
   private readonly proposals: Proposals;
+  private readonly rosterChange: RosterChange;
   /** Monotonic time at which the next voter without a link counts as gone. */
   private goneAt = Infinity;
   /** While copying: the version that the new list needs. */
@@ -37,10 +40,10 @@ export class Seating {
     private readonly options: ListOptions,
     private readonly token: number,
     private readonly followers: Followers,
-    /** Appends a change without effect. A follower that acknowledges it was in contact afterwards. */
-    private readonly probe: () => void,
+private readonly append: (change: RegisterChange) => void,
   ) {
     this.proposals = new Proposals(context, token);
+    this.rosterChange = new RosterChange(context, options, followers, append);
     for (const [key, { ttlMs }] of context.table.all)
       if (isLock(key) || isBar(key)) this.lockMs = Math.max(this.lockMs, Math.ceil(ttlMs));
   }
@@ -67,6 +70,7 @@ export class Seating {
     const gone = this.goneAmong(current);
     this.hadVoters ||= seats.writtenIn === token || 2 * this.unlinkedSince.size <= current.length;
     if (seats.pending !== undefined) return proposals.rest();
+    if (this.goal === undefined) this.rosterChange.settle();
     if (seats.writtenIn === token) seats.dismissLeavers();
     const wanted = seats.isListing ? this.next(current, gone) : current;
     const isChange = !areSameSeats(wanted, current);
@@ -86,7 +90,7 @@ export class Seating {
     const isOutnumbered = 2 * gone.length > current.length && 2 * reached.length < current.length;
     if (isOutnumbered && this.hadVoters && this.options.engineLeaseMs)
       return context.emit({ type: 'stepDown' });
-    if (this.goal === undefined) return;
+    if (this.goal === undefined) return this.rosterChange.settle();
     if (reachedByMajority(voters, (voter) => this.followers.versionOf(voter)) < this.goal) return;
     // The last leader has all registers, but a plain write needs only a majority, which may be the missing one (V7).
     const dropsMajority = 2 * this.unlinkedSince.size > current.length;
@@ -94,8 +98,9 @@ export class Seating {
     const { goal } = this;
     const answering = current.filter(({ incarnation }) => this.followers.versionOf(incarnation) >= goal);
     if (!dropsMajority && 2 * answering.length < current.length) return;
+    if (!this.rosterChange.prepare(voters)) return;
     this.goal = undefined;
-    if (dropsMajority && seats.doubted !== seats.version) {
+    if (dropsMajority && !context.roster.isBinding && seats.doubted !== seats.version) {
       seats.doubted = seats.version;
       context.report({ cause: 'votersLost', conflicts: [] });
     }
@@ -103,10 +108,15 @@ export class Seating {
     context.emit({ type: 'keepList', token, list: seats.pending });
   }
 
+  /** Appends a change without effect. A follower that acknowledges it was in contact afterwards. */
+  private probe(): void {
+ this.append({ key: PROBE, register: undefined });
+}
+
   private next(current: readonly Seat[], gone: readonly Seat[]): readonly Seat[] {
     const { size = 0, sizeMin, engineLeaseMs } = this.options;
     const { seats, self } = this.context;
-    const leaving = current.filter(({ incarnation }) => seats.wishes.get(incarnation) === 'never');
+    const leaving = current.filter(({ incarnation }) => seats.declines(incarnation));
     const staying = current.filter((seat) => !gone.includes(seat) && !leaving.includes(seat));
     const wanted = [...staying];
     for (const seat of this.applicants(current)) if (seats.hasRoom(wanted)) wanted.push(seat);

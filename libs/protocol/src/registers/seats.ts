@@ -36,6 +36,8 @@ export class Seats {
   private readonly leavers = new Set<Incarnation>();
   /** This node has asked for a seat, so one may be on its way. */
   private hasApplied = false;
+  /** The wish of this node while its disk works. */
+  private wanted: SeatWish = 'later';
   private last: VoterList | undefined;
   private token = 0;
   private isUnsupported = false;
@@ -78,7 +80,7 @@ export class Seats {
   get isSettled(): boolean {
     const { self } = this.context;
     const voters = this.list?.voters ?? [];
-    return this.wish === 'never' || !this.isListing || hasSeat(voters, self) || !this.hasRoom(voters);
+    return this.declines(self) || !this.isListing || hasSeat(voters, self) || !this.hasRoom(voters);
   }
 
   /** With the nodes' own votes, the last voter keeps its seat. */
@@ -87,7 +89,18 @@ export class Seats {
     if (list === undefined) return false;
     if (!hasSeat(list.voters, context.self)) return this.hasApplied;
     if (list.voters.length > 1 || context.config.list?.engineLeaseMs) return true;
-    return [...this.wishes.values()].some((wish) => wish !== 'never');
+    return [...this.wishes.keys()].some((node) => !this.declines(node));
+  }
+
+  /** There is no list, and none can be written. */
+  get isCountedForGood(): boolean {
+    return this.list === undefined && (this.isUnsupported || this.isCountedAgain);
+  }
+
+  /** This node shuts down, or its disk has failed (R5). */
+  declines(node: Incarnation): boolean {
+    const wish = this.wishes.get(node);
+    return wish === 'never' || wish === 'failed';
   }
 
   hasRoom(voters: readonly Seat[]): boolean {
@@ -98,7 +111,10 @@ export class Seats {
     return !engineLeaseMs || voters.reduce((sum, seat) => sum + bytesOf(seat), 0) < ENGINE_BYTES_MAX;
   }
 
-  setWish(wish: SeatWish): void {
+  /** Without an argument: the disk has failed, or works again. */
+  setWish(wanted = this.wanted): void {
+ this.wanted = wanted;
+ const wish = wanted === 'now' && this.context.disk?.isFailed ? 'failed' : wanted;
     if (this.wish === 'never' || this.wish === wish) return;
     this.hasApplied ||= wish === 'now';
     this.wished(this.context.self, wish);

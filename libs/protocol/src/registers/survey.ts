@@ -7,7 +7,9 @@
  * nodes copy a state. These copies do not count, but are used if a majority has lost its state.
  *
  * With a list of voters, half of them are enough, because each majority includes one of these. So is the last leader alone (V7).
+ * With disks, a voter keeps its state over a restart, and the roster takes the place of the list (R2).
  */
+import { homeOf } from '../directory.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import type { Lineage, Position, RegisterMessageOf } from './message.js';
@@ -15,7 +17,7 @@ import { isBefore } from './register-table.js';
 import { includes, isForeign } from './lineage.js';
 import type { VoterList } from '../voter-list.js';
 
-type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'>;
+type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'> & { readonly isLoaded?: boolean | undefined };
 
 /** `certain`: an answer has all acknowledged changes. `doubtful`: the leader begins, although some may be missing. */
 export type Finding = 'open' | 'certain' | 'doubtful';
@@ -51,9 +53,9 @@ export class Survey {
     this.context.send(to, { type: 'survey', term: this.term });
   }
 
-  answered(from: Incarnation, { position, isSpare, lineage }: Answer): void {
+  answered(from: Incarnation, { position, isSpare, isLoaded, lineage }: Answer): void {
     // The sender has promised this term, so its state cannot be from a later one (W7).
-    if ((position?.term ?? 0) <= this.term) this.answers.set(from, { position, isSpare, lineage });
+    if ((position?.term ?? 0) <= this.term) this.answers.set(from, { position, isSpare, isLoaded, lineage });
   }
 
   closed(peer: Incarnation): void {
@@ -61,11 +63,12 @@ export class Survey {
   }
 
   get finding(): Finding {
-    const { seats, peers, now } = this.context;
-    const finding = seats.list ? this.amongListed(seats.list) : this.amongCounted();
+    const { seats, peers, now, roster } = this.context;
+    const finding = roster.isBinding ? this.amongRoster() : seats.list ? this.amongListed(seats.list) : this.amongCounted();
     if (finding === 'open' || this.answers.size >= peers.size || now.mono >= this.until) return finding;
     // Any other node may have more.
     return ((finding === 'doubtful' || seats.mayBeOld) && (seats.list ?? seats.emptiedBy)) ||
+      roster.isWaived ||
       this.expectsForeign ||
       this.hasBranches
       ? 'open'
@@ -97,6 +100,18 @@ export class Survey {
     return [...this.answers.values()].find(({ lineage }) => lineage !== undefined)?.lineage;
   }
 
+  /** There are states, and all are from disks: the cluster has stopped. */
+  get isAfterStop(): boolean {
+    const states = [...this.all.values()].filter(counts);
+    return states.length > 0 && states.every(({ isLoaded }) => isLoaded);
+  }
+
+  /** The answers, and that of this node. */
+  private get all(): ReadonlyMap<Incarnation, Answer> {
+    const { position = null, isSpare, isLoaded } = this.context.table;
+    return new Map([...this.answers, [this.context.self, { position, isSpare, isLoaded }]]);
+  }
+
   private get hasBranches(): boolean {
     const lineage = this.context.table.lineage ?? this.lineage;
     return [...this.answers.values()].some((answer) => isForeign(answer, lineage));
@@ -115,19 +130,28 @@ export class Survey {
     return table.position !== undefined || this.source !== undefined;
   }
 
+  private amongRoster(): Finding {
+    const { roster } = this.context;
+    const { all } = this;
+    if (roster.isMetBy((node) => counts(all.get(node)))) return 'certain';
+    return roster.isWaived ? 'doubtful' : 'open';
+  }
+
   private amongCounted(): Finding {
-    const { needed, voterCount, votes, table, now, since } = this.context;
+    const { needed, voterCount, votes, table, now, since, self, config } = this.context;
     if (this.awaitsSearch) return 'open';
     if (this.missesLastVoter) return 'doubtful';
-    const own = votes ? [{ position: table.position ?? null, isSpare: table.isSpare }] : [];
-    const voters = [...this.answers].filter(([peer]) => this.context.isVoter(peer));
-    const answers = [...voters.map(([, answer]) => answer), ...own];
-    const withState = answers.filter(({ position, isSpare }) => position !== null && !isSpare).length;
+    const answers = [...this.all].filter(([node]) => (node === self ? votes : this.context.isVoter(node)));
+    const states = answers.filter(([, answer]) => counts(answer));
+    // Copies of a directory have the acknowledgements of one voter (R4).
+    const withState = new Set(states.map(([node, { isLoaded }]) => (isLoaded ? homeOf(node) : node))).size;
     // If this node has lost no peer, those without a state are additional ones.
     const hasAll =
       withState > voterCount - needed ||
       (since === 'nothing' && table.position !== undefined && !table.isSpare);
-    const finding = hasAll && since !== 'recovery' ? 'certain' : 'doubtful';
+    // Without a roster, the last voters may have had no disks.
+ const mayLack = since === 'recovery' || (config.list !== undefined && this.isAfterStop);
+    const finding = hasAll && !mayLack ? 'certain' : 'doubtful';
     if (withState >= needed) return finding;
     if (answers.length >= voterCount) return finding;
     return answers.length - withState >= needed && now.mono >= this.until ? finding : 'open';
@@ -158,4 +182,8 @@ export class Survey {
     const isOverdue = now.mono >= this.lostAt && !this.context.isSearching;
     return areReplaced || isOverdue ? 'doubtful' : 'open';
   }
+}
+
+function counts(answer: Answer | undefined): boolean {
+  return answer !== undefined && answer.position !== null && !answer.isSpare;
 }

@@ -95,6 +95,7 @@ export class VoterLifecycle {
         'CLUSTER_RECOVERY_REFUSED',
         `ended must name all missing voters, and no other node that is up. Make sure that these have ended: ${JSON.stringify(missing)}`,
       );
+    this.registers.waive(missing);
     this.node.running?.plane.voters({ type: 'recover', ended: missing });
     const { leaseMs, stableViewMs } = this.options.leadership;
     const hasQuorum = await this.until(
@@ -146,6 +147,7 @@ export class VoterLifecycle {
     switch (news.type) {
       case 'keepList':
         return keeper ? keeper.keep(news.token, news.list) : this.node.running?.plane.voters(news);
+      case 'disks':
       case 'useList':
         return this.node.running?.plane.voters(news);
       case 'stepDown':

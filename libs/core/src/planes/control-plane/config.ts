@@ -16,6 +16,8 @@ import type { Runtime } from '../../ports/runtime.js';
 export interface ControlPlaneConfig {
   /** Stable name of this node (T1). */
   readonly name: string;
+  /** With a disk: the id of its directory (R2). */
+  readonly directory?: string;
   /** Name of the cluster. Clusters with different names never link (W6). */
   readonly cluster: string;
   /** Settings that all nodes must share, each as `setting:value`. Nodes with other values never link. */

@@ -1,6 +1,7 @@
 /** This node's identity (T1): its configured name, and a new random incarnation for every start. */
 import { createHash } from 'node:crypto';
 import {
+  onDirectory,
   seededRandom,
   type Address,
   type Incarnation,
@@ -21,9 +22,10 @@ export const BEHIND_ALL = Number.MIN_SAFE_INTEGER;
 /** Creates a new incarnation of a node that listens at `config.port`. */
 export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
   const runtime = runtimeOf(config);
+  const drawn = drawIncarnation(runtime);
   return {
     name: config.name as NodeName,
-    incarnation: drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation,
+    incarnation: config.directory === undefined ? drawn : onDirectory(drawn, config.directory),
     address: addressOf(config),
     dataPort: config.dataPort,
     startedAt: runtime.wall(),
@@ -31,6 +33,10 @@ export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
     protocol: VERSIONS.max,
     ...(config.role === 'observer' && { role: config.role }),
   };
+}
+
+export function drawIncarnation(runtime: Runtime): Incarnation {
+ return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;
 }
 
 export function drawRandom(runtime: Runtime): Random {

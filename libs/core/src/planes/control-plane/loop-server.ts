@@ -40,6 +40,7 @@ export class LoopServer {
         return this.loop?.move(command.host);
       case 'contacts':
       case 'keepList':
+      case 'disks':
       case 'useList':
       case 'recover':
       case 'stepDown':

@@ -66,6 +66,7 @@ function isSameVoting(a: Voting | undefined, b: Voting | undefined): boolean {
     a?.list === b?.list &&
     a?.kept === b?.kept &&
     a?.votersUp === b?.votersUp &&
+    a?.tokenMax === b?.tokenMax &&
     a?.recoveries === b?.recoveries &&
     a?.missing.join() === b?.missing.join() &&
     a?.awaited?.join() === b?.awaited?.join()

@@ -12,12 +12,15 @@ import type { Runtime } from '../../ports/runtime.js';
 import { decodeRegisters, encodeRegisters } from '../../wire/index.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
 import type { Links } from '../data-plane/links.js';
+import type { DiskHandle, DiskWriter } from '../disk/disk-handle.js';
+import { batchesOf, storedIn } from './register-rows.js';
 import type { Driven, MachineDriverOwner } from '../machine-driver.js';
 
 export type DrivenRegisters = Driven<RegisterInput, RegisterEffect>;
 
-/** Effects of the registers except messages. */
-export type RegisterNews = Exclude<RegisterEffect, { readonly type: 'send' }>;
+/** Effects of the registers except messages and commits. */
+export type RegisterNews = Exclude<RegisterEffect, { readonly type: 'send' | 'persist' }>;
+type Persist = Extract<RegisterEffect, { readonly type: 'persist' }>;
 
 const CODEC = {
   encode: encodeRegisters,
@@ -29,10 +32,11 @@ const CODEC = {
 /** Effects of the registers about the voters and the state as a whole. */
 export type VoterNews = Exclude<
   RegisterNews,
-  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' | 'prepare' }
+  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' | 'prepare' | 'holders' }
 >;
 
-export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews> {
+export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews | Persist> {
+ private writer: DiskWriter | undefined;
   private voting: Voting | undefined;
 
   /** `links` must not be started yet. */
@@ -42,7 +46,23 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
     owner: MachineDriverOwner<RegisterNews>,
     runtime: Runtime,
   ) {
-    super(machine, { links, channel: 'registers', codec: CODEC, runtime }, owner);
+    super(machine, { links, channel: 'registers', codec: CODEC, runtime }, {
+  // The first commit after `rewrite` has the whole state.
+  carryOut: (news) => news.type === 'persist' ? this.writer?.commit(batchesOf(news), true) : owner.carryOut(news),
+  failed: (error) => owner.failed(error),
+});
+  }
+
+  /** Continues with the state on this disk. Call it before any other input. */
+  load(disk: DiskHandle): void {
+    const stored = storedIn(disk.takeRows('voters'), disk.takeRows('registers'));
+    this.writer = disk.attach({
+      persisted: () => this.feed({ type: 'disk', news: 'persisted' }),
+      failed: () => this.feed({ type: 'disk', news: 'failed' }),
+      rewrite: () => this.feed({ type: 'disk', news: 'rewrite' }),
+      recovered: () => this.feed({ type: 'disk', news: 'recovered' }),
+    });
+    this.feed({ type: 'load', stored });
   }
 
   /** Reports the leader and its token; undefined when none is known. */
@@ -57,9 +77,10 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
   }
 
   private follow(voting: Voting): void {
-    const { kept, recoveries, awaited } = voting;
+    const { kept, recoveries, awaited, tokenMax } = voting;
     const before = this.voting;
     this.voting = voting;
+    if (tokenMax && tokenMax !== before?.tokenMax) this.feed({ type: 'reserve', token: tokenMax });
     if (recoveries > (before?.recoveries ?? 0)) this.feed({ type: 'recovered' });
     if (!awaited !== !before?.awaited) this.feed({ type: 'searching', isSearching: awaited !== undefined });
     if (kept && (kept.token !== before?.kept?.token || kept.list?.version !== before.kept.list?.version))

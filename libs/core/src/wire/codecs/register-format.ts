@@ -36,11 +36,12 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'unseated',
   'answers',
   'asks',
+  'waive',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];
 export const OUTCOMES: readonly RegisterOutcome['type'][] = ['done', 'conflict', 'refused', 'unknown'];
-export const WISHES: readonly SeatWish[] = ['now', 'later', 'never'];
+export const WISHES: readonly SeatWish[] = ['now', 'later', 'never', 'failed'];
 export const CAUSES: readonly Loss['cause'][] = ['merged', 'votersLost', 'restarted'];
 export const BRANCHES_MAX = 64;
 export const BRANCH_ID_BYTES_MAX = 32;

@@ -34,7 +34,7 @@ import {
 } from './register-format.js';
 import { isValue } from './value-check.js';
 import { VALUE_BYTES_CAP } from './value-format.js';
-import { readSeats, readVoterList } from './voter-codec.js';
+import { readNames, readSeats, readVoterList } from './voter-codec.js';
 
 /** Undefined for anything but exactly one message within the bounds. */
 export function decodeRegisters(bytes: Uint8Array, protocol?: number): RegisterMessage | undefined {
@@ -60,7 +60,7 @@ class RegisterReader extends ByteReader {
       case 'fetch':
         return { type, term: this.uint() };
       case 'surveyed':
-        return { type, term: this.uint(), position: this.place(), isSpare: this.flag(), ...this.lineage() };
+        return { type, term: this.uint(), position: this.place(), ...this.origin(), ...this.lineage() };
       case 'lead':
         return { type, term: this.uint(), base: this.place(), version: this.uint(), ...this.lineage() };
       case 'state':
@@ -93,6 +93,7 @@ class RegisterReader extends ByteReader {
       case 'voters':
       case 'propose':
       case 'consent':
+      case 'waive':
       case 'unseated':
       case 'lost':
         return this.protocol < 6 ? undefined : this.aboutVoters(type);
@@ -105,6 +106,11 @@ class RegisterReader extends ByteReader {
   /** Whether an optional field of protocol 6 follows. */
   private adds(): boolean {
     return this.protocol >= 6 && this.flag();
+  }
+
+  private origin(): { readonly isSpare: boolean; readonly isLoaded?: true } {
+    const bits = this.protocol < 6 ? Number(this.flag()) : this.uint(3);
+    return { isSpare: bits % 2 === 1, ...(bits >= 2 && { isLoaded: true }) };
   }
 
   private state(type: 'state'): RegisterMessage {
@@ -157,12 +163,13 @@ class RegisterReader extends ByteReader {
   }
 
   private aboutVoters(
-    type: 'seat' | 'voters' | 'propose' | 'consent' | 'unseated' | 'lost',
+    type: 'seat' | 'voters' | 'propose' | 'consent' | 'waive' | 'unseated' | 'lost',
   ): RegisterMessage | undefined {
     if (type === 'voters') return { type, list: this.flag() ? readVoterList(this) : null };
     if (type === 'propose')
       return { type, proposal: { id: this.uint(), after: this.uint(), voters: readSeats(this) } };
     if (type === 'consent') return { type, id: this.uint() };
+    if (type === 'waive') return { type, names: readNames(this) };
     if (type === 'unseated') return { type };
     if (type === 'seat') {
       const wish = WISHES[this.byte()];

@@ -30,7 +30,7 @@ import {
   TYPES,
   WISHES,
 } from './register-format.js';
-import { writeSeats, writeVoterList } from './voter-codec.js';
+import { writeNames, writeSeats, writeVoterList } from './voter-codec.js';
 
 export function encodeRegisters(message: RegisterMessage, protocol?: number): Uint8Array {
   writer.start(protocol).message(message);
@@ -48,7 +48,7 @@ class RegisterWriter extends ByteWriter {
       case 'surveyed':
         this.uint(message.term);
         this.position(message.position);
-        this.flag(message.isSpare);
+        this.byte(Number(message.isSpare) + (message.isLoaded && this.protocol >= 6 ? 2 : 0));
         return this.lineage(message.lineage);
       case 'lead':
         this.uint(message.term);
@@ -110,6 +110,8 @@ class RegisterWriter extends ByteWriter {
         return writeSeats(this, message.proposal.voters);
       case 'consent':
         return this.uint(message.id);
+      case 'waive':
+ return writeNames(this, message.names);
       case 'unseated':
         return;
       case 'lost':

@@ -2,6 +2,7 @@
  * This node's vote (L4). It is withheld while this node may have forgotten an earlier one. Then the acceptor
  * decides.
  */
+import { directoryOf } from '../../directory.js';
 import { outlasting, type Instant } from '../../instant.js';
 import type { SetDigest, LeadershipMessage, VoterConfiguration } from '../../message.js';
 import type { Incarnation, NodeInfo } from '../../node.js';
@@ -36,6 +37,8 @@ export class Voter {
   readonly acceptor: Acceptor;
   /** This node still looks for a running cluster, so its abstention does not end (V4). */
   isSearching = false;
+  /** The highest token that the disk of this node has reserved; 0 while it is unknown what the disk has (R3). */
+  tokenLimit: number;
   /** Monotonic time until which a lease of other voters may be valid. */
   private pausedUntil = 0;
   private phase: Phase;
@@ -49,6 +52,7 @@ export class Voter {
     now: number,
   ) {
     this.self = incarnation;
+    this.tokenLimit = directoryOf(incarnation) === undefined ? Infinity : 0;
     this.acceptor = new Acceptor(startedAt);
     this.phase =
       voterId === undefined
@@ -157,9 +161,14 @@ export class Voter {
   }
 
   private vote(request: VoteRequest, now: number): Vote {
+    if (this.tokenLimit === 0) return WITHHELD;
     if (request.type === 'prepare') return this.acceptor.prepare(request.ballot, now);
     // A lease longer than this node's own could outlast its abstention after a restart.
     if (request.leaseMs > this.leaseMs) return WITHHELD;
+    if (request.token > this.tokenLimit) {
+ this.acceptor.learnToken(request.token);
+ return WITHHELD;
+}
     return this.acceptor.accept(request.ballot, request.token, request.leaseMs, now);
   }
 
