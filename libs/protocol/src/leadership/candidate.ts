@@ -158,8 +158,8 @@ export class Candidate {
     return (
       this.options.candidate &&
       !this.standsBack &&
- !this.lacksDisks &&
- this.voter.tokenLimit > 0 &&
+      !this.lacksDisks &&
+      this.voter.tokenLimit > 0 &&
       this.voter.voterId !== undefined &&
       this.members.has(this.self) &&
       this.lagMs < this.options.stallMs &&

@@ -135,7 +135,7 @@ export class Leadership {
   /** Number of live members with a vote. */
   get votersUp(): number {
     const up = this.listed?.votersUp ?? this.voters.size;
- return this.candidate.lacksDisks ? Math.min(up, this.quorum - 1) : up;
+    return this.candidate.lacksDisks ? Math.min(up, this.quorum - 1) : up;
   }
 
   get voting(): Voting {
@@ -145,7 +145,7 @@ export class Leadership {
       kept: listed?.kept,
       votersUp,
       missing: [...missing, ...(this.disks?.missing ?? [])],
- ...(directoryOf(this.self.incarnation) && { tokenMax: this.voter.acceptor.tokenMax }),
+      ...(directoryOf(this.self.incarnation) && { tokenMax: this.voter.acceptor.tokenMax }),
       recoveries: this.changes.recoveries,
       awaited: this.search?.awaited,
     };
@@ -190,8 +190,8 @@ export class Leadership {
         if (this.listed) this.listed.external = input.list;
         break;
       case 'disks':
- this.heed(input.standing);
- break;
+        this.heed(input.standing);
+        break;
       case 'recover': {
         const { missing } = this;
         if (missing.length > 0 && missing.every((name) => input.ended.includes(name)))

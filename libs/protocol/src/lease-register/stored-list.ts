@@ -91,4 +91,3 @@ function parsed(text: string | undefined): unknown {
 function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
-

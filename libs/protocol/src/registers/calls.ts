@@ -76,7 +76,7 @@ export class Calls {
     if (isCrowded(operation.key, this.pending.size, config.options.callsMax))
       return this.context.emit({ type: 'answered', id, outcome: { type: 'refused', reason: 'full' } });
     if (this.context.lacksDisks && (operation.type === 'write' || operation.type === 'delete'))
- return this.context.emit({ type: 'answered', id, outcome: { type: 'refused', reason: 'disk' } });
+      return this.context.emit({ type: 'answered', id, outcome: { type: 'refused', reason: 'disk' } });
     const waitsUntil = now.mono + (operation.type === 'write' ? operation.waitMs : 0);
     const call: Call = {
       id,

@@ -30,9 +30,9 @@ export class RegisterContext {
   private promisedTo: Incarnation | undefined;
   readonly table = new RegisterTable(
     (effect) => {
-this.disk?.touch(effect.change.key);
-this.effects.push(effect);
-},
+      this.disk?.touch(effect.change.key);
+      this.effects.push(effect);
+    },
     () => this.now.mono,
   );
   readonly seats: Seats;
@@ -66,7 +66,8 @@ this.effects.push(effect);
   /** The disk of this node has failed, and the others are too few for a quorum (R5). */
   get lacksDisks(): boolean {
     if (!this.disk?.isFailed) return false;
-    const works = (peer: Incarnation): boolean => this.isVoter(peer) && this.seats.wishes.get(peer) !== 'failed';
+    const works = (peer: Incarnation): boolean =>
+      this.isVoter(peer) && this.seats.wishes.get(peer) !== 'failed';
     return [...this.peers.keys()].filter(works).length < this.needed;
   }
 

@@ -74,7 +74,8 @@ export class Decider {
     this.barLocks(list?.lockMs ?? table.lockMs);
     if (isDoubtful) this.operations.barElections();
     const append = (change: RegisterChange): void => this.append(change);
-    if (table.all.has(ROSTER) && (isDoubtful || !context.config.list)) append({ key: ROSTER, register: undefined });
+    if (table.all.has(ROSTER) && (isDoubtful || !context.config.list))
+      append({ key: ROSTER, register: undefined });
     this.seating = context.config.list && new Seating(context, context.config.list, token, followers, append);
     this.seating?.review();
   }

@@ -17,7 +17,15 @@ export class DiskReports {
     const { disk, roster, seats, peers, config } = context;
     if (disk === undefined && this.standing === '' && !roster.isBinding) return;
     // A step opens or closes one link at most.
-    const causes = [isLed, peers.size, roster.groups, roster.isWaived, seats.list, seats.mayBeOld, disk?.tokenLimit];
+    const causes = [
+      isLed,
+      peers.size,
+      roster.groups,
+      roster.isWaived,
+      seats.list,
+      seats.mayBeOld,
+      disk?.tokenLimit,
+    ];
     if (causes.every((cause, at) => cause === this.causes[at])) return;
     this.causes = causes;
     roster.review();

@@ -18,7 +18,9 @@ export class Followers {
 
   /** The version that this node has; -1 if it does not follow. */
   versionOf(node: Incarnation): number {
-    return node === this.context.self ? (this.context.disk?.version ?? Infinity) : (this.acked.get(node) ?? -1);
+    return node === this.context.self
+      ? (this.context.disk?.version ?? Infinity)
+      : (this.acked.get(node) ?? -1);
   }
 
   /** This peer does not count until it acknowledges again. */

@@ -88,8 +88,8 @@ export class RegisterLeader {
 
   /** Too many directories are lost, so only a new term can answer again (V8). */
   waived(): void {
- if (this.state.type === 'deciding') this.start(this.state.token);
-}
+    if (this.state.type === 'deciding') this.start(this.state.token);
+  }
 
   /** Another node leads, or this one has lost its lease. */
   end(): void {
@@ -197,8 +197,9 @@ export class RegisterLeader {
     if (state.type !== 'surveying' || !context.config.leads(state.token)) return;
     const { token, term, survey } = state;
     const { finding, isAfterStop } = survey;
- const { groups } = context.roster;
-    if (finding !== 'open') return this.collect({ token, term, survey, groups, isAfterStop, isDoubtful: finding === 'doubtful' });
+    const { groups } = context.roster;
+    if (finding !== 'open')
+      return this.collect({ token, term, survey, groups, isAfterStop, isDoubtful: finding === 'doubtful' });
     // Another system gives its lease to any node, also to one that is cut off from the voters (V7).
     if (survey.isBlocked && context.seats.list && context.config.list?.engineLeaseMs)
       context.emit({ type: 'stepDown' });
@@ -228,16 +229,17 @@ export class RegisterLeader {
     const { survey, token, term } = state;
     this.state = { ...state, repeatAt: context.now.mono + REPEAT_MS };
     this.ask(token, survey);
-    const needsCopy = context.table.position === undefined || context.table.isLoaded || context.roster.isBinding;
-    if (survey.source !== undefined && needsCopy)
-      this.replica.fetch(survey.source, term);
+    const needsCopy =
+      context.table.position === undefined || context.table.isLoaded || context.roster.isBinding;
+    if (survey.source !== undefined && needsCopy) this.replica.fetch(survey.source, term);
   }
 
   private decide({ token, term, survey, isDoubtful, isAfterStop, groups }: Surveyed): void {
     const { context } = this;
     const { table, seats, self } = context;
     const { position, lineage = survey.lineage ?? ORIGINAL } = table;
-    const mayMissVoters = seats.mayBeOld || seats.list?.author === null || (isAfterStop && context.config.isUncounted === true);
+    const mayMissVoters =
+      seats.mayBeOld || seats.list?.author === null || (isAfterStop && context.config.isUncounted === true);
     const mayLack = isDoubtful || (groups.length === 0 && mayMissVoters);
     if (position === undefined) table.lineage = founded(self, term);
     else table.lineage = mayLack ? forked({ position, lineage }, self, term) : lineage;

@@ -209,8 +209,8 @@ export type RegisterMessage =
       readonly position: Position | null;
       /** The sender has copied its state since it started, but has not followed a leader yet. */
       readonly isSpare: boolean;
- /** The sender has its state from its disk, and has not followed a leader yet. */
- readonly isLoaded?: true;
+      /** The sender has its state from its disk, and has not followed a leader yet. */
+      readonly isLoaded?: true;
       readonly lineage?: Lineage | undefined;
     }
   /** The sender has promised this term, or a later one than that of the receiver, to another leader. */

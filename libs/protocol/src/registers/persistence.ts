@@ -42,14 +42,18 @@ export class Persistence {
   /** The version of the current term that is on the disk; -1 for none. */
   get version(): number {
     const { position, isSpare } = this.durable ?? {};
-    return position && !isSpare && position.term === this.context.table.position?.term ? position.version : -1;
+    return position && !isSpare && position.term === this.context.table.position?.term
+      ? position.version
+      : -1;
   }
 
   get waits(): boolean {
     if (this.isOutstanding || this.state === 'failed') return false;
     const { sent } = this;
     const { position, isSpare } = this.context.table;
-    return sent?.tokenLimit !== this.wantedLimit || sent.isSpare !== isSpare || !isSame(sent.position, position);
+    return (
+      sent?.tokenLimit !== this.wantedLimit || sent.isSpare !== isSpare || !isSame(sent.position, position)
+    );
   }
 
   load({ head, registers }: StoredRegisters): void {

@@ -86,7 +86,7 @@ class Registers implements RegisterMachine {
     if (this.leader.waits || this.replica.waits || this.comparisons.waits) return -Infinity;
     if (this.context.disk?.waits) return -Infinity;
     return Math.min(
- this.context.roster.nextDeadline,
+      this.context.roster.nextDeadline,
       this.leader.nextDeadline,
       this.calls.nextDeadline,
       this.comparisons.nextDeadline,
@@ -219,7 +219,7 @@ class Registers implements RegisterMachine {
         if (from === context.leader) context.seats.unseated();
         return;
       case 'waive':
- return context.roster.waive(message.names);
+        return context.roster.waive(message.names);
       case 'lost':
         return context.emit(message);
       case 'compare':
@@ -238,9 +238,7 @@ class Registers implements RegisterMachine {
           attempt: message.attempt,
         });
       case 'answers':
-        return message.answers.forEach((answer) =>
-          this.answered(from, answer),
-        );
+        return message.answers.forEach((answer) => this.answered(from, answer));
       case 'answer':
         return this.answered(from, message);
       case 'cancel':
@@ -260,7 +258,8 @@ class Registers implements RegisterMachine {
     const { disk, config } = this.context;
     const outcome = this.counted(from, answer);
     const isEarly = disk && answer.needsCopy && 'version' in outcome && disk.version < outcome.version;
-    if (isEarly && !disk.isFailed && this.early.length < config.options.callsMax) this.early.push([from, answer]);
+    if (isEarly && !disk.isFailed && this.early.length < config.options.callsMax)
+      this.early.push([from, answer]);
     else this.calls.answered(from, answer.id, isEarly ? { type: 'unknown' } : outcome);
   }
 

@@ -51,7 +51,14 @@ export class RegisterReplica {
     if (!this.promise(from, term)) return;
     const { context } = this;
     const { position = null, isSpare, isLoaded, lineage } = context.table;
-    context.send([from], { type: 'surveyed', term, position, isSpare, lineage, ...(isLoaded && { isLoaded }) });
+    context.send([from], {
+      type: 'surveyed',
+      term,
+      position,
+      isSpare,
+      lineage,
+      ...(isLoaded && { isLoaded }),
+    });
     // The leader may have to wait for another node, and its own state may be the only one that is reachable.
     if (position === null) this.fetch(from, term);
   }

@@ -78,5 +78,8 @@ function hasDisk({ incarnation }: Seat): boolean {
 }
 
 function homesOf(group: readonly Seat[]): string {
-  return group.map(({ incarnation }) => homeOf(incarnation)).sort().join();
+  return group
+    .map(({ incarnation }) => homeOf(incarnation))
+    .sort()
+    .join();
 }

@@ -19,7 +19,10 @@ type Progress = (node: Incarnation) => number;
 export class Roster {
   /** The voters without a link, if the others are too few. */
   missing: readonly NodeName[] = [];
-  private parsed: { readonly value: string | undefined; readonly groups: Groups } = { value: undefined, groups: [] };
+  private parsed: { readonly value: string | undefined; readonly groups: Groups } = {
+    value: undefined,
+    groups: [],
+  };
   private ended: readonly string[] = [];
   private replacedAt = Infinity;
 
@@ -51,7 +54,9 @@ export class Roster {
   /** This node and the linked members. */
   get present(): Incarnation[] {
     const { config, peers } = this.context;
-    return [config.self, ...peers.values()].filter((node) => !isObserver(node)).map((node) => node.incarnation);
+    return [config.self, ...peers.values()]
+      .filter((node) => !isObserver(node))
+      .map((node) => node.incarnation);
   }
 
   waive(ended: readonly string[]): void {

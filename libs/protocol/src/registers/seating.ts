@@ -40,7 +40,7 @@ export class Seating {
     private readonly options: ListOptions,
     private readonly token: number,
     private readonly followers: Followers,
-private readonly append: (change: RegisterChange) => void,
+    private readonly append: (change: RegisterChange) => void,
   ) {
     this.proposals = new Proposals(context, token);
     this.rosterChange = new RosterChange(context, options, followers, append);
@@ -110,8 +110,8 @@ private readonly append: (change: RegisterChange) => void,
 
   /** Appends a change without effect. A follower that acknowledges it was in contact afterwards. */
   private probe(): void {
- this.append({ key: PROBE, register: undefined });
-}
+    this.append({ key: PROBE, register: undefined });
+  }
 
   private next(current: readonly Seat[], gone: readonly Seat[]): readonly Seat[] {
     const { size = 0, sizeMin, engineLeaseMs } = this.options;

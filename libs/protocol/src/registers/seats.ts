@@ -113,8 +113,8 @@ export class Seats {
 
   /** Without an argument: the disk has failed, or works again. */
   setWish(wanted = this.wanted): void {
- this.wanted = wanted;
- const wish = wanted === 'now' && this.context.disk?.isFailed ? 'failed' : wanted;
+    this.wanted = wanted;
+    const wish = wanted === 'now' && this.context.disk?.isFailed ? 'failed' : wanted;
     if (this.wish === 'never' || this.wish === wish) return;
     this.hasApplied ||= wish === 'now';
     this.wished(this.context.self, wish);

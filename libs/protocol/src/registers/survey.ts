@@ -17,7 +17,9 @@ import { isBefore } from './register-table.js';
 import { includes, isForeign } from './lineage.js';
 import type { VoterList } from '../voter-list.js';
 
-type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'> & { readonly isLoaded?: boolean | undefined };
+type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'> & {
+  readonly isLoaded?: boolean | undefined;
+};
 
 /** `certain`: an answer has all acknowledged changes. `doubtful`: the leader begins, although some may be missing. */
 export type Finding = 'open' | 'certain' | 'doubtful';
@@ -64,7 +66,11 @@ export class Survey {
 
   get finding(): Finding {
     const { seats, peers, now, roster } = this.context;
-    const finding = roster.isBinding ? this.amongRoster() : seats.list ? this.amongListed(seats.list) : this.amongCounted();
+    const finding = roster.isBinding
+      ? this.amongRoster()
+      : seats.list
+        ? this.amongListed(seats.list)
+        : this.amongCounted();
     if (finding === 'open' || this.answers.size >= peers.size || now.mono >= this.until) return finding;
     // Any other node may have more.
     return ((finding === 'doubtful' || seats.mayBeOld) && (seats.list ?? seats.emptiedBy)) ||
@@ -150,7 +156,7 @@ export class Survey {
       withState > voterCount - needed ||
       (since === 'nothing' && table.position !== undefined && !table.isSpare);
     // Without a roster, the last voters may have had no disks.
- const mayLack = since === 'recovery' || (config.list !== undefined && this.isAfterStop);
+    const mayLack = since === 'recovery' || (config.list !== undefined && this.isAfterStop);
     const finding = hasAll && !mayLack ? 'certain' : 'doubtful';
     if (withState >= needed) return finding;
     if (answers.length >= voterCount) return finding;

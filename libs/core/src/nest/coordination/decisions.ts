@@ -124,6 +124,11 @@ export class Decisions {
         'CLUSTER_QUORUM_UNAVAILABLE',
         'the leader did not acknowledge the operation in time; it may have been executed: read the key to find out',
       );
+    if (outcome.reason === 'disk')
+      return new ClusterError(
+        'CLUSTER_DISK_FAILED',
+        'nothing was written: the disk of this node has failed, and too few others work',
+      );
     if (outcome.reason === 'noLeader')
       return new ClusterError(
         'CLUSTER_NO_LEADER',

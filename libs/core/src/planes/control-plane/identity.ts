@@ -36,7 +36,7 @@ export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
 }
 
 export function drawIncarnation(runtime: Runtime): Incarnation {
- return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;
+  return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;
 }
 
 export function drawRandom(runtime: Runtime): Random {

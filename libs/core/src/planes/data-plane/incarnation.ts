@@ -85,6 +85,7 @@ export class DataPlaneIncarnation {
         plainCount: (node) => this.machine.counterOf(node),
         runtime,
         prepareStore,
+        isUncounted: !this.config.isCounted,
         failed,
       });
     this.links.start(self);

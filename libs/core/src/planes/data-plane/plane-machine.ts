@@ -21,6 +21,10 @@ export interface MachineLife {
   readonly runtime: Runtime;
   /** Prepares the store for the next voters. Ends with `storePrepared` (V1). */
   readonly prepareStore: (proposal: Proposal) => void;
+  /** The store may begin when it has merged these nodes; undefined: not yet (R2). */
+  readonly awaitHolders?: (nodes: readonly Incarnation[] | undefined) => void;
+  /** Neither names nor a `size` say how many voters there are. */
+  readonly isUncounted?: boolean;
   readonly failed: (error: Error) => void;
 }
 

@@ -36,7 +36,7 @@ export type VoterNews = Exclude<
 >;
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews | Persist> {
- private writer: DiskWriter | undefined;
+  private writer: DiskWriter | undefined;
   private voting: Voting | undefined;
 
   /** `links` must not be started yet. */
@@ -46,11 +46,16 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
     owner: MachineDriverOwner<RegisterNews>,
     runtime: Runtime,
   ) {
-    super(machine, { links, channel: 'registers', codec: CODEC, runtime }, {
-  // The first commit after `rewrite` has the whole state.
-  carryOut: (news) => news.type === 'persist' ? this.writer?.commit(batchesOf(news), true) : owner.carryOut(news),
-  failed: (error) => owner.failed(error),
-});
+    super(
+      machine,
+      { links, channel: 'registers', codec: CODEC, runtime },
+      {
+        // The first commit after `rewrite` has the whole state.
+        carryOut: (news) =>
+          news.type === 'persist' ? this.writer?.commit(batchesOf(news), true) : owner.carryOut(news),
+        failed: (error) => owner.failed(error),
+      },
+    );
   }
 
   /** Continues with the state on this disk. Call it before any other input. */

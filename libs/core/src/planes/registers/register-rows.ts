@@ -6,8 +6,16 @@
  *   voters      `head`                 JSON: format, directory, tokenLimit, isSpare, and with a state position and lineage
  *   registers   name of the register   JSON: revision, ttlMs, and any of writer, time, movedTime, writtenAt; a line feed; the value
  */
-import type { Register, StoredHead, StoredRegister, StoredRegisters } from '@nest-cluster/protocol';
+import {
+  directoryFrom,
+  type Register,
+  type StoredHead,
+  type StoredRegister,
+  type StoredRegisters,
+} from '@nest-cluster/protocol';
 import type { DiskBatch, DiskRow } from '../../ports/disk.js';
+import type { Runtime } from '../../ports/runtime.js';
+import { drawIncarnation } from '../control-plane/identity.js';
 
 const FORMAT = 1;
 const HEAD = 'head';
@@ -26,8 +34,12 @@ export function storedIn(voters: Iterable<DiskRow>, registers: Iterable<DiskRow>
   return { head: headIn(voters), registers: Array.from(registers, registerFromRow) };
 }
 
-/** The head among the rows of the table `voters`; undefined for an empty disk. */
-export function headIn(voters: Iterable<DiskRow>): StoredHead | undefined {
+/** The id of the directory with these rows of the table `voters`. An empty one gets a new id, so it inherits no seat (R2). */
+export function directoryIn(voters: Iterable<DiskRow>, runtime: Runtime): string {
+  return headIn(voters)?.directory ?? directoryFrom(drawIncarnation(runtime));
+}
+
+function headIn(voters: Iterable<DiskRow>): StoredHead | undefined {
   const bytes = new Map(voters).get(HEAD);
   if (bytes === undefined) return undefined;
   const { format, ...head } = JSON.parse(Buffer.from(bytes).toString()) as StoredHead & { format: number };

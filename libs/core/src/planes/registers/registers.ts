@@ -11,6 +11,7 @@ import {
   type Comparison,
   type ComparisonGoal,
   type KeptList,
+  type NodeName,
   type Proposal,
   type Register,
   type RegisterMachine,
@@ -31,7 +32,10 @@ export interface Call<Outcome = RegisterOutcome> {
 }
 
 /** News about the registers as a whole. */
-type News = Exclude<RegisterNews, { readonly type: 'changed' | 'answered' | 'prepare' | 'compared' }>;
+type News = Exclude<
+  RegisterNews,
+  { readonly type: 'changed' | 'answered' | 'prepare' | 'holders' | 'compared' }
+>;
 
 export class Registers implements PlaneMachine {
   /** Called for each change on this node, by the first part of the key. */
@@ -46,18 +50,8 @@ export class Registers implements PlaneMachine {
     this.subscribers.push(subscriber);
   }
 
-  start({
-    self,
-    links,
-    voters,
-    list,
-    leads,
-    plainTime,
-    plainCount,
-    runtime,
-    prepareStore,
-    failed,
-  }: MachineLife): void {
+  start(life: MachineLife): void {
+    const { self, links, voters, list, leads, plainTime, plainCount, runtime, prepareStore, failed } = life;
     const machine = createRegisters({
       self,
       options: REGISTER_DEFAULTS,
@@ -66,17 +60,23 @@ export class Registers implements PlaneMachine {
       ...(plainCount && { plainCount }),
       ...(voters && { voters }),
       list,
+      isUncounted: life.isUncounted === true,
     });
     const driver = new RegisterDriver(
       machine,
       links,
       {
-        carryOut: (news) => (news.type === 'prepare' ? prepareStore(news.proposal) : this.carryOut(news)),
+        carryOut: (news) => {
+          if (news.type === 'prepare') prepareStore(news.proposal);
+          else if (news.type === 'holders') life.awaitHolders?.(news.nodes);
+          else this.carryOut(news);
+        },
         failed,
       },
       runtime,
     );
     this.life = { machine, driver };
+    if (life.disk) driver.load(life.disk);
   }
 
   /** This node is in the cluster. */
@@ -119,6 +119,11 @@ export class Registers implements PlaneMachine {
 
   storePrepared(proposal: Proposal): void {
     this.life?.driver.feed({ type: 'prepared', proposal });
+  }
+
+  /** The directories of these voters are lost (V8). */
+  waive(names: readonly string[]): void {
+    this.life?.driver.feed({ type: 'waive', names: names as readonly NodeName[] });
   }
 
   wishSeat(wish: SeatWish): void {
@@ -222,7 +227,7 @@ export class Registers implements PlaneMachine {
     this.life?.driver.feed({ type: 'cancel', id });
   }
 
-  private carryOut(news: Exclude<RegisterNews, { readonly type: 'prepare' }>): void {
+  private carryOut(news: Exclude<RegisterNews, { readonly type: 'prepare' | 'holders' }>): void {
     if (news.type === 'changed') {
       const { key } = news.change;
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);

@@ -111,7 +111,7 @@ class RegisterWriter extends ByteWriter {
       case 'consent':
         return this.uint(message.id);
       case 'waive':
- return writeNames(this, message.names);
+        return writeNames(this, message.names);
       case 'unseated':
         return;
       case 'lost':

@@ -166,9 +166,9 @@ export class Voter {
     // A lease longer than this node's own could outlast its abstention after a restart.
     if (request.leaseMs > this.leaseMs) return WITHHELD;
     if (request.token > this.tokenLimit) {
- this.acceptor.learnToken(request.token);
- return WITHHELD;
-}
+      this.acceptor.learnToken(request.token);
+      return WITHHELD;
+    }
     return this.acceptor.accept(request.ballot, request.token, request.leaseMs, now);
   }
 
