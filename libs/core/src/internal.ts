@@ -44,6 +44,7 @@ export {
   MemoryNetwork,
   NodeDriver,
   MachineDriver,
+  directoryIn,
   RegisterDriver,
   ReplicaDriver,
   type ControlPlaneConfig,

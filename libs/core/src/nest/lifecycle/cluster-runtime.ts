@@ -71,7 +71,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnApplicationShut
     const resolver = await shutdown.orStop(application.resolver());
     const { dataPort, ...stores } = await namePort('data', store.listen(loaded.facts, resolver));
     shutdown.check();
-    const plane = this.createPlane(planeConfig(options, loaded.facts, dataPort));
+    const plane = this.createPlane(planeConfig(options, loaded.facts, dataPort, stores.data.disk));
     this.plane = plane;
     const quorum = createQuorumLeadership(plane, assumptionsOf(options, loaded.facts));
     const self = await shutdown.orStop(namePort('control', plane.listen()));

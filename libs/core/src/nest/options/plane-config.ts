@@ -5,6 +5,7 @@
 import { isIP } from 'node:net';
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
 import {
+  directoryIn,
   QUORUM_LEASE,
   type ControlPlaneConfig,
   type DataPlaneConfig,
@@ -24,6 +25,7 @@ export function planeConfig(
   options: ResolvedOptions,
   facts: StrategyFacts,
   dataPort: number,
+  disk?: DataPlaneConfig['disk'],
 ): ControlPlaneConfig {
   const { cluster, bind, priority, role, size, security, membership, leadership, thread, transport } =
     options;
@@ -32,6 +34,7 @@ export function planeConfig(
   return {
     name: options.name ?? facts.name ?? options.fallbackName,
     cluster,
+    ...(disk && { directory: directoryIn(disk.peekRows('voters'), runtimeOf(options)) }),
     features: sharedSettings(options),
     host: facts.loopback ?? bind,
     port: controlPort(options, facts),

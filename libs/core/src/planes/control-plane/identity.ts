@@ -35,7 +35,7 @@ export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
   };
 }
 
-export function drawIncarnation(runtime: Runtime): Incarnation {
+export function drawIncarnation(runtime: Pick<Runtime, 'id'>): Incarnation {
   return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;
 }
 
@@ -44,7 +44,7 @@ export function drawRandom(runtime: Runtime): Random {
 }
 
 /** Not from `random`: applications may seed or mock `Math.random`, and two nodes must never draw the same. */
-function drawBytes(runtime: Runtime): Buffer {
+function drawBytes(runtime: Pick<Runtime, 'id'>): Buffer {
   return createHash('sha256').update(runtime.id()).digest();
 }
 

@@ -47,6 +47,11 @@ export class DataPlane {
     return this.current !== undefined;
   }
 
+  /** Undefined if the data is only in memory. */
+  get disk(): DataPlaneConfig['disk'] {
+    return this.config.disk;
+  }
+
   /** The message bus. Throws `CLUSTER_NOT_STARTED` while this node is not in the cluster. */
   get bus(): MessageBus {
     if (this.current === undefined)

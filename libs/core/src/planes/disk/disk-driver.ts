@@ -73,6 +73,12 @@ export class DiskDriver implements DiskHandle {
     return rows;
   }
 
+  peekRows(table: DiskTable): readonly DiskRow[] {
+    const rows = [...this.takeRows(table)];
+    this.rows = { ...this.rows, [table]: rows };
+    return rows;
+  }
+
   attach(user: DiskUser): DiskWriter {
     this.users.add(user);
     if (this.state === 'failed') {

@@ -4,6 +4,8 @@ import type { DiskBatch, DiskRow, DiskTable } from '../../ports/disk.js';
 export interface DiskHandle {
   /** The verified rows of a table, in any order, once for each incarnation. Copy the bytes that you keep. */
   takeRows(table: DiskTable): Iterable<DiskRow>;
+  /** The rows of a small table, which stay for `takeRows`. */
+  peekRows(table: DiskTable): readonly DiskRow[];
   /** Call it in the turn in which the incarnation starts. A new file has only the rows of attached users. */
   attach(user: DiskUser): DiskWriter;
 }

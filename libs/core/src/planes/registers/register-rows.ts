@@ -35,7 +35,7 @@ export function storedIn(voters: Iterable<DiskRow>, registers: Iterable<DiskRow>
 }
 
 /** The id of the directory with these rows of the table `voters`. An empty one gets a new id, so it inherits no seat (R2). */
-export function directoryIn(voters: Iterable<DiskRow>, runtime: Runtime): string {
+export function directoryIn(voters: Iterable<DiskRow>, runtime: Pick<Runtime, 'id'>): string {
   return headIn(voters)?.directory ?? directoryFrom(drawIncarnation(runtime));
 }
 
