@@ -58,6 +58,7 @@ const NEST_ORDER = [
   'node',
   'http',
   'warnings',
+  'disk',
   'events',
   'leadership',
   'bus',

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { hasSqlite } from './sqlite.mjs';
 
 const POSTGRES = '/usr/lib/postgresql';
 const FOLDERS = [
@@ -25,6 +26,7 @@ const PROBES = {
   Linux: () => process.platform === 'linux',
   root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
   namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
+  SQLite: hasSqlite,
   'the git history': () => works('git', 'cat-file', '-e', 'eb46a5f0'),
   'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
 };
@@ -35,10 +37,13 @@ const PROBES = {
  * @type {Record<string, readonly string[]>}
  */
 const NEEDS = {
+  'libs/disk/': ['SQLite'],
   'test/browser/': ['chromium'],
   'test/browser/cuts': ['root', 'ip', 'nft'],
   'test/chaos/chaos': ['root', 'ip', 'nft'],
   'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],
+  'test/cluster/disk': ['SQLite'],
+  'test/cluster/disk-full': ['root'],
   'test/cluster/host-names': ['Linux', 'namespaces'],
   'test/cluster/local-users': ['Linux', 'namespaces'],
   'test/cluster/releases': ['the git history', 'tar'],
@@ -53,6 +58,7 @@ const NEEDS = {
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
   'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
+  'test/long/disk': ['SQLite', 'a package registry'],
   'test/long/fuzz': ['Linux'],
   'test/long/runtimes': ['a package registry', 'openssl'],
   'test/package/': ['a package registry'],

@@ -7,6 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundlePrograms } from './bundle-programs.mjs';
+import { prepareSqlite } from './sqlite.mjs';
 import { missingFor } from './test-needs.mjs';
 
 const QUICK = ['unit', 'boundaries', 'docs', 'integration', 'simulation'];
@@ -113,6 +114,7 @@ async function runOwn() {
 }
 
 if (tier === 'long') process.env.TIME_BOUNDS = 'true';
+if (own.length > 0 ? own.some((part) => part.includes('disk')) : tier !== 'quick') prepareSqlite();
 process.env.PROGRAM_BUNDLES = await bundlePrograms();
 const results = await (own.length > 0 ? runOwn() : runTier());
 rmSync(reports, { recursive: true, force: true });

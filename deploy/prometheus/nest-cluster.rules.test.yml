@@ -320,3 +320,18 @@ tests:
             exp_annotations:
               summary: 'the job mail cannot run'
               description: 'No node has it, or there is no leader. Cancel it if it was removed.'
+
+  - name: a disk fails
+    interval: 1m
+    input_series:
+      - series: 'cluster_disk_failed{job="app", instance="a"}'
+        values: '0x3 1x5'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: ClusterDiskFailed, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: ClusterDiskFailed
+        exp_alerts:
+          - exp_labels: { severity: critical, job: app, instance: a }
+            exp_annotations:
+              summary: the disk of a is full or has failed
+              description: The node refuses writes until its disk works and has room. Its log has the cause.

@@ -88,6 +88,14 @@ groups:
           summary: 'the store of {{ $labels.job }} is nearly full'
           description: 'New writes are refused when it reaches its budget. Delete entries, or give the nodes more memory.'
 
+      - alert: ClusterDiskFailed
+        expr: cluster_disk_failed == 1 or increase(cluster_disk_failures_total[5m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} is full or has failed'
+          description: 'The node refuses writes until its disk works and has room. Its log has the cause.'
+
       - alert: ClusterStoreNotReady
         expr: cluster_store_ready == 0
         for: 2m

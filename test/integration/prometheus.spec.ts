@@ -27,6 +27,11 @@ const METRICS = [
   'cluster_store_size',
   'cluster_store_bytes',
   'cluster_store_budget_bytes',
+  'cluster_disk_failed',
+  'cluster_disk_failures_total',
+  'cluster_disk_bytes',
+  'cluster_disk_commits_total',
+  'cluster_disk_commit_seconds_total',
   'cluster_store_subscriptions',
   'cluster_store_partitions_total',
   'cluster_store_connections_total',
@@ -96,7 +101,7 @@ describe('the metrics of three nodes', () => {
 
 describe('the alert rules', () => {
   it('are valid, and fire exactly when they should', () => {
-    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 16 rules found');
+    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 17 rules found');
     expect(promtool(['check', 'config', 'prometheus.yml'])).toContain('valid prometheus config');
     expect(promtool(['test', 'rules', 'nest-cluster.rules.test.yml'])).toContain('SUCCESS');
   });

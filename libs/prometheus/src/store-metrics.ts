@@ -1,5 +1,6 @@
 /** Metrics of the replicated store on this node. */
 import type { ClusterStore } from '@nest-cluster/core';
+import { diskMetrics } from './disk-metrics.js';
 import type { Meters } from './meters.js';
 import type { EventTally, Readings } from './readings.js';
 
@@ -12,6 +13,7 @@ export interface StoreSources {
 }
 
 export function storeMetrics(meters: Meters, { store, tally, readings }: StoreSources): void {
+  diskMetrics(meters, store);
   meters.gauge({
     name: 'cluster_store_ready',
     help: 'Whether this node has the store: 1 or 0.',

@@ -24,7 +24,6 @@ export type ClusterErrorCode =
   | 'CLUSTER_OBSERVER'
   | 'CLUSTER_STORE_NOT_READY'
   | 'CLUSTER_STORE_BUSY'
-  /** The disk of this node is full or has failed, or its files cannot be used. */
   | 'CLUSTER_DISK_FAILED'
   | 'CLUSTER_STORE_UNAVAILABLE'
   | 'CLUSTER_ENTRY_UNREADABLE'

@@ -23,6 +23,7 @@ import {
 
 /** Time without an answer after which the control plane counts as failed, in milliseconds. */
 const ANSWER_MS = 2_000;
+const REFUSALS = new Set(['CLUSTER_STORE_FULL', 'CLUSTER_LIMIT_REACHED', 'CLUSTER_DISK_FAILED']);
 
 /** Has a status that the installed terminus supports: `up` and `down`, and since terminus 12 `degraded`. */
 export type ClusterHealthResult<Key extends string> = HealthIndicatorResult<
@@ -45,7 +46,7 @@ export class ClusterHealthIndicator {
   ) {}
 
   /**
-   * `degraded` while the cluster is yellow, a limit refuses work, or this application lags. `down` without a quorum, or if another
+   * `degraded` while the cluster is yellow, a limit or a failed disk refuses work, or this application lags. `down` without a quorum, or if another
    * expectation is not met.
    */
   async isHealthy<const Key extends string>(
@@ -84,8 +85,7 @@ export class ClusterHealthIndicator {
         storeReady: this.store.ready,
         margin: voters?.margin,
       },
-      refusal: warnings.find(({ code }) => code === 'CLUSTER_STORE_FULL' || code === 'CLUSTER_LIMIT_REACHED')
-        ?.message,
+      refusal: warnings.find(({ code }) => REFUSALS.has(code))?.message,
       isMember: cluster.isMember,
       hasJoined,
       loss: warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,

@@ -139,7 +139,8 @@ export class Cluster {
   get state(): ClusterState {
     if (!this.isStarted || this.local?.has('otherVersion')) return 'red';
     const { state } = this.view();
-    return state === 'green' && (this.local?.has('storeLags') || !this.isLed) ? 'yellow' : state;
+    if (state !== 'green') return state;
+    return this.local?.has('storeLags') || this.local?.has('diskFailed') || !this.isLed ? 'yellow' : state;
   }
 
   /**

@@ -13,6 +13,7 @@ import { BUS } from './bus/feature.js';
 import { COORDINATION } from './coordination/feature.js';
 import { VOTERS } from './voters/feature.js';
 import { ELECTIONS } from './elections/feature.js';
+import { DISK } from './disk/feature.js';
 import { STORE } from './store/feature.js';
 import { DISCOVERY } from './discovery/feature.js';
 import { LOCKS } from './locks/feature.js';
@@ -37,6 +38,7 @@ export const FEATURES: readonly Feature[] = [
   COORDINATION,
   VOTERS,
   ELECTIONS,
+  DISK,
   STORE,
   DISCOVERY,
   LOCKS,

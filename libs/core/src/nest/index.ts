@@ -37,6 +37,8 @@ export type {
 export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/job-status.js';
 export { ClusterCron, OnCronInterrupted, OnCronMissed, OnClusterSchedule } from './crons/cron.decorators.js';
 export { ClusterTick, CronInterruptedEvent, CronMissedEvent } from './crons/cron-event.js';
+export type { ClusterDiskStatus } from './disk/node-disk.js';
+export type { DiskProvider } from '../ports/disk.js';
 export type { ClusterStoreStatus } from './store/store-status.js';
 export {
   addCounters,

@@ -197,6 +197,7 @@ export class NodeReporter {
   /** Explains why the cluster is not green although all nodes are up (N7). */
   private lag(state: ClusterState): string {
     if (state !== 'yellow') return '';
+    if (this.node.has('diskFailed')) return `, the disk of this node has failed${this.missing()}`;
     const { state: ofNodes, members, abstainingVoters } = this.view();
     if (ofNodes === 'green')
       return this.cluster.isLed

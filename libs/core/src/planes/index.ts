@@ -2,6 +2,7 @@
 export type { ControlPlaneConfig, TransportFactory } from './control-plane/config.js';
 export type { LinkSecurity } from '../wire/index.js';
 export { createControlPlane } from './control-plane/control-plane.js';
+export { onlyPnp } from './control-plane/node-options.js';
 export { SpareThread } from './control-plane/spare-thread.js';
 export {
   createQuorumLeadership,

@@ -3,11 +3,8 @@
  * that the simulator can run a disk without promises. They take effect in order.
  */
 
-/** Files store the position in this list, so add new tables at the end. */
-export const DISK_TABLES = ['store', 'registers', 'voters'] as const;
-
 /** A table of a disk. */
-export type DiskTable = (typeof DISK_TABLES)[number];
+export type DiskTable = 'store' | 'registers' | 'voters' | 'clock';
 
 /** A key, which must be well-formed Unicode, and its bytes. */
 export type DiskRow = readonly [key: string, bytes: Uint8Array];
@@ -56,6 +53,6 @@ export interface Disk {
 
 /** What the option `store.disk` takes. `disk()` of `@nest-cluster/disk` creates it. */
 export interface DiskProvider {
-  /** Called once for each node, with the name of its cluster. */
-  openDisk(cluster: string): Disk | Promise<Disk>;
+  /** @internal Called at each start of a node. `threadEnv` has no preloads of the application. */
+  openDisk(node: { readonly cluster: string; readonly threadEnv: Record<string, string | undefined> }): Disk;
 }

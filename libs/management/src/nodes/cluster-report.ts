@@ -6,6 +6,7 @@ import {
   ClusterStore,
   type ClusterNode,
   type ClusterState,
+  type ClusterDiskStatus,
   type ClusterStoreStatus,
   type ClusterVoters,
   type ClusterWarning,
@@ -76,6 +77,8 @@ export interface ClusterResponse {
     readonly guarantee: ClusterStoreStatus['guarantee'];
     readonly limits: readonly string[];
   };
+  /** The disk of the responding node; null if it has none. */
+  readonly disk?: ClusterDiskStatus | null;
   /** Detected partitions, including recent resolved ones. */
   readonly partitions: readonly PartitionResponse[];
   /** Current problems of the responding node, oldest first (N7). */
@@ -104,7 +107,7 @@ export class ClusterReport {
   async whole(): Promise<ClusterResponse> {
     const nodes = await this.nodes();
     const { cluster, store } = this;
-    const { recovery, resolverFailures: _, deletes: __, ...stored } = store.status;
+    const { recovery, resolverFailures: _, deletes: __, disk = null, ...stored } = store.status;
     return {
       cluster: this.options.cluster,
       self: cluster.self.name,
@@ -118,6 +121,7 @@ export class ClusterReport {
       since: { ...this.since },
       nodes,
       store: stored,
+      disk,
       partitions: this.partitions.list(),
       warnings: cluster.warnings,
     };

@@ -1,5 +1,5 @@
 /** Schemas of all responses. */
-import type { ClusterState, CronResult } from '@nest-cluster/core';
+import type { ClusterDiskStatus, ClusterState, CronResult } from '@nest-cluster/core';
 import type { ClusterResponse, NodeResponse } from '../nodes/cluster-report.js';
 import type { NodeReport } from '../nodes/node-report.js';
 import type { CommandResponse } from '../nodes/nodes.controller.js';
@@ -157,6 +157,16 @@ export const cluster: Schema = object({
     },
     limits: list(text('what may happen to the entries in that system, as a sentence')),
   }),
+  disk: orNull(
+    object({
+      state: choiceOf<ClusterDiskStatus['state']>({ working: true, failed: true, rewriting: true }),
+      directory: text('the subdirectory of this process'),
+      bytes: whole('size of the files'),
+      commits: whole('synced transactions since the start'),
+      commitMs: decimal('their total duration'),
+      failures: whole('times that the disk stopped working'),
+    }),
+  ),
   partitions: list(partition),
   warnings,
 });

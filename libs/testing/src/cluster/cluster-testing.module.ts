@@ -6,7 +6,9 @@
 import type { ClusterOptions } from '@nest-cluster/core';
 import {
   leadershipSettings,
+  MemoryDisk,
   MemoryNetwork,
+  NODE_RUNTIME,
   RegisterLease,
   startOf,
   VirtualTime,
@@ -28,6 +30,8 @@ export interface NodesOptions extends VirtualTimeOptions {
   readonly nodes?: number | readonly string[];
   /** Options of every node. Default `size`: the number of nodes. In real time, leases last 500 ms. */
   readonly options?: ClusterOptions;
+  /** Gives each node a disk in memory, which it finds again when it restarts. Default false. */
+  readonly disks?: boolean;
   /** Nest's logger for all nodes; default: none. */
   readonly logger?: Logging;
 }
@@ -139,6 +143,14 @@ export class ClusterTestingModule {
     this.network.mend();
   }
 
+  /** Stops all nodes, and starts them again. Resolves when they have a leader and the store. Data survives only with `disks`. */
+  async restart(): Promise<void> {
+    await this.close();
+    await Promise.all(this.nodes.map((node) => node.start()));
+    await this.settled();
+    await this.eventually('all nodes have the store', () => this.nodes.every(({ store }) => store.ready));
+  }
+
   /** Closes all running nodes. */
   async close(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.stop()));
@@ -154,6 +166,7 @@ export class ClusterTestingModule {
     const hosts = () => [...this.byName.values()].map((node) => `${node.host}:${PORT}`);
     const size =
       typeof this.options.nodes === 'number' ? this.options.nodes : (this.options.nodes?.length ?? 3);
+    const disk = this.options.disks ? new MemoryDisk(this.time?.runtime ?? NODE_RUNTIME) : undefined;
     const decided: ClusterOptions = {
       size,
       ...forTests({ ...options, ...(this.time && { runtime: this.time.runtime }) }),
@@ -162,12 +175,14 @@ export class ClusterTestingModule {
       port: PORT,
       bind: host,
       transport: this.network.transport,
+      ...(disk && { store: { ...options.store, disk: { openDisk: () => disk } } }),
     };
     return new TestNode(
       name,
       host,
       () => openNode(this.options, name, decided, logger),
       (work) => this.finish(work),
+      disk,
     );
   }
 

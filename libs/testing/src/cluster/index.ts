@@ -7,5 +7,5 @@ export { eventually } from './eventually.js';
 export { FakeLeadership, fakeLeadership, type FakeLeadershipOptions } from './fake-leadership.js';
 export { isolatedCluster } from './isolated-cluster.js';
 export type { Logging, OfApplication, OfModules } from './open-node.js';
-export { TestNode } from './test-node.js';
+export { TestNode, type TestDisk } from './test-node.js';
 export { VirtualTime, type VirtualTimeOptions } from '@nest-cluster/core/internal';

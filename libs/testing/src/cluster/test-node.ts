@@ -2,6 +2,14 @@
 import { Cluster, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
 import type { INestApplicationContext, Type } from '@nestjs/common';
 
+/** The disk of a node in a test. */
+export interface TestDisk {
+  /** While set, each write to the disk fails with this error, as on a full disk. */
+  failure: Error | undefined;
+  /** If true, the next start finds a damaged file. */
+  isDamaged: boolean;
+}
+
 /** One node of a `ClusterTestingModule`. */
 export class TestNode {
   private context: INestApplicationContext | undefined;
@@ -14,7 +22,15 @@ export class TestNode {
     private readonly open: () => Promise<INestApplicationContext>,
     /** Lets virtual time pass until a start or a shutdown is over. */
     private readonly finish: <Result>(work: Promise<Result>) => Promise<Result> = (work) => work,
+    private readonly ownDisk?: TestDisk,
   ) {}
+
+  /** Its disk. Throws without the option `disks`. */
+  get disk(): TestDisk {
+    if (!this.ownDisk)
+      throw new Error(`${this.name} has no disk: pass disks: true to ClusterTestingModule.start()`);
+    return this.ownDisk;
+  }
 
   /** False after `stop()`. */
   get isRunning(): boolean {

@@ -27,6 +27,7 @@ export class LocalNode {
   private readonly logger = new TextLogger('Cluster');
   private readonly names = new Map<NodePart, string>();
   private life: Life = { type: 'new' };
+  private returning: Promise<void> | undefined;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -85,10 +86,10 @@ export class LocalNode {
   }
 
   async rejoin(): Promise<void> {
-    const { plane } = this.started();
+    this.started();
     if (this.state !== 'leaving' && this.state !== 'left') return;
     this.shutdown.check();
-    await this.enter(await plane.rejoin());
+    await this.enterAgain();
     this.logger.log('this node is back in the cluster');
   }
 
@@ -117,7 +118,7 @@ export class LocalNode {
     this.logger.log(`another process is called ${event.holder.name}; this node joins as ${name}`);
     void this.replace('join under another name', async ({ plane }) => {
       await plane.leave();
-      return plane.rejoin(name);
+      await this.enterAgain(name);
     });
   }
 
@@ -128,12 +129,30 @@ export class LocalNode {
       stackOf(cause),
     );
     // The plane may have been replaced again in the meantime.
-    if (this.state === 'member') void this.replace('rejoin', async ({ plane }) => plane.view().self);
+    if (this.state !== 'member') return;
+    void this.replace('rejoin', async ({ plane }) => {
+      if (!this.parts.some(({ reload }) => reload)) return this.enter(plane.view().self);
+      // The next incarnation would miss the events during the reload.
+      await plane.leave();
+      await this.enterAgain();
+    });
   }
 
-  private async replace(what: string, next: (running: RunningNode) => Promise<NodeInfo>): Promise<void> {
+  private async replace(what: string, next: (running: RunningNode) => Promise<void>): Promise<void> {
     await this.life.incarnation?.end('abandon');
-    if (!this.shutdown.hasBegun) await attempt(what, async () => this.enter(await next(this.started())));
+    if (!this.shutdown.hasBegun) await attempt(what, () => next(this.started()));
+  }
+
+  /** Calls at the same time share one incarnation. */
+  private enterAgain(name?: string): Promise<void> {
+    const run = async (): Promise<NodeInfo> => {
+      for (const { reload } of this.parts) if (reload) await reload();
+      this.shutdown.check();
+      return this.started().plane.rejoin(name);
+    };
+    return (this.returning ??= run()
+      .finally(() => (this.returning = undefined))
+      .then((self) => this.enter(self)));
   }
 
   private async enter(self: NodeInfo): Promise<void> {

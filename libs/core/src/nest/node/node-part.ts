@@ -54,6 +54,8 @@ export interface NodePart extends Stages, Pick<ControlPlaneListener, 'event' | '
   readonly machine?: PlaneMachine;
   /** The ports are bound. */
   readonly bound?: (running: RunningNode) => void;
+  /** Before each further incarnation, while the node is outside of the cluster. */
+  readonly reload?: () => Promise<void>;
   /** An incarnation starts: first its data plane, then its election, then all that uses them. */
   readonly connect?: Start;
   readonly elect?: Start;
@@ -70,4 +72,4 @@ export interface NodePart extends Stages, Pick<ControlPlaneListener, 'event' | '
   readonly review?: () => void;
 }
 
-export type Obstacle = 'storeLags' | 'nameTaken' | 'otherVersion';
+export type Obstacle = 'storeLags' | 'diskFailed' | 'nameTaken' | 'otherVersion';

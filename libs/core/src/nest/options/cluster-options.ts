@@ -7,6 +7,7 @@ import type { LeadershipOptions, LostMajority, MembershipOptions, NodeRole } fro
 import type { TransportFactory } from '../../planes/index.js';
 import type { ClusterStrategy, StrategyDefinition } from '../../ports/cluster-strategy.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { DiskProvider } from '../../ports/disk.js';
 import type { StoreEngineSource } from '../../ports/store-engine.js';
 import type { Transport } from '../../ports/transport.js';
 import type { ConflictResolver } from '../../ports/store-provider.js';
@@ -201,6 +202,11 @@ export interface StoreSettings extends Partial<StoreLimits> {
    * `postgres` or `redis`; default `embedded`, the memory of the nodes.
    */
   readonly engine?: StoreEngineSource;
+  /**
+   * Keeps the data on disk too, so that it survives a stop of all nodes: `disk()` of `@nest-cluster/disk`, or a path in
+   * `CLUSTER_STORE_DIRECTORY`. Default: only in memory. Not with `engine`.
+   */
+  readonly disk?: DiskProvider;
   /**
    * Resolves concurrent writes to one key. Must be the same on all nodes (S3). Default: the latest write wins. Not
    * with `engine`, because a system has no concurrent writes.

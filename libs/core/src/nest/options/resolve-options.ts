@@ -13,6 +13,7 @@ import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import type { Environment } from '../../ports/cluster-strategy.js';
 import { isHost, isLoopback, LOCALHOST, PORT_MAX, parseContactPoint } from '../../ports/contact-point.js';
 import type { LeadershipOption, LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { DiskProvider } from '../../ports/disk.js';
 import type { StoreEngineSource } from '../../ports/store-engine.js';
 import type {
   BusSettings,
@@ -26,6 +27,7 @@ import { defaultClusterName, defaultNodeName, everyAddress, isName, NAME_RULE } 
 import { describeProblems, OptionReader } from './option-reader.js';
 import { protectLinks, readSecurity, type Admission } from './read-security.js';
 import { givenOfLeadership, readLeadershipProvider } from './read-leadership-provider.js';
+import { readDisk } from './read-disk.js';
 import { checkStoreEngine, readStoreEngine } from './read-store-engine.js';
 import { readBus, readLeadership, readMembership, readStore, variableOf } from './read-settings.js';
 import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
@@ -90,6 +92,8 @@ export interface ResolvedOptions
   readonly bus: BusSettings;
   /** Keeps the entries of the store; undefined if the nodes do. */
   readonly storeEngine: StoreEngineSource | undefined;
+  /** Keeps the data of this node; undefined if only its memory does. */
+  readonly disk: DiskProvider | undefined;
   /** Resolves concurrent writes; undefined if the latest write wins. */
   readonly storeResolver: ResolverSource | undefined;
   /** Name of this node if neither an option nor the strategy sets one. Unique on this host. */
@@ -125,6 +129,7 @@ export function readOptions(
       DEFAULTS[option],
     );
   const runtime = reader.at('runtime').given as ClusterOptions['runtime'];
+  const storeEngine = readStoreEngine(reader);
   const settings: Omit<ResolvedOptions, 'admission'> = {
     strategy,
     security,
@@ -187,7 +192,8 @@ export function readOptions(
     membership: readMembership(reader),
     store: readStore(reader),
     bus: readBus(reader),
-    storeEngine: readStoreEngine(reader),
+    storeEngine,
+    disk: readDisk(reader, role, storeEngine),
     storeResolver: reader.at('store.resolver').given as ResolverSource | undefined,
     ...(Object.assign({}, ...features.map((read) => read(reader))) as FeatureOptions),
   };

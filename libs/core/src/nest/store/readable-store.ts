@@ -152,12 +152,14 @@ export abstract class ReadableStore {
   /** Current state of this node's store. */
   get status(): ClusterStoreStatus {
     const { bytes, bytesMax } = this.budget;
+    const disk = this.access.disk.status;
     const status = statusOf(this.access.provider, this.subscriptions.size);
     return {
       ...status,
       size: this.access.provider ? status.size + this.conditional.size : 0,
       bytes,
       bytesMax,
+      ...(disk && { disk }),
     };
   }
 

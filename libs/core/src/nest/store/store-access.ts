@@ -4,6 +4,7 @@ import type { StoreProvider } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { notReady, StoreWait } from './store-wait.js';
 import { Inject, Injectable } from '@nestjs/common';
+import { NodeDisk } from '../disk/node-disk.js';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME } from '../tokens.js';
 
@@ -13,7 +14,11 @@ export class StoreAccess {
   provider: StoreProvider | undefined;
   private readonly wait: StoreWait;
 
-  constructor(@Inject(LocalNode) node: LocalNode, @Inject(RUNTIME) runtime: Runtime) {
+  constructor(
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(NodeDisk) readonly disk: NodeDisk,
+  ) {
     this.wait = new StoreWait(runtime);
     node.register('waits for the store', {
       bound: ({ store }) => {

@@ -25,6 +25,7 @@ import { MirrorStore } from './engine/mirror-store.js';
 import { withoutEntries } from './engine/without-entries.js';
 import { StoreReporter } from './store-reporter.js';
 import { DiscoveryWait } from './discovery-wait.js';
+import { NodeDisk } from '../disk/node-disk.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
@@ -50,6 +51,7 @@ export class StoreLifecycle {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(Registers) private readonly registers: Registers,
+    @Inject(NodeDisk) private readonly disk: NodeDisk,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     node.register('store', {
@@ -90,7 +92,8 @@ export class StoreLifecycle {
     });
     // Otherwise a node may start a store alone, so it must know that discovery found no other node (S7).
     if (config.isCounted) this.patienceMs = this.options.discoveryTimeoutMs;
-    const data = this.createData(config);
+    const disk = options.disk && (await node.shutdown.orStop(this.disk.open(facts)));
+    const data = this.createData({ ...config, disk });
     this.data = data;
     const { storeEngine } = options;
     if (storeEngine !== undefined) {
@@ -178,6 +181,7 @@ export class StoreLifecycle {
 
   async close(): Promise<void> {
     await this.mirror?.close();
-    await this.data?.close();
+    await this.disk.flush();
+    await Promise.all([this.data?.close(), this.disk.close()]);
   }
 }

@@ -1,6 +1,7 @@
 /** The state of the store, as applications see it. */
 import type { RecoveryMode } from '@nest-cluster/protocol';
 import type { StoreProvider } from '../../ports/store-provider.js';
+import type { ClusterDiskStatus } from '../disk/node-disk.js';
 
 /** State of this node's store. */
 export interface ClusterStoreStatus {
@@ -34,6 +35,8 @@ export interface ClusterStoreStatus {
   readonly guarantee: 'engine' | 'best-effort' | null;
   /** What may happen to the entries in that system: one sentence each, for operators. */
   readonly limits: readonly string[];
+  /** Only if this node has a disk. */
+  readonly disk?: ClusterDiskStatus;
 }
 
 /** `provider`: undefined before the start and after the end. */

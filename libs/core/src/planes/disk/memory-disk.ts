@@ -97,5 +97,10 @@ export class MemoryDisk implements Disk {
 }
 
 function copyOf(file?: MemoryFile): MemoryFile {
-  return { store: new Map(file?.store), registers: new Map(file?.registers), voters: new Map(file?.voters) };
+  return {
+    store: new Map(file?.store),
+    registers: new Map(file?.registers),
+    voters: new Map(file?.voters),
+    clock: new Map(file?.clock),
+  };
 }

@@ -41,7 +41,7 @@ export function drawOverview(cluster: ClusterResponse, now: number, ofJobs: read
   setText(part('store-size'), store.ready ? counted(store.size, 'key') : 'not ready');
   setText(
     part('store-words'),
-    `connected to ${counted(store.replicas.all, 'replica')}, ${counted(store.conflicts, 'conflict')}`,
+    `connected to ${counted(store.replicas.all, 'replica')}, ${counted(store.conflicts, 'conflict')}${diskNote(cluster)}`,
   );
   show(part('step-down'), leader !== null);
   drawVoters(cluster);
@@ -92,4 +92,9 @@ export function drawConnection(text: string, isLive: boolean): void {
   connection.setAttribute('data-live', String(isLive));
   setText(connection, text);
   document.body.classList.toggle('stale', !isLive);
+}
+
+function diskNote({ disk }: ClusterResponse): string {
+  if (!disk) return '';
+  return disk.state === 'working' ? ', on disk' : ', the disk has failed';
 }

@@ -1,0 +1,150 @@
+/** Opens the disk of this node, loads it before each incarnation, reports its failures (R5), and closes it. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError } from '@nest-cluster/protocol';
+import { DiskDriver, onlyPnp, type DiskHandle } from '../../planes/index.js';
+import type { DiskDone, DiskLoad } from '../../ports/disk.js';
+import type { Runtime } from '../../ports/runtime.js';
+import { messageOf } from '../../ports/unknown-value.js';
+import { LocalNode } from '../node/local-node.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import type { StrategyFacts } from '../options/strategy-facts.js';
+import { TextLogger } from '../text-logger.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
+
+/** State of this node's disk. */
+export interface ClusterDiskStatus {
+  /** `failed`: this node refuses writes. `rewriting`: it still does, and writes a new file. */
+  readonly state: 'working' | 'failed' | 'rewriting';
+  /** The subdirectory of this process. */
+  readonly directory: string;
+  /** Size of the files. */
+  readonly bytes: number;
+  /** Number of synced transactions since the start. */
+  readonly commits: number;
+  /** Their total duration, in milliseconds. */
+  readonly commitMs: number;
+  /** Number of times that the disk stopped working. */
+  readonly failures: number;
+}
+
+/** Duration of `CLUSTER_DISK_DAMAGED`, in milliseconds. */
+const DAMAGED_MS = 3_600_000;
+/** Longest wait for the last commits of an incarnation, in milliseconds. */
+const FLUSH_MS = 10_000;
+
+@Injectable()
+export class NodeDisk {
+  private readonly logger = new TextLogger('Cluster');
+  private driver: DiskDriver | undefined;
+  /** The settings say that other nodes have the data too. */
+  private hasPeers = false;
+
+  constructor(
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    if (options.disk === undefined) return;
+    node.register('disk', {
+      reload: () => this.flush().then(() => this.load()),
+      obstacles: { diskFailed: () => this.driver?.failure !== undefined },
+    });
+  }
+
+  /** Undefined without a disk. */
+  get status(): ClusterDiskStatus | undefined {
+    if (this.driver === undefined) return undefined;
+    const { state, failure, disk, counters } = this.driver;
+    return {
+      state: failure === undefined ? 'working' : state === 'rewriting' ? state : 'failed',
+      directory: disk.location,
+      bytes: disk.bytes,
+      ...counters,
+    };
+  }
+
+  /** Loads the rows for the first incarnation. Undefined without a disk. */
+  async open({ voters }: StrategyFacts): Promise<DiskHandle | undefined> {
+    const { disk, cluster, size, sizeMin } = this.options;
+    if (disk === undefined) return undefined;
+    this.hasPeers = Math.max(voters?.length ?? 0, size ?? sizeMin ?? 0) > 1;
+    const threadEnv = { ...process.env, NODE_OPTIONS: onlyPnp(process.env['NODE_OPTIONS'] ?? '') };
+    try {
+      const driver: DiskDriver = new DiskDriver(disk.openDisk({ cluster, threadEnv }), this.runtime, () =>
+        this.report(driver),
+      );
+      this.driver = driver;
+    } catch (cause) {
+      throw unusable('the disk', cause);
+    }
+    await this.load();
+    this.logger.log(`this node keeps its data in ${this.driver.disk.location}`);
+    return this.driver;
+  }
+
+  /** Resolves when the machines have nothing more to store. */
+  async flush(): Promise<void> {
+    const { driver } = this;
+    if (driver === undefined) return;
+    await new Promise<void>((resolve) => {
+      const cancel = this.runtime.after(FLUSH_MS, resolve);
+      driver.whenIdle(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    const { driver } = this;
+    if (driver !== undefined) await ended((done) => driver.close(done));
+  }
+
+  private async load(): Promise<void> {
+    const { driver } = this;
+    if (driver === undefined) return;
+    const read = (): Promise<DiskLoad> => new Promise((resolve) => driver.load(resolve));
+    try {
+      let result = await read();
+      if (result.type === 'damaged' && this.hasPeers) {
+        await ended((done) => driver.disk.moveAside(done));
+        this.warnings.raise(
+          'CLUSTER_DISK_DAMAGED',
+          `the data in ${driver.disk.location} is damaged: ${result.reason}. It was moved to a folder named damaged-* there, ` +
+            'and this node copies the data of the others',
+          { lastsMs: DAMAGED_MS },
+        );
+        result = await read();
+      }
+      if (result.type === 'refused') throw result.error;
+      if (result.type === 'damaged')
+        throw new Error(
+          `its data is damaged: ${result.reason}. This may be the only copy, so the node does not start without it. ` +
+            'Move the directory away and start again; if no other node has the data, import a backup',
+        );
+    } catch (cause) {
+      throw unusable(`the directory ${driver.disk.location}`, cause);
+    }
+  }
+
+  private report({ failure, disk }: DiskDriver): void {
+    if (failure === undefined) this.warnings.clear('CLUSTER_DISK_FAILED', undefined, 'the disk works again');
+    else
+      this.warnings.raise(
+        'CLUSTER_DISK_FAILED',
+        `this node cannot write to ${disk.location}: ${failure.message}. It serves reads, refuses writes, and recovers ` +
+          'by itself when the disk works and has room',
+      );
+    this.node.review();
+  }
+}
+
+function ended(call: (done: DiskDone) => void): Promise<void> {
+  return new Promise((resolve, reject) => call((error) => (error ? reject(error) : resolve())));
+}
+
+function unusable(what: string, cause: unknown): ClusterError {
+  return new ClusterError('CLUSTER_DISK_FAILED', `${what} cannot be used: ${messageOf(cause)}`);
+}

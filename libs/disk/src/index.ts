@@ -1,0 +1,1 @@
+export { disk, type DiskOptions } from './disk.js';
