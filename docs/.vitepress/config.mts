@@ -24,6 +24,7 @@ const GUIDES: readonly Page[] = [
   ['Members and events', 'events'],
   ['Leadership', 'leadership'],
   ['Store', 'store'],
+  ['Backup', 'backup'],
   ['Locks, elections', 'coordination'],
   ['Scheduled jobs', 'jobs'],
   ['Messages', 'messages'],

@@ -29,6 +29,26 @@ describe.each(INPUT_DEVICES)('the store on the page, by $name', (hand) => {
   const isGone = (key: string) =>
     until('it is gone there, too', async () => (await call(node(2), 'GET', keyPath(key))).status === 404);
 
+  it('exports a file, and imports it (R8)', async () => {
+    await put(node(2), 'saved', 'before');
+    const opened = await stage.open(node(1));
+    const { page } = opened;
+    const press = (name: string) => hand.press(page.getByRole('button', { name, exact: true }));
+    const [download] = await Promise.all([page.waitForEvent('download'), press('Export')]);
+    await opened.says('#backup-status', 'Exported');
+    await put(node(2), 'saved', 'after');
+    await hand.press(page.getByLabel('Import replaces'));
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press('Import…')]);
+    await chooser.setFiles(await download.path());
+    await hand.press(answer(opened, 'Import'));
+    await opened.says('#backup-status', 'written, 0 kept');
+    expect(await (await call(node(1), 'GET', keyPath('saved'))).json()).toMatchObject({ value: 'before' });
+
+    await page.route('**/export', (route) => route.fulfill({ body: '{"type":"nest-cluster-export"}\n' }));
+    await press('Export');
+    await opened.says('#backup-status', 'no file was saved');
+  });
+
   it('lists keys by prefix and page, and shows values', async () => {
     await Promise.all(
       Array.from({ length: 130 }, (_, index) =>

@@ -6,10 +6,11 @@ import { startNodes, type ManagedNode } from '../support/management-app.js';
 
 const page = readFileSync(join(__dirname, '../../docs/deployment.md'), 'utf8');
 const EXAMPLE =
-  /^(?:cluster|curl)(?: -N)?(?: -X (\w+))?(?: -H "\$json" -d '(.*)')? ['"]?localhost:3000(\S+?)['"]?$/gm;
-const examples = Array.from(page.matchAll(EXAMPLE), ([, method = 'GET', body, path = '']) => ({
+  /^(?:cluster|curl)(?: -N)?(?: -X (\w+))?(?: -H "\$json" -d '(.*)')?(?: -[oT] backup\.jsonl)? ['"]?localhost:3000(\S+?)['"]?$/gm;
+const examples = Array.from(page.matchAll(EXAMPLE), ([line, method = 'GET', body, path = '']) => ({
   method,
   body,
+  isUpload: line.includes(' -T '),
   path: path.replace('$id', '1'),
 }));
 
@@ -35,9 +36,12 @@ it('has an example for each call', () => {
 
 it('has only valid examples', async () => {
   const refusals: string[] = [];
-  for (const { method, body, path } of examples.filter((example) => example.path !== '/cluster/events')) {
+  const { text: raw } = await send(node.origin, 'GET', '/cluster/export');
+  for (const { method, body, path, isUpload } of examples.filter(
+    (example) => example.path !== '/cluster/events',
+  )) {
     const options = body === undefined ? {} : { json: JSON.parse(body) as unknown };
-    const { status, text } = await send(node.origin, method, path, options);
+    const { status, text } = await send(node.origin, method, path, isUpload ? { raw } : options);
     // This node has a quorum.
     if (path === '/cluster/recover' && text.includes('nothing to recover')) continue;
     // The named items do not exist here, and this node does not lead after a call that makes it step down.

@@ -38,6 +38,7 @@ import { OwnView } from './nodes/own-view.js';
 import { ViewCache } from './nodes/view-cache.js';
 import { describeCalls } from './openapi/describe-operations.js';
 import { PageController } from './page/page.controller.js';
+import { BackupController } from './store/backup.controller.js';
 import { KeysController } from './store/keys.controller.js';
 import { PartitionReports } from './store/partition-reports.js';
 import { PartitionsController } from './store/partitions.controller.js';
@@ -58,6 +59,7 @@ const CONTROLLERS = [
   LeaderController,
   VotersController,
   KeysController,
+  BackupController,
   GroupsController,
   ElectionsController,
   LocksController,

@@ -13,6 +13,7 @@ export type { HistoryResponse } from './events/history.controller.js';
 export type { LoadResponse } from './load/load-readings.js';
 export type { PartitionReport, PartitionResponse } from './store/partition-reports.js';
 export type { KeyPage } from './store/key-page.js';
+export type { ImportResponse } from './store/backup.controller.js';
 export type { EntryResponse } from './store/keys.controller.js';
 export type { DifferenceResponse, SideDifference } from './store/partitions.controller.js';
 export * from './deprecated.js';

@@ -1,8 +1,12 @@
-/** Moves a cluster from the nodes' own votes to etcd and back, as `docs/engines.md` describes (L3). */
+/** Moves a cluster to an engine and back, as `docs/engines.md` describes (L3). */
+import { text } from 'node:stream/consumers';
 import { etcdLease, etcdStore } from '@nest-cluster/etcd';
 import type { ClusterOptions } from '@nest-cluster/core';
-import { ClusterTestingModule } from '@nest-cluster/testing';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
+import { expectSample, SAMPLE_ITEMS, sourceOf, writeSample } from '../../support/backup-sample.js';
+import { describeEngines } from './engines.js';
+import { Scope } from './nodes.js';
 import { describeEtcd, startEtcd, urlOf } from './etcd-server.js';
 
 /** Starts the cluster, writes an entry, and stops it. Returns the fencing token of its leader. */
@@ -29,5 +33,38 @@ describeEtcd('a cluster that changes its system', () => {
     } finally {
       await server.close();
     }
+  });
+});
+
+describeEngines((engine) => {
+  const scope = Scope.ofEachTest();
+  const start = async (options: ClusterOptions): Promise<TestNode> =>
+    scope
+      .own(
+        await ClusterTestingModule.start({ nodes: ['a'], module: (node) => ({ imports: [node] }), options }),
+      )
+      .node('a');
+
+  it('takes the data of the nodes, and gives it back (R8)', async () => {
+    const { store } = engine.optionsAt([scope.own(await engine.start()).port]);
+    const [before, inEngine, after] = await Promise.all([start({}), start({ store }), start({})]);
+    await writeSample(before, Date.now());
+    const source = sourceOf(await text(before.store.export()));
+    expect(await inEngine.store.import(source)).toMatchObject({ written: SAMPLE_ITEMS });
+    expect(await inEngine.store.import(source)).toMatchObject({ kept: SAMPLE_ITEMS });
+    await inEngine.store.set('count', 0);
+    await inEngine.store.import(source, { existing: 'replace' });
+    await inEngine.stop();
+    await inEngine.start();
+    await inEngine.store.whenReady();
+    expectSample(inEngine, Date.now());
+    await after.store.import(sourceOf(await text(inEngine.store.export())));
+    expectSample(after, Date.now());
+    expect(await after.store.update<number>('count', (count = 0) => count + 1)).toBe(8);
+
+    await after.store.set('nest-cluster:reserved:x', 1);
+    await expect(inEngine.store.import(sourceOf(await text(after.store.export())))).rejects.toThrow(
+      'nothing was imported',
+    );
   });
 });

@@ -23,6 +23,12 @@ export type {
   StoreSetOptions,
   StoreWriteOptions,
 } from './store/store-options.js';
+export type {
+  StoreExportOptions,
+  StoreImportOptions,
+  StoreImportResult,
+  StoreImportSource,
+} from './store/backup/backup-options.js';
 export type { StoreRevision, StoreRevisionOf } from '../ports/store-provider.js';
 export { ClusterLocks, type LockCounters, type LockOptions, type LockStatus } from './locks/cluster-locks.js';
 export type { Lock } from './locks/lock.js';

@@ -23,6 +23,7 @@ export interface BodyHead {
 }
 
 const heads = new WeakMap<IncomingMessage, BodyHead>();
+const timers = new WeakMap<IncomingMessage, NodeJS.Timeout>();
 /** Functions that stop waiting for a body, by connection. */
 const arriving = new WeakMap<Socket, () => void>();
 
@@ -33,6 +34,11 @@ export function deferBody(request: IncomingMessage): void {
   for (const name of ['content-length', 'transfer-encoding', 'content-type', 'content-encoding'])
     delete headers[name];
   if (head.bytes !== 0) limitArrival(request);
+}
+
+/** Starts the time for the body again, because a large one makes progress. */
+export function prolongArrival(request: IncomingMessage): void {
+  if (!request.complete) timers.get(request)?.refresh();
 }
 
 export function bodyHeadOf(request: IncomingMessage): BodyHead {
@@ -64,7 +70,7 @@ function limitArrival(request: IncomingMessage): void {
   const timer = setTimeout(() => {
     if (!request.complete) socket.destroy();
   }, ARRIVAL_MS);
-  timer.unref();
+  timers.set(request, timer.unref());
   const stop = () => {
     clearTimeout(timer);
     socket.off('close', stop);

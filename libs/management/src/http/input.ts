@@ -32,8 +32,9 @@ export function assertNoEmptyKey(request: HttpRequest): void {
 /** The methods of each path with calls. Paths are relative to the management path. */
 const METHODS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'GET, HEAD, PUT'],
+  [/^import$/, 'GET, HEAD, POST'],
   [
-    /^(events|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
+    /^(events|export|history|load|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
     'GET, HEAD',
   ],
   [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],

@@ -66,6 +66,7 @@ export const unavailable = (message: string) => new Problem(503, 'UNAVAILABLE', 
 const STATUS_OF: Readonly<Partial<Record<ClusterErrorCode, number>>> = {
   CLUSTER_OPTIONS_INVALID: 400,
   CLUSTER_KEY_INVALID: 400,
+  CLUSTER_IMPORT_INVALID: 400,
   CLUSTER_VALUE_INVALID: 400,
   CLUSTER_VALUE_TOO_LARGE: 413,
   CLUSTER_NODE_UNKNOWN: 404,

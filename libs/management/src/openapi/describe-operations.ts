@@ -58,7 +58,8 @@ function decoratorsOf(swagger: Swagger, call: OperationDescription): MethodDecor
       swagger.ApiQuery({ name, required: required.includes(name), schema: parameter }),
     ),
     ...Object.entries(headers).map(([name, schema]) => swagger.ApiHeader({ name, schema })),
-    ...(body === undefined ? [] : [swagger.ApiBody(body)]),
+    ...(body === undefined ? [] : [swagger.ApiBody({ schema: body.schema, required: body.required })]),
+    ...(body?.type === undefined ? [] : [swagger.ApiConsumes(body.type)]),
     swagger.ApiResponse({ status, description, ...tag, content: { [type]: { schema } } }),
     ...errorsOf(call).map((code) =>
       swagger.ApiResponse({

@@ -14,7 +14,7 @@ export interface OperationDescription {
   readonly headers?: Readonly<Record<string, Schema>>;
   /** Required parameters in the query. */
   readonly required?: readonly string[];
-  readonly body?: { readonly schema: Schema; readonly required: boolean };
+  readonly body?: { readonly schema: Schema; readonly required: boolean; readonly type?: string };
   readonly status?: number;
   readonly answer: { readonly description: string; readonly schema: Schema; readonly type?: string };
   /** The response may have the revision of an entry as `ETag`. */

@@ -4,7 +4,19 @@ import { REVISION_TAG } from '../store/preconditions.js';
 import * as answers from './responses.js';
 import type { Operations } from './operation.js';
 import { page } from './page-parameters.js';
-import { anything, between, bounded, byDefault, choice, either, formed, object, text } from './schema.js';
+import {
+  anything,
+  between,
+  bounded,
+  byDefault,
+  choice,
+  either,
+  formed,
+  object,
+  orNull,
+  text,
+  whole,
+} from './schema.js';
 
 const key = { key: bounded(KEY_CHARS_MAX, 'the key, percent-encoded; 512 bytes of UTF-8 at most') };
 const ack = { ack: byDefault('quorum', choice(...ACKS)) };
@@ -59,6 +71,46 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
     answer: { description: 'the key is deleted', schema: answers.deletion },
     hasTag: true,
     errors: [404, 409, 412, 503],
+  },
+};
+
+export const EXPORT_TYPE = 'application/x-ndjson';
+const imported = {
+  total: whole('entries, jobs and schedules in the file'),
+  written: whole(),
+  kept: whole('left out, because they exist'),
+  expired: whole('left out, because their time to live has passed'),
+};
+
+export const backupOperations: Operations<'export' | 'import' | 'progress'> = {
+  export: {
+    summary: 'Download the entries, job records and schedules',
+    query: { prefix: text('only keys with this prefix, and no jobs') },
+    answer: {
+      description: 'the file; the connection breaks if it cannot be completed',
+      schema: text(),
+      type: EXPORT_TYPE,
+    },
+    errors: [503],
+  },
+  import: {
+    summary: 'Verify an export, and write its items',
+    query: { existing: byDefault('keep', choice('keep', 'replace')) },
+    body: { schema: text('the file, also compressed with gzip'), required: true, type: EXPORT_TYPE },
+    answer: { description: 'the import is complete', schema: object(imported) },
+    errors: [409, 412],
+  },
+  progress: {
+    summary: 'Show the current or last import on this node',
+    answer: {
+      description: 'its progress',
+      schema: object({
+        state: choice('none', 'receiving', 'verifying', 'writing', 'done', 'failed'),
+        bytes: whole('bytes of the file that have arrived'),
+        ...imported,
+        error: orNull(text()),
+      }),
+    },
   },
 };
 

@@ -151,6 +151,14 @@ export const MARKUP = `
           <button type="button" id="delete-key" class="danger">Delete…</button>
         </div>
       </form>
+      <div class="row">
+        <button type="button" id="export">Export</button>
+        <button type="button" id="import">Import…</button>
+        <label><input type="checkbox" id="import-replace"> Import replaces what exists</label>
+        <input type="file" id="import-file" hidden>
+        <progress id="backup-progress" aria-labelledby="backup-status" hidden></progress>
+      </div>
+      <p id="backup-status" role="status"></p>
       <p><button type="button" id="purge" class="danger">Delete every key…</button></p>
     </section>
     <div class="column">

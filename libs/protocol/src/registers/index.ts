@@ -3,5 +3,6 @@ export * from './message.js';
 export { createRegisters } from './registers.js';
 export * from './holder.js';
 export { ALL_LOCKS_BAR, barOf } from './keys.js';
-export { kindOf, SCHEDULES_MAX } from './room.js';
+export { sizeOf as registerBytes } from './register-table.js';
+export { FILL_MAX, kindOf, SCHEDULES_MAX } from './room.js';
 export { ALL_KEYS } from './keys.js';

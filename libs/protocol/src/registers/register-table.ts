@@ -129,6 +129,7 @@ function isEqual(one: Register | undefined, other: Register): boolean {
   return one?.revision === other.revision && one.value === other.value && one.ttlMs === other.ttlMs;
 }
 
+/** What a register counts against `bytesMax`. */
 export function sizeOf(key: string, register: Register | undefined): number {
   return register === undefined ? 0 : ENTRY_BYTES + key.length + register.value.length;
 }

@@ -23,7 +23,7 @@ import { JobPlacement } from './job-placement.js';
 import { JobRecords } from './job-records.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
 import { LeaderCrons } from './leader-crons.js';
-import { idOf, keyOf, scheduleKeyOf } from './records.js';
+import { DATA_BYTES_MAX, idOf, keyOf, scheduleKeyOf } from './records.js';
 
 /** A page of the schedules that were made at run time. */
 export interface ScheduleQuery {
@@ -52,8 +52,6 @@ export interface CronCounters {
   /** Times between an instant and the start of its run. */
   readonly delaySeconds: Durations;
 }
-
-const DATA_BYTES_MAX = 16 * 1024;
 
 /**
  * The jobs of `@ClusterCron()` methods, and the schedules that are made at run time. Inject it anywhere. All nodes see the same, and each

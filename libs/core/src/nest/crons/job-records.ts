@@ -121,6 +121,22 @@ export class JobRecords {
     throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
   }
 
+  /** A function that adds up records without writing them, and throws when the schedules would exceed their limits. */
+  roomChecker(): (key: string, record: CronRecord) => void {
+    let { bytes } = this;
+    let count = this.sizes.size;
+    return (key, record) => {
+      if (!isScheduleKey(key)) return;
+      bytes += sizeOf(key, record) - (this.sizes.get(key) ?? 0);
+      if (!this.sizes.has(key)) count++;
+      if (count > SCHEDULES_MAX || bytes > SCHEDULE_BYTES_MAX)
+        throw new ClusterError(
+          'CLUSTER_BUSY',
+          `the schedules would exceed ${SCHEDULES_MAX} or 8 MiB; cancel some`,
+        );
+    };
+  }
+
   private async keepMoving(store: EngineRecords, signal: AbortSignal): Promise<void> {
     let hasFailed = false;
     while (!signal.aborted) {

@@ -9,6 +9,7 @@ import { isRecord } from '../../ports/unknown-value.js';
 /** First parts of the keys. */
 export const RECORD_SPACES = ['cron', 'schedule'] as const;
 const RECORD_BYTES_MAX = 65_536;
+export const DATA_BYTES_MAX = 16 * 1024;
 
 /** An encoded record. */
 export type StoredRecord = Pick<Register, 'value' | 'revision'>;
@@ -63,7 +64,7 @@ export function writeOf(
   return { type: 'write', key, value: encoded(record), ttlMs: 0, condition, waitMs: 0, isUnique: true };
 }
 
-function isCronRecord(value: unknown): value is CronRecord {
+export function isCronRecord(value: unknown): value is CronRecord {
   if (!isRecord(value)) return false;
   const { plan, upTo, run, last, history = [], definition = { data: '' } } = value;
   return (

@@ -3,7 +3,8 @@
  * hold it (S1). Values are copied on write and read (S9). A joining node first copies the store; until then
  * reads reject, or wait if requested (S7).
  */
-import { Injectable } from '@nestjs/common';
+import { Readable } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
 import {
   ClusterError,
   type ChangedEntry,
@@ -19,6 +20,13 @@ import type {
   StoreRevisionOf,
 } from '../../ports/store-provider.js';
 import { traced } from '../tracing/traced.js';
+import type {
+  StoreExportOptions,
+  StoreImportOptions,
+  StoreImportResult,
+  StoreImportSource,
+} from './backup/backup-options.js';
+import { StoreBackup } from './backup/store-backup.js';
 import { taken } from './ephemeral-store-entries.js';
 import { choiceOf, viewOf, type PartitionChoice, type PartitionView } from './partition-view.js';
 import { checked, checkedMode, checkedRevision, checkedTtl, hasCondition } from './store-input.js';
@@ -43,6 +51,7 @@ const SET_OPTIONS = ['ttl', 'ack', 'lifetime', 'if'];
 @Injectable()
 export class ClusterStore extends ReadableStore {
   private readonly updates = new Updates(() => this.conditions, this.budget);
+  @Inject(StoreBackup) private readonly backup!: StoreBackup;
 
   /**
    * Stores a copy of the value. Default `ack`: `quorum`. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few
@@ -161,6 +170,22 @@ export class ClusterStore extends ReadableStore {
       noteUnknown('store.clear()', options, ['ack']);
       return this.writes.clear(this.access.running(), checked(options.ack ?? 'quorum'));
     });
+  }
+
+  /**
+   * This node's copy of the entries, job records and schedules, as a file for `import()`. Writes go on meanwhile, so it shows no single
+   * instant. Entries with `lifetime: 'node'` and locks are left out. The stream fails if it cannot be completed.
+   */
+  export(options: StoreExportOptions = {}): Readable {
+    return Readable.from(this.backup.export(options), { objectMode: false });
+  }
+
+  /**
+   * Verifies an export, and then writes its items (R8). Rejects before the first write if the file is cut or changed
+   * (`CLUSTER_IMPORT_INVALID`), or if it does not fit. A later error says how far it came; the call can then be repeated.
+   */
+  import(source: StoreImportSource, options: StoreImportOptions = {}): Promise<StoreImportResult> {
+    return this.turn.run(() => this.backup.import(source, options));
   }
 
   /** Reads the counters, for metrics. */

@@ -1,5 +1,7 @@
 import type { Feature } from '../node/node-part.js';
 import { OWN_STORE } from '../tokens.js';
+import { EntryBackup } from './backup/entry-backup.js';
+import { StoreBackup } from './backup/store-backup.js';
 import { ClusterStore } from './cluster-store.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { KeySpace } from './key-space.js';
@@ -22,6 +24,8 @@ export const STORE: Feature = {
     StoreBudget,
     StoreReporter,
     StoreLifecycle,
+    EntryBackup,
+    StoreBackup,
   ],
   offers: [OWN_STORE, ClusterStore],
 };

@@ -60,7 +60,7 @@ export class StoreBudget {
     if (bytes + size <= RATE_LIMITS_SHARE * bytesMax) return encoded;
     const previous = this.keys.read(key);
     const growth = previous === undefined ? size : encoded.byteLength - previous.byteLength;
-    const share = previous === undefined && key.startsWith('throttler:') ? RATE_LIMITS_SHARE : 1;
+    const share = previous === undefined ? shareOf(key) : 1;
     const exceeds = (): boolean => this.bytes + growth > share * this.bytesMax;
     if (growth <= 0 || !exceeds()) return encoded;
     this.limits.refused('store', exceeds);
@@ -86,4 +86,9 @@ export class StoreBudget {
       'Delete entries, give the nodes more memory, or raise store.bytesMax (CLUSTER_STORE_BYTES_MAX)'
     );
   }
+}
+
+/** The part of the budget up to which this key may be added. */
+export function shareOf(key: string): number {
+  return key.startsWith('throttler:') ? RATE_LIMITS_SHARE : 1;
 }

@@ -7,6 +7,7 @@ import type {
   EntryResponse,
   GroupsResponse,
   HistoryResponse,
+  ImportResponse,
   KeyPage,
   LoadResponse,
   LocksResponse,
@@ -19,6 +20,7 @@ import type { AccessToken } from './access-token.js';
 /** Timeout for a response, in milliseconds. */
 const ANSWER_MS = 10_000;
 const DOWNLOAD_MS = 120_000;
+const BACKUP_MS = 3_600_000;
 
 export class CallError extends Error {
   constructor(
@@ -82,9 +84,18 @@ export class Api {
       headers: this.headers(),
       signal: AbortSignal.timeout(DOWNLOAD_MS),
     });
-    const href = URL.createObjectURL(await response.blob());
-    Object.assign(document.createElement('a'), { href, download: name }).click();
-    setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
+    saveFile(await response.blob(), name);
+  }
+
+  export = () => this.fetch('/export', { headers: this.headers(), signal: AbortSignal.timeout(BACKUP_MS) });
+  importProgress = () => this.call<ImportResponse>('GET', '/import');
+
+  async import(body: File, existing: string): Promise<Omit<ImportResponse, 'state' | 'bytes' | 'error'>> {
+    const headers = { ...this.headers(), 'Content-Type': 'application/x-ndjson' };
+    const signal = AbortSignal.timeout(BACKUP_MS);
+    return (
+      await this.fetch(`/import?existing=${existing}`, { method: 'POST', headers, body, signal })
+    ).json();
   }
 
   keys(prefix: string, cursor: string | null): Promise<KeyPage> {
@@ -138,6 +149,12 @@ export class Api {
     const { token } = this.access;
     return token === undefined ? {} : { Authorization: `Bearer ${token}` };
   }
+}
+
+export function saveFile(file: Blob, name: string): void {
+  const href = URL.createObjectURL(file);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
 }
 
 function keyPath(key: string): string {

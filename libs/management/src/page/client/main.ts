@@ -19,6 +19,7 @@ import { drawTimeline } from './timeline.js';
 import { drawTopology } from './topology.js';
 import { AccessToken } from './access-token.js';
 import { StoreBrowser } from './store-browser.js';
+import { Backup } from './backup.js';
 import { attempt } from './toast.js';
 import type { StreamedEvent } from './event-source.js';
 
@@ -35,6 +36,7 @@ class Page {
   private readonly log = new EventLog();
   private readonly nodes = new NodeList(this.api, () => this.askNow());
   private readonly store = new StoreBrowser(this.api);
+  readonly backup = new Backup(this.api, () => void this.store.load());
   private readonly groups = new GroupList(this.api);
   private readonly locks = new LockList(this.api);
   private readonly load = new LoadCharts(this.api);

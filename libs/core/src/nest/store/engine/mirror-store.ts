@@ -242,7 +242,12 @@ export class MirrorStore implements StoreProvider {
   }
 
   private put(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number> {
-    checkKey(key, STORE_DEFAULTS.keyBytesMax);
+    return this.change({ key, bytes: this.recordOf(key, value, ttlMs), expected });
+  }
+
+  /** The bytes for the system. Throws if it cannot take this entry. */
+  recordOf(key: string, value: unknown, ttlMs: number): Uint8Array {
+    checkOwnKey(key);
     const { maxValueBytes } = this.settings;
     const encoded = StoreValue.of(value, maxValueBytes);
     const { self } = this.started();
@@ -254,7 +259,7 @@ export class MirrorStore implements StoreProvider {
         'CLUSTER_VALUE_TOO_LARGE',
         `the value has ${encoded.byteLength} bytes, and ${this.name} stores at most ${entryBytesMax}`,
       );
-    return this.change({ key, bytes, expected });
+    return bytes;
   }
 
   /** Resolves with the new revision, when the copy of this node has the change (S1). */

@@ -1,4 +1,4 @@
-/** Records of jobs and schedules in a real Redis server (Q1). */
+/** Records of jobs and schedules in each real server (Q1). */
 import {
   ClusterCron,
   ClusterCrons,
@@ -6,10 +6,9 @@ import {
   OnStoreWritten,
   type ClusterTick,
 } from '@nest-cluster/core';
-import { redisStore } from '@nest-cluster/redis';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
-import { describeRedis, startRedis } from './redis-server.js';
+import { describeEngines } from './engines.js';
 
 const ticks: number[] = [];
 const seats: unknown[] = [];
@@ -37,19 +36,20 @@ class Seats {
   }
 }
 
-describeRedis('jobs with the store in Redis', () => {
+describeEngines((engine) => {
   const closing: (() => Promise<unknown>)[] = [];
   afterAll(async () => {
     for (const close of closing.reverse()) await close();
+    ticks.length = seats.length = events.length = 0;
   });
 
-  it('keep ticks, pauses and schedules across clear() and a stop of all nodes', async () => {
-    const server = await startRedis();
+  it('keeps ticks, pauses and schedules across clear() and a stop of all nodes', async () => {
+    const server = await engine.start();
     closing.push(() => server.close());
     let hasRestarted = false;
     const cluster = await ClusterTestingModule.start({
       nodes: ['a'],
-      options: { store: redisStore({ url: `redis://127.0.0.1:${server.port}` }) },
+      options: { store: engine.optionsAt([server.port]).store },
       module: (node) => ({ imports: [node], providers: hasRestarted ? [Jobs, Seats] : [Jobs] }),
     });
     closing.push(() => cluster.close());

@@ -1,0 +1,110 @@
+/** The records of jobs and schedules in an export (R8). The data of a schedule is a value there, and not its bytes. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError, STORE_DEFAULTS, type CronRecord } from '@nest-cluster/protocol';
+import { checkKey, StoreValue } from '../../planes/index.js';
+import { isRecord, messageOf } from '../../ports/unknown-value.js';
+import { ClusterClock } from '../coordination/cluster-clock.js';
+import type { Existing, Outcome } from '../store/backup/backup-options.js';
+import { invalidFile, type Item } from '../store/backup/export-file.js';
+import { StoreBackup, type RecordBackup } from '../store/backup/store-backup.js';
+import { JobRecords } from './job-records.js';
+import { DATA_BYTES_MAX, dataOf, encoded, idOf, isCronRecord, isScheduleKey } from './records.js';
+
+@Injectable()
+export class JobBackup implements RecordBackup {
+  constructor(
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(StoreBackup) backup: StoreBackup,
+  ) {
+    backup.jobs = this;
+  }
+
+  keys(): readonly string[] {
+    return [...this.records.methods()].flatMap((method) => [...this.records.keysOf(method)]);
+  }
+
+  read(key: string): Item | undefined {
+    const record = this.known(key);
+    if (record === undefined || record.isCancelled) return undefined;
+    const definition = record.definition && { ...record.definition, data: dataOf(record) };
+    return { type: 'job', key, value: { ...record, ...(definition && { definition }) } };
+  }
+
+  checker(existing: Existing): (item: Item) => void {
+    const checkRoom = this.records.roomChecker();
+    return (item) => {
+      const record = restored(this.known(item.key), recordOf(item), existing, this.clock.now());
+      if (record === undefined) return;
+      encoded(record);
+      checkRoom(item.key, record);
+    };
+  }
+
+  async write(item: Item, existing: Existing): Promise<Outcome> {
+    const saved = recordOf(item);
+    const record = await this.records.change(item.key, (current) =>
+      restored(current, saved, existing, this.clock.now()),
+    );
+    return record ? 'written' : 'kept';
+  }
+
+  private known(key: string): CronRecord | undefined {
+    try {
+      return this.records.peek(key)?.record;
+    } catch (cause) {
+      throw new ClusterError(
+        'CLUSTER_ENTRY_UNREADABLE',
+        `the record of ${idOf(key)} cannot be read: ${messageOf(cause)}`,
+      );
+    }
+  }
+}
+
+/** Undefined if the record stays. A run in this cluster goes on, and a tick that it has claimed is not claimed again (C2). */
+function restored(
+  current: CronRecord | undefined,
+  saved: CronRecord,
+  existing: Existing,
+  now: number,
+): CronRecord | undefined {
+  if (current === undefined) return saved;
+  const { run, last, askedAt, isPaused, definition, isCancelled } = current;
+  const token = Math.max(current.token ?? 0, saved.token ?? 0);
+  const hasBegun = (run ?? last ?? askedAt) !== null;
+  // Each job gets an empty record as soon as the application starts.
+  const exists = !isCancelled && (hasBegun || isPaused || definition !== undefined);
+  if (exists && existing === 'keep') return undefined;
+  const isOtherSchedule =
+    definition !== undefined && (current.plan !== saved.plan || definition.at !== saved.definition?.at);
+  if (isCancelled || isOtherSchedule)
+    return { ...saved, token, run: run?.owner ? { ...run, isReplaced: true } : saved.run };
+  if (!hasBegun || ((run ?? askedAt) === null && saved.upTo > current.upTo)) return { ...saved, token };
+  return {
+    ...current,
+    ...(saved.definition && { definition: saved.definition }),
+    isPaused: saved.isPaused,
+    // Ticks during a pause do not run later.
+    upTo: Math.max(current.upTo, saved.upTo, isPaused ? now : 0),
+  };
+}
+
+/** No node will report the end of a saved run, so it counts as interrupted. */
+function recordOf({ key, value }: Item): CronRecord {
+  const record =
+    isRecord(value) && isScheduleKey(key)
+      ? { ...value, definition: definitionOf(value['definition']) }
+      : value;
+  if (!/^(cron:|schedule:[^/]+\/)./s.test(key) || !isCronRecord(record))
+    throw invalidFile('has a damaged record of a job; export or copy it again');
+  checkKey(idOf(key), STORE_DEFAULTS.keyBytesMax);
+  return { ...record, run: record.run && { ...record.run, owner: null } };
+}
+
+function definitionOf(saved: unknown): object | null {
+  if (!isRecord(saved)) return null;
+  return {
+    ...saved,
+    data: saved['data'] === undefined ? '' : StoreValue.of(saved['data'], DATA_BYTES_MAX).text,
+  };
+}

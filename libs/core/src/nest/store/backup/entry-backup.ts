@@ -1,0 +1,162 @@
+/** The entries of an export: where they come from, whether this store can take them, and how they are written. */
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  ClusterError,
+  FILL_MAX,
+  kindOf,
+  REGISTER_DEFAULTS,
+  registerBytes,
+  STORE_DEFAULTS,
+  storedBytes,
+} from '@nest-cluster/protocol';
+import { checkKey, StoreValue } from '../../../planes/index.js';
+import { inTurns } from '../../../ports/in-turns.js';
+import type { Runtime } from '../../../ports/runtime.js';
+import { RUNTIME } from '../../tokens.js';
+import { ConditionalEntries } from '../conditional-entries.js';
+import { isConditionFailure } from '../conditional-store.js';
+import { MirrorStore } from '../engine/mirror-store.js';
+import { taken } from '../ephemeral-store-entries.js';
+import { KeySpace } from '../key-space.js';
+import { KeyWrites } from '../key-writes.js';
+import { StoreAccess } from '../store-access.js';
+import { shareOf, StoreBudget } from '../store-budget.js';
+import { TTL_MS_MAX } from '../store-input.js';
+import type { Existing, Outcome } from './backup-options.js';
+import type { EntryItem } from './export-file.js';
+
+/** What the store would hold after the entries so far. */
+export interface Room {
+  bytes: number;
+  /** The smallest `store.bytesMax` that admits each of their writes. */
+  budget: number;
+  registerBytes: number;
+  readonly registers: Map<string, number>;
+}
+
+@Injectable()
+export class EntryBackup {
+  constructor(
+    @Inject(StoreAccess) private readonly access: StoreAccess,
+    @Inject(KeySpace) private readonly keySpace: KeySpace,
+    @Inject(ConditionalEntries) private readonly conditional: ConditionalEntries,
+    @Inject(KeyWrites) private readonly writes: KeyWrites,
+    @Inject(StoreBudget) private readonly budget: StoreBudget,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {}
+
+  /** A key may change its kind meanwhile, so the conditional ones are listed before and after the plain ones. */
+  async keys(prefix: string): Promise<ReadonlySet<string>> {
+    const keys = new Set<string>();
+    for (const table of [this.conditional, this.access.readable(), this.conditional])
+      await inTurns(table.entries(), this.runtime, ([key]) => key.startsWith(prefix) && keys.add(key));
+    return keys;
+  }
+
+  read(key: string): EntryItem | undefined {
+    const write = this.keySpace.lastWrite(key);
+    const value = this.keySpace.read(key);
+    if (value === undefined || this.keySpace.isEphemeral(key)) return undefined;
+    return {
+      type: 'entry',
+      key,
+      // A second read of the stored object would keep its decoded copy in memory.
+      value: (value instanceof StoreValue ? new StoreValue(value.text) : value).copy(),
+      expiresAt: Math.round(write?.expiresAt ?? 0) || undefined,
+      conditional: this.conditional.read(key) && true,
+    };
+  }
+
+  async room(): Promise<Room> {
+    const room: Room = { bytes: this.budget.bytes, budget: 0, registerBytes: 0, registers: new Map() };
+    for (const space of ['store', 'schedule', 'cron', 'lock'])
+      await inTurns(this.conditional.decisions.registers.entries(space), this.runtime, ([key, { value }]) =>
+        addRegister(room, `${space}:${key}`, value),
+      );
+    return room;
+  }
+
+  /** Throws what the write would throw, and adds the entry to `room`. */
+  check(item: EntryItem, existing: Existing, room: Room): void {
+    const { key } = item;
+    const store = this.access.readable();
+    checkKey(key, STORE_DEFAULTS.keyBytesMax);
+    if (this.reasonToSkip(item, existing)) return;
+    const value = StoreValue.of(item.value, this.conditional.valueBytesMax);
+    if (store instanceof MirrorStore) store.recordOf(key, value, this.ttlOf(item));
+    const previous = this.keySpace.read(key);
+    const growth = previous ? value.byteLength - previous.byteLength : storedBytes(key, value.byteLength);
+    room.bytes += growth;
+    if (growth > 0)
+      room.budget = Math.max(room.budget, Math.ceil(room.bytes / (previous ? 1 : shareOf(key))));
+    if (
+      !store.conditions &&
+      (item.conditional || this.conditional.isDeclared(key) || this.conditional.read(key))
+    )
+      this.checkRegister(key, value, room);
+  }
+
+  checkBudget({ budget }: Room): void {
+    const { bytesMax } = this.budget;
+    if (budget > bytesMax)
+      throw new ClusterError(
+        'CLUSTER_STORE_FULL',
+        `the store would need ${budget} bytes, and may take ${bytesMax}; delete entries, or raise store.bytesMax (CLUSTER_STORE_BYTES_MAX)`,
+      );
+  }
+
+  async write(item: EntryItem, existing: Existing): Promise<Outcome> {
+    const { key } = item;
+    const store = this.access.readable();
+    const reason = this.reasonToSkip(item, existing);
+    if (reason) return reason;
+    const value = this.budget.admit(key, item.value);
+    const ttlMs = this.ttlOf(item);
+    const isConditional = item.conditional === true || this.conditional.isDeclared(key);
+    const conditions = store.conditions ?? (isConditional ? this.writes.takeovers : undefined);
+    try {
+      if (conditions) await conditions.write(key, value, ttlMs, existing === 'keep' ? 'absent' : undefined);
+      else await this.writes.write(store, key, value, ttlMs, 'quorum');
+      return 'written';
+    } catch (error) {
+      if (existing === 'keep' && isConditionFailure(error)) return 'kept';
+      throw error;
+    }
+  }
+
+  private checkRegister(key: string, value: StoreValue, room: Room): void {
+    this.conditional.decisions.check(true);
+    const { bytesMax, registersMax } = REGISTER_DEFAULTS;
+    const name = `store:${key}`;
+    const previous = this.conditional.read(key);
+    const bytesAllowed = Math.max(room.registerBytes, bytesMax * FILL_MAX[kindOf(name)]);
+    if (previous) room.registerBytes += value.byteLength - previous.byteLength;
+    else {
+      addRegister(room, name, value.text);
+      room.bytes += storedBytes('', 0);
+    }
+    if (room.registerBytes > bytesAllowed || (room.registers.get(kindOf(name)) ?? 0) > registersMax)
+      throw new ClusterError(
+        'CLUSTER_STORE_FULL',
+        `conditional entries would exceed ${registersMax} keys or ${bytesMax} bytes; delete some, or keep the store in an engine`,
+      );
+  }
+
+  private reasonToSkip({ key, expiresAt = Infinity }: EntryItem, existing: Existing): Outcome | undefined {
+    if (expiresAt <= this.runtime.wall()) return 'expired';
+    if (existing === 'keep' && this.keySpace.read(key) !== undefined) return 'kept';
+    if (this.keySpace.isEphemeral(key)) throw taken(key, 'it belongs to a node; delete it there first');
+    return undefined;
+  }
+
+  private ttlOf({ expiresAt }: EntryItem): number {
+    return expiresAt === undefined
+      ? 0
+      : Math.min(TTL_MS_MAX, Math.max(1, Math.ceil(expiresAt - this.runtime.wall())));
+  }
+}
+
+function addRegister(room: Room, name: string, value: string): void {
+  room.registerBytes += registerBytes(name, { value, ttlMs: 0, revision: 0 });
+  room.registers.set(kindOf(name), (room.registers.get(kindOf(name)) ?? 0) + 1);
+}

@@ -1,0 +1,52 @@
+/**
+ * Values in an export, independent of the bytes on the wire. What JSON can represent stays as it is. Everything else becomes
+ * `{ "$": type, "v": content }`, and so does an object that has a field `$` of its own.
+ */
+import { types } from 'node:util';
+import { isRecord } from '../../../ports/unknown-value.js';
+
+export function toJson(value: unknown): unknown {
+  if (value === undefined) return { $: 'undefined' };
+  if (typeof value === 'bigint') return { $: 'bigint', v: value.toString(16) };
+  if (Object.is(value, -0)) return { $: 'number', v: '-0' };
+  if (typeof value === 'number' && !Number.isFinite(value)) return { $: 'number', v: String(value) };
+  if (Array.isArray(value)) return value.map(toJson);
+  if (typeof value !== 'object' || value === null) return value;
+  if (types.isDate(value)) return { $: 'Date', v: value.toJSON() };
+  if (types.isUint8Array(value)) return { $: 'bytes', v: Buffer.from(value).toString('base64') };
+  if (types.isSet(value)) return { $: 'Set', v: [...value].map(toJson) };
+  if (types.isMap(value)) return { $: 'Map', v: [...value].map(toJson) };
+  const fields = mapFields(value, toJson);
+  return '$' in value ? { $: 'object', v: fields } : fields;
+}
+
+/** Throws if a type is unknown. */
+export function fromJson(json: unknown): unknown {
+  if (Array.isArray(json)) return json.map(fromJson);
+  if (!isRecord(json)) return json;
+  const { $: type, v: content } = json;
+  if (type === undefined) return mapFields(json, fromJson);
+  if (type === 'undefined') return undefined;
+  if (type === 'object' && isRecord(content)) return mapFields(content, fromJson);
+  if (type === 'Date' && content === null) return new Date(NaN);
+  if (typeof content === 'string') {
+    if (type === 'Date') return new Date(content);
+    if (type === 'number') return Number(content);
+    if (type === 'bytes') return Buffer.from(content, 'base64');
+    if (type === 'bigint')
+      return content.startsWith('-') ? -BigInt(`0x${content.slice(1)}`) : BigInt(`0x${content}`);
+  } else if (Array.isArray(content)) {
+    const items = content.map(fromJson);
+    if (type === 'Set') return new Set(items);
+    if (type === 'Map' && items.every(isPair)) return new Map(items);
+  }
+  throw new Error('a value has an unknown type');
+}
+
+function mapFields(record: object, convert: (field: unknown) => unknown): object {
+  return Object.fromEntries(Object.entries(record).map(([name, field]) => [name, convert(field)]));
+}
+
+function isPair(item: unknown): item is [unknown, unknown] {
+  return Array.isArray(item) && item.length === 2;
+}

@@ -1,0 +1,113 @@
+/** Export and import of the store (R8). */
+import { once } from 'node:events';
+import { pipeline } from 'node:stream/promises';
+import { Get, Inject, Post, Req, Res } from '@nestjs/common';
+import { ClusterStore, type StoreImportResult } from '@nest-cluster/core';
+import { asError, TextLogger } from '@nest-cluster/core/internal';
+import { bearerOf } from '../access/token.js';
+import { bodyHeadOf } from '../http/deferred-body.js';
+import { answer, incomingOf, takeOver, type HttpRequest, type HttpResponse } from '../http/http.js';
+import { oneOf, parameter } from '../http/input.js';
+import { ManagementController } from '../http/management-controller.decorator.js';
+import { badRequest, conflict, INTERNAL, problemOf, unavailable } from '../http/problem.js';
+import { Operation } from '../openapi/operation.js';
+import { backupOperations, EXPORT_TYPE } from '../openapi/store-operations.js';
+import { Spool } from './spool.js';
+
+/** Response to `GET /cluster/import`: the current or last import over HTTP on this node. */
+export interface ImportResponse extends StoreImportResult {
+  /** `none` before the first import. */
+  readonly state: 'none' | 'receiving' | 'verifying' | 'writing' | 'done' | 'failed';
+  /** Bytes of the file that have arrived. */
+  readonly bytes: number;
+  /** Why it has failed. */
+  readonly error: string | null;
+}
+
+/** Each has a list of all keys. */
+const EXPORTS_MAX = 2;
+/** A client that reads nothing for this long loses its download, in milliseconds. */
+const STALLED_MS = 30_000;
+/** The largest upload, as a multiple of `store.bytesMax`. Text is longer than the stored bytes, and twice that in UTF-16. */
+const UPLOAD_FACTOR = 4;
+const NO_IMPORT = { state: 'none', total: 0, written: 0, kept: 0, expired: 0, error: null } as const;
+
+@ManagementController()
+export class BackupController {
+  private exports = 0;
+  private spool = new Spool();
+  private progress: Omit<ImportResponse, 'bytes'> = NO_IMPORT;
+
+  constructor(@Inject(ClusterStore) private readonly store: ClusterStore) {}
+
+  @Get('export')
+  @Operation(backupOperations.export)
+  async export(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+    if (this.exports >= EXPORTS_MAX)
+      throw unavailable(`this node sends ${EXPORTS_MAX} exports already; try again`);
+    const file = this.store.export({ prefix: parameter(request, 'prefix') });
+    this.exports++;
+    try {
+      // Until here, an error still gets its status. Later it breaks the connection, so no client takes the file for complete.
+      await once(file, 'readable');
+      const raw = takeOver(response).writeHead(200, {
+        'Content-Type': EXPORT_TYPE,
+        'Content-Disposition': 'attachment; filename="cluster-export.jsonl"',
+        'Cache-Control': 'no-store',
+        'X-Content-Type-Options': 'nosniff',
+      });
+      raw.setTimeout(STALLED_MS, () => raw.destroy());
+      if (incomingOf(request).method === 'HEAD') raw.end();
+      else await pipeline(file, raw).catch(logBreak);
+    } finally {
+      file.destroy();
+      this.exports--;
+    }
+  }
+
+  @Get('import')
+  @Operation(backupOperations.progress)
+  show(@Res() response: HttpResponse): void {
+    answer(response, 200, { ...this.progress, bytes: this.spool.bytes } satisfies ImportResponse);
+  }
+
+  @Post('import')
+  @Operation(backupOperations.import)
+  async import(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+    const existing = oneOf(request, 'existing', ['keep', 'replace']);
+    assertNoForm(request);
+    if (!['none', 'done', 'failed'].includes(this.progress.state))
+      throw conflict('this node runs another import; wait for its end');
+    const spool = (this.spool = new Spool());
+    this.progress = { ...NO_IMPORT, state: 'receiving' };
+    try {
+      await spool.fill(incomingOf(request), UPLOAD_FACTOR * this.store.status.bytesMax);
+      this.progress = { ...NO_IMPORT, state: 'verifying' };
+      const result = await this.store.import(() => spool.read(), {
+        existing,
+        onProgress: (counts) => (this.progress = { ...counts, state: 'writing', error: null }),
+      });
+      this.progress = { ...this.progress, state: 'done' };
+      answer(response, 200, result);
+    } catch (error) {
+      this.progress = { ...this.progress, state: 'failed', error: (problemOf(error) ?? INTERNAL).message };
+      throw error;
+    } finally {
+      await spool.close();
+    }
+  }
+}
+
+/** Another site can make a browser post a form with the cookies that a guard accepts. It can set neither a token nor these types. */
+function assertNoForm(request: HttpRequest): void {
+  const { type = '' } = bodyHeadOf(incomingOf(request));
+  if (
+    bearerOf(request.headers.authorization) === undefined &&
+    !/^application\/(x-ndjson|gzip|octet-stream) *(;|$)/i.test(type)
+  )
+    throw badRequest(`send the file as ${EXPORT_TYPE}`);
+}
+
+function logBreak(error: unknown): void {
+  new TextLogger('ClusterManagement').warn(`an export was not sent completely: ${asError(error).message}`);
+}
