@@ -109,6 +109,7 @@ export { waitForOpen } from './nest/node/open-work.js';
 // The disk.
 export type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskRows, DiskTable } from './ports/disk.js';
 export { DiskDriver, type DiskHandle, type DiskUser, type DiskWriter } from './planes/index.js';
+export { decodeStoreRows } from './wire/index.js';
 export { MemoryDisk, type MemoryFile } from './planes/disk/memory-disk.js';
 export { ConditionalEntries } from './nest/store/conditional-entries.js';
 export { KeySpace } from './nest/store/key-space.js';

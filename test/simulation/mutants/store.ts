@@ -31,7 +31,7 @@ export const STORE_MUTANTS = [
     fault: 'a node acknowledges writes that still wait in its inbox',
     breaks: ['S2'],
     file: 'store/replication/stream.js',
-    find: 'const { counter } = this.core.state.origins.at(peer.origin);',
+    find: 'const counter = this.core.held(this.core.state.origins.at(peer.origin));',
     replace: 'const counter = peer.clock[peer.origin] ?? 0;',
     scenarios: ['badNetwork', 'lossy', 'congestion', 'oneByOne'],
   },

@@ -170,6 +170,8 @@ export interface StoreProviderListener {
   lagging(isLagging: boolean, problem?: string): void;
   /** Another system lacks so many entries that this node had, and has no record of their deletion. */
   vanished?(count: number, system: string): void;
+  /** The disk was too old to merge, so this node has discarded its entries. */
+  diskOutdated?(count: number): void;
   connected(node: NodeInfo): void;
   disconnected(node: NodeInfo): void;
   /** Concurrent writes met. `threw`: the error of the resolver; the latest write won instead. */

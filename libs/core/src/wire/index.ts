@@ -20,6 +20,7 @@ export type { StoreBounds } from './codecs/store-format.js';
 export { checkKey } from './codecs/store-key.js';
 export { decodeStoreMessage } from './codecs/store-reader.js';
 export { encodeStoreMessage } from './codecs/store-writer.js';
+export { decodeStoreRows, encodeStoreRows } from './codecs/store-rows.js';
 export { StoreValue } from './codecs/store-value.js';
 export { isValue } from './codecs/value-check.js';
 export { encodeValue, joinParts, type EncodedParts } from './codecs/value-encoder.js';

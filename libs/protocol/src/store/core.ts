@@ -6,14 +6,15 @@ import type { Instant } from '../instant.js';
 import { hasVote } from '../node.js';
 import { StoreEffects } from './effects.js';
 import type { ReplicaConfig } from './machine.js';
-import type { Epoch, RecoveryMode } from './message.js';
+import type { Epoch, Loaded, RecoveryMode } from './message.js';
 import type { StoreOptions } from './options.js';
 import { Pauses } from './pauses.js';
 import { Acknowledgements } from './replication/acknowledgements.js';
 import { isLinked, PEER_STATES, isTogether, Peers, type PeerState, type Peer } from './replication/peers.js';
 import type { Replica } from './state/entry.js';
 import { HybridTime } from './state/hybrid-time.js';
-import { StoreState } from './state/store-state.js';
+import type { Origin } from './state/origins.js';
+import { StoreState, type Renaming } from './state/store-state.js';
 
 /** A part calls only the parts that were created before it. This is all that it can tell the later ones. */
 export type Signal =
@@ -21,8 +22,19 @@ export type Signal =
   | { readonly type: 'pulled' | 'pullFailed' | 'admitted'; readonly peer: Peer }
   /** A joining node cannot complete its partial copy. */
   | { readonly type: 'copyUseless' }
+  /** This node has carried out a plan. */
+  | { readonly type: 'retired'; readonly renaming: Renaming }
   /** The epoch has changed, so earlier copies of the clock are invalid. */
   | { readonly type: 'renamed' };
+
+/** Only `Persistence` changes it. */
+export interface DiskStatus {
+  state: 'working' | 'failed' | 'rewriting';
+  /** `Epoch.next` on the disk. */
+  plan: number;
+  /** The disk has the store with which this node became ready. */
+  hasStore: boolean;
+}
 
 export class Core {
   readonly options: StoreOptions;
@@ -37,6 +49,11 @@ export class Core {
   now: Instant = { mono: 0, wall: 0 };
   /** Only `Readiness` changes it, and only once. */
   phase: 'joining' | 'ready' = 'joining';
+  /** The application knows that the store is ready. With a disk, that follows the phase by one sync. */
+  isServing = false;
+  /** Undefined if the store is only in memory. */
+  disk: DiskStatus | undefined;
+  loaded: Loaded = 'nothing';
   /** The same on all nodes. `time`: hybrid time of its choice. */
   recovery: { readonly mode: RecoveryMode; readonly time: number };
   epoch: Epoch = { id: 0, next: 0, oldest: 0, youngest: 0, retired: 0 };
@@ -86,6 +103,25 @@ export class Core {
   /** This node has the whole store and serves reads from it (S7). */
   get hasStore(): boolean {
     return this.phase !== 'joining';
+  }
+
+  /** This node has a whole store, which may be the only copy of acknowledged writes. It may be from before a restart. */
+  get isHolder(): boolean {
+    return this.hasStore || this.loaded === 'whole';
+  }
+
+  get hasFailedDisk(): boolean {
+    return this.disk !== undefined && this.disk.state !== 'working';
+  }
+
+  /** The next transaction is full, so transfers, writes of peers, `clear` and expiry wait for the disk. */
+  get isBacklogged(): boolean {
+    return this.state.entries.table.changed?.isFull === true && !this.isMidway;
+  }
+
+  /** The dots of an origin that this node may acknowledge (R1). */
+  held(origin: Origin): number {
+    return this.disk === undefined ? origin.counter : origin.synced;
   }
 
   get isManual(): boolean {

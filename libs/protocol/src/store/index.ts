@@ -6,6 +6,7 @@ export { isDiscoveryComplete, type ClusterSnapshot } from './discovery.js';
 export { timeBefore, wallOf } from './state/hybrid-time.js';
 export { textOf, type EntryView, type ReadValue, type Replica, type StoredValue } from './state/entry.js';
 export type * from './machine.js';
+export type * from './disk/stored.js';
 export type * from './message.js';
 export type * from './message-parts.js';
 export { storedBytes } from './state/entry.js';

@@ -12,6 +12,7 @@ import type { Incarnation, NodeInfo } from '../node.js';
 import type { Random } from '../random.js';
 import type { EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
 import type { RegisterOperation, RegisterOutcome } from '../registers/message.js';
+import type { StoredChanges, StoredState } from './disk/stored.js';
 import type { Choice } from './message-parts.js';
 import type { RecoveryMode, StoreMessage } from './message.js';
 import type { StoreOptions } from './options.js';
@@ -51,6 +52,8 @@ export interface ReplicaConfig {
    * have none (S7).
    */
   readonly isCounted: boolean;
+  /** The input `holders` says whose disks a new store needs. Default: those of a quorum (R2). */
+  readonly awaitsHolders?: boolean;
   /** Default: the latest hybrid time wins. */
   readonly resolver?: Resolver;
   /** Whether anything receives `change` effects of writes at the moment. If not, none are created. Default: always. */
@@ -59,7 +62,15 @@ export interface ReplicaConfig {
 
 /** Inputs of a replica. */
 export type StoreInput =
+  /** With a disk, this comes before `start`. It has no effects, and throws if the state is not whole (R4). */
+  | { readonly type: 'load'; readonly stored: StoredState }
   | { readonly type: 'start' }
+  /** The last `persist` is written. Between `diskRewrite` and `diskRecovered`, it is not durable yet. */
+  | { readonly type: 'persisted' }
+  /** The disk has failed; it has begun an empty file; that file has replaced the old one (R5). */
+  | { readonly type: 'diskFailed' | 'diskRewrite' | 'diskRecovered' }
+  /** Without a ready peer, the store begins with the stores of these nodes. Undefined: it must not begin. */
+  | { readonly type: 'holders'; readonly nodes: readonly Incarnation[] | undefined }
   /** Discovery has completed. Nodes that are not up by now are absent (S7). */
   | { readonly type: 'discoveryCompleted' }
   /** There are nodes that may have a store, and that this one cannot link with. */
@@ -227,6 +238,10 @@ export interface DroppedChanges<Value = StoredValue> {
 export type StoreEffect =
   /** The same message for all peers. Encode it once. */
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: StoreMessage }
+  /** Only after `load`. Ends with `persisted` or `diskFailed`, and no other one comes before that (R1). */
+  | { readonly type: 'persist'; readonly changes: StoredChanges }
+  /** The disk has missed an epoch, so the node has discarded this many entries, and copies the store (S10). */
+  | { readonly type: 'outdated'; readonly entries: number }
   | { readonly type: 'acked'; readonly id: number }
   | { readonly type: 'failed'; readonly id: number; readonly code: ClusterErrorCode; readonly reason: string }
   | { readonly type: 'change'; readonly change: StoreChange }

@@ -60,6 +60,19 @@ export interface Epoch {
   readonly retired: number;
 }
 
+/** What a process has found on its disk: `whole` is the store of a ready node, and `outdated` one that had missed an epoch. */
+export type Loaded = 'nothing' | 'outdated' | 'whole';
+
+/** What a clock says about the disk of its sender. */
+export interface DiskReport {
+  /** What the sender began with (R2). */
+  readonly loaded: Loaded;
+  /** The counters on the disk, where they are lower than those of the clock (R1). */
+  readonly behind: Clock;
+  /** `Epoch.next` on the disk. */
+  readonly plan: number;
+}
+
 /** Messages between replicas. */
 export type StoreMessage =
   /** The identity and the clock of the sender. Sent when a link opens and every `clockIntervalMs` while it changes (S8). */
@@ -90,6 +103,8 @@ export type StoreMessage =
       readonly reply: boolean;
       /** Missing in protocol 5. */
       readonly epoch?: Epoch;
+      /** Missing without a disk, and in protocol 5. */
+      readonly disk?: DiskReport;
     }
   /**
    * New writes of the sender, in order and without gaps. The messages of the stream are numbered. `context` is the difference

@@ -5,6 +5,7 @@
 import { plausibleMax, type Instant } from '../instant.js';
 import type { NodeInfo, Incarnation } from '../node.js';
 import { Core, type Signal } from './core.js';
+import { Persistence } from './disk/persistence.js';
 import type {
   ReplicaConfig,
   DroppedChanges,
@@ -38,7 +39,7 @@ import { Writing } from './replication/writing.js';
 import type { EntryView, ReadValue, StoredValue } from './state/entry.js';
 import { resolvedExpiry } from './state/resolve.js';
 
-/** Creates the replica of one node. The first input must be `start`. */
+/** Creates the replica of one node. The first input must be `load` or `start`. */
 export function createReplica(config: ReplicaConfig): StoreMachine {
   return new StoreReplica(config);
 }
@@ -66,6 +67,7 @@ class StoreReplica implements StoreMachine {
   private readonly originLimit: OriginLimit;
   private readonly handover: Handover;
   private readonly nextVoters: NextVoters;
+  private persistence: Persistence | undefined;
 
   constructor(config: ReplicaConfig) {
     const core = new Core(config, (signal) => this.signalled(signal));
@@ -139,20 +141,21 @@ class StoreReplica implements StoreMachine {
     this.nextVoters.review();
     this.writeResolved();
     this.skipForgedCounters();
+    if (this.persistence !== undefined) {
+      this.persistence.stepped(input);
+      this.readiness.announce();
+    }
     return this.core.effects.take();
   }
 
   nextDeadline(): number {
     const { core } = this;
-    if (this.stream.waits) return -Infinity;
-    if (this.writing.hasWork) return core.now.mono;
+    if (this.stream.waits || this.persistence?.waits) return -Infinity;
     return Math.min(
       core.acks.nextDeadline,
-      core.state.entries.expiry.next - core.now.wall + core.now.mono,
+      core.isBacklogged ? Infinity : this.nextChange,
       this.clocks.nextDeadline,
-      this.delivery.nextDeadline,
       this.sender.nextDeadline,
-      this.receiver.nextDeadline,
       this.readiness.nextDeadline,
       this.partitions.nextDeadline,
       this.choices.nextDeadline,
@@ -197,7 +200,23 @@ class StoreReplica implements StoreMachine {
         return this.stream.flush();
       case 'tick':
         return this.tick();
+      case 'load':
+        this.persistence = new Persistence(core, this.stream, this.marks, this.epochs);
+        return this.persistence.load(input.stored);
+      case 'persisted':
+        return this.persistence?.persisted();
+      case 'diskFailed':
+        return this.persistence?.failed();
+      case 'diskRewrite':
+        return this.persistence?.rewrite();
+      case 'diskRecovered':
+        return this.persistence?.recovered();
+      case 'holders':
+        this.readiness.holders = input.nodes;
+        return this.review();
       case 'start':
+        if (core.recovery.mode !== core.options.recovery)
+          core.effects.push({ type: 'recoveryChanged', mode: core.recovery.mode });
         this.clocks.start();
         return this.readiness.start();
       case 'discoveryCompleted':
@@ -287,13 +306,19 @@ class StoreReplica implements StoreMachine {
     const { core } = this;
     const { mono, wall } = core.now;
     this.stream.flush();
-    this.writing.work();
-    core.state.entries.expire(wall, EXPIRIES_PER_TICK);
+    const mayChange = !core.isBacklogged;
+    if (mayChange) {
+      this.writing.work();
+      core.state.entries.expire(wall, EXPIRIES_PER_TICK);
+      this.persistence?.reportLoaded();
+    }
     core.acks.expire(mono);
     this.sender.work();
-    if (this.delivery.hasWork) this.delivery.drainDue();
-    this.receiver.work();
-    this.receiver.expire(mono);
+    if (mayChange) {
+      if (this.delivery.hasWork) this.delivery.drainDue();
+      this.receiver.work();
+      this.receiver.expire(mono);
+    }
     for (const peer of this.delivery.late()) {
       peer.inbox.blockedSince = mono;
       if (core.phase === 'ready') this.receiver.want(peer);
@@ -315,6 +340,17 @@ class StoreReplica implements StoreMachine {
     this.readiness.review();
     this.choices.review();
     this.clocks.sendLinkedJoiners();
+  }
+
+  /** The deadline of the work that waits while the disk is behind. */
+  private get nextChange(): number {
+    const { state, now } = this.core;
+    if (this.writing.hasWork || !state.entries.isReported) return now.mono;
+    return Math.min(
+      state.entries.expiry.next - now.wall + now.mono,
+      this.delivery.nextDeadline,
+      this.receiver.nextDeadline,
+    );
   }
 
   private get isIdle(): boolean {
@@ -355,6 +391,8 @@ class StoreReplica implements StoreMachine {
       case 'admitted':
         this.restartStream(signal.peer);
         return this.core.hasStore ? this.receiver.want(signal.peer) : undefined;
+      case 'retired':
+        return this.persistence?.renamed(signal.renaming);
       case 'renamed':
         this.handover.renamed();
         this.nextVoters.renamed();
@@ -379,7 +417,9 @@ class StoreReplica implements StoreMachine {
     const old = core.state;
     this.receiver.dropAll();
     core.state = core.newState(core.self.generation + 1);
+    this.persistence?.replaced();
     for (const [key, { value: previous }] of old.entries.table) {
+      if (!old.entries.isObserved(key)) continue;
       const change = {
         type: 'deleted',
         key,
@@ -421,7 +461,7 @@ class StoreReplica implements StoreMachine {
    */
   private writeResolved(): void {
     const { entries } = this.core.state;
-    if (entries.overfull.size === 0) return;
+    if (entries.overfull.size === 0 || !entries.isReported) return;
     if (this.clocks.side() !== this.core.self) return entries.overfull.clear();
     const { wall } = this.core.now;
     for (const key of entries.overfull) {
@@ -439,7 +479,7 @@ function statusOf(core: Core, recovery: RecoveryMode, partitions: readonly Parti
   const { entries } = state;
   const linked = peers.where(isLinked);
   return {
-    ready: core.hasStore,
+    ready: core.isServing,
     size: entries.size,
     replicas: { all: linked.length, inSync: linked.filter((peer) => core.isInSync(peer)).length },
     conflicts: entries.conflicts,

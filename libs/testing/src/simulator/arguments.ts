@@ -23,6 +23,8 @@ export interface Arguments {
   readonly store: boolean;
   /** Adds combined faults, and checkers without exceptions. */
   readonly strict: boolean;
+  /** Gives every node a disk. */
+  readonly disk: boolean;
   /** Adds ephemeral entries and clients to every node. */
   readonly ephemeral: boolean;
   /** Adds registers and clients to every node. */
@@ -42,6 +44,7 @@ export const USAGE = `npm run sim -- [options]
   --messages     ... with every message
   --store        with a store on every node, clients that use it, and checkers of its promises
   --strict       ... with scenarios that combine faults, and checkers without exceptions
+  --disk         ... with disks that fail, and stops of all nodes
   --ephemeral    with ephemeral entries on every node, in place of a store
   --registers    with registers, locks, elections and a job on every node, in place of a store
   --bus          with messages and requests on every node, in place of a store
@@ -86,6 +89,7 @@ export function readArguments(args: readonly string[]): Arguments {
       scale: flag,
       store: flag,
       strict: flag,
+      disk: flag,
       ephemeral: flag,
       registers: flag,
       deploys: flag,
@@ -117,6 +121,7 @@ export function readArguments(args: readonly string[]): Arguments {
     scale: values.scale,
     store: values.store,
     strict: values.strict,
+    disk: values.disk,
     ephemeral: values.ephemeral,
     registers: values.registers,
     deploys: values.deploys,

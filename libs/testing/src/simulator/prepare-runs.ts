@@ -15,8 +15,8 @@ export type Run = (
 /** Loads the build of the protocol that the arguments name. */
 export async function prepareRuns(asked: Arguments): Promise<Run> {
   const implementation = await implementationFrom(asked.protocol);
-  const { minutes, nodes, size, leaseMs, scenarios } = asked;
-  const options = { minutes, nodes, size, leaseMs, scenarios, ...entriesOf(asked, implementation) };
+  const { minutes, nodes, size, leaseMs, scenarios, disk } = asked;
+  const options = { minutes, nodes, size, leaseMs, scenarios, disk, ...entriesOf(asked, implementation) };
   if (asked.bus) {
     const bus = await busFrom(asked.protocol);
     return (seed, output) => runBus(seed, implementation, { ...options, ...output }, bus);

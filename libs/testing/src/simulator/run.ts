@@ -52,6 +52,8 @@ export interface RunOptions extends SettingsOverrides {
   readonly store?: StoreImplementation | undefined;
   /** Uses combined faults, and checkers without exceptions. */
   readonly strict?: boolean;
+  /** Gives every node a disk. Default: false. */
+  readonly disk?: boolean;
   /** Adds ephemeral entries to every node. Cannot be combined with a store. Default: none. */
   readonly ephemeral?: EphemeralImplementation | undefined;
   /** Adds registers to every node. Cannot be combined with a store or ephemeral entries. Default: none. */
@@ -134,12 +136,12 @@ function prepare(
 /** Adds entries to every node. */
 function install(
   world: World,
-  { store, strict = false, ephemeral, registers }: RunOptions,
+  { store, strict = false, disk = false, ephemeral, registers }: RunOptions,
   isWhole: () => boolean,
 ): StoreRun | undefined {
   if (registers) return installRegisters(world, registers);
   if (ephemeral) return installEphemeral(world, ephemeral, isWhole);
-  return store && installStore(world, store, isWhole, strict);
+  return store && installStore(world, store, isWhole, strict, disk);
 }
 
 function chooseFrom({ scenarios }: Settings, store: StoreRun | undefined): readonly Scenario[] {

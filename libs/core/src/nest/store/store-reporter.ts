@@ -126,7 +126,7 @@ export class StoreReporter implements StoreProviderListener {
         warnings.raise(
           'CLUSTER_STORE_INCOMPLETE',
           `the store is ready with ${count(store.size, 'key')}, but may be incomplete: the node that it was copied from ` +
-            'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
+            'is gone and no reachable node has the rest, or a voter that may have more has not answered for 30 s',
         );
       store.noticeReady();
       events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
@@ -140,6 +140,15 @@ export class StoreReporter implements StoreProviderListener {
       `after an interruption, the store in ${system} lacks the last value of ${count(keys, 'key')}. Unless other nodes deleted them ` +
         `meanwhile, ${system} has lost data in a restart, a fail-over or a restore: check its persistence, and write them again`,
       { about: `${keys}`, lastsMs: VANISHED_MS },
+    );
+  }
+
+  diskOutdated(keys: number): void {
+    this.warnings.raise(
+      'CLUSTER_STORE_INCOMPLETE',
+      `the disk of this node has missed thousands of restarts, and is too old to merge. Its ${count(keys, 'key')} are replaced with a ` +
+        'copy of the store; writes that only this disk had, and that no quorum acknowledged, are lost',
+      { about: 'disk', lastsMs: VANISHED_MS },
     );
   }
 

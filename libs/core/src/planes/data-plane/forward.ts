@@ -9,6 +9,7 @@ type Forwarded = Extract<
     type:
       | 'change'
       | 'missed'
+      | 'outdated'
       | 'dropped'
       | 'connected'
       | 'disconnected'
@@ -24,6 +25,8 @@ export function forward(effect: Forwarded, listener: StoreProviderListener): voi
       return listener.changed(applicationChange(effect.change));
     case 'missed':
       return listener.missed(effect.count);
+    case 'outdated':
+      return listener.diskOutdated?.(effect.entries);
     case 'dropped':
       return listener.dropped(effect.dropped.total, effect.dropped.entries.length);
     case 'connected':

@@ -58,6 +58,7 @@ export class DataPlaneIncarnation {
         links: this.links,
         options,
         voters: voters && new Set(voters),
+        disk: config.disk,
         runtime,
         callRegister: (operation, timeoutMs, settle) =>
           void config.registers.call(operation, timeoutMs).then(settle, () => settle({ type: 'unknown' })),

@@ -17,11 +17,14 @@ import {
 import type { Runtime } from '../../ports/runtime.js';
 import {
   decodeStoreMessage,
+  decodeStoreRows,
   encodeStoreMessage,
+  encodeStoreRows,
   encodeValue,
   VALUE_BYTES_CAP,
   type StoreBounds,
 } from '../../wire/index.js';
+import type { DiskHandle, DiskWriter } from '../disk/disk-handle.js';
 import type { Links } from './links.js';
 import { LinkedMachine } from './linked-machine.js';
 import type { DrivenReplica, MachineDriverOwner } from '../machine-driver.js';
@@ -36,6 +39,8 @@ export interface ReplicaDriverConfig {
   /** Voters by name or address; every member when unset. */
   readonly voters: ReadonlySet<string> | undefined;
   readonly runtime: Runtime;
+  /** The constructor loads it, and throws if the store on it is damaged (R4). */
+  readonly disk?: DiskHandle | undefined;
   /** Calls a register. A choice for a partition needs one (P4). */
   callRegister(
     operation: RegisterOperation,
@@ -44,22 +49,31 @@ export interface ReplicaDriverConfig {
   ): void;
 }
 
-/** Effects of a replica except messages and calls of registers. */
-export type ReplicaNews = Exclude<StoreEffect, { readonly type: 'send' | 'register' }>;
+/** Effects of a replica except messages, transactions and calls of registers. */
+export type ReplicaNews = Exclude<StoreEffect, { readonly type: 'send' | 'register' | 'persist' }>;
 type RegisterCall = Extract<StoreEffect, { readonly type: 'register' }>;
 
 /** Runs the replica of this node. */
-export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, ReplicaNews | RegisterCall> {
+export class ReplicaDriver extends LinkedMachine<
+  StoreMessage,
+  StoreInput,
+  Exclude<StoreEffect, { readonly type: 'send' }>
+> {
   private readonly backpressure: Backpressure;
   private readonly up = new Set<Incarnation>();
   private quorum = { needed: 0, voters: 0, up: 0 };
+  private readonly writer: DiskWriter | undefined;
   private listVersion: number | undefined;
 
   constructor(
     private readonly config: ReplicaDriverConfig,
     owner: MachineDriverOwner<ReplicaNews>,
   ) {
-    const { machine, links, options, runtime } = config;
+    const { machine, links, options, runtime, disk } = config;
+    if (disk !== undefined) {
+      const stored = decodeStoreRows(disk.takeRows('clock'), disk.takeRows('store'));
+      machine.step({ type: 'load', stored }, runtime.clocks());
+    }
     // Accept values above the local limit, because the writer's limit may be higher.
     const bounds: StoreBounds = { ...options, valueBytesMax: VALUE_BYTES_CAP };
     const codec = {
@@ -71,12 +85,22 @@ export class ReplicaDriver extends LinkedMachine<StoreMessage, StoreInput, Repli
       machine,
       { links, channel: 'store', codec, runtime, backpressure },
       {
-        carryOut: (effect) =>
-          effect.type === 'register' ? this.callRegister(effect) : owner.carryOut(effect),
+        carryOut: (effect) => {
+          if (effect.type === 'register') this.callRegister(effect);
+          else if (effect.type === 'persist')
+            this.writer?.commit(encodeStoreRows(effect.changes), effect.changes.isWhole);
+          else owner.carryOut(effect);
+        },
         failed: (error) => owner.failed(error),
       },
     );
     this.backpressure = backpressure;
+    this.writer = disk?.attach({
+      persisted: () => this.feed({ type: 'persisted' }),
+      failed: () => this.feed({ type: 'diskFailed' }),
+      rewrite: () => this.feed({ type: 'diskRewrite' }),
+      recovered: () => this.feed({ type: 'diskRecovered' }),
+    });
   }
 
   /** Resolves when the peers have read most of their backlog; undefined when they have. */

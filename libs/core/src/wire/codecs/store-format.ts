@@ -6,6 +6,7 @@ import type {
   RefusalCode,
   ChoiceStage,
   KnownDecree,
+  Loaded,
   RecoveryMode,
   ReplicaPhase,
   StoreMessage,
@@ -71,6 +72,7 @@ export const TYPES: readonly StoreMessage['type'][] = [
 ];
 export const MODES = ['automatic', 'manual'] as const satisfies readonly RecoveryMode[];
 export const PHASES = ['joining', 'ready', 'replacing'] as const satisfies readonly ReplicaPhase[];
+export const LOADED = ['nothing', 'outdated', 'whole'] as const satisfies readonly Loaded[];
 export const DECREE_STATES = [
   'applied',
   'pending',

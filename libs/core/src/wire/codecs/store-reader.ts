@@ -11,6 +11,7 @@ import {
   KNOWN_DECREE_BYTES_MIN,
   JOINERS_MAX,
   MARK_BYTES_MIN,
+  LOADED,
   MODES,
   PART_BYTES_MIN,
   PARTS_MAX,
@@ -64,6 +65,8 @@ class StoreReader extends StorePartsReader {
                 retired: this.uint(),
               },
             }),
+          ...(this.protocol >= 6 &&
+            this.flag() && { disk: { loaded: this.oneOf(LOADED), behind: this.clock(), plan: this.uint() } }),
         };
       case 'deltas':
         return {

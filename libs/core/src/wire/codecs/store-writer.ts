@@ -2,12 +2,12 @@
  * Encodes store messages: a type byte, then the fields in a fixed order. A value that does not fit its field
  * is a bug of this node, and throws.
  */
-import type { Epoch, MessageOf, StoreMessage } from '@nest-cluster/protocol';
+import type { DiskReport, Epoch, MessageOf, StoreMessage } from '@nest-cluster/protocol';
 import { ClusterError } from '@nest-cluster/protocol';
 import { REASON_BYTES_MAX } from '../limits.js';
 import { printable } from '../../ports/printable.js';
 import { writeIncarnation } from './node-codec.js';
-import { CHOICE_STAGES, DIGESTS, MODES, PHASES, TEXT_BYTES_MAX, TYPES } from './store-format.js';
+import { CHOICE_STAGES, DIGESTS, LOADED, MODES, PHASES, TEXT_BYTES_MAX, TYPES } from './store-format.js';
 import { StorePartsWriter } from './store-writer-parts.js';
 
 export function encodeStoreMessage(message: StoreMessage, protocol?: number): Uint8Array {
@@ -33,7 +33,9 @@ class StoreWriter extends StorePartsWriter {
         this.byte(MODES.indexOf(message.recovery));
         this.uint(message.recoveryTime);
         this.flag(message.reply);
-        return this.protocol >= 6 ? this.epoch(message.epoch) : undefined;
+        if (this.protocol < 6) return;
+        this.epoch(message.epoch);
+        return this.disk(message.disk);
       case 'retire':
         this.uint(message.after);
         this.uint(message.id);
@@ -131,6 +133,14 @@ class StoreWriter extends StorePartsWriter {
     this.uint(epoch.oldest);
     this.uint(epoch.youngest);
     this.uint(epoch.retired);
+  }
+
+  private disk(disk: DiskReport | undefined): void {
+    this.flag(disk !== undefined);
+    if (disk === undefined) return;
+    this.byte(LOADED.indexOf(disk.loaded));
+    this.clock(disk.behind);
+    this.uint(disk.plan);
   }
 
   /** Their number is fixed, so it is not written. */

@@ -326,6 +326,8 @@ export class Choices {
   private reunite(state: Running, active: readonly Peer[], knowing: readonly Peer[]): void {
     this.partitions.merge(knowing.filter((peer) => peer.state === 'apart' && active.includes(peer)));
     if (active.some((peer) => !knowing.includes(peer) || !this.core.isInEpoch(peer))) return;
+    const { core } = this;
+    if (core.held(core.state.origins.of(state.resolution.origin)) === 0 && !core.hasFailedDisk) return;
     this.end(
       state.opposite.length === 0 || on(state.opposite, knowing).some(isTogether) ? undefined : INTERRUPTED,
     );

@@ -6,8 +6,9 @@ import type { Core } from '../core.js';
 import type { RecoveryMode } from '../message.js';
 import { sameDecrees } from '../protocol-5.js';
 import type { ClockExchange, ClockMessage } from '../replication/clock-exchange.js';
-import { isLinked, isTogether, type Peer } from '../replication/peers.js';
+import { isHolder, isLinked, isTogether, type Peer } from '../replication/peers.js';
 import { wallOf } from '../state/hybrid-time.js';
+import { covers } from '../state/version-vector.js';
 import type { Partitions } from './partitions.js';
 import { SideChoice } from './side-choice.js';
 import type { SideMarks } from './side-marks.js';
@@ -90,7 +91,11 @@ export class Recovery {
       partitions.separated.inherit(message.apart);
     }
     core.move(peer, 'together');
-    if (isManual && isTogether(peer) && message.phase !== 'joining') this.marks.merge(message.marks);
+    // After a stop of all nodes, a joining node must not merge the disks of two sides.
+    const hasMarks =
+      message.phase !== 'joining' ||
+      (isHolder(peer) && !core.peers.all().some(({ report }) => report.phase === 'ready') && !core.hasStore);
+    if (isManual && isTogether(peer) && hasMarks) this.marks.merge(message.marks);
     // The peer was joining when it returned, or its side had just been merged.
     if (isTogether(peer) && partitions.separated.has(peer.node.incarnation)) partitions.merge([peer]);
   }
@@ -115,14 +120,19 @@ export class Recovery {
     const isReady = message.phase === 'ready';
     if (this.hasSide(peer, isFirst && isManual)) return true;
     const { isBlank } = core.state;
-    if (isManual && isBlank && isReady) {
+    const mayChoose =
+      isBlank || (core.isHolder && peer.state !== 'apart' && !this.marks.isConcurrent(message.marks));
+    if (isManual && mayChoose && isReady) {
       // The relation may be from the time when both nodes were joining.
       if (peer.state === 'together') core.move(peer, 'greeting');
       if (!this.side.accepts(peer, message.apart)) return false;
-      this.forgetSide();
+      if (isBlank) this.forgetSide();
     }
     const hasLostSide = isManual && this.hasLostSide(peer, message);
-    if (!isBlank && isReady && hasLostSide) {
+    // A loaded store with writes that the other side lacks waits for a choice.
+    const isNeeded = core.isHolder && !covers(peer.clock, core.state.knowledge.highest());
+    if (!isBlank && isReady && hasLostSide && !isNeeded) {
+      core.loaded = 'nothing';
       core.signal({ type: 'copyUseless' });
       return false;
     }

@@ -21,8 +21,11 @@ const NO_ACK = -1;
 const descending = (one: number, other: number): number => other - one;
 
 export class Acknowledgements {
+  private readonly local = new Fifo<Waiting>();
   private readonly quorum = new Fifo<Waiting>();
   private readonly all = new Fifo<Waiting>();
+  /** The last own write on this node's disk. Every level waits for it (R1). Infinite without a disk. */
+  synced = Infinity;
   /** Size of a quorum, including this node. Unknown until the first `quorum` input. */
   needed = Infinity;
   /** A quorum includes a majority of these voters; empty without a list (V1). */
@@ -40,15 +43,16 @@ export class Acknowledgements {
   ) {}
 
   get size(): number {
-    return this.quorum.size + this.all.size;
+    return this.local.size + this.quorum.size + this.all.size;
   }
 
   /** Adds a write that was just sent, by its counter. */
   add(id: number, counter: number, level: AckLevel, mono: number): void {
-    if (level === 'local' || (level === 'quorum' && this.others <= 0 && this.ackedByListed() === Infinity))
-      this.effects.push({ type: 'acked', id });
+    const needsNoPeer =
+      level === 'local' || (level === 'quorum' && this.others <= 0 && this.ackedByListed() === Infinity);
+    if (needsNoPeer && counter <= this.synced) this.effects.push({ type: 'acked', id });
     else {
-      const line = level === 'quorum' ? this.quorum : this.all;
+      const line = this[level];
       line.push({ id, counter, until: mono + this.timeoutMs });
       if (level === 'all') this.release(line, this.ackedByAll());
     }
@@ -56,33 +60,41 @@ export class Acknowledgements {
 
   /** Resolves writes after an acknowledgement, or a change of the peers. */
   review(): void {
+    if (this.local.size > 0) this.release(this.local, Infinity);
     if (this.quorum.size > 0) this.release(this.quorum, Math.min(this.ackedByQuorum(), this.ackedByListed()));
     if (this.all.size > 0) this.release(this.all, this.ackedByAll());
   }
 
   expire(mono: number): void {
-    for (const line of [this.quorum, this.all]) {
+    for (const line of [this.local, this.quorum, this.all]) {
       for (let first = line.first; first !== undefined && first.until <= mono; first = line.first) {
         line.shift();
-        this.fail(first.id, 'too few nodes acknowledged the write in time; it may still spread');
+        const late =
+          first.counter > this.synced ? 'the disk of this node has not stored' : 'too few nodes acknowledged';
+        this.fail(first.id, `${late} the write in time; it may still spread`);
       }
     }
   }
 
   failAll(reason: string): void {
-    for (const line of [this.quorum, this.all])
+    for (const line of [this.local, this.quorum, this.all])
       for (let write = line.shift(); write !== undefined; write = line.shift()) this.fail(write.id, reason);
   }
 
   get nextDeadline(): number {
-    return Math.min(this.quorum.first?.until ?? Infinity, this.all.first?.until ?? Infinity);
+    return Math.min(
+      this.local.first?.until ?? Infinity,
+      this.quorum.first?.until ?? Infinity,
+      this.all.first?.until ?? Infinity,
+    );
   }
 
   private fail(id: number, reason: string): void {
     this.effects.push({ type: 'failed', id, code: 'CLUSTER_QUORUM_UNAVAILABLE', reason });
   }
 
-  private release(line: Fifo<Waiting>, counter: number): void {
+  private release(line: Fifo<Waiting>, byPeers: number): void {
+    const counter = Math.min(byPeers, this.synced);
     for (let first = line.first; first !== undefined && first.counter <= counter; first = line.first) {
       line.shift();
       this.effects.push({ type: 'acked', id: first.id });

@@ -12,7 +12,7 @@ import type { KnownDecree } from '../protocol-5.js';
 import { compareReplicas, type Replica } from '../state/entry.js';
 import { ReplicaList } from '../state/replica-list.js';
 import { counterIn } from '../state/version-vector.js';
-import { isLinked, isOpen, forgetReplica, isTogether, type Peer } from './peers.js';
+import { heldBy, isHolder, isLinked, isOpen, forgetReplica, isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 import type { TransferReceiver } from './transfer-receiver.js';
 
@@ -148,7 +148,7 @@ export class ClockExchange {
   answer(peer: Peer, message: ClockMessage, { isFirst }: Arrival): void {
     if (isFirst || message.reply) this.sendClock([peer], false, message.isFull);
     const { origins } = this.core.state;
-    this.stream.acked(peer, this.core.self.generation, counterIn(peer.clock, origins.self.index));
+    this.stream.acked(peer, this.core.self.generation, counterIn(heldBy(peer), origins.self.index));
     if (!isTogether(peer)) return;
     this.stream.open(peer);
     this.compare(peer, isFirst);
@@ -176,11 +176,25 @@ export class ClockExchange {
     peer.replica = replica;
     peer.origin = origins.of(replica).index;
     origins.readInto(peer.clock, message.clock, origins.numbers(message.replicas));
+    const { disk } = message;
+    if (disk !== undefined) {
+      const behind = new Map(disk.behind.map((entry) => [entry.origin, entry]));
+      const synced = message.clock.map((entry) => behind.get(entry.origin) ?? entry);
+      origins.readInto(peer.synced, synced, origins.numbers(message.replicas));
+    }
     // The peer still gets parts of a transfer. `compare` waits from the last one.
     if (peer.report.ahead !== message.ahead && origins.covers(peer.clock)) peer.repair.lateAt = undefined;
     const isOther = peer.report.phase !== message.phase;
     const { phase, ahead, side, marks, recoveryTime, linkedJoiners } = message;
-    peer.report = { phase, ahead, side, marks, recoveryTime, linkedJoiners: new Set(linkedJoiners) };
+    peer.report = {
+      phase,
+      ahead,
+      side,
+      marks,
+      recoveryTime,
+      linkedJoiners: new Set(linkedJoiners),
+      ...(disk && { disk }),
+    };
     // Acknowledgements from its time as a joining node count from now on (S2).
     if (isOther) this.core.acks.review();
   }
@@ -199,6 +213,8 @@ export class ClockExchange {
 
   /** A joining node chooses its sources in `Readiness`. */
   private fetch(peer: Peer): void {
+    // A peer with a loaded store may still return to another side (P4).
+    if (this.core.isManual && peer.report.phase === 'joining' && isHolder(peer)) return;
     if (this.core.phase === 'ready') this.receiver.want(peer);
   }
 
@@ -258,6 +274,13 @@ export class ClockExchange {
     names.number(origins.self.index);
     const { mode, time } = this.core.recovery;
     const clock = names.clock(isFull ? origins.list : origins.list.filter(({ news }) => news > 0));
+    const disk = core.disk && {
+      loaded: core.loaded,
+      behind: origins
+        .unsynced()
+        .map(({ index, synced }) => ({ origin: names.number(index), counter: synced })),
+      plan: core.disk.plan,
+    };
     return {
       type: 'clock',
       replicas: names.replicas,
@@ -274,6 +297,7 @@ export class ClockExchange {
       recoveryTime: time,
       reply,
       epoch: core.epoch,
+      ...(disk && { disk }),
     };
   }
 }

@@ -63,7 +63,7 @@ export class WriteDelivery {
    * One step applies only some of them, because all together would block the node (S7).
    */
   drainDue(first?: Peer): void {
-    this.room = this.core.options.stepWritesMax;
+    this.room = this.core.isBacklogged ? 0 : this.core.options.stepWritesMax;
     this.hasWork = false;
     if (first !== undefined) this.drain(first);
     this.drainOthers(first);
@@ -106,7 +106,9 @@ export class WriteDelivery {
       this.room -= sizeOf(first);
       inbox.shift();
       this.apply(peer, first);
-      this.stream.scheduleAck(peer);
+      const origin = this.core.state.origins.at(peer.origin);
+      // Otherwise the acknowledgement follows the sync.
+      if (this.core.held(origin) === origin.counter) this.stream.scheduleAck(peer);
       moved = true;
     }
     return moved;

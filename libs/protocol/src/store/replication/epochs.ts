@@ -8,6 +8,7 @@
  *   as many again, and all members have the plan    that replica carries it out
  *   a peer has carried out the plan of this node    this node does the same, however long it was away
  *   a joining node meets another epoch              it joins that epoch with an empty store
+ *   a loaded store meets another epoch              the same if that is a later one of this store; else it acts like a ready node
  *   a store that began empty meets another epoch    it joins that epoch with its entries, because none of its dots was renamed
  *   a ready node meets another epoch                no merge could tell deleted from new entries, so the sides wait for a choice
  */
@@ -33,7 +34,7 @@ const DOTS_MAX = 2 ** 50;
 const PROTOCOL_5: Epoch = { id: 0, next: 0, oldest: 1, youngest: 1, retired: 0 };
 
 export class Epochs {
-  private plan: Plan | undefined;
+  plan: Plan | undefined;
   private reviewAt = 0;
 
   constructor(
@@ -57,10 +58,10 @@ export class Epochs {
     const departed = this.departed().filter((origin) => !listed.has(origin));
     if (departed.length < options.retireAfter) return;
     if (plan === undefined) return this.setPlan(this.planFor(departed));
-    const isPrepared = (peer: Peer): boolean => peer.epoch?.next === plan.id;
+    const isPrepared = (peer: Peer): boolean => (peer.report.disk?.plan ?? peer.epoch?.next) === plan.id;
     const unprepared = peers.where((peer) => isPresent(peer) && !isPrepared(peer));
     if (!this.covers(plan)) this.enter(core.epoch.id);
-    else if (unprepared.length === 0) this.retire(plan);
+    else if (unprepared.length === 0 && this.isDurable(plan)) this.retire(plan);
     else this.clocks.sendClock(unprepared.filter(isOpen), true, false);
   }
 
@@ -95,7 +96,7 @@ export class Epochs {
     if (theirs.id === plan?.id) {
       if (!this.covers(plan)) this.enter(core.epoch.id);
       else if (isIdle) this.retire(plan);
-    } else if (!core.hasStore) this.join(peer, theirs);
+    } else if (!core.isHolder || (!core.hasStore && hasMissed(core.epoch, theirs))) this.join(peer, theirs);
     else if (beganAfter(core.epoch, theirs)) {
       if (isIdle) this.moveTo(theirs);
     } else if (phase !== 'joining' && !canFollow(theirs, core.epoch)) return true;
@@ -118,8 +119,21 @@ export class Epochs {
     const isLatest = ready.includes(peer) && ready.every(({ epoch }) => (epoch?.id ?? 0) <= id);
     if (ready.length > 0 ? !isLatest : id < core.epoch.id) return;
     this.follow(theirs);
+    if (core.loaded === 'whole') {
+      core.loaded = 'outdated';
+      core.effects.push({ type: 'outdated', entries: core.state.entries.size });
+    }
     if (!core.state.isBlank) core.signal({ type: 'copyUseless' });
     this.reconnect();
+  }
+
+  /** A disk that lacks the plan is discarded, so each quorum must have a disk with the plan (R1). */
+  private isDurable(plan: Plan): boolean {
+    const { core } = this;
+    if (core.disk === undefined) return true;
+    return (
+      core.disk.plan === plan.id && core.voters(isTogether).length + Number(core.votes) >= core.acks.needed
+    );
   }
 
   private departed(): Origin[] {
@@ -170,7 +184,8 @@ export class Epochs {
     const { core } = this;
     invariant(plan.after === core.epoch.id && !core.isMidway, 'a plan applies to a whole store of its epoch');
     this.stream.flush();
-    core.state.retire(plan.origins, originOf(plan.id));
+    const renaming = core.state.retire(plan.origins, originOf(plan.id));
+    core.signal({ type: 'retired', renaming });
     core.epoch = { ...core.epoch, retired: core.epoch.youngest };
     this.enter(plan.id);
     this.reconnect();
@@ -224,6 +239,11 @@ export class Epochs {
 /** Stores with a common dot have a common beginning, so a wrong wall clock cannot make this true for them. */
 function beganAfter(one: Epoch, other: Epoch): boolean {
   return one.id === 0 && one.oldest > other.retired;
+}
+
+/** Whether the other epoch is a later one of the same store. */
+function hasMissed(one: Epoch, other: Epoch): boolean {
+  return other.id > one.id && other.oldest <= one.youngest && !beganAfter(one, other);
 }
 
 /** Whether a ready replica gets from one epoch to the other by itself. */

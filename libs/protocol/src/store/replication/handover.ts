@@ -5,7 +5,7 @@
 import { isObserver } from '../../node.js';
 import type { Core } from '../core.js';
 import { covers, type VersionVector } from '../state/version-vector.js';
-import { isTogether, type Peer } from './peers.js';
+import { heldBy, isTogether, type Peer } from './peers.js';
 
 export class Handover {
   /** Fixed at the first question, because the other nodes continue to write. */
@@ -25,7 +25,7 @@ export class Handover {
         isTogether(peer) &&
         peer.report.phase === 'ready' &&
         !isObserver(peer.node) &&
-        !covers(peer.clock, goal),
+        !covers(heldBy(peer), goal),
     );
   }
 }

@@ -6,7 +6,7 @@ import type { Incarnation } from '../../node.js';
 import { reachedByMajority, type Proposal } from '../../voter-list.js';
 import type { Core } from '../core.js';
 import { covers, type VersionVector } from '../state/version-vector.js';
-import { isTogether, type Peer } from './peers.js';
+import { heldBy, isTogether, type Peer } from './peers.js';
 
 export class NextVoters {
   private listVersion = 0;
@@ -49,9 +49,15 @@ export class NextVoters {
   }
 
   private hasAll(voter: Incarnation): boolean {
-    const peer = this.core.peers.get(voter);
+    const { core } = this;
+    const goal = this.next?.goal ?? [];
+    if (voter === core.self.incarnation)
+      return core.state.origins.list.every(
+        (origin) => core.held(origin) >= Math.min(origin.counter, goal[origin.index] ?? 0),
+      );
+    const peer = core.peers.get(voter);
     // Sides that wait for the choice of an operator exchange nothing, and the choice needs voters (P4).
-    if (voter === this.core.self.incarnation || peer?.state === 'apart') return true;
-    return covers(peer?.clock ?? [], this.next?.goal ?? []);
+    if (peer?.state === 'apart') return true;
+    return covers(peer ? heldBy(peer) : [], goal);
   }
 }

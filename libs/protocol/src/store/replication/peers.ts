@@ -29,7 +29,7 @@ export type Flow = 'idle' | 'streaming' | 'congested';
 export type Presence = 'unknown' | 'up' | 'failed';
 
 /** What the peer said about itself in its last clock. */
-export type Report = Pick<MessageOf<'clock'>, 'phase' | 'ahead' | 'marks' | 'recoveryTime'> & {
+export type Report = Pick<MessageOf<'clock'>, 'phase' | 'ahead' | 'marks' | 'recoveryTime' | 'disk'> & {
   readonly side: Replica | undefined;
   readonly linkedJoiners: ReadonlySet<Incarnation>;
 };
@@ -62,6 +62,8 @@ export interface Peer {
   origin: number;
   /** Its clock, as last received. */
   readonly clock: number[];
+  /** The clock on its disk, if it has one. */
+  readonly synced: number[];
   /** Its received writes that are not applied yet. */
   readonly inbox: StreamInbox;
   readonly acks: {
@@ -151,6 +153,16 @@ export function isPresent(peer: Peer): boolean {
   return peer.presence === 'up' || isLinked(peer);
 }
 
+/** Like `Core.isHolder`. */
+export function isHolder({ report }: Peer): boolean {
+  return report.phase === 'ready' || report.disk?.loaded === 'whole';
+}
+
+/** The dots for which the peer counts in a quorum (R1). */
+export function heldBy(peer: Peer): readonly number[] {
+  return peer.report.disk === undefined ? peer.clock : peer.synced;
+}
+
 /** Resets everything that the peer sent as an earlier replica. */
 export function forgetReplica(peer: Peer): void {
   peer.replica = undefined;
@@ -161,6 +173,7 @@ export function forgetReplica(peer: Peer): void {
 
 export function forgetClock(peer: Peer): void {
   peer.clock.length = 0;
+  peer.synced.length = 0;
   peer.report = { ...peer.report, ahead: 0 };
   peer.repair.aheadTaken = 0;
   peer.repair.lateAt = undefined;
@@ -187,6 +200,7 @@ function newPeer(node: NodeInfo, votes: boolean, since: number): Peer {
     replica: undefined,
     origin: -1,
     clock: [],
+    synced: [],
     inbox: new StreamInbox(),
     acks: { counter: 0, since, isOwed: false },
     repair: { lateAt: undefined, failedAt: -Infinity, aheadTaken: 0 },

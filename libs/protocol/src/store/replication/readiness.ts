@@ -3,6 +3,8 @@
  * reachable ready peers. If there is no ready peer, a quorum of joining voters starts a store together. A single node starts a
  * store if it is a quorum, or if neither `size` nor voters are configured.
  *
+ * After a stop of all nodes, the quorum must have loaded its disks. An empty disk may have lost a write, and does not count (R2).
+ *
  *   state        ready peer in reach    source gone or failed    source copied     all goals reached    may begin
  *   discovering  copying                                                                                ready
  *   copying                             discovering              catchingUp
@@ -10,11 +12,12 @@
  *   ready
  */
 import { invariant } from '../../error.js';
+import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
 import type { SideMarks } from '../partitions/side-marks.js';
 import type { VersionVector } from '../state/version-vector.js';
 import type { ClockExchange } from './clock-exchange.js';
-import { bestSource, isTogether, isPresent, type Peer } from './peers.js';
+import { bestSource, isHolder, isTogether, isPresent, type Peer } from './peers.js';
 import type { TransferReceiver } from './transfer-receiver.js';
 
 export type JoinState =
@@ -45,6 +48,8 @@ export class Readiness {
   /** Monotonic time since which this node may start a store with others, except for peers that cannot be merged yet. */
   private mayBeginSince: number | undefined;
   private isReviewing = false;
+  /** See `ReplicaConfig.awaitsHolders`. */
+  holders: readonly Incarnation[] | undefined;
 
   constructor(
     private readonly core: Core,
@@ -107,7 +112,7 @@ export class Readiness {
 
   /** Applies the table above until the state is stable. Called after changes of peers, and on ticks. */
   review(): void {
-    if (this.isReviewing) return;
+    if (this.isReviewing || !this.core.state.entries.isReported) return;
     this.isReviewing = true;
     for (let before: JoinState | undefined; before !== this.state;) {
       before = this.state;
@@ -119,10 +124,19 @@ export class Readiness {
     const { epoch, now } = this.core;
     const began = Math.max(1, Math.floor(now.wall));
     if (epoch.oldest === 0) this.core.epoch = { ...epoch, oldest: began, youngest: began };
-    this.core.effects.push({ type: 'ready', isComplete: this.state.isComplete });
+    this.announce();
     this.marks.raise('joined');
     this.clocks.sendClocks();
     for (const peer of this.core.peers.where(isTogether)) this.receiver.want(peer);
+  }
+
+  /** A ready node becomes a voter, so its disk must have the store first. With a failed disk, it serves reads (R5). */
+  announce(): void {
+    const { core, state } = this;
+    if (core.isServing || state.type !== 'ready' || (core.disk?.hasStore === false && !core.hasFailedDisk))
+      return;
+    core.isServing = true;
+    core.effects.push({ type: 'ready', isComplete: state.isComplete });
   }
 
   private next(state: JoinState): JoinState {
@@ -135,7 +149,10 @@ export class Readiness {
     const source = bestSource(this.readyPeers());
     if (source !== undefined) return { type: 'copying', source, isCopied: false };
     if (!this.mayBegin(state.since)) return state;
-    return { type: 'ready', isComplete: !this.core.state.knowledge.isPartial && !awaitsVoter(this.core) };
+    return {
+      type: 'ready',
+      isComplete: !this.core.state.knowledge.isPartial && !awaitsVoter(this.core) && !lacksDisks(this.core),
+    };
   }
 
   private copy(state: JoinState & { type: 'copying' }): JoinState {
@@ -149,7 +166,7 @@ export class Readiness {
 
   private catchUp(state: JoinState & { type: 'catchingUp' }): JoinState {
     // A peer that has replaced its store needs a new goal.
-    const late = this.readyPeers().filter((peer) => !hasGoal(state.goals.get(peer), peer));
+    const late = this.holdingPeers().filter((peer) => !hasGoal(state.goals.get(peer), peer));
     // So does a peer whose clock was unknown when the copy was complete.
     if (late.length > 0) {
       const goals = new Map([...state.goals, ...late.map((peer) => [peer, this.goalOf(peer)] as const)]);
@@ -179,7 +196,7 @@ export class Readiness {
   }
 
   private goals(): ReadonlyMap<Peer, Goal> {
-    return new Map(this.readyPeers().map((peer) => [peer, this.goalOf(peer)] as const));
+    return new Map(this.holdingPeers().map((peer) => [peer, this.goalOf(peer)] as const));
   }
 
   private goalOf(peer: Peer): Goal {
@@ -195,6 +212,13 @@ export class Readiness {
     );
   }
 
+  /** With manual recovery, the side of a joining peer is still open. */
+  private holdingPeers(): Peer[] {
+    return this.core.isManual
+      ? this.readyPeers()
+      : this.core.peers.where((peer) => isTogether(peer) && isHolder(peer));
+  }
+
   private readyPeers(): Peer[] {
     return this.core.peers.where((peer) => isTogether(peer) && peer.report.phase === 'ready');
   }
@@ -207,8 +231,10 @@ export class Readiness {
     // Discovery may still find a node with a store.
     const hasCompany =
       this.isDiscovered &&
-      core.votes &&
-      (core.config.isCounted ? this.hasQuorum() : this.readyPeers().length === 0);
+      (resumesSide(core) ||
+        (core.votes &&
+          this.hasMetHolders() &&
+          (core.config.isCounted ? this.hasQuorum() : this.readyPeers().length === 0)));
     this.mayBeginSince = hasCompany ? (this.mayBeginSince ?? mono) : undefined;
     // A peer without a clock may have the store.
     if (mono < beginsAt(core, this.mayBeginSince)) return false;
@@ -218,6 +244,15 @@ export class Readiness {
     if (lacking === undefined) return true;
     if (!receiver.isBusy) receiver.want(lacking);
     return false;
+  }
+
+  private hasMetHolders(): boolean {
+    const { config, peers, self } = this.core;
+    const isMet = (node: Incarnation): boolean => {
+      const peer = peers.get(node);
+      return node === self.incarnation || (peer !== undefined && !cannotBeMergedYet(peer));
+    };
+    return config.awaitsHolders !== true || this.holders?.every(isMet) === true;
   }
 
   /** Whether this node and other joining voters form a quorum in which all nodes are linked to each other. */
@@ -278,9 +313,29 @@ function waitMs(core: Core, isDiscovered: boolean): number {
 
 /** Limited if a quorum has no store, because a majority was lost. */
 function beginWaitMs(core: Core): number {
+  if (lacksDisks(core)) return holderWaitMs(core);
   if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
   if (!core.config.isCounted) return Infinity;
   return awaitsVoter(core) ? holderWaitMs(core) : core.options.joinTimeoutMs;
+}
+
+/** Whether a store has existed, and the voters that this node has not met may have the only disks with one of its writes (R2). */
+function lacksDisks(core: Core): boolean {
+  if (!core.config.isCounted || core.config.awaitsHolders === true) return false;
+  const met = core.peers.where((peer) => !cannotBeMergedYet(peer));
+  const hasLoaded = ({ report }: Peer): boolean => (report.disk?.loaded ?? 'nothing') !== 'nothing';
+  if (core.loaded === 'nothing' && !met.some(hasLoaded)) return false;
+  const voters = met.filter(({ votes }) => votes);
+  const disks =
+    voters.filter((peer) => hasLoaded(peer) || isHolder(peer)).length +
+    Number(core.votes && core.loaded !== 'nothing');
+  return disks < core.acks.needed && voters.length + Number(core.votes) < core.voterCount;
+}
+
+/** Whether this node has loaded one side of a partition. It needs no quorum on that side, or no operator could keep it (P4). */
+function resumesSide(core: Core): boolean {
+  if (core.loaded !== 'whole' || !core.peers.all().some(({ state }) => state === 'apart')) return false;
+  return core.voters((peer) => !cannotBeMergedYet(peer)).length + Number(core.votes) >= core.acks.needed;
 }
 
 /** Whether a voter is up, and its store is not merged. */

@@ -119,7 +119,7 @@ export class Stream {
       peer.acks.isOwed = false;
       if (!isTogether(peer) || peer.flow === 'congested' || peer.replica === undefined) continue;
       const { generation } = peer.replica;
-      const { counter } = this.core.state.origins.at(peer.origin);
+      const counter = this.core.held(this.core.state.origins.at(peer.origin));
       this.core.effects.send(peer.node.incarnation, { type: 'ack', generation, counter });
     }
   }

@@ -19,6 +19,9 @@ interface Clearing {
 /** Number of keys that a `clear` inspects per tick. */
 const CLEARS_PER_TICK = 512;
 
+/** Maximum size of the values that wait for the next transaction of the disk. */
+const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024;
+
 const DROPPED = 'an operator keeps another side of the partition, which drops this write';
 
 interface Held {
@@ -119,9 +122,21 @@ export class Writing {
   }
 
   private refuses(id: number): boolean {
-    const { acks, options, phase } = this.core;
-    if (phase === 'joining')
-      return this.fail(id, 'CLUSTER_STORE_NOT_READY', 'this node has not copied the store yet');
+    const { acks, options, isServing, hasFailedDisk, state } = this.core;
+    if (!isServing) return this.fail(id, 'CLUSTER_STORE_NOT_READY', 'this node has not copied the store yet');
+    if (hasFailedDisk)
+      return this.fail(
+        id,
+        'CLUSTER_DISK_FAILED',
+        'the disk of this node has failed, and nothing was written; write on another node',
+      );
+    const { changed } = state.entries.table;
+    if (changed !== undefined && (changed.size >= options.writesMax || changed.bytes >= UNSYNCED_BYTES_MAX))
+      return this.fail(
+        id,
+        'CLUSTER_STORE_BUSY',
+        'too many writes wait for the disk of this node; write again later',
+      );
     if (this.mode === 'refusing')
       return this.fail(
         id,

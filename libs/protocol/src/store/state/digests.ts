@@ -26,6 +26,16 @@ export class Digests {
     return list;
   }
 
+  /** One digest of 52 bits for all buckets. Disks store it, so it must not change. */
+  total(): number {
+    let [low, high] = [0, 0];
+    for (let bucket = 0; bucket < BUCKETS; bucket++) {
+      low ^= this.low[bucket] as number;
+      high ^= this.high[bucket] as number;
+    }
+    return (high >>> 12) * 2 ** 32 + (low >>> 0);
+  }
+
   /** Buckets with different digests on another node. */
   differing(theirs: readonly number[]): number[] {
     const different: number[] = [];

@@ -15,7 +15,7 @@ import {
 } from './entry.js';
 import { Expiry } from './expiry.js';
 import { EntryTable } from './entry-table.js';
-import { ALL_BUCKETS, bucketOf } from './key-map.js';
+import { ALL_BUCKETS, BUCKETS, bucketOf } from './key-map.js';
 import type { Knowledge } from './knowledge.js';
 import { latestFirst, merge } from './merge.js';
 import type { Origin, Origins } from './origins.js';
@@ -45,12 +45,14 @@ export class Entries {
   private readonly causes: Cause[] = [];
   /** Keys with too many siblings. One node of the side writes the resolved value (S3, W5). */
   readonly overfull = new Set<string>();
+  /** Subscribers know the buckets below this one. The others were loaded from a disk, and their changes are not reported yet. */
+  reportedBuckets = BUCKETS;
 
   constructor(
     private readonly origins: Origins,
     private readonly knowledge: Knowledge,
     private readonly emit: (effect: StoreEffect) => void,
-    private readonly isObserved: (key: string) => boolean,
+    private readonly hasSubscriber: (key: string) => boolean,
     private readonly resolver: Resolver | undefined,
     private readonly siblingsMax: number,
     private readonly skewMaxMs: number,
@@ -58,6 +60,31 @@ export class Entries {
 
   get size(): number {
     return this.table.size;
+  }
+
+  get isReported(): boolean {
+    return this.reportedBuckets === BUCKETS;
+  }
+
+  isObserved(key: string): boolean {
+    if (this.isReported) return this.hasSubscriber(key);
+    return this.reportedBuckets > 0 && bucketOf(key) < this.reportedBuckets && this.hasSubscriber(key);
+  }
+
+  /** Adds a key from a disk. */
+  restore(key: string, siblings: Sibling[]): void {
+    if (siblings.length > 1) siblings.sort(latestFirst(this.origins));
+    this.install(key, bucketOf(key), undefined, siblings, this.causeOf(this.origins.self.index), false);
+  }
+
+  /** Reports the entries of the next loaded bucket, and returns their number. */
+  reportBucket(): number {
+    const bucket = this.reportedBuckets++;
+    for (const key of this.table.keysIn(bucket)) {
+      const entry = this.hasSubscriber(key) ? this.table.getIn(bucket, key) : undefined;
+      if (entry !== undefined) this.written(key, entry.value, undefined, this.causeOf(entry.origin));
+    }
+    return this.table.bucketSize(bucket);
   }
 
   /** A write of this node. It replaces all known siblings. Returns the key for the change log. */

@@ -11,6 +11,7 @@ import {
   type StoredValue,
   type Write,
 } from './entry.js';
+import type { ChangedKeys } from './changed-keys.js';
 import { KeyMap } from './key-map.js';
 import type { VersionVector } from './version-vector.js';
 
@@ -44,6 +45,8 @@ export class EntryTable {
   private used = 0;
   /** Estimated memory of all entries. */
   bytes = 0;
+  /** Only with a disk. It gets each change except those of `rename`. */
+  changed: ChangedKeys | undefined;
 
   get size(): number {
     return this.slots.size;
@@ -92,6 +95,7 @@ export class EntryTable {
     this.bytes += storedBytes(key, 0);
     (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] = key;
     this.write(slot, shown, origin, siblings);
+    this.changed?.add(key, this.valueBytes(slot));
   }
 
   /**
@@ -103,6 +107,7 @@ export class EntryTable {
     if (slot === undefined) return key;
     this.bytes -= this.valueBytes(slot);
     this.write(slot, shown, shown.origin, siblings);
+    this.changed?.add(key, this.valueBytes(slot));
     return (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] ?? key;
   }
 
@@ -111,6 +116,7 @@ export class EntryTable {
     if (slot === undefined) return;
     this.bytes -= storedBytes(key, this.valueBytes(slot));
     this.slots.delete(bucket, key);
+    this.changed?.add(key, 0);
     this.several.delete(slot);
     const page = this.pages[slot >>> PAGE_BITS] as Page;
     const at = slot & (PAGE - 1);
@@ -123,6 +129,10 @@ export class EntryTable {
 
   bucketSize(bucket: number): number {
     return this.slots.bucket(bucket).size;
+  }
+
+  keysIn(bucket: number): Iterable<string> {
+    return this.slots.bucket(bucket).keys();
   }
 
   /** A copy, which is faster than a generator. */

@@ -33,6 +33,11 @@ export class Knowledge {
     return counter <= known && known > this.origins.at(origin).counter;
   }
 
+  /** The clock of a bucket that is ahead. It is another object after each change. */
+  vectorOf(bucket: number): VersionVector | undefined {
+    return this.ahead[bucket];
+  }
+
   /** The dots that a bucket knows beyond the clock, as pairs of origin and counter. */
   beyond(bucket: number): readonly number[] | undefined {
     const vector = this.count > 0 ? this.ahead[bucket] : undefined;

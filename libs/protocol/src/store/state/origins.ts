@@ -17,6 +17,8 @@ const NEWS_ROUNDS = 3;
 export class Origin {
   /** This node knows the dots 1 to `counter`. */
   counter = 0;
+  /** Its disk has the dots up to this one (R1). */
+  synced = 0;
   readonly log = new ChangeLog();
   readonly hash: number;
   /** Number of clock rounds that still include this origin. */
@@ -119,8 +121,14 @@ export class Origins {
 
   reset(origin: Origin): void {
     origin.counter = 0;
+    origin.synced = 0;
     this.logged -= origin.log.length;
     origin.log.restart(1);
+  }
+
+  /** Origins with dots that the disk lacks. */
+  unsynced(): Origin[] {
+    return this.list.filter(({ counter, synced }) => synced < counter);
   }
 
   /** A copy of the clock. */

@@ -15,6 +15,12 @@ import { bucketOf } from './key-map.js';
 import { Knowledge } from './knowledge.js';
 import { Origins } from './origins.js';
 
+/** By index of origin: its dots up to `counter` have become those of `into` after `offset`. */
+export interface Renaming {
+  readonly into: number;
+  readonly ranges: ReadonlyMap<number, { readonly offset: number; readonly counter: number }>;
+}
+
 export class StoreState {
   readonly origins: Origins;
   readonly knowledge: Knowledge;
@@ -45,7 +51,10 @@ export class StoreState {
   }
 
   /** Renames these dots to consecutive ones of `into`, and removes the origins that have no others from the clock (S10). */
-  retire(listed: readonly { readonly replica: Replica; readonly counter: number }[], into: Replica): void {
+  retire(
+    listed: readonly { readonly replica: Replica; readonly counter: number }[],
+    into: Replica,
+  ): Renaming {
     const { origins, knowledge, entries } = this;
     const highest = knowledge.highest();
     const ranges = new Map<number, { readonly offset: number; readonly counter: number }>();
@@ -63,6 +72,7 @@ export class StoreState {
     const isSpent = (index: number): boolean =>
       index !== origins.self.index && ranges.get(index)?.counter === highest[index];
     knowledge.erase(new Set([...ranges.keys()].filter(isSpent)));
+    return { into: target.index, ranges };
   }
 
   /** For tests: throws if I1 is violated. Reads the whole store. */

@@ -3,12 +3,13 @@
  * store for each. The control plane does not know about it.
  */
 import { seededRandom } from '@nest-cluster/protocol';
-import type { ReplicaNews } from '@nest-cluster/core/internal';
+import { messageOf, type ReplicaNews } from '@nest-cluster/core/internal';
 import type { NodeEvent, Random, Resolver, StoredValue } from '@nest-cluster/protocol';
 import type { Checker, Ending } from '../checker.js';
 import { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { World } from '../world.js';
+import { Disks } from './disks.js';
 import { Phase } from './phase.js';
 import { Memory } from './memory.js';
 import type { StoreImplementation } from './store-implementation.js';
@@ -27,6 +28,7 @@ export class StoreFleet implements Checker {
   readonly random: Random;
   readonly settings: FleetSettings;
   readonly network: Network;
+  readonly disks: Disks | undefined;
   private readonly registerNetwork: Network;
   phase: Phase;
   /** The latest time of any wall clock so far. Any node may have removed entries that expired before it. */
@@ -39,9 +41,11 @@ export class StoreFleet implements Checker {
     readonly world: World,
     private readonly implementation: StoreImplementation,
     isStrict = false,
+    hasDisks = false,
   ) {
     this.random = seededRandom(world.settings.seed ^ 0x570e);
     this.settings = drawSettings(this.random, world.settings.network.loss > 0, isStrict);
+    this.disks = hasDisks ? new Disks(this.random) : undefined;
     this.phase = new Phase(0, this.settings.union);
     this.network = new Network(world.scheduler, world.conditions);
     this.registerNetwork = new Network(world.scheduler, world.conditions, true);
@@ -59,11 +63,34 @@ export class StoreFleet implements Checker {
   }
 
   started(process: Process): void {
+    const node = this.load(process);
+    this.nodes.set(process, node);
+    this.memories.set(node, new Memory(this.operations));
+    for (const checker of this.checkers) checker.started?.(node);
+    node.start();
+  }
+
+  /** An operator moves a damaged disk aside. */
+  private load(process: Process): StoreNode {
+    const { name } = process.info;
+    try {
+      return this.create(process);
+    } catch (error) {
+      if (this.disks === undefined) throw error;
+      if (this.disks.harmed.get(name) !== 'damaged')
+        this.violate('R4', `${name} refuses what it has stored: ${messageOf(error)}`);
+      this.disks.of(name).wipe();
+      return this.create(process);
+    }
+  }
+
+  private create(process: Process): StoreNode {
     const { world, implementation, network, settings, random } = this;
     const { voters } = world.settings;
     const resolver: Resolver = (key, candidates) => {
       const words = candidates.map(({ value }) => this.wordsOf(value));
-      for (const checker of this.checkers) checker.resolved?.(node, key, words);
+      const node = this.nodes.get(process);
+      if (node) for (const checker of this.checkers) checker.resolved?.(node, key, words);
       const text = [...new Set(words.flat())].sort().join(' ');
       return (
         candidates.find(({ value }) => implementation.textOf(value) === text)?.value ??
@@ -78,21 +105,22 @@ export class StoreFleet implements Checker {
       isCounted: (voters ?? world.settings.size) !== undefined,
       ...(settings.union && { resolver }),
     });
-    const node: StoreNode = new StoreNode(process, machine, {
-      scheduler: world.scheduler,
-      network,
-      registerNetwork: this.registerNetwork,
-      trace: world.trace,
-      isDiscoveryComplete: implementation.isDiscoveryComplete,
-      options: settings.options,
-      voters: voters && new Set(voters),
-      effect: (from, effect) => this.effect(from, effect),
-      violation: (rule, what) => world.violate(rule, what),
-    });
-    this.nodes.set(process, node);
-    this.memories.set(node, new Memory(this.operations));
-    for (const checker of this.checkers) checker.started?.(node);
-    node.start();
+    return new StoreNode(
+      process,
+      machine,
+      {
+        scheduler: world.scheduler,
+        network,
+        registerNetwork: this.registerNetwork,
+        trace: world.trace,
+        isDiscoveryComplete: implementation.isDiscoveryComplete,
+        options: settings.options,
+        voters: voters && new Set(voters),
+        effect: (from, effect) => this.effect(from, effect),
+        violation: (rule, what) => world.violate(rule, what),
+      },
+      this.disks?.of(process.info.name).open(process.main.thread),
+    );
   }
 
   ended(process: Process, _how: Ending): void {
@@ -163,6 +191,7 @@ export class StoreFleet implements Checker {
   startPhase(): void {
     this.phase = new Phase(this.phase.number + 1, this.settings.union);
     this.operations.clear();
+    this.disks?.harmed.clear();
     for (const node of this.memories.keys()) if (node.ended) this.memories.delete(node);
     for (const memory of this.memories.values()) memory.startPhase();
     for (const checker of this.checkers) checker.phaseStarted?.();

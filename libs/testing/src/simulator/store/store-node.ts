@@ -3,7 +3,7 @@
  * the events of its own control plane.
  */
 import { ReplicaDriver, DiscoveryWait, messageOf } from '@nest-cluster/core/internal';
-import type { DrivenReplica, ReplicaNews } from '@nest-cluster/core/internal';
+import type { DiskDriver, DrivenReplica, ReplicaNews } from '@nest-cluster/core/internal';
 import { createRegisters, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
 import type {
   Incarnation,
@@ -62,6 +62,7 @@ export class StoreNode {
     readonly process: Process,
     readonly machine: StoreMachine,
     private readonly context: StoreContext,
+    readonly disk?: DiskDriver,
   ) {
     const { options, voters } = context;
     const { info, main } = process;
@@ -83,6 +84,7 @@ export class StoreNode {
         options,
         voters,
         runtime: main.thread,
+        disk,
         callRegister: (operation, _timeoutMs, settle) => this.registers.call(operation, settle),
       },
       {

@@ -25,8 +25,9 @@ export function installStore(
   implementation: StoreImplementation,
   isClusterWhole: () => boolean,
   isStrict: boolean,
+  hasDisks: boolean,
 ): StoreRun {
-  const fleet = new StoreFleet(world, implementation, isStrict);
+  const fleet = new StoreFleet(world, implementation, isStrict, hasDisks);
   const clients = new Clients(fleet);
   const convergence = new StoreConvergence(fleet, isClusterWhole);
   const checkers = installStoreCheckers(fleet, isStrict);

@@ -6,6 +6,8 @@ import { nothingLost } from './p3-nothing-lost.js';
 import { Reports } from './p3-report.js';
 import { ManualRecovery } from './p4-manual.js';
 import { Outcomes } from './p4-outcome.js';
+import { durable } from './r1-durable.js';
+import { harmless } from './r4-harmless.js';
 import { acknowledged } from './s2-acknowledged.js';
 import { kept } from './s2-kept.js';
 import { quorumSeen } from './s2-quorum-seen.js';
@@ -42,6 +44,7 @@ export function installStoreCheckers(fleet: StoreFleet, isStrict: boolean): Stor
     manualRecovery,
     invariants(fleet),
   );
+  if (fleet.disks) fleet.checkers.push(durable(fleet, fleet.disks), harmless(fleet));
   const outcomes = new Outcomes(fleet);
   const losses = new Losses(fleet);
   if (isStrict)

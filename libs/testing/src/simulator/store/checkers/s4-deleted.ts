@@ -11,6 +11,7 @@ const REFUSED: ReadonlySet<string> = new Set([
   'CLUSTER_STORE_NOT_READY',
   'CLUSTER_STORE_BUSY',
   'CLUSTER_MINORITY',
+  'CLUSTER_DISK_FAILED',
 ]);
 
 export function deleted(fleet: StoreFleet): StoreChecker {

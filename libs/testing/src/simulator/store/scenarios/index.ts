@@ -11,6 +11,7 @@ import { manualRecovery, automaticMerge } from './partitions.js';
 import { secondChoice } from './second-choice.js';
 import { keepAfterShortCut, shortCut } from './short-cut.js';
 import { manyRestarts, lateStarters, rollingCut, sides } from './sides.js';
+import { stopScenarios } from './stops.js';
 import { thirdSideLater } from './third-side.js';
 import {
   congestion,
@@ -57,5 +58,6 @@ export function storeScenarios(
     ...keepScenarios(fleet, clients, outcomes, weight / 2),
     keepAfterShortCut(fleet, clients, weight / 2),
     shortCut(fleet, clients, weight / 2),
+    ...(fleet.disks ? stopScenarios(fleet, fleet.disks, clients, outcomes) : []),
   ];
 }
