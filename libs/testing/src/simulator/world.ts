@@ -1,5 +1,5 @@
 /** The state of a run: hosts, processes, network and true time. Checkers use it as the truth. */
-import { seededRandom, VOTERS_PROTOCOL } from '@nest-cluster/protocol';
+import { onDirectory, seededRandom, VOTERS_PROTOCOL } from '@nest-cluster/protocol';
 import type { Address, Incarnation, NodeEvent, NodeInfo, NodeName, Random } from '@nest-cluster/protocol';
 import type { LeadershipOptions, NodeMachineConfig } from '@nest-cluster/protocol';
 import type { Instant } from '@nest-cluster/protocol';
@@ -83,15 +83,16 @@ export class World {
   }
 
   /** Starts a process with this name, on its own host or on a free one. */
-  start(index: number, at?: Host, name = nameOf(index)): Process {
+  start(index: number, at?: Host, name = nameOf(index), directory?: string): Process {
     const host =
       at ??
       this.hosts.find((candidate) => candidate.index === index && this.isFree(candidate)) ??
       this.addHost();
     host.lost = false;
+    const drawn = this.drawIncarnation();
     const info: NodeInfo = {
       name: name as NodeName,
-      incarnation: this.drawIncarnation(),
+      incarnation: directory === undefined ? drawn : onDirectory(drawn, directory),
       address: addressOf(host.index),
       dataPort: DATA_PORT,
       startedAt: host.wall(),

@@ -18,7 +18,7 @@ export interface Act {
 
 const isSmall = ({ nodes }: Platform): boolean => nodes.length <= NODES_MAX / 2;
 
-function* resize(platform: Platform, count: number): Steps {
+export function* resize(platform: Platform, count: number): Steps {
   yield* platform.ready(platform.start(count - platform.nodes.length));
   yield* platform.stop(platform.some(platform.nodes.length - count));
 }

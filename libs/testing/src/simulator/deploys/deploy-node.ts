@@ -13,6 +13,7 @@ import {
   type Incarnation,
   type Loss,
   type NodeEvent,
+  type NodeName,
   type RegisterMachine,
   type RegisterOperation,
   type RegisterOutcome,
@@ -23,6 +24,7 @@ import { DataLinks, HOP_MS } from '../data-links.js';
 import type { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { FullImplementation } from '../product.js';
+import type { VirtualDisk } from '../virtual-disk.js';
 import type { World } from '../world.js';
 import { listOptions, type Deployment } from './deployment.js';
 import { EngineLease, type Engine } from './engine-lease.js';
@@ -61,6 +63,7 @@ export class DeployNode {
   constructor(
     readonly process: Process,
     private readonly context: DeployContext,
+    readonly disk: VirtualDisk | undefined,
   ) {
     const { world, network, implementation, deployment, engine } = context;
     const {
@@ -71,11 +74,15 @@ export class DeployNode {
     this.links = new DataLinks(process, network, (rule, what) => world.violate(rule, what));
     const { links } = this.links;
     const options = STORE_DEFAULTS;
+    const { voters } = deployment;
+    const handle = disk?.open(runtime);
     this.store = implementation.store.createReplica({
       self,
       options,
       random: runtime.random,
       isCounted: deployment.size !== undefined,
+      ...(voters && { voters }),
+      awaitsHolders: disk !== undefined && voters === undefined,
     });
     this.replica = new ReplicaDriver(
       {
@@ -83,7 +90,8 @@ export class DeployNode {
         machine: this.store,
         links,
         options,
-        voters: undefined,
+        voters: voters && new Set(voters),
+        disk: handle,
         runtime,
         callRegister: () => failed(new Error('deploys make no choices for partitions')),
       },
@@ -98,7 +106,7 @@ export class DeployNode {
     this.machine = implementation.registers.createRegisters({
       self,
       options: REGISTER_DEFAULTS,
-      list: listOptions(deployment),
+      ...(voters ? { voters } : { list: listOptions(deployment) }),
       leads: (token) => this.leads(token),
     });
     this.registers = new RegisterDriver(
@@ -107,6 +115,7 @@ export class DeployNode {
       { carryOut: (news) => this.ofRegisters(news), failed },
       runtime,
     );
+    if (handle) this.registers.load(handle);
     if (deployment.hasEngine)
       this.lease = new EngineLease(world, process, engine, (effect) => {
         if (effect.type === 'acquired') this.note('has the lease');
@@ -182,6 +191,11 @@ export class DeployNode {
     return this.isHandedOver;
   }
 
+  recover(ended: readonly NodeName[]): void {
+    if (this.disk) this.process.main.run(() => this.registers.feed({ type: 'waive', names: ended }));
+    this.process.handle({ type: 'recover', ended });
+  }
+
   stepDown(): void {
     if (this.lease) this.lease.feed({ type: 'stepDown' });
     else this.process.handle({ type: 'stepDown' });
@@ -192,6 +206,7 @@ export class DeployNode {
   }
 
   end(): void {
+    this.disk?.crash();
     this.lease?.end();
     this.discoveryWait.stop();
     this.registers.end();
@@ -209,6 +224,7 @@ export class DeployNode {
       voting?.list,
       voting?.kept,
       voting?.recoveries,
+      voting?.tokenMax,
       !voting?.awaited,
     ];
     if (this.events.length === 0 && view.every((part, at) => part === this.lastView[at])) return;
@@ -258,8 +274,12 @@ export class DeployNode {
         return this.lease
           ? this.lease.feed(news)
           : world.scheduler.in(HOP_MS, () => this.process.handle(news));
+      case 'holders':
       case 'prepare':
         return this.replica.feed(news);
+      case 'disks':
+        this.note(JSON.stringify(news.standing));
+        return world.scheduler.in(HOP_MS, () => this.process.handle(news));
       case 'useList':
         return world.scheduler.in(HOP_MS, () => this.process.handle(news));
       case 'stepDown':

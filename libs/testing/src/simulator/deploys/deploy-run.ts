@@ -10,7 +10,9 @@ import { World } from '../world.js';
 import { ACTS, type Act } from './acts.js';
 import type { DeployNode } from './deploy-node.js';
 import { deploymentOf, deploySettings, machineConfig } from './deployment.js';
+import { DISK_ACTS } from './disk-acts.js';
 import { Ledger } from './ledger.js';
+import { tokenSurvives } from './token-survives.js';
 import { Platform, type Steps } from './platform.js';
 
 const PACE_MS = 100;
@@ -21,7 +23,7 @@ const QUIET_MS = 6_000;
 
 export function runDeploys(seed: number, implementation: FullImplementation, options: RunOptions): Report {
   const { print, showsMessages } = options;
-  const deployment = deploymentOf(seed);
+  const deployment = deploymentOf(seed, options.disk);
   const settings = deploySettings(seed, deployment, options);
   print?.(`seed ${seed} ${JSON.stringify({ ...deployment, network: settings.network })}`);
   const world = new World(
@@ -66,6 +68,7 @@ class Director {
     world.checkers.all.push(platform, {
       mayLead: (process) => (ledger.harm === 'split' ? undefined : leaders.mayLead?.(process)),
     });
+    if (platform.deployment.hasDisks) world.checkers.all.push(tokenSurvives(world, ledger));
     this.locks = new LockClients(world, world.random, implementation.registers, () => platform.nodes);
   }
 
@@ -74,8 +77,12 @@ class Director {
     const { world, ledger, deployment } = platform;
     yield* platform.ready(platform.start(deployment.size ?? 3));
     this.load();
+    const acts = [
+      ...(deployment.voters ? [] : ACTS),
+      ...(deployment.hasDisks ? [...DISK_ACTS, ...DISK_ACTS] : []),
+    ];
     for (; world.scheduler.now < untilMs; this.played++) {
-      const suited = ACTS.filter(
+      const suited = acts.filter(
         (act) => (act.applies?.(platform) ?? true) && (world.settings.scenarios?.includes(act.name) ?? true),
       );
       if (suited.length === 0) return;
@@ -99,8 +106,10 @@ class Director {
     const { world, deployment } = platform;
     const since = world.scheduler.now;
     platform.isolate([]);
-    const mayRecover =
-      act.needsOperator === true && !deployment.hasEngine && deployment.lostMajority === 'operator';
+    // Lost disks may return, so nodes wait for them.
+    const mayRecover = deployment.hasDisks
+      ? act.harm === 'loss'
+      : act.needsOperator === true && !deployment.hasEngine && deployment.lostMajority === 'operator';
     const served = new Set<DeployNode>();
     let askAt = 0;
     yield* platform.until('serving', () => {
@@ -134,11 +143,12 @@ class Director {
 
   /** Does what the log of a node says. */
   private recover(): void {
-    for (const { process } of this.platform.some(1)) {
+    for (const node of this.platform.some(1)) {
+      const { process } = node;
       const ended = process.view().voting?.missing ?? [];
       if (ended.length === 0) return;
       this.platform.world.disturbed(`${process.info.name} recovers without ${ended.join(' ')}`);
-      process.handle({ type: 'recover', ended });
+      node.recover(ended);
     }
   }
 

@@ -17,6 +17,9 @@ export interface Deployment {
   readonly size: number | undefined;
   readonly sizeMin: number;
   readonly hasEngine: boolean;
+  readonly hasDisks: boolean;
+  /** The names of the voters, in place of a list. */
+  readonly voters?: readonly string[];
   readonly votersMax: number;
   readonly lostMajority: 'operator' | 'discovery';
 }
@@ -31,26 +34,35 @@ const KINDS = [
   { size: 3, sizeMin: 2, hasEngine: true },
 ] as const;
 
-export function deploymentOf(seed: number): Deployment {
+const NAMED = { ...KINDS[0], voters: ['node-a', 'node-b', 'node-c'] };
+
+export function deploymentOf(seed: number, hasDisks = false): Deployment {
   const random = seededRandom(seed ^ 0xde);
-  const kind = KINDS[seed % KINDS.length] ?? KINDS[0];
+  const kinds = hasDisks ? [...KINDS, NAMED] : KINDS;
+  const kind = kinds[seed % kinds.length] ?? KINDS[0];
   return {
     ...kind,
+    hasDisks,
     votersMax: pick([3, 7, 7], random),
     lostMajority: pick(['operator', 'discovery'] as const, random),
   };
 }
 
-export function deploySettings(seed: number, { size }: Deployment, overrides: SettingsOverrides): Settings {
+export function deploySettings(
+  seed: number,
+  { size, voters }: Deployment,
+  overrides: SettingsOverrides,
+): Settings {
   const drawn = settingsOf(seed, { leaseMs: LEADERSHIP_DEFAULTS.leaseMs, ...overrides, nodes: HOSTS });
   // The age of a cluster is measured by wall clocks.
-  return { ...drawn, size, voters: undefined, wallOffsets: drawn.wallOffsets.map((ms) => ms % 50) };
+  return { ...drawn, size, voters, wallOffsets: drawn.wallOffsets.map((ms) => ms % 50) };
 }
 
 export function machineConfig(
-  { size, sizeMin, hasEngine, lostMajority }: Deployment,
+  { size, sizeMin, hasEngine, lostMajority, voters }: Deployment,
   config: NodeMachineConfig,
 ): NodeMachineConfig {
+  if (voters) return config;
   const base = { ...config, votes: !hasEngine, leadership: { ...config.leadership, candidate: !hasEngine } };
   const nodesMin = size === undefined || hasEngine ? 0 : size - sizeMin + 1;
   return {

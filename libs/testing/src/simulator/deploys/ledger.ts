@@ -32,9 +32,11 @@ export class Ledger {
   metAt = 0;
   private claims: Claim[] = [];
   private plain: string[] = [];
+  private readonly plainAt = new Map<string, number>();
   private losses: Loss[] = [];
   private beganAt = 0;
   private count = 0;
+  private hasQuorum = true;
 
   constructor(
     private readonly world: World,
@@ -48,8 +50,12 @@ export class Ledger {
   }
 
   act(node: DeployNode): void {
+    if (this.world.random() < 0.2) this.writePlain(node);
+    else this.claim(node);
+  }
+
+  claim(node: DeployNode, acknowledged?: () => void): void {
     const { scheduler, random } = this.world;
-    if (random() < 0.2) return this.writePlain(node);
     const text = `v${++this.count}`;
     const calledAt = scheduler.now;
     const round = Math.floor(calledAt / ROUND_MS);
@@ -60,14 +66,46 @@ export class Ledger {
     node.call(
       { type: 'write', key, value, ttlMs, condition: { type: 'absent' }, waitMs: 0, isUnique: true },
       ({ type }) => {
-        if (type === 'done') this.claims.push({ key, value, node, calledAt, at: scheduler.now, ttlMs });
+        if (type !== 'done') return;
+        if (!this.hasQuorum) this.world.violate('R2', `a minority of the disks has decided ${key}`);
+        this.claims.push({ key, value, node, calledAt, at: scheduler.now, ttlMs });
+        acknowledged?.();
       },
     );
   }
 
   writePlain(node: DeployNode): void {
     const key = `v${++this.count}`;
-    node.write(key, () => this.plain.push(key));
+    node.write(key, () => {
+      if (!this.hasQuorum) this.world.violate('R2', `a minority of the disks has acknowledged ${key}`);
+      this.plain.push(key);
+      this.plainAt.set(key, this.world.scheduler.now);
+    });
+  }
+
+  /** R2: nothing is acknowledged for this time. */
+  *withoutQuorum(ms: number): Generator<number, void, void> {
+    this.hasQuorum = false;
+    yield ms;
+    this.hasQuorum = true;
+  }
+
+  /** R1, R3: after a stop of all nodes, these have what was acknowledged before it, without those that are still down. */
+  survived(nodes: readonly DeployNode[]): void {
+    const since = Math.min(...nodes.map(({ process }) => process.startedAt));
+    for (const { name, machine, store } of nodes) {
+      for (const { key, value, at, ttlMs } of this.claims)
+        if (at <= since && ttlMs === 0 && machine.registers.get(key)?.value !== value)
+          this.world.violate('R3', `${name} has started without ${key}`);
+      for (const key of this.plain)
+        if ((this.plainAt.get(key) ?? 0) <= since && store.lookup(key) === undefined)
+          this.world.violate('R1', `${name} has started without ${key}`);
+    }
+  }
+
+  /** No node can tell how long the stop was, so the times to live start again (R7). */
+  clocksWentBack(): void {
+    this.claims = this.claims.filter(({ ttlMs }) => ttlMs === 0);
   }
 
   reported(loss: Loss): void {

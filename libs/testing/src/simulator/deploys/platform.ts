@@ -1,4 +1,5 @@
 /** What runs the nodes: it starts and stops processes, lists them for discovery, and waits for their readiness. */
+import { directoryIn } from '@nest-cluster/core/internal';
 import { shuffled, type Address, type NodeEvent } from '@nest-cluster/protocol';
 import { MemoryLeaseServer } from '../../conformance/memory-lease-server.js';
 import type { Checker } from '../checker.js';
@@ -8,6 +9,7 @@ import type { Process } from '../process.js';
 import type { FullImplementation } from '../product.js';
 import { between } from '../scenario.js';
 import { pick } from '../settings.js';
+import { VirtualDisk } from '../virtual-disk.js';
 import type { World } from '../world.js';
 import { DeployNode, type DeployContext } from './deploy-node.js';
 import type { Deployment } from './deployment.js';
@@ -28,6 +30,8 @@ export class Platform implements Checker {
   private readonly all = new Map<Process, DeployNode>();
   private readonly staleUntil = new Map<Address, number>();
   private readonly context: DeployContext;
+  /** The disk of the process that starts. */
+  private mounted: VirtualDisk | undefined;
   private count = 0;
 
   constructor(
@@ -59,7 +63,7 @@ export class Platform implements Checker {
   }
 
   started(process: Process): void {
-    const node = new DeployNode(process, this.context);
+    const node = new DeployNode(process, this.context, this.mounted);
     this.all.set(process, node);
     this.discover(node, between(this.world, 1, this.world.random() < 0.3 ? 4_000 : 50), 250);
   }
@@ -75,16 +79,29 @@ export class Platform implements Checker {
   }
 
   start(count: number): DeployNode[] {
-    const { world } = this;
-    const before = this.all.size;
-    for (let started = 0; started < count; started++) {
-      const host = pick(
-        world.hosts.filter((each) => !each.lost && !this.nodes.some(({ process }) => process.host === each)),
-        world.random,
-      );
-      world.start(host.index, host, `node-${++this.count}`);
-    }
-    return this.nodes.slice(before);
+    return Array.from({ length: count }, () =>
+      this.startOn(this.deployment.hasDisks ? this.newDisk() : undefined),
+    );
+  }
+
+  startOn(disk: VirtualDisk | undefined): DeployNode {
+    const { world, nodes, deployment } = this;
+    const host = pick(
+      world.hosts.filter((each) => !each.lost && !nodes.some(({ process }) => process.host === each)),
+      world.random,
+    );
+    const name = deployment.voters?.find((voter) => nodes.every((node) => node.name !== voter));
+    const directory = disk && directoryIn(disk.file.voters, { id: () => `${world.random()}` });
+    this.mounted = disk;
+    return this.all.get(
+      world.start(host.index, host, name ?? `node-${++this.count}`, directory),
+    ) as DeployNode;
+  }
+
+  newDisk(): VirtualDisk {
+    const disk = new VirtualDisk(this.world.random);
+ disk.syncMs = pick([1, 4, 40, 200], this.world.random);
+ return disk;
   }
 
   /** This many nodes at random. */

@@ -1,0 +1,199 @@
+/** Stops of all nodes and faults of disks (R1 to R5, R7). A restarted process finds its disk under another name and address. */
+import { shuffled } from '@nest-cluster/protocol';
+import { between } from '../scenario.js';
+import { pick } from '../settings.js';
+import type { VirtualDisk } from '../virtual-disk.js';
+import { resize, type Act } from './acts.js';
+import type { DeployNode } from './deploy-node.js';
+import type { Platform, Steps } from './platform.js';
+
+const HOUR_MS = 3_600_000;
+
+const isListed = ({ deployment }: Platform): boolean => deployment.voters === undefined;
+
+/** With own votes, a founding also needs `size - sizeMin + 1` nodes (V4). */
+const startsWithTwo = ({ deployment: { size, sizeMin } }: Platform): boolean => size !== 3 || sizeMin === 2;
+
+function disksOf(nodes: readonly DeployNode[]): VirtualDisk[] {
+  return nodes.flatMap(({ disk }) => disk ?? []);
+}
+
+/** Kills all nodes while they write. Returns their disks in any order. */
+function* cutPower(platform: Platform): Generator<number, VirtualDisk[], void> {
+  const { world, ledger } = platform;
+  for (let left = between(world, 0, 60); left > 0; left--) {
+    for (const node of platform.some(1)) if (node.isResponsive) ledger.act(node);
+    yield between(world, 0, 5);
+  }
+  const disks = shuffled(disksOf(platform.nodes), world.random);
+  platform.kill(platform.nodes);
+  platform.isolate([]);
+  for (const host of world.hosts) host.lost = false;
+  return disks;
+}
+
+function* restart(platform: Platform, disks: readonly VirtualDisk[]): Steps {
+  for (const disk of disks) {
+    platform.startOn(disk);
+    yield between(platform.world, 0, pick([1, 500, 6_000], platform.world.random));
+  }
+}
+
+/** Three voters, none of which is about to get or lose its seat. */
+function* threeVoters(platform: Platform): Steps {
+  yield* resize(platform, 3);
+  yield 5_000;
+}
+
+function* serve(platform: Platform, nodes = platform.nodes): Steps {
+  const served = new Set<DeployNode>();
+  let turn = 0;
+  yield* platform.until('deciding', () => {
+    if (turn++ % 25 === 0) for (const node of nodes) platform.ledger.claim(node, () => served.add(node));
+    return nodes.find((node) => !served.has(node) || !node.hasStore);
+  });
+}
+
+export const DISK_ACTS: readonly Act[] = [
+  {
+    name: 'powerFailure',
+    harm: 'none',
+    *run(platform) {
+      const { world, ledger } = platform;
+      const before = disksOf(platform.nodes);
+      const changes: (() => unknown)[] = [
+        () => platform.nodes.find((node) => node.leads())?.stepDown(),
+        () => platform.terminate(platform.some(pick([1, 2], world.random))),
+        () => platform.kill(platform.some(1)),
+        () => isListed(platform) && before.length < 6 && platform.start(pick([1, 2], world.random)),
+      ];
+      pick(changes, world.random)();
+      const added = disksOf(platform.nodes).filter((disk) => !before.includes(disk));
+      // Further failures hit the start itself.
+      do {
+        yield between(world, 0, pick([20, 700, 5_000], world.random));
+        yield* cutPower(platform);
+        yield pick([0, 1_000, 30_000], world.random);
+        if (world.random() < 0.4) {
+          for (const host of world.hosts) host.wallOffset -= HOUR_MS;
+          ledger.clocksWentBack();
+        }
+        // Empty disks that start by themselves cannot know of the cluster.
+        yield* restart(platform, [...shuffled(before, world.random), ...added]);
+      } while (world.random() < 0.4);
+    },
+  },
+  {
+    name: 'majorityReturns',
+    harm: 'none',
+    applies: startsWithTwo,
+    *run(platform) {
+      const { world, ledger } = platform;
+      yield* threeVoters(platform);
+      const [first, second, third] = yield* cutPower(platform);
+      if (!first || !second || !third) return;
+      platform.startOn(first);
+      if (world.random() < 0.7) {
+        // Neither an empty disk nor a copy makes a majority.
+        const other = platform.newDisk();
+        if (world.random() < 0.5) other.file = first.copy();
+        const stranger = platform.startOn(other);
+        yield* ledger.withoutQuorum(15_000);
+        platform.kill([stranger]);
+      }
+      platform.startOn(second);
+      yield* serve(platform);
+      ledger.survived(platform.nodes);
+      platform.startOn(third);
+    },
+  },
+  {
+    name: 'allShutDown',
+    harm: 'none',
+    *run(platform) {
+      const { world, ledger, deployment } = platform;
+      const keepsSeats = deployment.sizeMin === 2;
+      if (keepsSeats) yield* threeVoters(platform);
+      const disks = shuffled(disksOf(platform.nodes), world.random);
+      if (world.random() < 0.5) yield* platform.stop(platform.nodes);
+      while (platform.nodes.length > 0) yield* platform.stop(platform.some(1));
+      yield* restart(platform, disks.splice(0, keepsSeats ? 2 : Infinity));
+      yield* serve(platform);
+      ledger.survived(platform.nodes);
+      yield* restart(platform, disks);
+    },
+  },
+  {
+    name: 'majorityRestarts',
+    harm: 'none',
+    *run(platform) {
+      yield* threeVoters(platform);
+      const victims = platform.some(2);
+      platform.isolate(victims);
+      yield between(platform.world, 0, 300);
+      platform.kill(victims);
+      platform.isolate([]);
+      yield* restart(platform, disksOf(victims).slice(0, 1));
+      yield* serve(platform);
+      yield* restart(platform, disksOf(victims).slice(1));
+    },
+  },
+  {
+    name: 'diskFails',
+    harm: 'none',
+    *run(platform) {
+      const { world } = platform;
+      yield* threeVoters(platform);
+      const victim = platform.nodes.find((node) => node.leads() && world.random() < 0.5);
+      const [disk] = disksOf(victim ? [victim] : platform.some(1));
+      if (!disk) return;
+      disk.failure = new Error('no space left');
+      yield between(world, 500, 4_000);
+      yield* serve(
+        platform,
+        platform.nodes.filter((node) => node.disk !== disk),
+      );
+      disk.failure = undefined;
+      yield between(world, 0, 8_000);
+      yield* restart(platform, yield* cutPower(platform));
+    },
+  },
+  {
+    name: 'oneDiskSetBack',
+    harm: 'none',
+    *run(platform) {
+      yield* threeVoters(platform);
+      const [disk] = disksOf(platform.some(1));
+      if (!disk) return;
+      const file = platform.world.random() < 0.5 ? disk.copy() : platform.newDisk().file;
+      yield 3_000;
+      platform.kill(platform.nodes.filter((node) => node.disk === disk));
+      disk.file = file;
+      yield 5_000;
+      platform.startOn(disk);
+    },
+  },
+  {
+    name: 'disksLost',
+    harm: 'loss',
+    *run(platform) {
+      yield* threeVoters(platform);
+      yield* restart(platform, (yield* cutPower(platform)).slice(0, 1));
+      platform.start(2);
+    },
+  },
+  {
+    name: 'disksSwitchedOffAndOn',
+    harm: 'none',
+    applies: (platform) => isListed(platform) && platform.nodes.length <= 5,
+    *run(platform) {
+      for (const hasDisk of [false, true])
+        for (const old of platform.nodes) {
+          yield* platform.ready([platform.startOn(hasDisk ? platform.newDisk() : undefined)]);
+          yield* platform.stop([old]);
+        }
+      yield 3_000;
+      yield* restart(platform, yield* cutPower(platform));
+    },
+  },
+];
