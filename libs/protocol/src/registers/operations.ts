@@ -4,6 +4,7 @@
 import { invariant } from '../error.js';
 import { Fifo } from '../fifo.js';
 import { hashText } from '../hash.js';
+import { outlasting } from '../instant.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { Expiries } from './expiries.js';
@@ -68,7 +69,7 @@ export class Operations {
   execute(asked: Asked): void {
     const { operation } = asked;
     const { table, now, config } = this.context;
-    const register = table.all.get(operation.key);
+    const register = this.unexpired(operation.key);
     if (isCrowded(operation.key, this.answers.size, config.options.callsMax))
       return this.answer(asked.from, asked.id, FULL);
     if (this.answersAttempt(asked)) return;
@@ -148,6 +149,15 @@ export class Operations {
     for (let next = this.answers.shift(); next !== undefined; next = this.answers.shift())
       this.answer(next.from, next.id, UNKNOWN);
     for (const { from, id } of this.waiters.clear()) this.answer(from, id, NO_LEADER);
+  }
+
+  /** After a stop, more entries may have expired than the first ticks delete (R7). */
+  private unexpired(key: string): Register | undefined {
+    const { table } = this.context;
+    const register = table.all.get(key);
+    if (!register?.ttlMs || table.ageOf(key) <= outlasting(register.ttlMs)) return register;
+    this.delete(key);
+    return table.all.get(key);
   }
 
   /** Answers an attempt that must not be executed (K5). */

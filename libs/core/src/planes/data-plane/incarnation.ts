@@ -45,6 +45,7 @@ export class DataPlaneIncarnation {
       self,
       ...(voters && { voters }),
       isCounted,
+      awaitsHolders: config.disk !== undefined && config.list !== undefined,
       options: { ...options, recovery },
       random: drawRandom(runtime),
       isObserved,
@@ -86,6 +87,7 @@ export class DataPlaneIncarnation {
         plainCount: (node) => this.machine.counterOf(node),
         runtime,
         prepareStore,
+        awaitHolders: (nodes) => this.replica.feed({ type: 'holders', nodes }),
         isUncounted: !this.config.isCounted,
         failed,
       });

@@ -100,8 +100,8 @@ export class Platform implements Checker {
 
   newDisk(): VirtualDisk {
     const disk = new VirtualDisk(this.world.random);
- disk.syncMs = pick([1, 4, 40, 200], this.world.random);
- return disk;
+    disk.syncMs = pick([1, 4, 40, 200], this.world.random);
+    return disk;
   }
 
   /** This many nodes at random. */
