@@ -40,6 +40,7 @@ export const CAMPAIGNS: readonly Campaign[] = [
   },
   { title: 'the store under all faults', options: '--store --minutes 2', seeds: 60 },
   { title: 'the store under combined faults', options: '--store --strict --minutes 3', seeds: 20 },
+  { title: 'R1, R2, R4: the store with disks', options: '--store --disk --strict --minutes 2', seeds: 40 },
   {
     title: 'the store with restarts during a cut',
     options: '--store --minutes 2 --scenarios restartDuringCut',

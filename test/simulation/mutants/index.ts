@@ -9,12 +9,14 @@ import type { Mutant } from './mutant.js';
 import { REGISTER_MUTANTS } from './registers.js';
 import { REPAIR_MUTANTS } from './repair.js';
 import { STORE_MUTANTS } from './store.js';
+import { STORE_DISK_MUTANTS } from './store-disk.js';
 import { VOTER_MUTANTS } from './voters.js';
 
 export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...LEADERSHIP_MUTANTS,
   ...STORE_MUTANTS,
+  ...STORE_DISK_MUTANTS,
   ...REPAIR_MUTANTS,
   ...CHOICE_MUTANTS,
   ...BUS_MUTANTS,

@@ -6,6 +6,7 @@ import type { Incarnation } from '../node.js';
 import { seededRandom, type Random } from '../random.js';
 import { ChoiceRegister } from './choice-register.fixture.js';
 import { contentOf } from './checks.js';
+import type { TestDisk } from './disk/disk.fixture.js';
 import type { AckLevel, StoreChange, StoreInput } from './machine.js';
 import type { StoreMessage } from './message.js';
 import { MessageQueue, type Faults } from './message-queue.fixture.js';
@@ -61,6 +62,8 @@ export class Fleet {
   ): Site {
     const site = createSite(name, this.sites.length, voters, this.settings, this.random);
     this.sites.push(site);
+    const stored = this.diskOf(site)?.load();
+    if (stored) this.give(site, { type: 'load', stored });
     this.tellQuorum(site);
     this.give(site, { type: 'start' });
     for (const other of sees) {
@@ -124,8 +127,10 @@ export class Fleet {
     const now = { mono: this.mono, wall: ORIGIN_MS + this.mono + site.skewMs };
     const effects = site.machine.step(input, now);
     site.machine.check();
+    const disk = this.diskOf(site);
     for (const effect of effects) {
       if (effect.type === 'send') for (const to of effect.to) this.post(site, to, effect.message);
+      else if (effect.type === 'persist' && disk) disk.pending = effect.changes;
       else if (effect.type === 'register')
         this.register.call(effect.operation, this.mono, (outcome) =>
           this.give(site, { type: 'registerAnswered', operation: effect.operation, outcome }),
@@ -199,6 +204,8 @@ export class Fleet {
     for (let guard = 0; ; guard++) {
       if (guard > 2_000_000) throw new Error('the fleet never comes to rest');
       this.register.serve(this.mono);
+      for (const site of this.settings.disks ? this.alive : [])
+        if (this.diskOf(site)?.sync()) this.give(site, { type: 'persisted' });
       const arrival = this.queue.nextArrival();
       const due = Math.min(Infinity, ...this.alive.map((site) => site.due));
       const next = Math.max(this.mono, Math.min(arrival, due));
@@ -222,6 +229,10 @@ export class Fleet {
     if (!site.sees.delete(other)) return;
     this.give(site, { type: 'peerDown', node: other.info, left });
     this.tellQuorum(site);
+  }
+
+  private diskOf({ info }: Site): TestDisk | undefined {
+    return this.settings.disks?.[info.name];
   }
 
   private tellQuorum(site: Site): void {

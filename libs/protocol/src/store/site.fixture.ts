@@ -1,6 +1,7 @@
 /** For tests: one replica in virtual time, with its links, effects and results. */
 import type { Address, Incarnation, NodeInfo, NodeName } from '../node.js';
 import type { Random } from '../random.js';
+import type { TestDisk } from './disk/disk.fixture.js';
 import type { Resolver, StoreEffect, StoreMachine } from './machine.js';
 import { STORE_DEFAULTS, type StoreOptions } from './options.js';
 import { createReplica } from './replica.js';
@@ -31,6 +32,8 @@ export interface FleetSettings {
   readonly size?: number;
   /** Names of the voters. Default: all nodes vote. */
   readonly voters?: readonly string[];
+  /** By name of the node. */
+  readonly disks?: Readonly<Record<string, TestDisk>>;
   /** Names of the observers (N8). */
   readonly observers?: readonly string[];
 }

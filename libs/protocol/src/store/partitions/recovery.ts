@@ -6,7 +6,7 @@ import type { Core } from '../core.js';
 import type { RecoveryMode } from '../message.js';
 import { sameDecrees } from '../protocol-5.js';
 import type { ClockExchange, ClockMessage } from '../replication/clock-exchange.js';
-import { isHolder, isLinked, isTogether, type Peer } from '../replication/peers.js';
+import { heldBy, isHolder, isLinked, isTogether, type Peer } from '../replication/peers.js';
 import { wallOf } from '../state/hybrid-time.js';
 import { covers } from '../state/version-vector.js';
 import type { Partitions } from './partitions.js';
@@ -129,14 +129,22 @@ export class Recovery {
       if (isBlank) this.forgetSide();
     }
     const hasLostSide = isManual && this.hasLostSide(peer, message);
-    // A loaded store with writes that the other side lacks waits for a choice.
-    const isNeeded = core.isHolder && !covers(peer.clock, core.state.knowledge.highest());
-    if (!isBlank && isReady && hasLostSide && !isNeeded) {
+    if (!isBlank && isReady && hasLostSide && this.isDispensable()) {
       core.loaded = 'nothing';
       core.signal({ type: 'copyUseless' });
       return false;
     }
     return true;
+  }
+
+  /** A loaded store waits for a choice, unless a quorum of the other side holds all its writes (R1). */
+  private isDispensable(): boolean {
+    const { core } = this;
+    if (!core.isHolder) return true;
+    const known = core.state.knowledge.highest();
+    const holdsAll = (peer: Peer): boolean =>
+      isLinked(peer) && peer.report.phase === 'ready' && covers(heldBy(peer), known);
+    return core.voters(holdsAll).length >= core.acks.needed;
   }
 
   /** Whether all ready peers are on other sides, so none of them may complete this node's copy. */
