@@ -35,6 +35,17 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
     return undefined;
   }
 
+  /** A node that has loaded one side of a partition may meet its quorum on the other side (P4). */
+  function opposite({ disk, machine }: StoreNode): StoreNode[] {
+    if (disk === undefined) return [];
+    const there = machine
+      .status()
+      .partitions.flatMap(({ state, sides }) => (state === 'waiting' ? (sides[1]?.nodes ?? []) : []));
+    return [...fleet.allNodes].filter(({ info }) =>
+      there.some(({ incarnation }) => incarnation === info.incarnation),
+    );
+  }
+
   function isCut({ process }: StoreNode, source: StoreNode): boolean {
     const [here, there] = [process.host.index, source.process.host.index];
     const { conditions } = fleet.world;
@@ -61,7 +72,10 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
       const spoken = [...fleet.allNodes].filter(({ info }) => node.connected.has(info.incarnation));
       const near = spoken.filter(({ ended }) => !ended);
       const sources = near.filter(({ ready }) => ready);
-      if (!spoken.some(({ ready }) => ready) && !losses.isQuorum([node, ...spoken]))
+      if (
+        !spoken.some(({ ready }) => ready) &&
+        !losses.isQuorum([node, ...new Set([...spoken, ...opposite(node)])])
+      )
         fleet.violate('S7', `${node.name} is ready without a quorum or another ready node`);
       // After a pause, the node has not read yet what its sources received meanwhile.
       if (fleet.world.scheduler.now - node.process.haltedAt < KNOWN_MS) return;
