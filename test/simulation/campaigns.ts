@@ -68,6 +68,11 @@ export const CAMPAIGNS: readonly Campaign[] = [
   },
   { title: 'V1 to V8: deploys and scaling lose nothing in silence', options: '--deploys', seeds: 140 },
   {
+    title: 'R1 to R5: deploys and stops of all nodes with disks',
+    options: '--deploys --disk --minutes 2',
+    seeds: 80,
+  },
+  {
     title: 'V1, V7: the list of voters changes under faults',
     options: '--deploys --scenarios turmoil',
     seeds: 140,

@@ -8,6 +8,7 @@ import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { REGISTER_MUTANTS } from './registers.js';
 import { REPAIR_MUTANTS } from './repair.js';
+import { ROSTER_MUTANTS } from './rosters.js';
 import { STORE_MUTANTS } from './store.js';
 import { STORE_DISK_MUTANTS } from './store-disk.js';
 import { VOTER_MUTANTS } from './voters.js';
@@ -25,4 +26,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
   ...JOB_MUTANTS,
   ...VOTER_MUTANTS,
+  ...ROSTER_MUTANTS,
 ];

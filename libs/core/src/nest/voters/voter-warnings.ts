@@ -1,5 +1,5 @@
 /** Says why a cluster is not founded (V4), and how to end a lost majority (V8). */
-import { isUp, type Member } from '@nest-cluster/protocol';
+import { directoryOf, isUp, type Member } from '@nest-cluster/protocol';
 import type { ClusterView } from '../../ports/control-plane.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterWarnings, WarningCode } from '../warnings/warnings.js';
@@ -50,9 +50,12 @@ function waitsFor(silent: readonly string[], nodesMin: number): string {
 
 function remedyFor(ended: readonly string[], members: readonly Member[]): string {
   const haveRestarted = members.some((member) => isUp(member) && ended.includes(member.node.name));
-  const condition = haveRestarted
-    ? 'They have restarted, but discovery fails or lists an address that does not respond. If no further node runs'
-    : 'If their processes have ended, and are not only cut off';
+  const hasDisks = members.some(({ node }) => directoryOf(node.incarnation) !== undefined);
+  const condition = hasDisks
+    ? 'Start nodes on their directories. If those are lost, and their processes have ended'
+    : haveRestarted
+      ? 'They have restarted, but discovery fails or lists an address that does not respond. If no further node runs'
+      : 'If their processes have ended, and are not only cut off';
   return (
     `too many voters are missing for a quorum. ${condition}, call cluster.recover() ` +
     `or POST /cluster/recover ${JSON.stringify({ ended })}`

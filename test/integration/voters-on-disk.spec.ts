@@ -1,0 +1,154 @@
+/** Conditional entries, jobs, tokens and voters over a stop of all nodes, in virtual time (R2, R3, R5, R7). */
+import {
+  ClusterCron,
+  ClusterLocks,
+  registerLease,
+  type ClusterOptions,
+  type ClusterTick,
+} from '@nest-cluster/core';
+import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
+import { Injectable } from '@nestjs/common';
+
+let cluster: ClusterTestingModule;
+let ticks: Set<number>;
+
+@Injectable()
+class Job {
+  @ClusterCron('* * * * * *', { name: 'job', missed: 'each' })
+  run({ scheduledAt }: ClusterTick): void {
+    ticks.add(scheduledAt / 1_000);
+  }
+}
+
+const node = (name: string): TestNode => cluster.node(name);
+const claim = (name: string, key: string, ttl?: number): Promise<number> =>
+  cluster.finish(node(name).store.set(key, name, { if: 'absent', ...(ttl && { ttl }) }));
+const read = async (name: string, key: string): Promise<unknown> =>
+  (await cluster.finish(node(name).store.read(key))).value;
+const tokenAt = (name: string): Promise<number> =>
+  cluster.finish(
+    node(name)
+      .get(ClusterLocks)
+      .run('lock', async ({ token }) => token),
+  );
+
+const discover = async (): Promise<string[]> => [1, 2, 3, 4].map((host) => `127.0.0.${host}:20001`);
+const LISTING = { name: 'list', listsAll: true, discover };
+
+function engine(): ClusterOptions {
+  const register = new MemoryLeaseServer().register();
+  return {
+    leadership: { provider: registerLease('memory', () => ({ leaseMs: 2_000, register: () => register })) },
+  };
+}
+
+async function start(nodes: readonly string[], options: ClusterOptions = {}): Promise<void> {
+  ticks = new Set();
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    disks: true,
+    nodes,
+    module: (own) => ({ imports: [own], providers: [Job] }),
+    options,
+  });
+  await cluster.advance(3_000);
+}
+
+async function stopInOrder(): Promise<void> {
+  for (const each of cluster.nodes) await each.stop();
+}
+
+const joined = (name: string): Promise<void> =>
+  cluster.eventually(`${name} has joined`, () => node(name).cluster.hasJoined && node(name).store.ready);
+
+afterEach(() => cluster.close());
+
+it.each<[string, string[], () => ClusterOptions]>([
+  ['one node', ['a'], () => ({})],
+  ['one node with a lease in an engine', ['a'], engine],
+  ['a size', ['a', 'b', 'c'], () => ({})],
+  ['a sizeMin', ['a', 'b', 'c'], () => ({ size: undefined, sizeMin: 2, strategy: LISTING })],
+  [
+    'names',
+    ['a', 'b', 'c'],
+    () => ({ strategy: { name: 'named', discover, voters: () => ['a', 'b', 'c'] } }),
+  ],
+  ['a lease in an engine', ['a', 'b', 'c'], engine],
+])('R2, R3, R7: the majority that has shut down first continues: %s', async (_, names, options) => {
+  await start(names, options());
+  const revision = await claim('a', 'kept');
+  await claim('a', 'short', 20_000);
+  await claim('a', 'long', 200_000);
+  const token = await tokenAt('a');
+  await stopInOrder();
+  await cluster.advance(30_000);
+  for (const name of names.slice(0, 2)) await node(name).start();
+  await joined('a');
+  expect(await cluster.finish(node('a').store.read('kept'))).toMatchObject({ value: 'a', revision });
+  expect([await read('a', 'short'), await read('a', 'long')]).toEqual([undefined, 'a']);
+  expect(await tokenAt('a')).toBeGreaterThan(token);
+  await cluster.eventually('the job has caught up', () => Math.max(...ticks) >= cluster.now / 1_000 - 2);
+  expect(ticks.size).toBe(Math.max(...ticks) - Math.min(...ticks) + 1);
+  expect(ticks.size).toBeGreaterThan(30);
+  expect(node('a').cluster.losses).toEqual([]);
+});
+
+it.each([
+  ['own votes', (): ClusterOptions => ({})],
+  ['a lease in an engine', engine],
+])(
+  'R2, V8: a node names the directories that it lacks, and continues after a recovery: %s',
+  async (_, options) => {
+    await start(['a', 'b', 'c'], { ...options(), size: undefined, strategy: LISTING });
+    await claim('a', 'kept');
+    await stopInOrder();
+    await node('a').start();
+    await cluster.advance(40_000);
+    await expect(claim('a', 'new')).rejects.toThrow();
+    const { state, voters, warnings } = node('a').cluster;
+    expect([state, voters.missing, node('a').store.ready]).toEqual(['red', ['b', 'c'], false]);
+    expect(warnings.find(({ code }) => code === 'CLUSTER_MAJORITY_LOST')?.message).toContain('directories');
+    await cluster.finish(node('a').cluster.recover({ ended: ['b', 'c'] }));
+    await joined('a');
+    expect(await read('a', 'kept')).toBe('a');
+    expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
+  },
+);
+
+it('R3: a single node without a size reports no loss', async () => {
+  await start(['a'], { size: undefined });
+  await stopInOrder();
+  await cluster.advance(30_000);
+  await node('a').start();
+  await cluster.eventually('the job has caught up', () => ticks.size > 30);
+  expect(ticks.size).toBe(Math.max(...ticks) - Math.min(...ticks) + 1);
+  expect(node('a').cluster.losses).toEqual([]);
+});
+
+it('R5: a single node refuses locks while its disk fails, and stores everything afterwards', async () => {
+  await start(['a']);
+  await claim('a', 'before');
+  node('a').disk.failure = new Error('no space left');
+  await cluster.advance(2_000);
+  await expect(tokenAt('a')).rejects.toMatchObject({ code: 'CLUSTER_DISK_FAILED' });
+  expect(await node('a').store.get('before')).toBe('a');
+  node('a').disk.failure = undefined;
+  await cluster.advance(10_000);
+  await claim('a', 'after');
+  await cluster.restart();
+  expect([await read('a', 'before'), await read('a', 'after')]).toEqual(['a', 'a']);
+});
+
+it('R5: the others restart and decide while the disk of the leader fails', async () => {
+  await start(['a', 'b', 'c']);
+  const leader = cluster.leader as TestNode;
+  leader.disk.failure = new Error('no space left');
+  await cluster.advance(2_000);
+  for (const other of cluster.nodes.filter((each) => each !== leader)) {
+    await other.stop();
+    await other.start();
+    await joined(other.name);
+    await claim(other.name, other.name);
+  }
+  expect(leader.cluster.losses).toEqual([]);
+});
