@@ -20,6 +20,7 @@ function describeViolation(
     scenarios,
     store,
     strict,
+    disk,
     ephemeral,
     registers,
     deploys,
@@ -37,7 +38,7 @@ function describeViolation(
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`))
     .join('');
   const { rule, what, at } = violation;
-  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}${bus ? '--bus ' : ''}--seed ${seed}${also}`;
+  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${disk ? '--disk ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}${bus ? '--bus ' : ''}--seed ${seed}${also}`;
 }
 
 /** Loaded on demand, because it includes everything that an application loads. */

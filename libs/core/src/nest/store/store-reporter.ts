@@ -126,7 +126,7 @@ export class StoreReporter implements StoreProviderListener {
         warnings.raise(
           'CLUSTER_STORE_INCOMPLETE',
           `the store is ready with ${count(store.size, 'key')}, but may be incomplete: the node that it was copied from ` +
-            'is gone and no reachable node has the rest, or a voter that may have more has not answered for 30 s',
+            'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
         );
       store.noticeReady();
       events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));

@@ -110,18 +110,18 @@ describe('R2: after a stop of all nodes', () => {
     expect([fleet.heard(site), disks.n2.entries.size]).toEqual([{}, 0]);
   });
 
-  it.each([true, false])('an empty disk does not count; the third node comes: %s', (comes) => {
+  it('an empty disk does not count for the majority', () => {
     const { fleet, disks } = withDisks();
     disks.n2.isStalled = true;
     write(fleet, fleet.at(0), 1);
     disks.n1 = new TestDisk();
     const sites = restart(fleet, ['n1', 'n2']);
-    fleet.run(20_000);
+    fleet.run(60_000);
     expect(sites.flatMap((site) => fleet.readiness(site))).toEqual([]);
-    if (comes) fleet.start('n0');
+    fleet.start('n0');
     fleet.run(10_000);
-    expect(sites.flatMap((site) => fleet.readiness(site))).toContain(comes);
-    expect(fleet.content(sites[0])).toEqual(comes ? { k0: 'v' } : {});
+    expect(sites.flatMap((site) => fleet.readiness(site))).toEqual([true, true]);
+    expect(fleet.content(sites[0])).toEqual({ k0: 'v' });
   });
 
   it('the entries are there if a rolling update has added the disks', () => {
@@ -246,6 +246,14 @@ describe('S10: epochs', () => {
     const [old] = restart(fleet, ['n2', 'n1']);
     expect([fleet.readiness(old), has(old, 'outdated'), waitingAt(old)]).toEqual([[true], true, []]);
     expect([Object.keys(fleet.heard(old)).length, fleet.get(old, 'k0')]).toEqual([21, undefined]);
+  });
+
+  it('such a disk still makes a majority after a stop in the middle of its copy', () => {
+    const { fleet } = afterRestarts(['n0', 'n1']);
+    fleet.letThrough = ({ type }) => type !== 'chunk';
+    expect(fleet.readiness(restart(fleet, ['n2', 'n1'])[0])).toEqual([]);
+    fleet.letThrough = () => true;
+    expect(restart(fleet, ['n2', 'n1'])[0].machine.status()).toMatchObject({ ready: true, size: 22 });
   });
 
   it('a disk of a later epoch keeps its entries among ready nodes that began empty', () => {

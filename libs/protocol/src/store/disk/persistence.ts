@@ -65,7 +65,7 @@ export class Persistence {
       if (record.type === 'plan') this.epochs.plan = { ...record, type: 'retire' };
       if (record.type !== 'side') continue;
       core.epoch = record.epoch;
-      core.loaded = record.isWhole ? 'whole' : 'nothing';
+      core.loaded = record.isWhole ? 'whole' : record.isOutdated ? 'outdated' : 'nothing';
       // A mode that no operator has switched comes from the options of this process.
       if (record.recovery.time > 0) core.recovery = record.recovery;
       if (core.isManual) this.marks.merge(record.marks);
@@ -155,8 +155,9 @@ export class Persistence {
   }
 
   private side(): StoredRecord {
-    const { epoch, recovery, isHolder } = this.core;
-    return { type: 'side', isWhole: isHolder, epoch, recovery, marks: this.marks.list() };
+    const { epoch, recovery, isHolder, loaded } = this.core;
+    const isOutdated = !isHolder && loaded === 'outdated';
+    return { type: 'side', isWhole: isHolder, isOutdated, epoch, recovery, marks: this.marks.list() };
   }
 
   private synced(progress: Progress | undefined): void {

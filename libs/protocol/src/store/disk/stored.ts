@@ -43,6 +43,8 @@ export type StoredRecord =
       readonly type: 'side';
       /** False for the partial copy of a node that never became ready. */
       readonly isWhole: boolean;
+      /** The partial copy replaces a whole store that had missed an epoch. */
+      readonly isOutdated?: boolean;
       readonly epoch: Readonly<Record<'id' | 'next' | 'oldest' | 'youngest' | 'retired', number>>;
       readonly recovery: { readonly mode: 'automatic' | 'manual'; readonly time: number };
       readonly marks: readonly {

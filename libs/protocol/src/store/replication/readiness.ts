@@ -11,6 +11,7 @@
  *   catchingUp                                                                     ready
  *   ready
  */
+import { homeOf } from '../../directory.js';
 import { invariant } from '../../error.js';
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
@@ -149,10 +150,7 @@ export class Readiness {
     const source = bestSource(this.readyPeers());
     if (source !== undefined) return { type: 'copying', source, isCopied: false };
     if (!this.mayBegin(state.since)) return state;
-    return {
-      type: 'ready',
-      isComplete: !this.core.state.knowledge.isPartial && !awaitsVoter(this.core) && !lacksDisks(this.core),
-    };
+    return { type: 'ready', isComplete: !this.core.state.knowledge.isPartial && !awaitsVoter(this.core) };
   }
 
   private copy(state: JoinState & { type: 'copying' }): JoinState {
@@ -231,6 +229,7 @@ export class Readiness {
     // Discovery may still find a node with a store.
     const hasCompany =
       this.isDiscovered &&
+      !lacksDisks(core) &&
       (resumesSide(core) ||
         (core.votes &&
           this.hasMetHolders() &&
@@ -313,7 +312,6 @@ function waitMs(core: Core, isDiscovered: boolean): number {
 
 /** Limited if a quorum has no store, because a majority was lost. */
 function beginWaitMs(core: Core): number {
-  if (lacksDisks(core)) return holderWaitMs(core);
   if (!core.peers.all().some((peer) => isPresent(peer) && cannotBeMergedYet(peer))) return 0;
   if (!core.config.isCounted) return Infinity;
   return awaitsVoter(core) ? holderWaitMs(core) : core.options.joinTimeoutMs;
@@ -326,9 +324,10 @@ function lacksDisks(core: Core): boolean {
   const hasLoaded = ({ report }: Peer): boolean => (report.disk?.loaded ?? 'nothing') !== 'nothing';
   if (core.loaded === 'nothing' && !met.some(hasLoaded)) return false;
   const voters = met.filter(({ votes }) => votes);
-  const disks =
-    voters.filter((peer) => hasLoaded(peer) || isHolder(peer)).length +
-    Number(core.votes && core.loaded !== 'nothing');
+  const loaded = voters.filter((peer) => hasLoaded(peer) || isHolder(peer)).map(({ node }) => node);
+  if (core.votes && core.loaded !== 'nothing') loaded.push(core.config.self);
+  // A directory and its copy count once.
+  const disks = new Set(loaded.map(({ incarnation }) => homeOf(incarnation))).size;
   return disks < core.acks.needed && voters.length + Number(core.votes) < core.voterCount;
 }
 

@@ -14,7 +14,7 @@ export function harmless(fleet: StoreFleet): StoreChecker {
   const earlier = (node: StoreNode | undefined): ReadonlySet<string> =>
     new Set(
       [...(node ? fleet.content(node, 0) : [])]
-        .filter(([key]) => !fleet.phase.isCurrent(key) && !/\.brief\d/.test(key))
+        .filter(([key]) => Number.parseInt(key) < fleet.phase.number && !/\.brief\d/.test(key))
         .map(([key, text]) => `${key}=${text}`),
     );
 

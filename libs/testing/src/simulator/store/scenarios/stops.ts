@@ -14,7 +14,6 @@ import { isQuiet, isWaiting } from './partitions.js';
 
 type Wait = Generator<number, void, void>;
 
-/** Shorter than the wait for missing disks. */
 const READY_MS_MAX = 25_000;
 /** Longer than the pause before a new file. */
 const REWRITE_MS = 10_000;
