@@ -7,3 +7,9 @@ export function k(number) {
 }
 
 export const ms = (figure) => `${figure < 10 ? figure.toFixed(1) : Math.round(figure)} ms`;
+
+export function micros(figure) {
+  return figure >= 1_000 ? ms(figure / 1_000) : `${figure < 10 ? figure.toFixed(1) : Math.round(figure)} µs`;
+}
+
+export const perSecond = (figure) => `${Number(figure.toPrecision(2)).toLocaleString('en')}/s`;

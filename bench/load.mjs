@@ -3,24 +3,55 @@
 
 const KEYS = 10_000;
 
+let lastKey = 0;
+
+export function orderOf(id) {
+  return {
+    id: `order-${id}`,
+    customer: 'c-99',
+    total: 129.5,
+    items: [1, 2, 3],
+    paid: true,
+    note: 'of 100 bytes',
+  };
+}
+
+/** `set(key, value)` resolves when the write is acknowledged. Each value is new, as in an application, so none is stored for free. */
+export function writeLoad(set, { bytes = 100, isObject = false, prefix = 'key-', ...load }) {
+  const text = Buffer.alloc(bytes, 'v');
+  return callLoad(
+    (at) => set(`${prefix}${lastKey++ % KEYS}`, isObject ? orderOf(at) : text.latin1Slice()),
+    load,
+  );
+}
+
+/** Reads objects, which it writes first. */
+export async function readLoad(set, get, load) {
+  const keys = Array.from({ length: 100 }, (_, at) => `order-${at}`);
+  if (!(await get(keys[0]))) await Promise.all(keys.map((key, at) => set(key, orderOf(at))));
+  return callLoad((at) => get(keys[at % keys.length]), load);
+}
+
 /**
- * `set(key, value)` resolves when the write is acknowledged. Writes values of this many bytes at full speed, or at a total rate per
- * second. Returns writes per second, and latencies in microseconds.
+ * Calls `act(number, lane)` for `ms` or `count` times, at full speed or at a total rate per second. Returns calls per second, and
+ * latencies in microseconds.
  */
-export async function writeLoad(set, { lanes, ms, perSecond = Infinity, bytes = 100 }) {
-  const value = 'v'.repeat(bytes);
+export async function callLoad(
+  act,
+  { lanes, ms = Infinity, count: countMax = Infinity, perSecond = Infinity },
+) {
   const micros = [];
   const begin = performance.now();
   const end = begin + ms;
   let count = 0;
-  const lane = async () => {
-    for (let now = performance.now(); now < end;) {
+  const lane = async (_, index) => {
+    for (let now = performance.now(); now < end && count < countMax;) {
       const early = begin + (count / perSecond) * 1000 - now;
       if (early > 0) {
         await new Promise((resolve) => setTimeout(resolve, early));
         now = performance.now();
       }
-      await set(`key-${count++ % KEYS}`, value);
+      await act(count++, index);
       const after = performance.now();
       if (micros.length < 1e6) micros.push((after - now) * 1000);
       now = after;
@@ -40,16 +71,6 @@ export function rate(act, rounds = 7, calls = 300_000) {
   for (let round = 0; round < rounds; round++) {
     const begin = performance.now();
     for (let call = 0; call < calls; call++) act(call);
-    best = Math.max(best, calls / ((performance.now() - begin) / 1000));
-  }
-  return best;
-}
-
-export async function rateOfPromises(act, rounds = 5, calls = 300_000) {
-  let best = 0;
-  for (let round = 0; round < rounds; round++) {
-    const begin = performance.now();
-    for (let call = 0; call < calls; call++) await act(call);
     best = Math.max(best, calls / ((performance.now() - begin) / 1000));
   }
   return best;

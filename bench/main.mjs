@@ -4,12 +4,16 @@ import { parseArgs } from 'node:util';
 import { buildOf, CURRENT } from './builds.mjs';
 import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
+import { benchApplication } from './costs/application.mjs';
+import { benchCalls } from './costs/calls.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
 import { benchStore } from './store/main.mjs';
 
 const BENCHES = {
+  application: benchApplication,
+  calls: benchCalls,
   cluster: benchCluster,
   store: benchStore,
   messages: benchMessages,
@@ -31,11 +35,20 @@ const chosen = positionals.length > 0 ? positionals : Object.keys(BENCHES);
 function readArguments() {
   const flag = { type: 'boolean', default: false };
   const beside = { type: 'string', multiple: true, default: [] };
-  const options = { beside, quick: flag, peers: flag, check: flag, save: flag, help: flag };
+  const options = {
+    beside,
+    only: { type: 'string', default: '' },
+    quick: flag,
+    peers: flag,
+    check: flag,
+    save: flag,
+    help: flag,
+  };
   try {
     const given = parseArgs({ allowPositionals: true, options });
     const unknown = given.positionals.filter((name) => !BENCHES[name]);
     if (unknown.length > 0) throw new Error(`Unknown: ${unknown.join(', ')}`);
+    given.values.only = new RegExp(given.values.only);
     given.values.builds = [CURRENT, ...given.values.beside.map(buildOf)];
     if (!given.values.help) return given;
     console.log(USAGE);
@@ -75,7 +88,13 @@ function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost, besi
     isMissed ? 'MISSED' : '',
   );
   for (const [at, other] of beside.entries())
-    print(`  ${values.builds[at + 1].name}`, other.figure, '', other.ratio?.toFixed(2) ?? '');
+    print(
+      `  ${values.builds[at + 1].name}`,
+      other.figure,
+      '',
+      other.ratio?.toFixed(2) ?? '',
+      other.change?.toFixed(2) ?? '',
+    );
   if (bound === '') return;
   ratios[what] = Number(ratio.toFixed(3));
   const before = last[what];

@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { randomBytes, randomInt } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 
-const STORE = fileURLToPath(new URL('store/store-node.mjs', import.meta.url));
+export const STORE = fileURLToPath(new URL('store/store-node.mjs', import.meta.url));
 const BASELINE = fileURLToPath(new URL('store/baseline-node.mjs', import.meta.url));
 const WAIT_MS = 120_000;
 
@@ -41,10 +41,10 @@ export class Processes {
   }
 
   /** The nodes of a new cluster, once all of them have the store. */
-  async cluster(size, settings = {}) {
+  async cluster(size, settings = {}, file = STORE) {
     const env = { ...clusterEnv(size), ...settings };
     const nodes = await Promise.all(
-      Array.from({ length: size }, (_, at) => this.store(`node-${at + 1}`, { env })),
+      Array.from({ length: size }, (_, at) => this.store(`node-${at + 1}`, { env, file })),
     );
     await inSync(nodes);
     return nodes;
@@ -53,8 +53,8 @@ export class Processes {
   /**
    * `watched` measures pauses from the start. This needs a timer every millisecond, which distorts latencies.
    */
-  store(name, { watched = false, env = {} } = {}) {
-    return this.start(STORE, {
+  store(name, { watched = false, env = {}, file = STORE } = {}) {
+    return this.start(file, {
       ...env,
       CLUSTER_NODE_NAME: `${name}@bench`,
       ...(watched && { BENCH_WATCHED: '1' }),

@@ -9,15 +9,24 @@ import { until } from '../processes.mjs';
 
 export const FOLDER = join(tmpdir(), 'nest-cluster-bench-peers');
 const PACKAGES = ['moleculer@0.14', 'nats@2', 'ioredis@5', 'etcd3@1', 'hazelcast-client@5.6'];
+export const REDIS_PACKAGES = [
+  'ioredis@5',
+  '@keyv/redis@5',
+  '@nest-lab/throttler-storage-redis@1',
+  '@socket.io/redis-adapter@8',
+];
 
 export const fromPeers = (name) => createRequire(join(FOLDER, 'package.json'))(name);
 
-export function installPackages() {
+/** Returns false if that fails. */
+export function installPackages(packages = PACKAGES) {
   mkdirSync(FOLDER, { recursive: true });
-  if (existsSync(join(FOLDER, 'node_modules/hazelcast-client'))) return;
-  const args = ['install', '--prefix', FOLDER, '--no-audit', '--no-fund', ...PACKAGES];
+  if (packages.every((name) => existsSync(join(FOLDER, 'node_modules', name.replace(/@[\d.]+$/, '')))))
+    return true;
+  const args = ['install', '--prefix', FOLDER, '--no-audit', '--no-fund', ...packages];
   const { status } = spawnSync('npm', args, { stdio: ['ignore', 'ignore', 'inherit'] });
-  if (status !== 0) console.log(`not installed: ${PACKAGES.join(' ')}`);
+  if (status !== 0) console.log(`not installed: ${packages.join(' ')}`);
+  return status === 0;
 }
 
 export function isOnPath(...programs) {

@@ -1,5 +1,5 @@
 // Acknowledged writes of one client to the store of another system.
-import { serve, writeLoad } from '../load.mjs';
+import { readLoad, serve, writeLoad } from '../load.mjs';
 import { hazelcastClient } from '../peers/hazelcast.mjs';
 import { fromPeers } from '../peers/install.mjs';
 import { openMnesia } from '../peers/mnesia.mjs';
@@ -12,9 +12,10 @@ const SYSTEMS = {
   mnesia: (prepared) => openMnesia(prepared, 'transaction'),
   dirty: (prepared) => openMnesia(prepared, 'dirty'),
 };
+let get;
 const write = await SYSTEMS[process.env.BENCH_SYSTEM](process.env.BENCH_SERVER);
 
-serve({ write });
+serve({ write, get });
 process.send('ready');
 
 function loadOf(set) {
@@ -33,7 +34,10 @@ async function redis(url) {
         resolve(client.wait(1, 0));
       });
     }));
-  return loadOf((key, value) => Promise.all([client.set(key, value), wait()]));
+  const set = (key, value) =>
+    Promise.all([client.set(key, typeof value === 'string' ? value : JSON.stringify(value)), wait()]);
+  get = (load) => readLoad(set, (key) => client.get(key).then(JSON.parse), load);
+  return loadOf(set);
 }
 
 async function etcd(url) {

@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Cluster, ClusterLeadership, ClusterLocks, ClusterModule, ClusterStore } from '@nest-cluster/core';
-import { heapMb, rate, rateOfPromises, serve, watchPauses, writeLoad } from '../load.mjs';
+import { heapMb, orderOf, rate, readLoad, serve, watchPauses, writeLoad } from '../load.mjs';
 
 class BenchModule {}
 Module({ imports: [ClusterModule.forRoot()] })(BenchModule);
@@ -36,6 +36,12 @@ serve({
     ...store.status,
   }),
   write: (load) => writeLoad((key, value) => store.set(key, value), load),
+  get: (load) =>
+    readLoad(
+      (key, value) => store.set(key, value),
+      (key) => store.get(key),
+      load,
+    ),
   isLeader: () => app.get(ClusterLeadership).isLeader(),
   /** Writes that are only executed if the key has not changed. */
   writeIf: (load) =>
@@ -87,29 +93,17 @@ serve({
     return count;
   },
   async reads() {
-    const text = 'v'.repeat(100);
-    const plain = {
-      id: 'order-12345',
-      customer: 'c-99',
-      total: 129.5,
-      items: [1, 2, 3],
-      paid: true,
-      note: 'of 100 bytes',
-    };
+    const plain = orderOf(1);
     const keys = Array.from({ length: 1_000 }, (_, index) => `read-${index}`);
     const map = new Map();
     for (const key of keys) {
       await store.set(key, plain);
-      await store.set(`${key}-text`, text);
       map.set(key, plain);
     }
-    const texts = keys.map((key) => `${key}-text`);
     let sink;
     return {
       map: rate((call) => (sink = map.get(keys[call % 1000]))),
       peek: rate((call) => (sink = store.peek(keys[call % 1000]))),
-      getText: await rateOfPromises((call) => store.get(texts[call % 1000])),
-      getObject: await rateOfPromises((call) => store.get(keys[call % 1000])),
       sink: typeof sink,
     };
   },

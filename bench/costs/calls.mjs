@@ -1,0 +1,96 @@
+// What calls of the store and of locks cost, beside the same calls to Redis.
+import { fileURLToPath } from 'node:url';
+import { startRedis, startReplicatedRedis } from '../peers/redis.mjs';
+import { clusterEnv, Processes, STORE, until } from '../processes.mjs';
+import { cellsOf, costsOf } from './compare.mjs';
+import { canMeasure, withServers } from './systems.mjs';
+
+const path = (file) => fileURLToPath(new URL(file, import.meta.url));
+
+/** Each group has its own processes, so the heap of one does not slow down the next. */
+const GROUPS = [
+  {
+    title: 'Redis, two replicas',
+    theirs: redis(startReplicatedRedis, '../store/peer.mjs', 3),
+    ours: cluster,
+    measures: [
+      { what: 'write of 100 bytes', count: 30_000, atMost: 0.5 },
+      { what: 'write of an object', count: 20_000, isObject: true },
+      { what: 'read of an object', act: 'get', count: 50_000 },
+      { what: 'write of 100 bytes, on all nodes', count: 10_000, callers: 3 },
+      { what: 'write of 100 bytes, one at a time', count: 1_500, lanes: 1 },
+      { what: 'write of 16 KiB', count: 4_000, bytes: 16_384, atMost: 1 },
+    ],
+  },
+  {
+    title: 'one Redis server',
+    theirs: redis(startRedis, '../coordination/peer.mjs'),
+    ours: cluster,
+    measures: [
+      { what: 'conditional write', act: 'writeIf', count: 20_000, atMost: 1 },
+      { what: 'lock and release', act: 'lock', count: 10_000, atMost: 1 },
+    ],
+  },
+  {
+    title: 'bare SET',
+    theirs: redis(startRedis, '../engines/client.mjs'),
+    ours: engine,
+    measures: [{ what: 'write to the Redis engine, one at a time', count: 4_000, lanes: 1, atMost: 2 }],
+  },
+];
+
+export async function benchCalls(options, row) {
+  if (!canMeasure()) return;
+  for (const { title, theirs, ours, measures } of GROUPS) {
+    const chosen = measures.filter(({ what }) => options.only.test(what));
+    if (chosen.length === 0) continue;
+    await Processes.using(async (processes) => {
+      const systems = [await theirs(processes)];
+      for (const { program } of options.builds) systems.push(await ours(processes, program(STORE)));
+      for (const { what, atMost, ...load } of chosen) {
+        const rounds = await costsOf(systems, options, ({ nodes }) => call(nodes, load));
+        row(what, { ...cellsOf(title, rounds), atMost });
+      }
+    });
+  }
+}
+
+async function call(nodes, { act = 'write', callers = 1, ...load }) {
+  const results = await Promise.all(
+    nodes.slice(0, callers).map((node, at) => node.ask(act, { lanes: 64, prefix: `key${at}-`, ...load })),
+  );
+  return {
+    count: callers * load.count,
+    perSecond: callers * Math.min(...results.map(({ perSecond }) => perSecond)),
+  };
+}
+
+/** The leader is last, because most calls of an application come from other nodes. */
+async function cluster(processes, file) {
+  const nodes = await processes.cluster(3, {}, file);
+  let leader;
+  await until(async () => {
+    leader = (await Promise.all(nodes.map((node) => node.ask('isLeader')))).indexOf(true);
+    return leader >= 0;
+  });
+  return { nodes: [...nodes.toSpliced(leader, 1), nodes[leader]] };
+}
+
+function engine(processes, file) {
+  return withServers(processes, startRedis, async (url) => {
+    const node = await processes.start(file, { ...clusterEnv(1), ...envOf(url) });
+    await node.ask('join');
+    return [node];
+  });
+}
+
+function redis(open, file, clients = 1) {
+  return (processes) =>
+    withServers(processes, open, (url) =>
+      Promise.all(Array.from({ length: clients }, () => processes.start(path(file), envOf(url)))),
+    );
+}
+
+function envOf(url) {
+  return { BENCH_SYSTEM: 'redis', BENCH_SERVER: url, CLUSTER_STORE: 'redis', CLUSTER_REDIS_URL: url };
+}

@@ -1,0 +1,57 @@
+// Compares the processor time that systems need for the same work. Unlike a rate, it hardly depends on who shares the cores.
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { median, micros, perSecond } from '../figures.mjs';
+import { ratioOf } from '../turns.mjs';
+
+/** Rounds in which V8 still compiles the code. */
+const WARM_UP_ROUNDS = 3;
+/** Work that a call leaves behind, such as the write to the last replica, counts as well. */
+const SETTLE_MS = 40;
+
+/**
+ * The systems take turns with `work(system)`, which resolves as `callLoad` does. A system has `nodes`, and may have `servers`.
+ * Returns the rounds of each system, with `cpu`: microseconds for each call in all its processes.
+ */
+export async function costsOf(systems, { quick }, work) {
+  const results = systems.map(() => []);
+  for (let round = -WARM_UP_ROUNDS; round < (quick ? 3 : 7); round++)
+    for (const [index, system] of systems.entries()) {
+      const before = cpuMicros(system);
+      const result = await work(system);
+      await pause(SETTLE_MS);
+      if (round >= 0) results[index].push({ ...result, cpu: (cpuMicros(system) - before) / result.count });
+    }
+  return results;
+}
+
+export const CPU = {
+  costOf: ({ cpu }) => cpu,
+  show: (rounds) => `${micros(medianOf(rounds, 'cpu'))}, ${perSecond(medianOf(rounds, 'perSecond'))}`,
+};
+export const P99 = { costOf: ({ p99 }) => p99, show: (rounds) => micros(medianOf(rounds, 'p99')) };
+
+/** The cells of a row, from the rounds of the other system and of each build. */
+export function cellsOf(title, [theirs, ours, ...others], { costOf, show } = CPU) {
+  const ratio = (one, other) => ratioOf(one.map(costOf), other.map(costOf));
+  return {
+    figure: show(ours),
+    baseline: `${title}: ${show(theirs)}`,
+    ...ratio(ours, theirs),
+    beside: others.map((other) => ({
+      figure: show(other),
+      ratio: ratio(other, theirs).ratio,
+      change: ratio(ours, other).ratio,
+    })),
+  };
+}
+
+const medianOf = (rounds, field) => median(rounds.map((round) => round[field]));
+
+function cpuMicros({ nodes, servers = [] }) {
+  let nanos = 0;
+  for (const { pid } of [...nodes.map(({ child }) => child), ...servers])
+    for (const thread of readdirSync(`/proc/${pid}/task`))
+      nanos += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+  return nanos / 1_000;
+}
