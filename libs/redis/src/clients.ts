@@ -1,4 +1,5 @@
 /** The two clients for Redis, `ioredis` and `redis` (node-redis), behind one interface. */
+import { isAscii } from 'node:buffer';
 import { setMaxListeners } from 'node:events';
 import { ClusterError } from '@nest-cluster/core';
 import { asError, isRecord } from '@nest-cluster/core/engine';
@@ -19,6 +20,8 @@ export interface OwnClient {
   readonly connected: Promise<unknown>;
   /** Texts in the response are of type `Buffer`. */
   eval(script: string, keys: readonly string[], args: readonly (string | Uint8Array)[]): Promise<unknown>;
+  /** Like `eval`, with the hash of the script. */
+  readonly evalSha: OwnClient['eval'];
   /** Resolves when the server has confirmed, with a function that ends the subscription. */
   subscribe(channel: string, heard: (message: string) => void): Promise<() => Promise<unknown>>;
   close(): void;
@@ -34,6 +37,8 @@ export type OpenClient = (failed: (error: Error) => void, attempt: number) => Ow
 const BULK_STRING = 36;
 /** Time for the answer of a sentinel, in milliseconds. */
 const SENTINEL_MS = 2_000;
+/** Converting more bytes to a text costs more than it saves. */
+const TEXT_BYTES_MAX = 4_096;
 
 interface Emitter {
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
@@ -45,6 +50,7 @@ interface Ioredis extends Emitter {
   readonly options?: { readonly sentinels?: unknown };
   duplicate(...options: readonly unknown[]): Ioredis;
   evalBuffer(script: string, keyCount: number, ...args: readonly (string | Buffer)[]): Promise<unknown>;
+  evalshaBuffer(hash: string, keyCount: number, ...args: readonly (string | Buffer)[]): Promise<unknown>;
   subscribe(channel: string): Promise<unknown>;
   unsubscribe(channel: string): Promise<unknown>;
   setMaxListeners(count: number): unknown;
@@ -53,9 +59,10 @@ interface Ioredis extends Emitter {
 
 interface NodeRedis extends Emitter {
   duplicate(options: object): NodeRedis;
-  withTypeMapping(mapping: object): Pick<NodeRedis, 'eval'>;
+  withTypeMapping(mapping: object): Pick<NodeRedis, 'eval' | 'evalSha'>;
   connect(): Promise<unknown>;
   eval(script: string, input: object): Promise<unknown>;
+  evalSha(hash: string, input: object): Promise<unknown>;
   subscribe(channel: string, heard: (message: string) => void): Promise<unknown>;
   unsubscribe(channel: string, heard: (message: string) => void): Promise<unknown>;
   destroy(): unknown;
@@ -96,6 +103,7 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
   return {
     connected: new Promise<void>((resolve) => client.on('ready', () => resolve())),
     eval: (script, keys, args) => client.evalBuffer(script, keys.length, ...keys, ...args.map(argumentOf)),
+    evalSha: (hash, keys, args) => client.evalshaBuffer(hash, keys.length, ...keys, ...args.map(argumentOf)),
     subscribe: async (channel, heard) => {
       const listener = (at: unknown, message: unknown): void =>
         void (at === channel && heard(String(message)));
@@ -123,6 +131,7 @@ function openNodeRedis(template: NodeRedis, failed: (error: Error) => void, atte
   return {
     connected,
     eval: (script, keys, args) => binary.eval(script, { keys, arguments: args.map(argumentOf) }),
+    evalSha: (hash, keys, args) => binary.evalSha(hash, { keys, arguments: args.map(argumentOf) }),
     subscribe: async (channel, heard) => {
       const listener = (message: string): void => heard(message);
       await client.subscribe(channel, listener);
@@ -172,9 +181,11 @@ function rotated(list: readonly unknown[], by: number): readonly unknown[] {
   return list.map((_, index) => list[(index + by) % list.length]);
 }
 
-/** Both clients accept buffers, but not all arrays of bytes. */
+/** Both clients accept buffers, but not all arrays of bytes. They are faster with a command that has only texts. */
 function argumentOf(value: string | Uint8Array): string | Buffer {
-  return typeof value === 'string' ? value : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  if (typeof value === 'string') return value;
+  const buffer = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  return buffer.length <= TEXT_BYTES_MAX && isAscii(buffer) ? buffer.toString('latin1') : buffer;
 }
 
 async function ioredisFor(url: string): Promise<unknown> {

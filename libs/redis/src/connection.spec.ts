@@ -8,6 +8,7 @@ it('closes a connection that is not established in time, and sends a later reque
   const connection = new RedisConnection((_failed, attempt) => ({
     connected: attempt === 0 ? new Promise(() => undefined) : Promise.resolve(),
     eval: async () => `answer ${attempt}`,
+    evalSha: async () => `answer ${attempt}`,
     subscribe: () => new Promise(() => undefined),
     close: () => void closed.push(attempt),
   }));

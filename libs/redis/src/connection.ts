@@ -3,6 +3,7 @@
  * without closing it, and a fail-over may have made the server a replica.
  */
 import { BACKGROUND_RUNTIME, monotonicMs, pause, type Cancel } from '@nest-cluster/core/engine';
+import type { CachedScript } from './cached-script.js';
 import type { OpenClient, OwnClient } from './clients.js';
 import { explained, isLost } from './errors.js';
 
@@ -23,7 +24,7 @@ export class RedisConnection {
 
   /** Runs a Lua script. Rejects if the connection is lost, or if the signal aborts. */
   async run(
-    script: string,
+    script: string | CachedScript,
     keys: readonly string[],
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,
@@ -40,7 +41,16 @@ export class RedisConnection {
     }
     const session = this.requests;
     try {
-      return await session.use((client) => client.eval(script, keys, args), signal);
+      if (typeof script === 'string')
+        return await session.use((client) => client.eval(script, keys, args), signal);
+      const { hash, text } = script;
+      try {
+        if (hash !== undefined)
+          return await session.use((client) => client.evalSha(hash, keys, args), signal);
+      } catch (error) {
+        if (!script.needsText(error)) throw error;
+      }
+      return await session.use((client) => client.eval(text, keys, args), signal);
     } catch (cause) {
       const error = explained(cause);
       if (signal.aborted ? session.isConnected : isLost(error)) {
@@ -126,14 +136,16 @@ class Session {
     if (this.failure !== undefined) throw this.failure.reason;
     signal.throwIfAborted();
     let reject = (_reason: unknown): void => undefined;
-    const ended = new Promise<never>((_, rejectEnded) => void (reject = rejectEnded));
+    let resolve = (_answer: Answer): void => undefined;
+    const answer = new Promise<Answer>((...ends) => void ([resolve, reject] = ends));
     const abort = (): void => reject(signal.reason);
     this.waiting.add(reject);
     signal.addEventListener('abort', abort, { once: true });
     try {
-      if (!this.isConnected) await Promise.race([ended, this.client.connected]);
+      if (!this.isConnected) await Promise.race([answer, this.client.connected]);
       this.isConnected = true;
-      return await Promise.race([ended, act(this.client)]);
+      act(this.client).then(resolve, reject);
+      return await answer;
     } finally {
       this.waiting.delete(reject);
       signal.removeEventListener('abort', abort);

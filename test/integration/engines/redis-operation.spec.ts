@@ -54,6 +54,30 @@ describeRedis('Redis in operation', () => {
     await expect(nodes[0]?.store.set('a', 1)).rejects.toThrow('grant the user the permissions');
   });
 
+  it('writes by the hash of its script, and once and in order if Redis forgets or forbids that', async () => {
+    const { port } = await serve();
+    const url = `redis://shop:secret@127.0.0.1:${port}`;
+    const nodes = await Promise.all(
+      [new Redis(url, { lazyConnect: true }), createClient({ url })].map(start),
+    );
+    await Promise.all(nodes.map(({ store }) => store.whenReady()));
+    const write = async (key: string): Promise<string> => {
+      await ask(port, 'CONFIG', 'RESETSTAT');
+      for (const { store } of nodes) {
+        await store.set(`${key}-once`, 1, { if: 'absent' });
+        await Promise.all([store.set(key, 1), store.delete(key), store.set(key, 'ü')]);
+        expect(await store.read(key)).toMatchObject({ value: 'ü' });
+      }
+      return ask(port, 'INFO', 'commandstats');
+    };
+    await write('first');
+    expect(await write('known')).toMatch(/evalsha:.*rejected_calls=0,failed_calls=0/);
+    await ask(port, 'SCRIPT', 'FLUSH');
+    expect(await write('forgotten')).toMatch(/evalsha:.*failed_calls=1\b/);
+    await ask(port, 'ACL', 'SETUSER', 'shop', '-evalsha');
+    expect(await write('forbidden')).toMatch(/evalsha:.*rejected_calls=2,/);
+  });
+
   it('takes a new password from the client', async () => {
     const server = await serve();
     const login = { ...LOGIN };

@@ -17,6 +17,7 @@ import {
   WriteBatches,
   TextLogger,
 } from '@nest-cluster/core/engine';
+import { CachedScript } from '../cached-script.js';
 import type { RedisConnection } from '../connection.js';
 import { changesIn, entriesIn, entryFrom, packed, revisionFrom, textsIn } from './responses.js';
 import { CHANGES, LIST, READ, WRITE } from './scripts.js';
@@ -45,6 +46,8 @@ export class RedisStoreEngine implements StoreEngine {
   /** Apart, because the first write of a script decides whether a full server accepts all of them. */
   private readonly sets = new WriteBatches((writes, signal) => this.execute(writes, signal));
   private readonly deletes = new WriteBatches((writes, signal) => this.execute(writes, signal));
+  /** Writes keep their order, because a batch waits for the one before, and each write names the revision that it replaces. */
+  private readonly writing = new CachedScript(WRITE);
   /** Marks notifications of this node. */
   private readonly writer = randomUUID();
   /** Identifies the server whose entries were listed, until it may have lost some. */
@@ -131,7 +134,11 @@ export class RedisStoreEngine implements StoreEngine {
     this.connection.close();
   }
 
-  private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
+  private run(
+    script: string | CachedScript,
+    args: readonly (string | Uint8Array)[],
+    signal: AbortSignal,
+  ): Promise<unknown> {
     return this.connection.run(script, this.keys, args, signal);
   }
 
@@ -142,7 +149,7 @@ export class RedisStoreEngine implements StoreEngine {
     const known = Math.min(...writes.map((write) => write.known ?? Number.MAX_SAFE_INTEGER));
     const args = [this.name, this.writer, String(known), packed(writes)];
     try {
-      const [response = ''] = textsIn(await this.run(WRITE, args, signal));
+      const [response = ''] = textsIn(await this.run(this.writing, args, signal));
       const texts = response.split(' ');
       const latest = revisionFrom(texts.at(-1));
       return writes.map(({ key, bytes, expected }, index) => {
