@@ -53,6 +53,8 @@ export class LinkedServer {
   broadcast(to: string | Children, packet: Packet, opts: BroadcastOptions): Packet {
     const { recovery } = this;
     const stamp = opts.flags?.volatile === true ? undefined : recovery?.log.stamp();
+    const mayBeJson = this.form === 'json' && stamp === undefined && typeof to === 'string';
+    if (mayBeJson && this.servers.broadcastAsJson(this.self, to, { packet, opts })) return packet;
     const plain =
       typeof to === 'string'
         ? this.order(to, { type: 'broadcast', packet, opts, stamp })

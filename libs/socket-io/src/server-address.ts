@@ -7,6 +7,10 @@ export interface ServerAddress {
   readonly ports: readonly string[];
 }
 
+export interface NamespaceAddress extends ServerAddress {
+  readonly namespace: string;
+}
+
 /**
  * Among servers with the same path, equal ports correspond. Nodes on one host need different ports, so the remaining ones
  * correspond in order, if both nodes have equally many.

@@ -1,15 +1,24 @@
 /** Connects the socket.io servers of this node with the same ones on the other nodes. All share one topic. */
 import { ClusterError, type Cluster, type ClusterBus, type ClusterMessage } from '@nest-cluster/core';
 import { plainBody, runtimeOf, TextLogger, type Runtime } from '@nest-cluster/core/internal';
-import { nameOf, withBuffers, type Call, type SendPart, type SocketDetails } from './calls.js';
+import {
+  nameOf,
+  withBuffers,
+  type Broadcast,
+  type Call,
+  type SendPart,
+  type SocketDetails,
+} from './calls.js';
+import { broadcastFromJson, broadcastToJson } from './json-broadcast.js';
 import { NumberedServers } from './numbered-servers.js';
-import { correspondingPort, type ServerAddress } from './server-address.js';
+import { correspondingPort, type NamespaceAddress, type ServerAddress } from './server-address.js';
 
 interface Body {
-  readonly at?: ServerAddress & { readonly namespace: string };
+  readonly at?: NamespaceAddress;
   /** Instead of `at`, to and from the release eb46a5f0: the number of the server, followed by the namespace. */
   readonly to?: string;
-  readonly call: Call | { readonly type: 'part'; readonly part: unknown };
+  /** A text is a broadcast with its address, as JSON. */
+  readonly call: string | Call | { readonly type: 'part'; readonly part: unknown };
   /** Identifies a question at the node that asks. */
   readonly id?: number;
 }
@@ -120,6 +129,18 @@ export class Servers {
     });
   }
 
+  /** Sends an event to all other nodes as JSON. Returns false if it needs `order`, which also reports errors. */
+  broadcastAsJson(server: OwnServer, namespace: string, { packet, opts }: Broadcast): boolean {
+    try {
+      if (this.earlierNodes().length > 0) return false;
+      const call = broadcastToJson(this.addressOf(server, namespace), packet, opts);
+      if (call !== undefined) this.bus.publishGathered('socket.io', { call } satisfies Body);
+      return call !== undefined;
+    } catch {
+      return false;
+    }
+  }
+
   /** Resolves with undefined if the node is gone, or has no such namespace. */
   async ask<Part>(
     node: string,
@@ -165,8 +186,12 @@ export class Servers {
   }
 
   private receive(message: ClusterMessage<Body>): unknown {
-    const { at, to = '', id = 0 } = message.body;
-    const call = withBuffers(message.body.call);
+    const { body } = message;
+    const { to = '', id = 0 } = body;
+    const { at, call } =
+      typeof body.call === 'string'
+        ? broadcastFromJson(body.call)
+        : { at: body.at, call: withBuffers(body.call) };
     if (call.type === 'part') return this.parts.get(id)?.(call.part);
     const sendPart = async (part: unknown): Promise<unknown> =>
       this.bus.request(message.from, 'socket.io', { id, call: { type: 'part', part: plainBody(part) } });
@@ -201,7 +226,7 @@ export class Servers {
     return this.own.find((server) => server.path === path && server.port === port);
   }
 
-  private addressOf({ path, port }: OwnServer, namespace: string): NonNullable<Body['at']> {
+  private addressOf({ path, port }: OwnServer, namespace: string): NamespaceAddress {
     return { path, port, ports: this.portsOf(path), namespace };
   }
 
@@ -210,8 +235,8 @@ export class Servers {
   }
 
   private earlierNodes(): readonly string[] {
-    const current = new Set(this.others(BY_PATH));
-    const nodes = this.others().filter((node) => !current.has(node));
+    const current = this.bus.handlersOf(BY_PATH);
+    const nodes = this.bus.handlersOf('socket.io').filter((node) => !current.includes(node));
     this.numbered.keepOnly(nodes);
     return nodes;
   }

@@ -115,6 +115,12 @@ export class ClusterBus<Topics extends object = object> {
     tracedCall('publish', topic, () => bus.publish(topic, body, flagOption('self', options?.self, true)));
   }
 
+  /** @internal Like `publish` to the other nodes. In a flood, the messages of a millisecond share a packet, which costs more than they do. */
+  publishGathered(topic: string, body: unknown): void {
+    const bus = this.bus();
+    tracedCall('publish', topic, () => bus.publish(topic, body, false, true));
+  }
+
   /** Like `publish`, but only to the node with this name. Does nothing if it is not up. */
   send<Topic extends TopicOf<Topics>>(
     node: string,

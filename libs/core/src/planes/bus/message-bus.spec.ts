@@ -43,6 +43,29 @@ function slowHandler(node: StagedNode): { ran: unknown[]; free: () => void; remo
 }
 
 describe('messages', () => {
+  it.each<[string, (cast: { stage: BusStage; a: StagedNode; b: StagedNode }) => unknown]>([
+    ['a millisecond', ({ stage }) => stage.time.pass(1)],
+    ['any other message', ({ a, b }) => a.bus.post(b.info, 'other', 0)],
+    ['the leave', ({ a }) => a.bus.stopGathering()],
+  ])('that may wait do so only in a flood, in order, and until %s (B1)', async (_, end) => {
+    const { stage, a, b } = cast('a', 'b');
+    const bodies: unknown[] = [];
+    b.handle('t', ({ body }) => void bodies.push(body));
+    stage.link();
+    let sent = 0;
+    for (const pauseMs of [1, 0])
+      for (let left = 50; left > 0; left--) {
+        await stage.time.pass(pauseMs);
+        a.bus.publish('t', sent++, false, true);
+        await stage.time.pass();
+        if (pauseMs > 0) expect(bodies).toHaveLength(sent);
+      }
+    expect(bodies.length).toBeLessThan(sent);
+    await end({ stage, a, b });
+    await stage.time.pass();
+    expect(bodies).toEqual(Array.from({ length: sent }, (_, at) => at));
+  });
+
   it('wait for the link to a live node (B1)', async () => {
     const { stage, a, b } = cast('a', 'b');
     const bodies: unknown[] = [];

@@ -110,11 +110,16 @@ export class MessageBus {
     this.inbox.gone(node.incarnation);
   }
 
-  publish(topic: string, body: unknown, toSelf: boolean): void {
+  publish(topic: string, body: unknown, toSelf: boolean, mayWait = false): void {
     const message = this.message(topic, body);
     this.counts.sent(topic);
-    this.outbox.publish(message);
+    this.outbox.publish(message, mayWait);
     if (toSelf && this.config.handlers.of(topic).length > 0) this.send(this.self.incarnation, message);
+  }
+
+  /** Sends the messages that wait for others, before this node leaves. */
+  stopGathering(): void {
+    this.outbox.stopGathering();
   }
 
   /** Sends to one node. Drops the message if its queue is full. */
@@ -175,6 +180,7 @@ export class MessageBus {
   /** Settles all pending requests, and aborts the handlers. */
   end(why: string): void {
     this.isOver = true;
+    this.stopGathering();
     this.own = [];
     const stopped = new ClusterError('CLUSTER_STOPPED', why);
     this.config.handlers.watchers.delete(this.watcher);

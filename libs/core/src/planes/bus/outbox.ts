@@ -4,7 +4,7 @@
  * their number.
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { BusFrameWriter, VERSIONS, type BusMessage, type BusMessageOf } from '../../wire/index.js';
 import type { Channel } from '../data-plane/links.js';
 import type { TopicHandlers } from './topic-handlers.js';
@@ -20,6 +20,9 @@ const FRAME_BYTES = 64 * 1024;
 const CACHED_TOPICS_MAX = 1_024;
 /** Maximum number of topics for which lost messages are counted per peer, besides those that it announced. */
 export const LOST_TOPICS_MAX = 4_096;
+/** Messages that may wait are a flood when they are so many ahead of one per `GATHER_MS`. A frame then stays open for that time. */
+const FLOOD_MESSAGES = 32;
+const GATHER_MS = 1;
 
 interface Recipient {
   readonly node: NodeInfo;
@@ -46,6 +49,8 @@ export class Outbox {
   /** Recipients of the current frame. */
   private to: readonly Incarnation[] = [];
   private isFlushing = false;
+  private flood: { count: number; lastAt: number } | undefined = { count: 0, lastAt: -Infinity };
+  private gathering: Cancel | undefined;
 
   constructor(
     private readonly channel: Channel,
@@ -106,11 +111,17 @@ export class Outbox {
   }
 
   /** Sends to every live node that may handle the message. */
-  publish(message: BusMessageOf<'message'>): void {
+  publish(message: BusMessageOf<'message'>, mayWait: boolean): void {
     const { topic } = message;
     for (const recipient of this.full) if (this.mayHandle(recipient, topic)) this.lose(recipient, topic);
     const to = this.recipientsOf(topic);
-    if (to.length > 0) this.write(to, message);
+    if (to.length > 0) this.write(to, message, mayWait && this.isFlood());
+  }
+
+  /** From now on, no message waits beyond its turn. */
+  stopGathering(): void {
+    this.flood = undefined;
+    if (this.gathering !== undefined) this.flush();
   }
 
   /** Returns false if the queue of this peer is full. */
@@ -126,16 +137,27 @@ export class Outbox {
     return true;
   }
 
-  private write(to: readonly Incarnation[], message: BusMessage): void {
+  private write(to: readonly Incarnation[], message: BusMessage, waits = false): void {
     if (to !== this.to) {
       this.flush();
       this.to = to;
     }
     this.frame.add(message);
     if (this.frame.bytes >= FRAME_BYTES) this.flush();
-    if (this.isFlushing) return;
+    if (waits) this.gathering ??= this.runtime.after(GATHER_MS, () => this.flush());
+    if (waits || this.isFlushing) return;
     this.isFlushing = true;
     this.runtime.turnEnd(this.turnEnded);
+  }
+
+  private isFlood(): boolean {
+    const { flood } = this;
+    if (flood === undefined) return false;
+    const now = this.runtime.mono();
+    const left = Math.max(0, flood.count - (now - flood.lastAt) / GATHER_MS);
+    flood.count = Math.min(left + 1, 2 * FLOOD_MESSAGES);
+    flood.lastAt = now;
+    return flood.count > FLOOD_MESSAGES;
   }
 
   private readonly turnEnded = (): void => {
@@ -144,6 +166,8 @@ export class Outbox {
   };
 
   private flush(): void {
+    this.gathering?.();
+    this.gathering = undefined;
     if (this.frame.bytes === 0) return;
     const frame = this.frame.take();
     for (const incarnation of this.to) {

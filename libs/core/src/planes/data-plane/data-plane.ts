@@ -141,6 +141,7 @@ export class DataPlane {
    * they then close their links.
    */
   async prepareToLeave(timeoutMs: number): Promise<void> {
+    this.current?.messages.stopGathering();
     await flushed(() => this.current?.backlog ?? 0, timeoutMs, runtimeOf(this.config));
     this.current?.messages.leaving();
   }
