@@ -1,5 +1,5 @@
 /** The storage of `@nestjs/throttler` on the store of the cluster. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
 import {
   messageOf,
@@ -11,7 +11,7 @@ import {
 } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
-import { CountingNodes, keyOf } from './counting-nodes.js';
+import { CountingNodes, keyOf, type Names } from './counting-nodes.js';
 import { ExactCounts } from './exact-counts.js';
 import { LocalCounts } from './local-counts.js';
 
@@ -41,6 +41,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly alone = new LocalCounts();
   private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
+  private batch: Promise<Names> | undefined;
   private failedAt: number | undefined;
 
   constructor(
@@ -67,12 +68,10 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
       blockDuration: Math.min(numberOf(blockDuration, 'milliseconds') ?? blockDuration, DURATION_MAX_MS),
     };
     // Keys of applications can be longer than those of the store.
-    const id = createHash('sha256').update(`${throttlerName}:${key}`).digest('base64url');
-    const alone = this.alone.get(id, runtimeOf(this.store).wall());
-    const more = alone === undefined ? [] : [alone];
+    const id = hash('sha256', `${throttlerName}:${key}`, 'base64url');
     try {
-      if (this.exactCounts === undefined) return await this.count(id, limits, more);
-      const answer = await this.exactCounts.count(`throttler:${id}`, limits, more);
+      if (this.exactCounts === undefined) return await this.count(id, limits);
+      const answer = await this.exactCounts.count(`throttler:${id}`, limits, this.countedAlone(id));
       if (!answer.isBlocked) this.succeeded();
       return answer;
     } catch (error) {
@@ -82,12 +81,17 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   }
 
   /** Only this node writes its own count, so counts never conflict. */
-  private async count(id: string, limits: Limits, more: readonly Count[]): Promise<Answer> {
-    const key = keyOf(id, this.cluster.self.name);
-    const others = this.nodes.of(id).flatMap((node) => countIn(this.store.peek(keyOf(id, node))) ?? []);
+  private async count(id: string, limits: Limits): Promise<Answer> {
+    const names = await (this.batch ??= this.nextBatch());
+    const key = keyOf(id, names.self);
+    const others = this.countedAlone(id);
+    for (const node of names.othersOf(id)) {
+      const count = countIn(this.store.peek(keyOf(id, node)));
+      if (count !== undefined) others.push(count);
+    }
     const now = runtimeOf(this.store).wall();
     const own = this.unwritten.get(id, now) ?? countIn(this.store.peek(key));
-    const { answer, next } = decide(own, [...others, ...more], limits, now);
+    const { answer, next } = decide(own, others, limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
     this.unwritten.set(id, next, limits.ttl, now);
@@ -101,6 +105,18 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     // A store that fails would delay each request by its timeout.
     if (this.failedAt === undefined) await written;
     return answer;
+  }
+
+  /** Resolves when the event loop has read its sockets. So all requests that have arrived send their counts in one message. */
+  private async nextBatch(): Promise<Names> {
+    await new Promise<void>((resolve) => runtimeOf(this.store).soon(resolve));
+    this.batch = undefined;
+    return this.nodes.read();
+  }
+
+  private countedAlone(id: string): Count[] {
+    const count = this.alone.get(id, runtimeOf(this.store).wall());
+    return count === undefined ? [] : [count];
   }
 
   private countAlone(id: string, limits: Limits): Answer {

@@ -4,10 +4,12 @@ import type { ThrottlerStorage } from '@nestjs/throttler';
 /** The answer to a guard. Its times are in seconds. */
 export type Answer = Awaited<ReturnType<ThrottlerStorage['increment']>>;
 
+type Hit = readonly [at: number, requests: number];
+
 /** Requests of one client that one node has counted. Times are wall clock in milliseconds. */
 export interface Count {
   /** Numbers of requests by time. */
-  readonly hits: readonly (readonly [at: number, requests: number])[];
+  readonly hits: readonly Hit[];
   /** End of the time that `timeToExpire` shows. */
   readonly windowEnd: number;
   /** End of the last block that this node knew. Earlier requests no longer count after it. 0: none. */
@@ -38,26 +40,39 @@ export function decide(
 ): Decision {
   const { ttl, limit, blockDuration } = limits;
   const counts = own === undefined ? others : [own, ...others];
-  const lastBlock = Math.max(0, ...counts.map(({ blockedUntil }) => blockedUntil));
+  let lastBlock = 0;
+  let openUntil = Infinity;
+  for (const { blockedUntil, windowEnd } of counts) {
+    lastBlock = Math.max(lastBlock, blockedUntil);
+    if (windowEnd > now) openUntil = Math.min(openUntil, windowEnd);
+  }
   const isInBlock = lastBlock > now;
-  const live = ({ hits }: Count) => hits.filter(([at]) => at + ttl > now && (isInBlock || at >= lastBlock));
-  const hits = counts.flatMap(live);
-  const before = hits.reduce((sum, [, requests]) => sum + requests, 0);
+  const isLive = (hit: Hit): boolean => hit[0] + ttl > now && (isInBlock || hit[0] >= lastBlock);
+  let before = 0;
+  let oldest = Infinity;
+  for (const { hits } of counts)
+    for (const hit of hits) {
+      if (!isLive(hit)) continue;
+      oldest = Math.min(oldest, hit[0]);
+      before += hit[1];
+    }
 
   const isBlocked = isInBlock || before >= limit;
   // Without a block duration, rejected requests do not count.
   const isCounted = blockDuration > 0 ? !isInBlock : !isBlocked;
   const startsBlock = blockDuration > 0 && isBlocked && !isInBlock;
   const blockedUntil = startsBlock ? now + blockDuration : lastBlock;
-  const openWindows = counts.map(({ windowEnd }) => windowEnd).filter((end) => end > now);
-  const windowEnd = openWindows.length === 0 ? now + ttl : Math.min(...openWindows);
-  const oldest = Math.min(...hits.map(([at]) => at));
-  const freeAt = blockDuration > 0 ? blockedUntil : hits.length === 0 ? windowEnd : oldest + ttl;
+  const windowEnd = openUntil === Infinity ? now + ttl : openUntil;
+  const freeAt = blockDuration > 0 ? blockedUntil : before === 0 ? windowEnd : oldest + ttl;
 
   const step = limit > TIMES_MAX ? Math.max(1, Math.ceil(ttl / TIMES_MAX)) : 1;
   const at = Math.max(lastBlock, Math.floor(now / step) * step);
-  const ownHits = new Map(own === undefined ? [] : live(own));
-  if (isCounted) ownHits.set(at, (ownHits.get(at) ?? 0) + 1);
+  const hits = own?.hits.filter(isLive) ?? [];
+  if (isCounted) {
+    const index = hits.findLastIndex((hit) => hit[0] === at);
+    if (index < 0) hits.push([at, 1]);
+    else hits[index] = [at, (hits[index]?.[1] ?? 0) + 1];
+  }
   return {
     answer: {
       totalHits: before + (isInBlock ? 0 : 1),
@@ -65,7 +80,7 @@ export function decide(
       isBlocked,
       timeToBlockExpire: isBlocked ? secondsUntil(freeAt, now) : 0,
     },
-    next: isCounted || openWindows.length === 0 ? { hits: [...ownHits], windowEnd, blockedUntil } : undefined,
+    next: isCounted || openUntil === Infinity ? { hits, windowEnd, blockedUntil } : undefined,
   };
 }
 
@@ -76,7 +91,7 @@ export function countIn(text: string | undefined): Count | undefined {
 
 /** Time until the count no longer matters, in milliseconds; 0 or less if it never does. */
 export function lifetimeOf({ hits, windowEnd, blockedUntil }: Count, ttl: number, now: number): number {
-  return Math.max(windowEnd, blockedUntil, ...hits.map(([at]) => at + ttl)) - now;
+  return hits.reduce((end, hit) => Math.max(end, hit[0] + ttl), Math.max(windowEnd, blockedUntil)) - now;
 }
 
 function secondsUntil(time: number, now: number): number {

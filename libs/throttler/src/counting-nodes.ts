@@ -10,6 +10,12 @@ export function keyOf(id: string, node: string): string {
   return `throttler:${id}:${node}`;
 }
 
+export interface Names {
+  readonly self: string;
+  /** The other nodes that may have counted this client. */
+  othersOf(id: string): readonly string[];
+}
+
 export class CountingNodes {
   private readonly forgotten = new Map<string, Set<string>>();
   /** The nodes whose counts are not in `forgotten`. Undefined if the store must be searched. */
@@ -20,8 +26,8 @@ export class CountingNodes {
     private readonly cluster: Cluster,
   ) {}
 
-  /** Without this node. Throws while it has no store. */
-  of(id: string): readonly string[] {
+  /** The result is valid for this turn of the event loop. Throws while this node has no store. */
+  read(): Names {
     const self = this.cluster.self.name;
     const names = new Set([self, ...this.cluster.nodes.map(({ name }) => name)]);
     if (this.known === undefined || [...this.known].some((name) => !names.has(name))) {
@@ -31,8 +37,12 @@ export class CountingNodes {
       this.store.subscribe(KEYS, this.changed);
     }
     this.known = names;
-    const others = [...(this.forgotten.get(id) ?? [])].filter((name) => !names.has(name));
-    return [...names, ...others].filter((name) => name !== self);
+    const others = [...names].filter((name) => name !== self);
+    const othersOf = (id: string): readonly string[] => {
+      const forgotten = this.forgotten.get(id);
+      return forgotten ? [...others, ...[...forgotten].filter((name) => !names.has(name))] : others;
+    };
+    return { self, othersOf };
   }
 
   private readonly changed = (event: StoreEvent): void => {
