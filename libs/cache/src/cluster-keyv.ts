@@ -77,8 +77,9 @@ export class ClusterKeyv {
   /** The value; undefined if it is not cached or this node does not have the store. */
   async get<Value>(key: string): Promise<Value | undefined> {
     if (!this.store.ready) return undefined;
-    this.evictionFor(key)?.used(this.prefix + key);
-    return this.store.get<Value>(this.prefix + key);
+    const entry = this.prefix + key;
+    this.evictionFor(key)?.used(entry);
+    return this.store.get<Value>(entry);
   }
 
   /**

@@ -279,7 +279,7 @@ export class Cluster {
 
   private describe({ node, status, upSince, seen }: Member): ClusterNode {
     const { name, incarnation, address, startedAt, protocol, role = 'member' } = node;
-    return {
+    const described: ClusterNode & { protocol?: number } = {
       name,
       incarnation,
       address,
@@ -292,8 +292,9 @@ export class Cluster {
       upSince: upSince || startedAt,
       seen,
       abstaining: this.view().abstainingVoters.includes(incarnation),
-      ...(protocol !== undefined && { protocol }),
     };
+    if (protocol !== undefined) described.protocol = protocol;
+    return described;
   }
 
   private isSelf(incarnation: Incarnation): boolean {

@@ -23,7 +23,9 @@ export class TurnBudget {
   spend<Result>(result: Promise<Result>): Promise<Result> {
     if (this.nextTurn === undefined && this.isLeft()) return result;
     const nextTurn = (this.nextTurn ??= new Promise((resolve) => (this.release = resolve)));
-    return Promise.allSettled([result, nextTurn]).then(() => result);
+    // The caller gets the rejection, so it is not unhandled meanwhile.
+    result.catch(() => undefined);
+    return nextTurn.then(() => result);
   }
 
   /** Makes the call now, and spends its result. */

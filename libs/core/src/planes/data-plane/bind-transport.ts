@@ -29,7 +29,15 @@ async function bind(config: DataPlaneConfig, wanted: number): Promise<BoundTrans
   const backlogBytesMax = frameBytesMax + 2 * WINDOW_BYTES;
   const transport =
     inPlaceOfTcp?.({ name, host, port: wanted }) ??
-    createTcpTransport({ cluster, host, port: wanted, security, frameBytesMax, backlogBytesMax });
+    createTcpTransport({
+      cluster,
+      host,
+      port: wanted,
+      security,
+      frameBytesMax,
+      backlogBytesMax,
+      sharesFrames: true,
+    });
   const { port } = await transport.listen();
   return { transport, port };
 }

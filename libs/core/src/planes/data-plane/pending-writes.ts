@@ -1,17 +1,20 @@
 /** Operations that wait for the replica, by id: writes, choices, dry runs. */
-import { TransientMap, type ClusterError } from '@nest-cluster/protocol';
+import { Fifo, TransientMap, type ClusterError } from '@nest-cluster/protocol';
 import type { Durations } from '../../ports/durations.js';
 import { Samples } from '../samples.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 interface Pending {
+  readonly id: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
   readonly since: number;
 }
 
 export class PendingWrites {
-  private readonly pending = new TransientMap<number, Pending>();
+  /** Most operations end in their order, and a queue is cheaper than a map. */
+  private readonly queue = new Fifo<Pending>();
+  private readonly overtaken = new TransientMap<number, Pending>();
   private id = 0;
   private readonly samples = new Samples();
 
@@ -26,7 +29,7 @@ export class PendingWrites {
   begin(): Promise<void> {
     const id = ++this.id;
     return new Promise((resolve, reject) => {
-      this.pending.set(id, { resolve, reject, since: this.runtime.mono() });
+      this.queue.push({ id, resolve, reject, since: this.runtime.mono() });
     });
   }
 
@@ -42,7 +45,8 @@ export class PendingWrites {
   }
 
   failAll(error: ClusterError): void {
-    for (const [id] of this.pending) this.failed(id, error);
+    for (const [id] of this.overtaken) this.failed(id, error);
+    while (this.queue.size > 0) this.queue.shift()?.reject(error);
   }
 
   /** How long finished operations waited. */
@@ -51,8 +55,14 @@ export class PendingWrites {
   }
 
   private take(id: number): Pending | undefined {
-    const write = this.pending.get(id);
-    this.pending.delete(id);
+    const { queue, overtaken } = this;
+    for (let first = queue.first; first !== undefined && first.id <= id; first = queue.first) {
+      queue.shift();
+      if (first.id === id) return first;
+      overtaken.set(first.id, first);
+    }
+    const write = overtaken.get(id);
+    overtaken.delete(id);
     return write;
   }
 }

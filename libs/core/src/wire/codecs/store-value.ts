@@ -59,11 +59,16 @@ export class StoreValue implements EphemeralValue, ReadValue {
 /** Deep copy of lists and records. Three times as fast as decoding. */
 function copyPlain(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyPlain);
+  if (Array.isArray(value)) {
+    // `map` is slow for a frozen list.
+    const list: unknown[] = [...value];
+    for (let at = 0; at < list.length; at++) list[at] = copyPlain(list[at]);
+    return list;
+  }
   const copy: Record<string, unknown> = { ...value };
-  for (const key of Object.keys(copy)) {
+  for (const key in copy) {
     const field = copy[key];
-    if (typeof field !== 'object' || field === null) continue;
+    if (typeof field !== 'object' || field === null || !Object.hasOwn(copy, key)) continue;
     if (key === '__proto__') Object.defineProperty(copy, key, { value: copyPlain(field) });
     else copy[key] = copyPlain(field);
   }
