@@ -1,5 +1,4 @@
 // Runs the benchmarks.
-import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { buildOf, CURRENT } from './builds.mjs';
 import { benchCluster } from './cluster/main.mjs';
@@ -9,6 +8,7 @@ import { benchCalls } from './costs/calls.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
+import { hasSection, writeSection } from './page.mjs';
 import { benchStore } from './store/main.mjs';
 
 const BENCHES = {
@@ -22,94 +22,92 @@ const BENCHES = {
   engines: benchEngines,
 };
 
-const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
-  --beside  a commit or a built checkout to measure as well; may be repeated
-  --quick   fewer and shorter rounds
-  --peers   installs other systems in a temporary folder, and measures them as well
-  --check   fails if a ratio misses its bound, or is worse than at the last release
-  --save    keeps the ratios, for a release`;
+/** The parts that run if none is named. */
+const USUAL = ['application', 'calls', 'nodes'];
+/** More than this is worse than another build, because ratios differ from run to run. */
+const WORSE = 1.2;
+const COLUMNS = [50, 26, 44, 17, 7];
 
-const { values, positionals } = readArguments();
-const chosen = positionals.length > 0 ? positionals : Object.keys(BENCHES);
+const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
+  Without a name, it runs ${USUAL.join(', ')}.
+  --beside <commit>  also measures this commit, or a built checkout; may be repeated
+  --only <pattern>   only these rows of application and calls
+  --quick            fewer and shorter rounds
+  --peers            installs further systems in a temporary folder, and measures them as well
+  --check            fails if a row costs ${WORSE} times as much as in a build beside it
+  --write            replaces the figures and charts in docs/benchmarks.md`;
+
+const { parts, options } = readArguments();
+const behind = [];
+
+for (const part of parts) {
+  const rows = [];
+  print(part, 'nest-cluster', 'compared with', 'ratio', 'aim');
+  await BENCHES[part](options, (what, cells) => {
+    rows.push({ what, baseline: '', beside: [], ...cells });
+    report(rows.at(-1));
+  });
+  if (options.write) await writeSection(part, rows, options);
+}
+
+if (options.check) {
+  console.log(behind.length === 0 ? 'No row fell behind.' : `Fell behind:\n  ${behind.join('\n  ')}`);
+  process.exitCode = Number(behind.length > 0);
+}
 
 function readArguments() {
   const flag = { type: 'boolean', default: false };
   const beside = { type: 'string', multiple: true, default: [] };
-  const options = {
+  const known = {
     beside,
-    only: { type: 'string', default: '' },
+    only: { type: 'string' },
     quick: flag,
     peers: flag,
     check: flag,
-    save: flag,
+    write: flag,
     help: flag,
   };
   try {
-    const given = parseArgs({ allowPositionals: true, options });
-    const unknown = given.positionals.filter((name) => !BENCHES[name]);
-    if (unknown.length > 0) throw new Error(`Unknown: ${unknown.join(', ')}`);
-    given.values.only = new RegExp(given.values.only);
-    given.values.builds = [CURRENT, ...given.values.beside.map(buildOf)];
-    if (!given.values.help) return given;
-    console.log(USAGE);
-    process.exit(0);
+    const { values, positionals } = parseArgs({ allowPositionals: true, options: known });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
+    const parts = positionals.length > 0 ? positionals : USUAL;
+    for (const part of parts) {
+      if (!BENCHES[part]) throw new Error(`Unknown: ${part}`);
+      if (values.write && !hasSection(part)) throw new Error(`docs/benchmarks.md has no section for ${part}`);
+    }
+    if (values.write && values.only) throw new Error('--write replaces whole tables, so leave out --only');
+    if (values.check && values.beside.length === 0) throw new Error('--check needs --beside');
+    const builds = [CURRENT, ...values.beside.map(buildOf)];
+    return { parts, options: { ...values, only: new RegExp(values.only ?? ''), builds } };
   } catch (error) {
     console.error(`${error.message}\n${USAGE}`);
     process.exit(2);
   }
 }
 
-const COLUMNS = [42, 30, 22, 20, 7];
-const print = (...cells) =>
+/** `beside` has figure and ratio of each other build. Such ratios are costs: the lower, the better. */
+function report({ what, figure, baseline, ratio, spread, atLeast, atMost, beside }) {
+  const aim = atLeast === undefined ? (atMost === undefined ? '' : `≤ ${atMost}`) : `≥ ${atLeast}`;
+  const range = spread === undefined ? '' : ` (${spread.map((each) => each.toFixed(2)).join('–')})`;
+  const isMissed = ratio < (atLeast ?? 0) || ratio > (atMost ?? Infinity);
+  print(what, figure, baseline, (ratio?.toFixed(2) ?? '') + range, aim, isMissed ? 'MISSED' : '');
+  for (const [at, other] of beside.entries()) {
+    const { name } = options.builds[at + 1];
+    const change = ratio / other.ratio;
+    const text = Number.isNaN(change) ? '' : `now ${change.toFixed(2)} of ${name}`;
+    print(`  ${name}`, other.figure, text, other.ratio?.toFixed(2) ?? '');
+    if (change > WORSE) behind.push(`${what}: ${text}`);
+  }
+}
+
+function print(...cells) {
   console.log(
     cells
       .map((cell, at) => String(cell).padEnd(COLUMNS[at] ?? 0))
       .join(' ')
       .trimEnd(),
   );
-
-const LAST = new URL('last-release.json', import.meta.url);
-const last = JSON.parse(readFileSync(LAST, 'utf8'));
-/** More than this is worse, because ratios differ from run to run. */
-const WORSE = 1.3;
-const ratios = {};
-const behind = [];
-
-function row(what, { figure, baseline = '', ratio, spread, atLeast, atMost, beside = [] }) {
-  const bound = atLeast === undefined ? (atMost === undefined ? '' : `≤ ${atMost}`) : `≥ ${atLeast}`;
-  const isMissed = (atLeast !== undefined && ratio < atLeast) || (atMost !== undefined && ratio > atMost);
-  const range = spread === undefined ? '' : ` (${spread.map((each) => each.toFixed(2)).join('–')})`;
-  print(
-    what,
-    figure,
-    baseline,
-    ratio === undefined ? '' : ratio.toFixed(2) + range,
-    bound,
-    isMissed ? 'MISSED' : '',
-  );
-  for (const [at, other] of beside.entries())
-    print(
-      `  ${values.builds[at + 1].name}`,
-      other.figure,
-      '',
-      other.ratio?.toFixed(2) ?? '',
-      other.change?.toFixed(2) ?? '',
-    );
-  if (bound === '') return;
-  ratios[what] = Number(ratio.toFixed(3));
-  const before = last[what];
-  const isWorse =
-    before !== undefined && (atLeast === undefined ? ratio > before * WORSE : ratio < before / WORSE);
-  if (isMissed || isWorse) behind.push(`${what}: ${ratio.toFixed(2)}, must be ${bound}, was ${before}`);
-}
-
-for (const name of chosen) {
-  print(name, 'figure', 'baseline or before', 'ratio', 'bound');
-  await BENCHES[name](values, row);
-}
-
-if (values.save) writeFileSync(LAST, `${JSON.stringify({ ...last, ...ratios }, undefined, 2)}\n`);
-if (values.check) {
-  console.log(behind.length === 0 ? 'No ratio fell behind.' : `Fell behind:\n  ${behind.join('\n  ')}`);
-  process.exitCode = Number(behind.length > 0);
 }

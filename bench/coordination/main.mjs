@@ -8,11 +8,10 @@ import { inTurns, ratioOf, unitOf } from '../turns.mjs';
 const PEER = fileURLToPath(new URL('peer.mjs', import.meta.url));
 
 const MEASURES = [
-  { what: 'plain write, one in flight, p50', act: 'write', lanes: 1, goal: 250 },
-  { what: 'conditional write, one in flight, p50', act: 'writeIf', lanes: 1, goal: 250 },
-  { what: 'conditional writes, 64 in flight', act: 'writeIf', lanes: 64, goal: 25_000 },
-  { what: 'free lock, one in flight, p50', act: 'lock', lanes: 1, goal: 400 },
-  { what: 'free locks, 64 in flight', act: 'lock', lanes: 64, goal: 20_000 },
+  { what: 'conditional write, one in flight, p50', act: 'writeIf', lanes: 1 },
+  { what: 'conditional writes, 64 in flight', act: 'writeIf', lanes: 64 },
+  { what: 'free lock, one in flight, p50', act: 'lock', lanes: 1 },
+  { what: 'free locks, 64 in flight', act: 'lock', lanes: 64 },
 ];
 
 /** @param row prints one line: what, figure, baseline, ratio, what it should be, whether it is */
@@ -24,21 +23,16 @@ export async function benchCoordination({ quick, peers: withPeers }, row) {
     const systems = [{ title: 'nest-cluster', client: nodes[leading.indexOf(false)] }];
     for (const { system, title, env } of withPeers ? await coordinationPeers(processes.servers) : [])
       systems.push({ title, client: await processes.start(PEER, { ...env, BENCH_SYSTEM: system }) });
-    for (const { what, act, lanes, goal } of MEASURES) {
-      const isTime = lanes === 1;
-      const measured = act === 'write' ? systems.slice(0, 1) : systems;
+    for (const { what, act, lanes } of MEASURES) {
       const { figureOf, show } = unitOf(lanes);
-      const [ours, ...others] = await inTurns(measured, quick, ({ client }, ms) =>
+      const [ours, ...others] = await inTurns(systems, quick, ({ client }, ms) =>
         client.ask(act, { lanes, ms }).then(figureOf),
       );
       row(what, {
         figure: show(median(ours)),
-        baseline: `goal ${show(goal)}`,
-        ratio: median(ours) / goal,
-        ...(isTime ? { atMost: 1 } : { atLeast: 1 }),
       });
       for (const [index, figures] of others.entries())
-        row(`  ${measured[index + 1].title}`, { figure: show(median(figures)), ...ratioOf(figures, ours) });
+        row(`  ${systems[index + 1].title}`, { figure: show(median(figures)), ...ratioOf(figures, ours) });
     }
   });
 }

@@ -14,12 +14,12 @@ const GROUPS = [
     theirs: redis(startReplicatedRedis, '../store/peer.mjs', 3),
     ours: cluster,
     measures: [
-      { what: 'write of 100 bytes', count: 30_000, atMost: 0.5 },
-      { what: 'write of an object', count: 20_000, isObject: true },
-      { what: 'read of an object', act: 'get', count: 50_000 },
-      { what: 'write of 100 bytes, on all nodes', count: 10_000, callers: 3 },
-      { what: 'write of 100 bytes, one at a time', count: 1_500, lanes: 1 },
-      { what: 'write of 16 KiB', count: 4_000, bytes: 16_384, atMost: 1 },
+      { what: 'write of 100 bytes', count: 15_000, atMost: 0.5 },
+      { what: 'write of an object', count: 10_000, isObject: true },
+      { what: 'read of an object', act: 'get', count: 20_000 },
+      { what: 'write of 100 bytes, on all nodes', count: 5_000, callers: 3 },
+      { what: 'write of 100 bytes, one at a time', count: 600, lanes: 1 },
+      { what: 'write of 16 KiB', count: 1_000, bytes: 16_384, atMost: 1 },
     ],
   },
   {
@@ -27,15 +27,15 @@ const GROUPS = [
     theirs: redis(startRedis, '../coordination/peer.mjs'),
     ours: cluster,
     measures: [
-      { what: 'conditional write', act: 'writeIf', count: 20_000, atMost: 1 },
-      { what: 'lock and release', act: 'lock', count: 10_000, atMost: 1 },
+      { what: 'conditional write', act: 'writeIf', count: 10_000, atMost: 1 },
+      { what: 'lock and release', act: 'lock', count: 5_000, atMost: 1 },
     ],
   },
   {
     title: 'bare SET',
     theirs: redis(startRedis, '../engines/client.mjs'),
     ours: engine,
-    measures: [{ what: 'write to the Redis engine, one at a time', count: 4_000, lanes: 1, atMost: 2 }],
+    measures: [{ what: 'write to the Redis engine, one at a time', count: 1_500, lanes: 1, atMost: 2 }],
   },
 ];
 

@@ -2,12 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { median, micros, perSecond } from '../figures.mjs';
-import { ratioOf } from '../turns.mjs';
 
 /** Rounds in which V8 still compiles the code. */
-const WARM_UP_ROUNDS = 3;
+const WARM_UP_ROUNDS = 10;
 /** Work that a call leaves behind, such as the write to the last replica, counts as well. */
-const SETTLE_MS = 40;
+const SETTLE_MS = 15;
 
 /**
  * The systems take turns with `work(system)`, which resolves as `callLoad` does. A system has `nodes`, and may have `servers`.
@@ -15,7 +14,7 @@ const SETTLE_MS = 40;
  */
 export async function costsOf(systems, { quick }, work) {
   const results = systems.map(() => []);
-  for (let round = -WARM_UP_ROUNDS; round < (quick ? 3 : 7); round++)
+  for (let round = -WARM_UP_ROUNDS; round < (quick ? 8 : 16); round++)
     for (const [index, system] of systems.entries()) {
       const before = cpuMicros(system);
       const result = await work(system);
@@ -25,28 +24,26 @@ export async function costsOf(systems, { quick }, work) {
   return results;
 }
 
-export const CPU = {
-  costOf: ({ cpu }) => cpu,
-  show: (rounds) => `${micros(medianOf(rounds, 'cpu'))}, ${perSecond(medianOf(rounds, 'perSecond'))}`,
+const medianOf = (rounds, field) => median(rounds.map((round) => round[field]));
+
+const CPU = {
+  // The median would leave out the rounds with a full garbage collection.
+  costOf: (rounds) => rounds.reduce((sum, { cpu }) => sum + cpu, 0) / rounds.length,
+  show: (rounds) => `${micros(CPU.costOf(rounds))}, ${perSecond(medianOf(rounds, 'perSecond'))}`,
 };
-export const P99 = { costOf: ({ p99 }) => p99, show: (rounds) => micros(medianOf(rounds, 'p99')) };
+export const P99 = {
+  costOf: (rounds) => medianOf(rounds, 'p99'),
+  show: (rounds) => micros(P99.costOf(rounds)),
+};
 
 /** The cells of a row, from the rounds of the other system and of each build. */
-export function cellsOf(title, [theirs, ours, ...others], { costOf, show } = CPU) {
-  const ratio = (one, other) => ratioOf(one.map(costOf), other.map(costOf));
-  return {
-    figure: show(ours),
-    baseline: `${title}: ${show(theirs)}`,
-    ...ratio(ours, theirs),
-    beside: others.map((other) => ({
-      figure: show(other),
-      ratio: ratio(other, theirs).ratio,
-      change: ratio(ours, other).ratio,
-    })),
-  };
+export function cellsOf(title, [theirs, ...builds], { costOf, show } = CPU) {
+  const [own, ...beside] = builds.map((rounds) => ({
+    figure: show(rounds),
+    ratio: costOf(rounds) / costOf(theirs),
+  }));
+  return { ...own, baseline: `${title}: ${show(theirs)}`, beside };
 }
-
-const medianOf = (rounds, field) => median(rounds.map((round) => round[field]));
 
 function cpuMicros({ nodes, servers = [] }) {
   let nanos = 0;

@@ -4,8 +4,8 @@ import { Redis } from 'ioredis';
 import pg from 'pg';
 import { serve, writeLoad } from '../load.mjs';
 
-const CLIENTS = { etcd, nats, postgres, redis, redisScript };
-const set = await CLIENTS[process.env.BENCH_CLIENT ?? process.env.CLUSTER_STORE](process.env);
+const CLIENTS = { etcd, nats, postgres, redis };
+const set = await CLIENTS[process.env.CLUSTER_STORE](process.env);
 
 serve({ write: (load) => writeLoad(set, load) });
 process.once('disconnect', () => process.exit(0));
@@ -36,17 +36,4 @@ async function postgres({ CLUSTER_POSTGRES_URL: connectionString }) {
 function redis({ CLUSTER_REDIS_URL: url }) {
   const client = new Redis(url);
   return (key, value) => client.set(`bare:${key}`, value);
-}
-
-/** The least that a store with copies needs: read the revision, log the change, and write, in one atomic step. */
-async function redisScript({ CLUSTER_REDIS_URL: url }) {
-  const client = new Redis(url);
-  const script = await client.script(
-    'LOAD',
-    `redis.call('HGET', KEYS[1], ARGV[1])
-    local revision = redis.call('XADD', KEYS[2], 'MAXLEN', '~', 10000, '*', 'key', ARGV[1])
-    redis.call('HSET', KEYS[1], ARGV[1], revision .. ARGV[2])
-    return revision`,
-  );
-  return (key, value) => client.evalsha(script, 2, 'script', 'script:changes', key, value);
 }

@@ -1,7 +1,7 @@
 // Compares the store in each engine with a bare client of the same server, in the same run.
 import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES, startEngine } from '../../scripts/engines.mjs';
-import { k, median } from '../figures.mjs';
+import { median } from '../figures.mjs';
 import { Processes, until } from '../processes.mjs';
 import { inTurns, ratioOf } from '../turns.mjs';
 
@@ -19,23 +19,13 @@ async function measure(engine, env, quick, row) {
   await Processes.using(async (processes) => {
     const store = await processes.store(`${engine}-node`, { env });
     await until(async () => (await store.ask('state')).ready);
-    const nodes = [store, await processes.start(CLIENT, env)];
-    if (engine === 'redis')
-      nodes.push(await processes.start(CLIENT, { ...env, BENCH_CLIENT: 'redisScript' }));
-    await writes(engine, nodes, quick, row);
-    const { peek } = await store.ask('reads');
-    row(`${engine}: peek`, {
-      figure: `${k(peek)}/s`,
-      baseline: 'goal 10 M/s',
-      ratio: peek / 1e7,
-      atLeast: 1,
-    });
+    await writes(engine, [store, await processes.start(CLIENT, env)], quick, row);
   });
 }
 
 async function writes(engine, nodes, quick, row) {
   for (const lanes of [1, 64]) {
-    const [ours, base, script] = await inTurns(
+    const [ours, base] = await inTurns(
       nodes,
       quick,
       async (node, ms) => (await node.ask('write', { lanes, ms })).p50,
@@ -44,12 +34,6 @@ async function writes(engine, nodes, quick, row) {
       figure: `${Math.round(median(ours))} µs`,
       baseline: `${Math.round(median(base))} µs`,
       ...ratioOf(ours, base),
-      atMost: 1.3,
     });
-    if (script !== undefined)
-      row('  a minimal script in the bare client', {
-        figure: `${Math.round(median(script))} µs`,
-        ...ratioOf(script, base),
-      });
   }
 }

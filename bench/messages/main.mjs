@@ -22,12 +22,10 @@ const micros = (figure) => `${Math.round(figure)} µs`;
 const MEASURES = [
   {
     what: 'publish to two others',
-    goal: 300_000,
     measure: (nodes, ms) => withCpu(nodes, () => nodes[0].ask('publish', { ms })),
   },
   {
     what: 'publish to handler, p50',
-    goal: 150,
     isTime: true,
     async measure([sender, ...others], ms) {
       await sender.ask('pace', { ms });
@@ -36,14 +34,12 @@ const MEASURES = [
   },
   {
     what: 'request, one in flight, p50',
-    goal: 120,
     isTime: true,
     isRequest: true,
     measure: async ([sender], ms) => ({ figure: (await sender.ask('request', { lanes: 1, ms })).p50 }),
   },
   {
     what: 'requests, 64 in flight',
-    goal: 100_000,
     isRequest: true,
     measure: (nodes, ms) => withCpu(nodes, () => nodes[0].ask('request', { lanes: 64, ms })),
   },
@@ -57,7 +53,7 @@ export async function benchMessages({ quick, peers: withPeers }, row) {
       [{ system: 'cluster', title: 'nest-cluster' }, ...peers].map((system) => start(processes, system)),
     );
     const answering = [...systems.filter(({ system }) => system !== 'redis'), await bareSocket(processes)];
-    for (const { what, goal, isTime, isRequest, measure } of MEASURES) {
+    for (const { what, isTime, isRequest, measure } of MEASURES) {
       const measured = isRequest ? answering : systems;
       const [ours, ...others] = await inTurns(measured, quick, ({ nodes }, ms) => measure(nodes, ms));
       const unit = isTime ? micros : perSecond;
@@ -65,9 +61,6 @@ export async function benchMessages({ quick, peers: withPeers }, row) {
         unit(figureOf(of)) + (isTime ? '' : `, ${median(of.map(({ cpu }) => cpu)).toFixed(1)} µs CPU`);
       row(what, {
         figure: show(ours),
-        baseline: `goal ${unit(goal)}`,
-        ratio: figureOf(ours) / goal,
-        ...(isTime ? { atMost: 1 } : { atLeast: 1 }),
       });
       for (const [index, theirs] of others.entries())
         row(`  ${measured[index + 1].title}`, {

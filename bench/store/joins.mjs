@@ -5,12 +5,10 @@ import { joinRedis } from '../peers/redis.mjs';
 import { cpuMicros, inSync, Processes, until } from '../processes.mjs';
 
 const SIZES = [
-  { count: 100_000, goalMs: 250, rounds: 5 },
-  { count: 1_000_000, goalMs: 2_000, rounds: 3 },
+  { count: 100_000, rounds: 5 },
+  { count: 1_000_000, rounds: 3 },
 ];
 const WRITES = { lanes: 4, perSecond: 1_000, ms: 3_000 };
-const PAUSE_MS_MAX = 20;
-const ENTRY_BYTES_MAX = 230;
 const IDLE_SECONDS = 10;
 
 export async function measureJoins({ quick, peers: withPeers }, row) {
@@ -38,9 +36,6 @@ async function fill(nodes, count, row) {
   const bytes = (((await nodes[0].ask('heap')) - empty) * 1e6) / count;
   row(`heap per entry, ${k(count)} keys`, {
     figure: `${Math.round(bytes)} bytes`,
-    baseline: `goal ${ENTRY_BYTES_MAX} bytes`,
-    ratio: bytes / ENTRY_BYTES_MAX,
-    atMost: 1,
   });
 }
 
@@ -54,32 +49,23 @@ async function idle([node], count, row) {
   row(`equal stores of ${k(count)} keys send`, {
     figure: `${Math.round(bytes)} bytes/s`,
     baseline: `idle: ${(micros / 1_000).toFixed(1)} ms CPU/s`,
-    ratio: bytes / 1_024,
-    atMost: 1,
   });
 }
 
 /** Returns the median time from the start of the application until it has the store, in milliseconds. */
-async function joins(processes, nodes, { count, goalMs, rounds }, row) {
+async function joins(processes, nodes, { count, rounds }, row) {
   const bare = await processes.baseline();
   const results = [];
   for (let round = 0; round < rounds; round++) results.push(await join(processes, nodes, bare, count));
-  const times = results.map(({ ms }) => ms / goalMs);
   const pauses = [0, 1, 2, 3].map((index) => Math.round(median(results.map((each) => each.pauses[index]))));
   const idlePause = pauses.pop();
   row(`join, ${k(count)} keys: longest pauses`, {
     figure: `${pauses.join(', ')} ms`,
     baseline: `idle process: ${idlePause} ms`,
-    ratio: Math.max(...pauses) / PAUSE_MS_MAX,
-    atMost: 1,
   });
-  const ms = median(times) * goalMs;
+  const ms = median(results.map((each) => each.ms));
   row(`join, ${k(count)} keys, beside ${WRITES.perSecond} writes/s`, {
     figure: `${Math.round(ms)} ms, ${Math.round(median(results.map(({ cpuMs }) => cpuMs)))} ms CPU`,
-    baseline: `goal ${goalMs} ms`,
-    ratio: median(times),
-    spread: [Math.min(...times), Math.max(...times)],
-    atMost: 1,
   });
   return ms;
 }

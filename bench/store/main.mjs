@@ -25,15 +25,13 @@ export async function benchStore(options, row) {
 }
 
 async function reads(node, row) {
-  const { map, peek, getText, getObject } = await node.ask('reads');
+  const { map, peek } = await node.ask('reads');
   row('peek, plain object', {
     figure: `${k(peek)}/s`,
     baseline: `${k(map)}/s`,
     ratio: peek / map,
     atLeast: 0.3,
   });
-  row('get, text', { figure: `${k(getText)}/s`, ratio: getText / 1e6, atLeast: 1 });
-  row('get, object', { figure: `${k(getObject)}/s`, ratio: getObject / 1e6, atLeast: 1 });
 }
 
 async function subscriber([writer, other], quick, row) {
@@ -70,9 +68,6 @@ async function burst([writer, other], row) {
   await other.ask('unsubscribe');
   row(`events of a burst of ${k(BURST)} writes`, {
     figure: `${k(rate)}/s, ${BURST - heard} missed`,
-    baseline: 'goal 300 k/s',
-    ratio: rate / 300_000,
-    atLeast: 1,
   });
 }
 

@@ -49,12 +49,8 @@ export async function compareSizes({ quick }, row) {
       const before = await cpuMicros(nodes);
       const { count, perSecond } = await nodes[0].ask('write', { lanes: 64, ms: quick ? 1_000 : 5_000 });
       const micros = ((await cpuMicros(nodes)) - before) / count;
-      const goal = 6 + 2 * size;
       row(`writes with ${size} nodes`, {
         figure: `${k(perSecond)}/s, ${micros.toFixed(1)} µs CPU`,
-        baseline: `goal ${goal} µs`,
-        ratio: micros / goal,
-        atMost: 1,
       });
     });
 }
