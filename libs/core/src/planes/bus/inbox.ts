@@ -144,15 +144,19 @@ export class Inbox {
       queue.running--;
       this.runNext(handler, queue, message.from);
     };
-    Promise.resolve(result)
-      .then(
-        (answer) => this.returned(message, answer),
-        (error: unknown) => this.threw(handler, message, error),
-      )
-      .finally(() => {
-        this.running.delete(message);
-        message.release?.();
-      });
+    void this.finish(handler, message, result);
+  }
+
+  /** One `await` costs less than the promises of `then` and `finally`. */
+  private async finish(handler: TopicHandler, message: Received, result: unknown): Promise<void> {
+    try {
+      this.returned(message, await result);
+    } catch (error) {
+      this.threw(handler, message, error);
+    } finally {
+      this.running.delete(message);
+      message.release?.();
+    }
   }
 
   private runNext(handler: TopicHandler, queue: SenderQueue, from: NodeInfo): void {
