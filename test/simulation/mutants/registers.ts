@@ -33,7 +33,7 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     fault: 'a state that a restarted node has copied before a leader decides counts for a quorum',
     breaks: LOST_STATE,
     file: 'registers/survey.js',
-    find: 'position !== null && !isSpare',
+    find: 'position !== null && !answer.isSpare',
     replace: 'position !== null',
     scenarios: ['forgetfulLeader'],
   },

@@ -2,7 +2,7 @@
 import type { Mutant } from './mutant.js';
 
 /** Rules that break if a leader begins with an earlier state. */
-const LOST = ['R3', 'V3', 'V5'];
+const LOST = ['R1', 'R3', 'V3', 'V5'];
 
 const MUTANTS: readonly Mutant[] = [
   {

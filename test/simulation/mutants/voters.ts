@@ -84,8 +84,8 @@ const MUTANTS: readonly Mutant[] = [
     fault: 'voters count as ended although discovery lists nodes that do not respond',
     breaks: SPLIT,
     file: 'leadership/lost-majority.js',
-    find: 'silent === 0',
-    replace: 'true',
+    find: 'silent === 0 && this.areReplaced',
+    replace: 'this.areReplaced',
     scenarios: ['surgeInCut'],
   },
   {

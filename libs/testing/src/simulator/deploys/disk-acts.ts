@@ -168,8 +168,8 @@ export const DISK_ACTS: readonly Act[] = [
       const file = platform.world.random() < 0.5 ? disk.copy() : platform.newDisk().file;
       yield 3_000;
       platform.kill(platform.nodes.filter((node) => node.disk === disk));
-      disk.file = file;
       yield 5_000;
+      disk.file = file;
       platform.startOn(disk);
     },
   },
@@ -187,12 +187,14 @@ export const DISK_ACTS: readonly Act[] = [
     harm: 'none',
     applies: (platform) => isListed(platform) && platform.nodes.length <= 5,
     *run(platform) {
+      platform.isVolatile = true;
       for (const hasDisk of [false, true])
         for (const old of platform.nodes) {
           yield* platform.ready([platform.startOn(hasDisk ? platform.newDisk() : undefined)]);
           yield* platform.stop([old]);
         }
       yield 3_000;
+      platform.isVolatile = false;
       yield* restart(platform, yield* cutPower(platform));
     },
   },

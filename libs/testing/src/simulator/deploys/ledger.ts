@@ -30,6 +30,8 @@ export class Ledger {
   harm: Harm = 'none';
   /** True time at which two clusters could first reach each other. */
   metAt = 0;
+  /** Called for each acknowledged register that does not expire. */
+  decided: ((key: string) => void) | undefined;
   private claims: Claim[] = [];
   private plain: string[] = [];
   private readonly plainAt = new Map<string, number>();
@@ -69,6 +71,7 @@ export class Ledger {
         if (type !== 'done') return;
         if (!this.hasQuorum) this.world.violate('R2', `a minority of the disks has decided ${key}`);
         this.claims.push({ key, value, node, calledAt, at: scheduler.now, ttlMs });
+        if (ttlMs === 0) this.decided?.(key);
         acknowledged?.();
       },
     );

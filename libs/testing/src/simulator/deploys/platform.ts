@@ -32,6 +32,9 @@ export class Platform implements Checker {
   private readonly context: DeployContext;
   /** The disk of the process that starts. */
   private mounted: VirtualDisk | undefined;
+  private readonly disks: VirtualDisk[] = [];
+  /** Nodes without a disk may acknowledge writes. */
+  isVolatile = false;
   private count = 0;
 
   constructor(
@@ -41,6 +44,7 @@ export class Platform implements Checker {
     implementation: FullImplementation,
   ) {
     world.contactPoints = [];
+    if (deployment.hasDisks) ledger.decided = (key): void => this.checkSynced(key);
     this.context = {
       world,
       deployment,
@@ -101,6 +105,7 @@ export class Platform implements Checker {
   newDisk(): VirtualDisk {
     const disk = new VirtualDisk(this.world.random);
     disk.syncMs = pick([1, 4, 40, 200], this.world.random);
+    this.disks.push(disk);
     return disk;
   }
 
@@ -162,6 +167,12 @@ export class Platform implements Checker {
       if (world.scheduler.now > latest) world.violate('convergence', `${node.name} is not ${what}`);
       yield 20;
     }
+  }
+
+  private checkSynced(key: string): void {
+    const { length } = this.disks.filter(({ file }) => file.registers.has(key));
+    if (length < this.fewest && !this.isVolatile)
+      this.world.violate('R1', `${key} is acknowledged, and synced on ${length} disks`);
   }
 
   private shutDown(node: DeployNode): void {
