@@ -18,7 +18,6 @@ const shared = {
 const SERVERS = [
   'libs/core/src/nest/(real-cluster|bus/closing|discovery/advertise-data)',
   'libs/core/src/planes/cluster',
-  'libs/disk/src/.*',
   'libs/kubernetes/src/lease/(election/election|kubernetes-register)',
   'libs/testing/src/conformance/store[.]conformance',
   'test/docs/(deployment|sql-lease)',

@@ -37,7 +37,10 @@ export async function bundlePrograms() {
     entryPoints: [
       'apps/demo/dist/main.js',
       'libs/core/dist/planes/control-plane/nest-cluster-worker.js',
-      ...['bus-node', 'host-node', 'leader-watch', 'store-node'].map((name) => `test/support/${name}.mjs`),
+      'libs/disk/dist/nest-cluster-disk-worker.js',
+      ...['bus-node', 'disk-node', 'host-node', 'leader-watch', 'store-node'].map(
+        (name) => `test/support/${name}.mjs`,
+      ),
     ],
     entryNames: '[name]',
     outdir: folder,

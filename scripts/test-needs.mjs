@@ -37,7 +37,6 @@ const PROBES = {
  * @type {Record<string, readonly string[]>}
  */
 const NEEDS = {
-  'libs/disk/': ['SQLite'],
   'test/browser/': ['chromium'],
   'test/browser/cuts': ['root', 'ip', 'nft'],
   'test/chaos/chaos': ['root', 'ip', 'nft'],

@@ -11,7 +11,7 @@ import {
   openSync,
   readdirSync,
   statSync,
-  utimes,
+  utimesSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from './failures.js';
@@ -60,9 +60,10 @@ export function makeFolder(path: string): void {
 }
 
 function lastUse(path: string): number {
-  const times = readdirSync(path).map(
-    (name) => statSync(join(path, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
-  );
+  const names = readdirSync(path);
+  // A start that failed may have left only the lock.
+  if (names.length <= 1) return 0;
+  const times = names.map((name) => statSync(join(path, name), { throwIfNoEntry: false })?.mtimeMs ?? 0);
   return Math.max(0, ...times);
 }
 
@@ -80,12 +81,19 @@ function tryLock(path: string): FolderLock | undefined {
     if (hasCode(error, 'BUSY')) return undefined;
     throw error;
   }
-  // If this fails, so does the next commit, which reports it.
-  const timer = setInterval(() => utimes(file, new Date(), new Date(), () => undefined), IN_USE_MS).unref();
+  const noteUse = (): void => {
+    try {
+      utimesSync(file, new Date(), new Date());
+    } catch {
+      // The next commit fails too, and is reported.
+    }
+  };
+  const timer = setInterval(noteUse, IN_USE_MS).unref();
   return {
     path,
     release: () => {
       clearInterval(timer);
+      noteUse();
       database.close();
     },
   };

@@ -37,8 +37,6 @@ const FLUSH_MS = 10_000;
 export class NodeDisk {
   private readonly logger = new TextLogger('Cluster');
   private driver: DiskDriver | undefined;
-  /** The settings say that other nodes have the data too. */
-  private hasPeers = false;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -48,7 +46,7 @@ export class NodeDisk {
   ) {
     if (options.disk === undefined) return;
     node.register('disk', {
-      reload: () => this.flush().then(() => this.load()),
+      reload: () => this.flush().then(() => this.load(false)),
       obstacles: { diskFailed: () => this.driver?.failure !== undefined },
     });
   }
@@ -69,7 +67,7 @@ export class NodeDisk {
   async open({ voters }: StrategyFacts): Promise<DiskHandle | undefined> {
     const { disk, cluster, size, sizeMin } = this.options;
     if (disk === undefined) return undefined;
-    this.hasPeers = Math.max(voters?.length ?? 0, size ?? sizeMin ?? 0) > 1;
+    const hasPeers = Math.max(voters?.length ?? 0, size ?? sizeMin ?? 0) > 1;
     const threadEnv = { ...process.env, NODE_OPTIONS: onlyPnp(process.env['NODE_OPTIONS'] ?? '') };
     try {
       const driver: DiskDriver = new DiskDriver(disk.openDisk({ cluster, threadEnv }), this.runtime, () =>
@@ -79,7 +77,7 @@ export class NodeDisk {
     } catch (cause) {
       throw unusable('the disk', cause);
     }
-    await this.load();
+    await this.load(hasPeers);
     this.logger.log(`this node keeps its data in ${this.driver.disk.location}`);
     return this.driver;
   }
@@ -102,13 +100,14 @@ export class NodeDisk {
     if (driver !== undefined) await ended((done) => driver.close(done));
   }
 
-  private async load(): Promise<void> {
+  /** A process keeps the identity of its directory, so only its first incarnation may begin without the file. */
+  private async load(mayBeginEmpty: boolean): Promise<void> {
     const { driver } = this;
     if (driver === undefined) return;
     const read = (): Promise<DiskLoad> => new Promise((resolve) => driver.load(resolve));
     try {
       let result = await read();
-      if (result.type === 'damaged' && this.hasPeers) {
+      if (result.type === 'damaged' && mayBeginEmpty) {
         await ended((done) => driver.disk.moveAside(done));
         this.warnings.raise(
           'CLUSTER_DISK_DAMAGED',

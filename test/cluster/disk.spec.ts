@@ -1,0 +1,70 @@
+/** Nodes with real disks. test/long/disk.spec.ts repeats more often. The tests mostly wait, so they run at the same time. */
+import { cpSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { DiskCluster } from '../support/disk-cluster.js';
+import { killUnderLoad } from '../support/disk-kills.js';
+import { until } from '../support/until.js';
+
+it.concurrent.each([1, 3])('R1-R3: a kill of all %i nodes under load loses nothing', (size) =>
+  DiskCluster.using(size, (cluster) => killUnderLoad(cluster, 1)),
+);
+
+it.concurrent('R4: an old copy and a damaged file neither delete a key nor bring one back', () =>
+  DiskCluster.using(3, async (cluster) => {
+    const [first, , third] = await cluster.startAll(0, 1, 2);
+    const [directory, copy] = [cluster.directory(2), cluster.directory(9)];
+    for (const key of ['kept', 'deleted']) await first.ask('store', 'set', key, key, { ack: 'all' });
+    third.signal('SIGSTOP');
+    cpSync(directory, copy, { recursive: true });
+    third.signal('SIGCONT');
+    await third.ask('store', 'delete', 'deleted', { ack: 'all' });
+    await third.ask('store', 'set', 'new', 'new', { ack: 'all' });
+    const restart = async () => {
+      const nodes = await cluster.startAll(2, 1, 0);
+      for (const node of nodes)
+        expect(await node.ask('missing', ['kept', 'deleted', 'new'])).toEqual(['deleted']);
+      return nodes[0].state();
+    };
+
+    await cluster.kill();
+    rmSync(directory, { recursive: true });
+    renameSync(copy, directory);
+    expect((await restart()).warnings).not.toContain('CLUSTER_DISK_DAMAGED');
+
+    await cluster.kill();
+    truncateSync(join(directory, '0/data-1.db-wal'), 100);
+    expect((await restart()).warnings).toContain('CLUSTER_DISK_DAMAGED');
+  }),
+);
+
+it.concurrent('R6: two processes share a volume', () =>
+  DiskCluster.using(2, async (cluster) => {
+    const [first] = await cluster.startAll(0, 0);
+    await first.ask('store', 'set', 'a', 'a');
+    await cluster.kill();
+    for (const node of await cluster.startAll(0, 0)) expect(await node.ask('missing', ['a'])).toEqual([]);
+    expect(readdirSync(cluster.directory(0))).toEqual(['0', '1', 'shop.cluster']);
+  }),
+);
+
+it.concurrent(
+  'a single node keeps its data when it rejoins, closes its file, and does not start without it',
+  () =>
+    DiskCluster.using(1, async (cluster) => {
+      const [node] = await cluster.startAll(0);
+      await node.ask('store', 'set', 'a', 'a');
+      await node.ask('cluster', 'leave');
+      await node.ask('cluster', 'rejoin');
+      await until('it has the key', async () => (await node.ask('store', 'get', 'a')) === 'a');
+      await node.stop();
+
+      const folder = join(cluster.directory(0), '0');
+      expect(readdirSync(folder)).not.toContain('data-1.db-wal');
+      expect(await cluster.start(0, { CLUSTER_NAME: 'blog' }).refusal()).toContain(
+        'belongs to the cluster "shop"',
+      );
+      truncateSync(join(folder, 'data-1.db'), 5_000);
+      expect(await cluster.start(0).refusal()).toMatch(/its data is damaged.*only copy/);
+      expect(readdirSync(folder)).toEqual(['data-1.db', 'data-1.db-count', 'lock']);
+    }),
+);

@@ -1,0 +1,93 @@
+/** Disks: many kills, many damaged files, each version of Node, and a bundle without any package beside it. */
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { DISK_NODE, DiskCluster } from '../support/disk-cluster.js';
+import { killUnderLoad } from '../support/disk-kills.js';
+import { harm } from '../support/harm.js';
+import { run } from '../support/packing.js';
+import { until } from '../support/until.js';
+
+jest.setTimeout(1_800_000);
+
+it.concurrent.each([1, 3])('R1-R3: 20 kills of all %i nodes under load lose nothing', (size) =>
+  DiskCluster.using(size, (cluster) => killUnderLoad(cluster, 20)),
+);
+
+it('R4: files that are cut or changed at 200 offsets delete no key on any node', () =>
+  DiskCluster.using(3, async (cluster) => {
+    const keys = Array.from({ length: 600 }, (_, at) => `key-${at}`);
+    const [first, second, third] = await cluster.startAll(0, 1, 2);
+    const write = (some: string[]) =>
+      Promise.all(some.map((key) => first.ask('store', 'set', key, key, { ack: 'all' })));
+    await write(keys.slice(0, 500));
+    await third.stop();
+    const [again] = await cluster.startAll(2);
+    for (let at = 500; at < 600; at += 10) await write(keys.slice(at, at + 10));
+    await again.end();
+    const outcomes = new Set<boolean>();
+    for (let step = 0; step < 200; step++) {
+      const directory = cluster.directory(3);
+      cpSync(cluster.directory(2), directory, { recursive: true });
+      harm(join(directory, step < 100 ? '0/data-1.db' : '0/data-1.db-wal'), step % 100, 100);
+      // Without the count, the node loads an earlier state.
+      if (step % 3 === 0) rmSync(join(directory, '0/data-1.db-count'));
+      const node = cluster.start(3);
+      await until('all have merged', () =>
+        node.ask('store', 'set', 'step', step, { ack: 'all' }).then(() => true),
+      );
+      for (const each of [node, first, second])
+        expect([step, await each.ask('missing', keys)]).toEqual([step, []]);
+      outcomes.add((await node.state()).warnings.includes('CLUSTER_DISK_DAMAGED'));
+      await node.stop();
+      rmSync(directory, { recursive: true });
+    }
+    expect(outcomes.size).toBe(2);
+  }));
+
+describe('other versions of Node', () => {
+  let folder: string;
+  const nodeOf = (version: number): string => join(folder, `node_modules/node-${version}/bin/node`);
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'nest-cluster-nodes-'));
+    writeFileSync(join(folder, 'package.json'), '{ "private": true }');
+    const packages = [20, 22, 24].map(
+      (version) => `node-${version}@npm:node-${process.platform}-${process.arch}@${version}`,
+    );
+    run(folder, 'npm', ['install', '--no-audit', '--no-fund', '--no-bin-links', ...packages]);
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('this one, 22 and 24 continue with the files of each other', () =>
+    DiskCluster.using(1, (cluster) => {
+      cluster.program = DISK_NODE;
+      const programs = [nodeOf(22), process.execPath, nodeOf(24), nodeOf(22)];
+      return killUnderLoad(cluster, 4, (round) => (cluster.execPath = programs[round] ?? process.execPath));
+    }));
+
+  it('a bundle says what it lacks, and then keeps its data', () =>
+    DiskCluster.using(1, async (cluster) => {
+      const [built, alone] = [dirname(cluster.program), join(cluster.folder, 'bundle')];
+      const add = (name: string) => cpSync(join(built, name), join(alone, name));
+      mkdirSync(alone);
+      writeFileSync(join(alone, 'package.json'), '{ "type": "module" }');
+      ['disk-node.js', 'nest-cluster-worker.js'].forEach(add);
+      cluster.program = join(alone, 'disk-node.js');
+      cluster.execPath = nodeOf(20);
+      const inCode = { CLUSTER_STORE_DIRECTORY: '', DIRECTORY_IN_CODE: cluster.directory(0) };
+
+      expect(await cluster.start(0).refusal()).toContain('add @nest-cluster/disk');
+      expect(await cluster.start(0, inCode).refusal()).toContain('put @nest-cluster/disk/worker');
+      add('nest-cluster-disk-worker.js');
+      expect(await cluster.start(0, inCode).refusal()).toContain('npm install better-sqlite3@12');
+      cluster.execPath = nodeOf(24);
+      for (const missing of [['a'], []]) {
+        const node = await cluster.start(0, inCode).reaches({ ready: true });
+        expect(await node.ask('missing', ['a'])).toEqual(missing);
+        await node.ask('store', 'set', 'a', 'a');
+        await cluster.kill();
+      }
+      expect(readdirSync(cluster.directory(0))).toEqual(['0', 'shop.cluster']);
+    }));
+});
