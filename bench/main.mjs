@@ -5,6 +5,7 @@ import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchApplication } from './costs/application.mjs';
 import { benchCalls } from './costs/calls.mjs';
+import { benchDisk } from './disk/main.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
@@ -20,6 +21,7 @@ const BENCHES = {
   coordination: benchCoordination,
   limits: benchLimits,
   engines: benchEngines,
+  disk: benchDisk,
 };
 
 /** The parts that run if none is named. */

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { until } from '../processes.mjs';
 import { freePorts, isOnPath, listens, memoryFolder, start } from './install.mjs';
 
-/** Three members with their data in memory. */
-export async function startEtcd(owned) {
-  return isOnPath('etcd') ? (await startMembers(owned))[0].url : undefined;
+/** Three members with their data in memory, or in this folder. */
+export async function startEtcd(owned, folder) {
+  return isOnPath('etcd') ? (await startMembers(owned, folder))[0].url : undefined;
 }
 
 /** Time from the kill of the leader until the other members know the next one, in milliseconds. */
@@ -27,8 +27,7 @@ export async function failOverEtcd(owned) {
   return performance.now() - begin;
 }
 
-async function startMembers(owned) {
-  const folder = memoryFolder();
+async function startMembers(owned, folder = memoryFolder()) {
   const ports = await freePorts(6);
   const url = (index) => `http://127.0.0.1:${ports[index]}`;
   const members = [0, 1, 2].map((index) => `m${index}=${url(index + 3)}`).join();

@@ -24,6 +24,7 @@ const GUIDES: readonly Page[] = [
   ['Members and events', 'events'],
   ['Leadership', 'leadership'],
   ['Store', 'store'],
+  ['Data on disk', 'durability'],
   ['Backup', 'backup'],
   ['Locks, elections', 'coordination'],
   ['Scheduled jobs', 'jobs'],

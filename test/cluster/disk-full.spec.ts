@@ -36,7 +36,9 @@ it.concurrent(
       await node.ask('store', 'set', 'plain', 'plain');
       await node.ask('store', 'set', 'decided', 'decided', { if: 'absent' });
       const free = fill();
-      await expect(node.ask('store', 'set', 'large', 'x'.repeat(50_000))).rejects.toMatchObject(REFUSED);
+      await expect(node.ask('store', 'set', 'large', 'x'.repeat(50_000))).rejects.toMatchObject({
+        code: 'CLUSTER_QUORUM_UNAVAILABLE',
+      });
       await node.reaches({
         state: 'yellow',
         disk: { state: 'failed' },

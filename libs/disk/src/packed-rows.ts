@@ -76,7 +76,8 @@ export function* unpack(pages: Uint8Array[]): Generator<DiskRow> {
       yield [row.packed.toString('utf8', row.nameAt + 1, row.bytesAt), page.subarray(row.bytesAt, row.end)];
 }
 
-const PAGE_BYTES = 2 ** 20;
+/** Smaller blocks stay with the thread that allocated them, also when they are free. Unused parts take no memory. */
+const PAGE_BYTES = 32 * 2 ** 20;
 
 /** Collects loaded rows into pages. */
 export class PageWriter {

@@ -16,6 +16,9 @@ const DEADLINES_MS: Partial<Record<Request['type'], number>> = {
   close: 5_000,
 };
 
+/** The thread keeps no objects, and frees its buffers sooner with a small heap. */
+const LIMITS = { maxYoungGenerationSizeMb: 4 };
+
 type Settle = (failure: Answer['failure']) => void;
 
 export class ThreadDisk implements Disk {
@@ -30,7 +33,7 @@ export class ThreadDisk implements Disk {
     this.location = settings.directory;
     // Node 22 calls its SQLite experimental at each start.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
-    this.worker = new Worker(workerFile(), { name: 'cluster disk', workerData: settings, execArgv, env })
+    this.worker = new Worker(workerFile(), { name: 'cluster disk', workerData: settings, execArgv, env, resourceLimits: LIMITS })
       .on('message', (message: Answer | Page) => this.receive(message))
       .on('error', (error) => this.end(`its thread failed: ${error.message}; restart the process`))
       .on('exit', () => this.end('its thread has ended; restart the process'));

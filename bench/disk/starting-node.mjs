@@ -1,0 +1,17 @@
+// Reports what a node needs from the creation of its application until it has the store.
+import 'reflect-metadata';
+import { NestFactory } from '@nestjs/core';
+import { ClusterModule, ClusterStore } from '@nest-cluster/core';
+
+process.once('disconnect', () => process.exit(0));
+const [begin, cpu] = [performance.now(), process.cpuUsage()];
+const root = { module: class App {}, imports: [ClusterModule.forRoot()] };
+const store = (await NestFactory.createApplicationContext(root, { logger: ['error'] })).get(ClusterStore);
+await store.whenReady();
+const { user, system } = process.cpuUsage(cpu);
+process.send({
+  ms: performance.now() - begin,
+  cpuMs: (user + system) / 1_000,
+  mb: process.resourceUsage().maxRSS / 1_000,
+  size: store.size,
+});
