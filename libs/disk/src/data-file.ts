@@ -9,6 +9,7 @@ import { crc32 } from 'node:zlib';
 import { CommitCount } from './commit-count.js';
 import { Damage, hasCode, messageOf } from './failures.js';
 import { ACTIONS, RowCursor } from './packed-rows.js';
+import { scanRows } from './row-scan.js';
 import { openDatabase, type Database } from './sqlite.js';
 
 const FORMAT = 1;
@@ -131,11 +132,12 @@ export class DataFile {
     const structure = sql.check.get()?.integrity_check;
     if (structure !== 'ok') throw new Damage(`SQLite reports: ${structure?.replaceAll('\n', ' ')}`);
     const found = { rows: 0, sum: 0 };
-    for (const { row, nameLength, checksum } of sql.all.iterate()) {
-      if (crc32(row, nameLength) !== checksum) throw new Damage('the checksum of a row is wrong');
+    scanRows(this.database, (row, nameLength, stored) => {
+      const checksum = crc32(row, nameLength);
+      if (checksum !== stored) throw new Damage('the checksum of a row is wrong');
       tally(found, 1, checksum);
       take(row, nameLength);
-    }
+    });
     if (found.rows !== head.rows || found.sum !== head.sum)
       throw new Damage(`its ${found.rows} rows are not the ${head.rows} that were written`);
     const lost = count.read() - head.commits;
@@ -190,8 +192,5 @@ function statementsOf(database: Database) {
     ),
     mode: database.prepare<{ journal_mode: string }>('PRAGMA journal_mode'),
     check: database.prepare<{ integrity_check: string }>('PRAGMA integrity_check(1)'),
-    all: database.prepare<{ row: Uint8Array; nameLength: number; checksum: number }>(
-      'SELECT CAST(name || bytes AS BLOB) AS row, length(name) AS nameLength, CAST(checksum AS REAL) AS checksum FROM rows',
-    ),
   };
 }

@@ -23,7 +23,7 @@ export function messageOf(error: unknown): string {
 export function failureOf(error: unknown): Answer['failure'] {
   const remedy = hasCode(error, 'EACCES', 'EPERM', 'EROFS', 'READONLY', 'CANTOPEN')
     ? `; the directory and its files must be writable for the user of this process (${process.getuid?.() ?? 'no id'})`
-    : hasCode(error, 'EEXIST', 'ENOTDIR')
+    : hasCode(error, 'ENOTDIR')
       ? '; the path must be a directory'
       : '';
   return { message: messageOf(error) + remedy, isDamage: error instanceof Damage };

@@ -69,7 +69,10 @@ export function assessHealth(reading: ClusterReading, expected: ClusterHealthExp
     const missing = `${size.current} of ${size.expected} nodes are up`;
     const inSight = size.current < size.expected ? missing : undefined;
     const message =
-      inSight ?? abstention(reading) ?? (leader === null ? 'there is no leader' : 'the store is not in sync');
+      reading.refusal ??
+      inSight ??
+      abstention(reading) ??
+      (leader === null ? 'there is no leader' : 'the store is not in sync');
     return expected.state === 'green' ? down(message) : degraded(message);
   }
   if (reading.refusal !== undefined) return degraded(reading.refusal);
