@@ -27,7 +27,7 @@ export async function benchDisk(options, row) {
   const folder = () => mkdtempSync(join(root, 'data-'));
   try {
     for (const part of [writes, starts])
-      if (options.only?.test(part.name) ?? true)
+      if (options.only.test(part.name))
         await Processes.using((processes) => part(processes, folder, options, row));
   } finally {
     rmSync(root, { recursive: true, force: true, maxRetries: 5 });

@@ -36,8 +36,9 @@ it.concurrent(
       await node.ask('store', 'set', 'plain', 'plain');
       await node.ask('store', 'set', 'decided', 'decided', { if: 'absent' });
       const free = fill();
+      // A tick of the job may find the full disk first.
       await expect(node.ask('store', 'set', 'large', 'x'.repeat(50_000))).rejects.toMatchObject({
-        code: 'CLUSTER_QUORUM_UNAVAILABLE',
+        code: expect.stringMatching(/QUORUM_UNAVAILABLE|DISK_FAILED/),
       });
       await node.reaches({
         state: 'yellow',

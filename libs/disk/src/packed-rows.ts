@@ -69,11 +69,13 @@ export class RowCursor {
   }
 }
 
-/** Empties the list, so that each page is freed when it has been read. */
-export function* unpack(pages: Uint8Array[]): Generator<DiskRow> {
-  for (let page = pages.shift(); page !== undefined; page = pages.shift())
+/** Empties the list. `frees`: each page is freed when it has been read, and not only by the next full garbage collection. */
+export function* unpack(pages: Uint8Array[], frees: boolean): Generator<DiskRow> {
+  for (let page = pages.shift(); page !== undefined; page = pages.shift()) {
     for (const row = new RowCursor(page); row.next();)
       yield [row.packed.toString('utf8', row.nameAt + 1, row.bytesAt), page.subarray(row.bytesAt, row.end)];
+    if (frees) structuredClone(page.buffer, { transfer: [page.buffer as ArrayBuffer] });
+  }
 }
 
 /** Smaller blocks stay with the thread that allocated them, also when they are free. Unused parts take no memory. */

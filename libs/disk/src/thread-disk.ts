@@ -33,7 +33,13 @@ export class ThreadDisk implements Disk {
     this.location = settings.directory;
     // Node 22 calls its SQLite experimental at each start.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
-    this.worker = new Worker(workerFile(), { name: 'cluster disk', workerData: settings, execArgv, env, resourceLimits: LIMITS })
+    this.worker = new Worker(workerFile(), {
+      name: 'cluster disk',
+      workerData: settings,
+      execArgv,
+      env,
+      resourceLimits: LIMITS,
+    })
       .on('message', (message: Answer | Page) => this.receive(message))
       .on('error', (error) => this.end(`its thread failed: ${error.message}; restart the process`))
       .on('exit', () => this.end('its thread has ended; restart the process'));
@@ -92,7 +98,11 @@ export class ThreadDisk implements Disk {
 function loadOf(pages: readonly Page[], failure: Answer['failure']): DiskLoad {
   if (failure?.isDamage) return { type: 'damaged', reason: failure.message };
   if (failure) return { type: 'refused', error: new Error(failure.message) };
-  const of = (table: number) => unpack(pages.filter((page) => page.table === table).map(({ rows }) => rows));
+  const of = (table: number) =>
+    unpack(
+      pages.filter((page) => page.table === table).map(({ rows }) => rows),
+      table === TABLES.store,
+    );
   return {
     type: 'loaded',
     rows: {

@@ -18,7 +18,7 @@ export interface DiskBatch {
   readonly rows: readonly (readonly [key: string, bytes: Uint8Array | undefined])[];
 }
 
-/** The rows of each table, in any order. Each table can be iterated once. Bytes may be views of a larger page. */
+/** The rows of each table, in any order. Each table can be iterated once. Bytes of `store` are valid only until the next row. */
 export type DiskRows = Readonly<Record<DiskTable, Iterable<DiskRow>>>;
 
 /** A disk is loaded whole and verified, or not at all: a missing row would delete its key on all nodes (R4). */

@@ -68,6 +68,26 @@ describe('the diagnosis', () => {
     expect(diagnose(cluster(ALL.map((name) => node(name, ALL))), NOW)).toEqual([]);
   });
 
+  it('does not blame replication for a failed disk', () => {
+    const disk = {
+      state: 'failed',
+      directory: '/data/0',
+      bytes: 0,
+      commits: 0,
+      commitMs: 0,
+      failures: 1,
+    } as const;
+    expect(
+      diagnose(
+        cluster(
+          ALL.map((name) => node(name, ALL)),
+          { state: 'yellow', disk },
+        ),
+        NOW,
+      ),
+    ).toEqual([]);
+  });
+
   it('contains the warnings of nodes, with equal ones combined (N7)', () => {
     const warned = (name: string, ...codes: string[]): NodeResponse => {
       const { view, ...rest } = node(name, ALL);
