@@ -14,6 +14,7 @@ export * from './rendezvous.js';
 export * from './transient-map.js';
 export * from './voter-list.js';
 export * from './node-machine.js';
+export { secondDialAt } from './membership/index.js';
 export * from './elections/index.js';
 export * from './ephemeral/index.js';
 export * from './jobs/index.js';

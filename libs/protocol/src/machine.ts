@@ -33,8 +33,13 @@ export type VoterCommand =
 /** Inputs of the control plane. */
 export type NodeInput =
   | { readonly type: 'start' }
-  /** Contact points from discovery (D1). `isAnswer`: these are all that it knows now (V4). */
-  | { readonly type: 'contacts'; readonly addresses: readonly Address[]; readonly isAnswer?: boolean }
+  /** Contact points from discovery (D1). `isAnswer`: these are all that it knows now (V4). `isAnnounced`: they look for this node, too. */
+  | {
+      readonly type: 'contacts';
+      readonly addresses: readonly Address[];
+      readonly isAnswer?: boolean;
+      readonly isAnnounced?: boolean;
+    }
   /** A dial was answered: by this node, or by a process of another cluster. */
   | { readonly type: 'dialAnswered'; readonly address: Address; readonly by: Incarnation | undefined }
   | VoterCommand

@@ -8,9 +8,13 @@ import { Leadership } from './leadership/index.js';
 import type { NodeEffect, NodeInput, ControlMachine } from './machine.js';
 import { Membership } from './membership/index.js';
 import { isLeadershipMessage } from './message.js';
-import type { Incarnation, NodeInfo } from './node.js';
+import { speaks, type Incarnation, type NodeInfo } from './node.js';
 import type { LeadershipOptions, LostMajority, MembershipOptions, SearchOptions } from './options.js';
 import type { Random } from './random.js';
+import { VOTERS_PROTOCOL } from './voter-list.js';
+
+/** Number of intervals after which a renewal is overdue. With more, ten nodes would notice silence later than by probes alone (M3). */
+const OVERDUE = 1.1;
 
 /** Configuration of a control plane. */
 export interface NodeMachineConfig {
@@ -70,16 +74,18 @@ export class NodeMachine implements ControlMachine {
   /** The first input must be `start`. `now` is the time at which the process started. */
   constructor(config: NodeMachineConfig, now: Instant) {
     const { self, random } = config;
-    this.membership = new Membership({ self, options: config.membership, random });
+    // A leader of protocol 5 does not watch its voters.
+    const isAsked = (node: NodeInfo): boolean =>
+      speaks(node, VOTERS_PROTOCOL) && this.leadership.answersRenewals(node);
+    const overdueMs = config.leadership.renewMs * OVERDUE;
+    const renewals = overdueMs <= config.membership.probeIntervalMs ? { overdueMs, isAsked } : undefined;
+    this.membership = new Membership({ self, options: config.membership, random, renewals });
     const members = (): readonly Member[] => (this.membership.isNameTaken() ? [] : this.membership.members());
     this.leadership = new Leadership({ ...config, options: config.leadership, members }, now);
   }
 
   /** Handles one input, and returns the resulting effects in order. */
   step(input: NodeInput, now: Instant): NodeEffect[] {
-    if (input.type === 'message' && isLeadershipMessage(input.message)) {
-      return this.addStateChange(this.leadership.step(input, now));
-    }
     if (input.type === 'leave') {
       // Leadership goes first: the leader must resign before the node leaves and closes its links.
       return [...this.leadership.step(input, now), ...this.membership.step(input, now)];
@@ -87,7 +93,11 @@ export class NodeMachine implements ControlMachine {
     const effects = this.membership.step(input, now);
     const changed = this.membership.takeChanges();
     if (changed.length > 0) effects.push(...this.leadership.observe(changed, now));
-    if (input.type !== 'message' || this.leadership.nextDeadline() <= now.mono) {
+    if (
+      input.type !== 'message' ||
+      isLeadershipMessage(input.message) ||
+      this.leadership.nextDeadline() <= now.mono
+    ) {
       effects.push(...this.leadership.step(input, now));
     }
     return this.addStateChange(effects);

@@ -13,8 +13,8 @@ export interface ControlPlane {
   start(...listeners: readonly ControlPlaneListener[]): void;
   /** The latest view. Replaced as a whole on change. */
   view(): ClusterView;
-  /** Dials the addresses that discovery found. `isAnswer`: these are all that it knows now (V4). */
-  contacts(addresses: readonly Address[], isAnswer?: boolean): void;
+  /** Dials the addresses that discovery found. `isAnswer`: these are all that it knows now (V4). `isAnnounced`: they may dial first. */
+  contacts(addresses: readonly Address[], isAnswer?: boolean, isAnnounced?: boolean): void;
   /** Changes the voters. */
   voters(command: VoterCommand): void;
   /** Changes the advertised host of this node. IPv6 in brackets. */

@@ -36,3 +36,4 @@ export { decodeRegisters } from './codecs/register-reader.js';
 export { encodeRegisters } from './codecs/register-writer.js';
 export { linkVersion, VERSIONS } from './versions.js';
 export { usableBytes } from './memory.js';
+export { RenewalCodec } from './codecs/renewal-codec.js';

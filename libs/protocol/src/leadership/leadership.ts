@@ -156,6 +156,10 @@ export class Leadership {
     return this.voters.abstaining.current;
   }
 
+  answersRenewals(node: NodeInfo): boolean {
+    return this.electorate.voterId(node) !== undefined && !this.abstainingVoters.includes(node.incarnation);
+  }
+
   /** Handles changed members, including those that are no longer up. */
   observe(changed: readonly Member[], now: Instant): NodeEffect[] {
     const view = this.members.update(changed);

@@ -8,6 +8,7 @@ import type { NodeEffect, NodeInput } from '../machine.js';
 import { isUp, type Address, type Incarnation, type NodeInfo } from '../node.js';
 import type { MembershipOptions } from '../options.js';
 import type { Random } from '../random.js';
+import type { Renewals } from './failure-detection/prober.js';
 import { Readmission } from './members/readmission.js';
 import { alive, memberOf } from './members/member-record.js';
 import { Participation } from './participation.js';
@@ -17,6 +18,7 @@ export interface MembershipConfig {
   readonly self: NodeInfo;
   readonly options: MembershipOptions;
   readonly random: Random;
+  readonly renewals?: Renewals | undefined;
 }
 
 export class Membership {
@@ -110,6 +112,7 @@ export class Membership {
       (holder) => {
         this.holder = holder;
       },
+      this.config.renewals,
     );
     return this.participation;
   }

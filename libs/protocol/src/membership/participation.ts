@@ -5,7 +5,7 @@
 import type { Instant } from '../instant.js';
 import type { NodeInput } from '../machine.js';
 import type { Claim, MembershipMessage, Message } from '../message.js';
-import type { Incarnation, NodeInfo } from '../node.js';
+import { isUp, type Incarnation, type NodeInfo } from '../node.js';
 import type { MembershipOptions } from '../options.js';
 import type { Random } from '../random.js';
 import { TimerQueue } from './timer-queue.js';
@@ -22,7 +22,7 @@ import type { MemberRecord } from './members/member-record.js';
 import { MembershipLinks } from './links/links.js';
 import { MemberTable } from './members/member-table.js';
 import { OwnClaim } from './dissemination/own-claim.js';
-import { Prober } from './failure-detection/prober.js';
+import { Prober, type Renewals } from './failure-detection/prober.js';
 import { PushPull } from './dissemination/push-pull.js';
 import { IndirectProbes } from './failure-detection/indirect-probes.js';
 import { PartitionDetector } from './members/partition-detector.js';
@@ -57,6 +57,7 @@ export class Participation {
     private readonly step: Step,
     /** An older process that is still running has this node's name. */
     onNameTaken: (holder: NodeInfo) => void,
+    private readonly renewals?: Renewals,
   ) {
     this.table = new MemberTable(self, options.membersMax, random);
     this.table.self.upSince = step.wall;
@@ -125,6 +126,7 @@ export class Participation {
     this.transitions.onDown = (record) => {
       this.suspicions.drop(record);
       this.probes.drop(record);
+      this.prober.unwatch(record);
       this.nameConflicts.nameFreed(record);
     };
     this.prober.start();
@@ -172,7 +174,10 @@ export class Participation {
   private take(input: NodeInput): void {
     switch (input.type) {
       case 'contacts':
-        for (const address of input.addresses.slice(0, CONTACTS_MAX)) this.dialer.dialContact(address);
+        for (const address of input.addresses.slice(0, CONTACTS_MAX)) {
+          if (input.isAnnounced) this.dialer.takeTurns(address);
+          this.dialer.dialContact(address);
+        }
         return;
       case 'linkOpened':
         return this.links.opened(input.peer);
@@ -199,9 +204,15 @@ export class Participation {
     if (record.claim.kind === 'left') return this.receiveFromLeft(record, message);
     this.transitions.received(record);
     if (message.type !== 'ack') this.probes.received(record);
-    if (!isMembershipMessage(message)) return;
+    if (!isMembershipMessage(message)) return this.noteRenewal(record, message);
     for (const claim of message.claims) this.intake.take(claim, record);
     this.respond(record, message);
+  }
+
+  private noteRenewal(record: MemberRecord, message: Message): void {
+    if (!this.renewals || !isUp(record)) return;
+    if (message.type === 'accepted') this.prober.voted(record, this.renewals);
+    else if (message.type === 'accept' && message.leading) this.prober.renewed(record, this.renewals);
   }
 
   /** Messages of a node that has left are ignored, except the claim that it is alive. */

@@ -2,7 +2,7 @@
  * One run of a process: the real drivers with virtual clocks, timers and links. While it is paused or its
  * host is suspended, all inputs wait (T2, T3).
  */
-import { DeadlineTimer, decodeMessage, NodeDriver } from '@nest-cluster/core/internal';
+import { DeadlineTimer, NodeDriver } from '@nest-cluster/core/internal';
 import type { ClusterView, TransportListener } from '@nest-cluster/core/internal';
 import { isHeld, NO_LEASE } from '@nest-cluster/protocol';
 import type {
@@ -190,7 +190,8 @@ export class Process {
   }
 
   private receive(from: Incarnation, bytes: Uint8Array): void {
-    const message = decodeMessage(bytes, this.driver.protocolWith(from));
+    const message = this.driver.decode(from, bytes);
+    if (message === 'outdated') return;
     if (message === undefined)
       return this.context.listener.violation('W5', `${this.info.name} cannot read what was sent to it`);
     this.take({ type: 'message', from, message });

@@ -115,13 +115,16 @@ export class DiscoveryLifecycle {
     const { cluster, security } = options;
     const secrets = security.kind === 'psk' ? security.secrets : [];
     const loopbackOnly = ['user', 'host'].includes(options.admission.type);
+    const isLinked = (address: Address): boolean =>
+      plane.view().members.some(({ node, seen }) => seen && node.address === address);
     this.discovery.start({
       strategy,
       context: { cluster, secrets, loopbackOnly, self: { name, incarnation, host, port } },
       intervalMs: options.discoveryIntervalMs,
       timeoutMs: options.discoveryTimeoutMs,
       found: (contacts, isAnswer) => {
-        plane.contacts(contacts, isAnswer);
+        if (isAnswer) plane.contacts(contacts, true);
+        else if (!contacts.every(isLinked)) plane.contacts(contacts, false, true);
         this.store.discoveryAnswered();
       },
       isComplete: () => plane.view().state === 'green' && plane.view().voting?.awaited === undefined,

@@ -13,7 +13,6 @@ import {
 } from '@nest-cluster/protocol';
 import type { ClusterView, ControlPlaneCounters } from '../../ports/control-plane.js';
 import type { RejectReason, Transport, TransportListener } from '../../ports/transport.js';
-import { decodeMessage } from '../../wire/index.js';
 import { DeadlineTimer } from '../deadline-timer.js';
 import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
@@ -238,7 +237,8 @@ export class ControlLoop {
   private receive(from: Incarnation, bytes: Uint8Array): void {
     const peer = this.driver.links.get(from);
     if (!peer) return;
-    const message = decodeMessage(bytes, this.driver.protocolWith(from));
+    const message = this.driver.decode(from, bytes);
+    if (message === 'outdated') return;
     if (message !== undefined) this.input({ type: 'message', from, message });
     else this.reject('frameInvalid', `from ${peer.name} at ${peer.address}`);
   }

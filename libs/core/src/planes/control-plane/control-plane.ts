@@ -87,9 +87,14 @@ export class SupervisedPlane implements ControlPlane {
     return this.latest;
   }
 
-  contacts(addresses: readonly Address[], isAnswer = false): void {
+  contacts(addresses: readonly Address[], isAnswer = false, isAnnounced = false): void {
     this.lastContacts = addresses.slice(0, CONTACTS_MAX);
-    this.loop?.post({ type: 'contacts', addresses, ...(isAnswer && { isAnswer }) });
+    this.loop?.post({
+      type: 'contacts',
+      addresses,
+      ...(isAnswer && { isAnswer }),
+      ...(isAnnounced && { isAnnounced }),
+    });
   }
 
   voters(command: VoterCommand): void {

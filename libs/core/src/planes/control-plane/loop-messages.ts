@@ -33,7 +33,12 @@ export type LoopRequest = {
 export type Command =
   | LoopRequest
   | { readonly type: 'start' }
-  | { readonly type: 'contacts'; readonly addresses: readonly Address[]; readonly isAnswer?: boolean }
+  | {
+      readonly type: 'contacts';
+      readonly addresses: readonly Address[];
+      readonly isAnswer?: boolean;
+      readonly isAnnounced?: boolean;
+    }
   | VoterCommand
   | { readonly type: 'move'; readonly host: string }
   | { readonly type: 'stepDown' }

@@ -4,6 +4,7 @@
 import type {
   Address,
   Incarnation,
+  Message,
   NodeInput,
   NodeInfo,
   NodeEvent,
@@ -13,7 +14,7 @@ import type {
 import type { ClusterView } from '../../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { Transport } from '../../ports/transport.js';
-import { encodeMessage, linkVersion } from '../../wire/index.js';
+import { linkVersion, RenewalCodec } from '../../wire/index.js';
 import type { LeaseCell } from './lease-cell.js';
 import { Stepper } from '../machine-driver.js';
 
@@ -35,6 +36,7 @@ export interface NodeDriverListener {
 export class NodeDriver {
   /** Linked nodes by incarnation. */
   readonly links = new Map<Incarnation, NodeInfo>();
+  private readonly codecs = new Map<Incarnation, RenewalCodec>();
   private readonly stepper: Stepper<NodeInput, NodeEffect>;
 
   constructor(
@@ -67,9 +69,9 @@ export class NodeDriver {
       .map(({ node }) => node.address);
   }
 
-  /** Version of the wire protocol on the link with this peer. */
-  protocolWith(peer: Incarnation): number {
-    return linkVersion(this.self, this.links.get(peer));
+  /** Reads a frame of this peer. Undefined if it is invalid. */
+  decode(from: Incarnation, bytes: Uint8Array): Message | 'outdated' | undefined {
+    return this.codecOf(from).decode(bytes);
   }
 
   /** Changes the advertised address. */
@@ -86,6 +88,7 @@ export class NodeDriver {
 
   /** Steps the machine and applies its effects. */
   feed(input: NodeInput): void {
+    if (input.type === 'linkClosed') this.codecs.delete(input.incarnation);
     this.stepper.feed(input);
   }
 
@@ -95,10 +98,18 @@ export class NodeDriver {
     this.cell.clear();
   }
 
+  private codecOf(peer: Incarnation): RenewalCodec {
+    const known = this.codecs.get(peer);
+    if (known) return known;
+    const codec = new RenewalCodec(linkVersion(this.self, this.links.get(peer)));
+    if (this.links.has(peer)) this.codecs.set(peer, codec);
+    return codec;
+  }
+
   private carryOut(effect: NodeEffect): void {
     switch (effect.type) {
       case 'send':
-        this.transport.send(effect.to, encodeMessage(effect.message, this.protocolWith(effect.to)));
+        this.transport.send(effect.to, this.codecOf(effect.to).encode(effect.message));
         break;
       case 'dial':
         this.transport.dial(effect.address);

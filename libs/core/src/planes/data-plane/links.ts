@@ -3,6 +3,7 @@
  * ephemeral entries –, which share the link when a peer reads slowly.
  */
 import type { Address, DownReason, Incarnation, NodeEvent, NodeInfo } from '@nest-cluster/protocol';
+import { bySeniority } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import {
   DRAINED_BYTES,
@@ -66,6 +67,7 @@ export class Links {
   private readonly watch: LinkWatch;
   private readonly linked = new Map<Incarnation, Linked>();
   private readonly listeners = new Map<ChannelName, ChannelListener>();
+  private self: NodeInfo | undefined;
 
   /** `transport` is already listening. */
   constructor(
@@ -100,12 +102,13 @@ export class Links {
 
   /** Accepts peers from now on, and introduces itself to them as `self`. */
   start(self: NodeInfo): void {
+    this.self = self;
     this.transport.start(self, this.transportListener(self));
   }
 
   /** Takes the events of the control plane, in order. Dials members that are up. */
   event(event: NodeEvent): void {
-    if (event.type === 'nodeUp') this.dialer.want(event.node, this.linked.has(event.node.incarnation));
+    if (event.type === 'nodeUp') this.connect(event.node);
     else if (event.type === 'nodeDown') this.disconnect(event.node.incarnation, event.reason);
     else if (event.type === 'nodeChanged') {
       const { node, status } = event.member;
@@ -133,6 +136,11 @@ export class Links {
     for (const { incarnation } of peers) this.transport.closeLink(incarnation);
     this.linked.clear();
     return peers;
+  }
+
+  private connect(node: NodeInfo): void {
+    const isOlder = this.self !== undefined && bySeniority(this.self, node) < 0;
+    this.dialer.want(node, this.linked.has(node.incarnation), isOlder);
   }
 
   /** Closes the link and stops dialling the peer. Frames for a failed peer must not reach it after a partition (P4). */

@@ -28,3 +28,26 @@ describe('the data port of a live member', () => {
     expect(reportsAfter([10_000])).toEqual([]);
   });
 });
+
+it.each([
+  ['at once by the first node', false, false, [0]],
+  ['not by the second node if the link comes', true, true, []],
+  ['by the second node if no link comes', true, false, [1_000]],
+])('a new member is dialled %s', (_, isSecond, doesLink, times) => {
+  let now = 0;
+  let timer: { at: number; act: () => void } | undefined;
+  const after = (ms: number, act: () => void) => {
+    timer = { at: now + ms, act };
+    return () => (timer = undefined);
+  };
+  const dials: number[] = [];
+  const dialer = new PeerDialer(
+    () => dials.push(now),
+    { ...NODE_RUNTIME, mono: () => now, after },
+    () => undefined,
+  );
+  dialer.want(PEER, false, isSecond);
+  if (doesLink) dialer.opened(PEER.incarnation);
+  for (; now < 3_000; now += 100) if (timer?.at === now) timer.act();
+  expect(dials).toEqual(times);
+});

@@ -1,8 +1,8 @@
 /**
  * Dials the live members. The address is the host of their control plane and the data port that they
- * advertise. Both sides dial; the transport keeps one link.
+ * advertise. The younger node dials first, because the older one is sure to listen already.
  */
-import type { Address, Incarnation, NodeInfo } from '@nest-cluster/protocol';
+import { secondDialAt, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { DialFailure } from '../../ports/transport.js';
@@ -21,6 +21,8 @@ interface Wanted {
   isLinked: boolean;
   waitMs: number;
   dialAt: number;
+  /** It is the member's turn to dial. */
+  isSecond: boolean;
   /** Monotonic time since which the link is missing; Infinity once it was reported. */
   missedAt: number;
 }
@@ -28,6 +30,7 @@ interface Wanted {
 export class PeerDialer {
   private readonly wanted = new Map<Incarnation, Wanted>();
   private timer: Cancel | undefined;
+  private linkedAt = -Infinity;
 
   constructor(
     private readonly dial: (address: Address) => void,
@@ -37,7 +40,7 @@ export class PeerDialer {
   ) {}
 
   /** Ignores nodes without a data plane. */
-  want(node: NodeInfo, isLinked: boolean): void {
+  want(node: NodeInfo, isLinked: boolean, isSecond = false): void {
     const host = parseContactPoint(node.address)?.host;
     if (node.dataPort === 0 || host === undefined) return;
     const address = contactPoint(host, node.dataPort) as Address;
@@ -48,6 +51,7 @@ export class PeerDialer {
       isLinked,
       waitMs: REDIAL_MIN_MS,
       dialAt: 0,
+      isSecond,
       missedAt,
     });
     this.check();
@@ -70,6 +74,7 @@ export class PeerDialer {
   }
 
   opened(incarnation: Incarnation): void {
+    this.linkedAt = this.runtime.mono();
     const peer = this.wanted.get(incarnation);
     if (peer === undefined) return;
     peer.isLinked = true;
@@ -79,7 +84,7 @@ export class PeerDialer {
   closed(incarnation: Incarnation): void {
     const peer = this.wanted.get(incarnation);
     if (peer === undefined) return;
-    peer.isLinked = false;
+    peer.isLinked = peer.isSecond = false;
     peer.missedAt = this.runtime.mono();
     peer.dialAt = this.runtime.mono() + peer.waitMs * this.runtime.random();
     this.check();
@@ -87,7 +92,7 @@ export class PeerDialer {
 
   failed(address: Address, failure: DialFailure): void {
     for (const peer of this.wanted.values()) {
-      if (peer.address !== address || peer.isLinked) continue;
+      if (peer.address !== address || peer.isLinked || peer.isSecond) continue;
       // A single dial also fails if the main thread of this node was blocked during the handshake.
       const isRepeated = peer.waitMs > REDIAL_MIN_MS;
       if (isRepeated && this.runtime.mono() - peer.missedAt >= UNREACHABLE_MS) {
@@ -110,7 +115,9 @@ export class PeerDialer {
     let next = Infinity;
     for (const peer of this.wanted.values()) {
       if (peer.isLinked) continue;
+      if (peer.isSecond) peer.dialAt = secondDialAt(peer.missedAt, this.linkedAt);
       if (peer.dialAt <= now) {
+        peer.isSecond = false;
         peer.dialAt = now + SILENCE_MS;
         this.dial(peer.address);
       }

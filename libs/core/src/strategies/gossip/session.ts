@@ -2,8 +2,8 @@
  * Gossip of one incarnation, from `start` to `stop`: queries for other nodes, answers their queries, and
  * remembers contact points.
  *
- * A query contains the address of its sender, so every node that receives it dials the sender at once.
- * Answers only cover lost queries. A node answers to the whole group after a random delay, and not at all if
+ * A query contains the address of its sender, so every node that receives it can dial the sender.
+ * Only new nodes get answers; the others hear the regular queries. A node answers to the whole group after a random delay, and not at all if
  * three others have answered by then. A query to two hundred nodes thus causes only a few answers.
  */
 import type { ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
@@ -24,6 +24,8 @@ const FIRST_ASKS_MS = [100, 300, 800, 2_000];
 const ANSWER_AFTER_MS = { min: 20, max: 200 };
 /** A node does not answer if this many others have. */
 const ANSWERS_ENOUGH = 3;
+/** Time for which a node counts as new, in milliseconds. It covers the first queries. */
+const NEW_MS = 4_000;
 /** Time that a contact point is kept after its last datagram, in milliseconds. */
 const CONTACT_MS = 600_000;
 const CONTACTS_MAX = 4_096;
@@ -32,6 +34,8 @@ interface Contact {
   readonly at: ContactPoint;
   readonly loopback: boolean;
   readonly receivedAt: number;
+  /** Monotonic time of its first datagram. */
+  readonly metAt: number;
 }
 
 export class GossipSession {
@@ -129,26 +133,33 @@ export class GossipSession {
       );
     const replay = this.replays.check(incarnation, counter, sent, runtimeOf(this.context).wall());
     if (replay) return this.context.rejected('gossipReplayed', `${replay} (${name}, from ${source})`);
-    const ownHost = addressTowards(source);
-    if (ownHost !== undefined) this.ownHosts.add(ownHost);
-    this.context.found([this.remember(opened.message, source)]);
-    if (kind === 'ask') this.answerSoon();
-    else if (this.answersReceived !== undefined) this.answersReceived++;
+    const before = this.contacts.get(incarnation)?.at;
+    const { at, metAt } = this.remember(opened.message, source);
+    const isNew = runtimeOf(this.context).mono() - metAt < NEW_MS;
+    // It takes long to read the interfaces, and a new node repeats its datagrams quickly.
+    if (at !== before || !isNew) {
+      const ownHost = addressTowards(source);
+      if (ownHost !== undefined) this.ownHosts.add(ownHost);
+    }
+    if (kind === 'ask' || at !== before) this.context.found([at]);
+    if (kind === 'ask' && isNew) this.answerSoon();
+    if (kind === 'here' && this.answersReceived !== undefined) this.answersReceived++;
   }
 
   /**
    * Stores the sender's address. An address from a network takes precedence over loopback, because other
    * nodes can reach it. Virtual machines behind a NAT may all have the same first address.
    */
-  private remember({ incarnation, host, port }: GossipMessage, source: string): ContactPoint {
+  private remember({ incarnation, host, port }: GossipMessage, source: string): Contact {
     const isAmbiguous = isWildcard(host) || host === this.context.self.host;
     const from = isAmbiguous ? source : host;
+    const known = this.contacts.get(incarnation);
     const received = {
+      metAt: known?.metAt ?? runtimeOf(this.context).mono(),
       at: contactPoint(from, port),
       loopback: from.startsWith('127.'),
       receivedAt: runtimeOf(this.context).wall(),
     };
-    const known = this.contacts.get(incarnation);
     const contact =
       known && received.loopback && !known.loopback
         ? { ...known, receivedAt: received.receivedAt }
@@ -159,13 +170,15 @@ export class GossipSession {
       const [oldest] = this.contacts.keys();
       if (oldest !== undefined) this.contacts.delete(oldest);
     }
-    return contact.at;
+    return contact;
   }
 
   private answerSoon(): void {
     if (this.answersReceived !== undefined) return;
     this.answersReceived = 0;
-    const { min, max } = ANSWER_AFTER_MS;
+    // The new node may be the one that dials first, and few nodes need little time to hear each other's answers.
+    const { min } = ANSWER_AFTER_MS;
+    const max = Math.min(ANSWER_AFTER_MS.max, min * this.contacts.size);
     this.later(min + runtimeOf(this.context).random() * (max - min), () => {
       if ((this.answersReceived ?? 0) < ANSWERS_ENOUGH) this.send('here');
       this.answersReceived = undefined;

@@ -14,7 +14,7 @@ import type { LinkContext } from './link-context.js';
 export interface DialContext {
   readonly securer: Securer;
   readonly linkContext: LinkContext;
-  /** Timeout for connecting, and again for authentication and handshake, in milliseconds. */
+  /** Timeout for connecting, in milliseconds. */
   readonly timeoutMs: number;
 }
 
@@ -27,6 +27,8 @@ const NO_SUCH_FAMILY = new Set(['EADDRNOTAVAIL', 'ENETUNREACH', 'EAFNOSUPPORT'])
 export class Dial {
   private socket: Socket | undefined;
   private timer: NodeJS.Timeout | undefined;
+  private lateTimer: NodeJS.Timeout | undefined;
+  private isConnected = false;
   private isOver = false;
 
   /** @param over called once, with the peer if one answered; not after `abandon` */
@@ -34,12 +36,23 @@ export class Dial {
     private readonly address: HostPort,
     private readonly context: DialContext,
     private readonly over: (result: DialResult, met?: NodeInfo) => void,
+    private readonly late: () => void,
   ) {
     this.attempt(0);
   }
 
+  /** A slow handshake is reported as late, but goes on: on a busy machine, a new one would only add to the load. */
+  expectResult(): void {
+    if (!this.isConnected) return;
+    this.lateTimer ??= setTimeout(() => {
+      this.lateTimer = undefined;
+      this.late();
+    }, this.context.timeoutMs);
+  }
+
   abandon(): void {
     this.isOver = true;
+    clearTimeout(this.lateTimer);
     clearTimeout(this.timer);
     this.socket?.destroy();
   }
@@ -48,14 +61,16 @@ export class Dial {
     const socket = connect({ ...this.address, noDelay: true });
     this.context.linkContext.own(socket);
     this.socket = socket;
-    this.limit(socket);
+    this.limit(socket, this.context.timeoutMs);
     const failed = (error: Error): void => this.end(isRefusal(error) ? 'refused' : 'unreachable');
     socket.once('error', failed);
     socket.once('connect', () => {
       socket.off('error', failed);
       // From now on an error closes the socket, and the layer above sees the close.
       socket.on('error', () => socket.destroy());
-      this.limit(socket);
+      this.limit(socket, this.context.linkContext.handshakeContext.timeoutMs);
+      this.isConnected = true;
+      this.expectResult();
       this.authenticate(socket, key);
     });
   }
@@ -93,8 +108,7 @@ export class Dial {
   private handshake(socket: Socket): void {
     clearTimeout(this.timer);
     const { handshakeContext, makeLink } = this.context.linkContext;
-    const timeoutMs = Math.min(handshakeContext.timeoutMs, this.context.timeoutMs);
-    new Handshake(makeLink(socket, this.socket), 'dialler', { ...handshakeContext, timeoutMs }, (outcome) =>
+    new Handshake(makeLink(socket, this.socket), 'dialler', handshakeContext, (outcome) =>
       this.greeted(outcome),
     );
   }
@@ -138,15 +152,16 @@ export class Dial {
     if (this.isOver) return;
     this.isOver = true;
     clearTimeout(this.timer);
+    clearTimeout(this.lateTimer);
     this.over(result, met);
   }
 
-  private limit(socket: Socket): void {
+  private limit(socket: Socket, ms: number): void {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => {
       this.end('unreachable');
       socket.destroy();
-    }, this.context.timeoutMs);
+    }, ms);
   }
 }
 

@@ -8,7 +8,6 @@ import type { RejectReason } from '../../ports/transport.js';
 import { decodeHandshake, encodeHandshake, type RejectionReason, type Hello } from './hello.js';
 import type { Versions } from '../versions.js';
 import type { Link, LinkFault } from './link.js';
-import { OFFER_TIMEOUT_MS } from '../limits.js';
 import type { LinkTable } from './link-table.js';
 
 export interface HandshakeContext {
@@ -107,7 +106,7 @@ export class Handshake {
   private offer(peer: NodeInfo): void {
     this.isOffered = true;
     this.link.send(encodeHandshake({ type: 'ready', link: this.context.table.numberWith(peer.incarnation) }));
-    this.wait(OFFER_TIMEOUT_MS);
+    this.wait();
   }
 
   private decide(peer: NodeInfo, theirs: number): void {
@@ -146,15 +145,12 @@ export class Handshake {
     else this.settle({ type: 'closed', error, isMet: this.peer !== undefined });
   }
 
-  private wait(longestMs = Infinity): void {
+  private wait(): void {
     clearTimeout(this.timer);
-    this.timer = setTimeout(
-      () => {
-        this.settle({ type: 'timedOut' });
-        this.link.destroy();
-      },
-      Math.min(this.context.timeoutMs, longestMs),
-    );
+    this.timer = setTimeout(() => {
+      this.settle({ type: 'timedOut' });
+      this.link.destroy();
+    }, this.context.timeoutMs);
   }
 
   /** Ends this connection and flushes its last frames. */

@@ -4,7 +4,15 @@
  * recorded traffic. With certificates: mutual TLS 1.3. Plain is for loopback only.
  */
 import { createHash } from 'node:crypto';
-import { connect, createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type Server,
+  type TLSSocket,
+  type TlsOptions,
+} from 'node:tls';
 import type { Socket } from 'node:net';
 import { ClusterError } from '@nest-cluster/protocol';
 import { deriveKey, keyId } from '../../ports/secret.js';
@@ -92,6 +100,8 @@ class SecretSecurer implements Securer {
   private readonly keys: readonly NamedKey[];
   private readonly tag: string;
   private readonly refused = new WeakMap<TLSSocket, RejectReason>();
+  /** Shared by all dials. It trusts no authority, or a server with a valid certificate would pass without proving the key. */
+  private secureContext: SecureContext | undefined;
 
   constructor(secrets: readonly string[], cluster: string) {
     if (secrets.length === 0)
@@ -115,16 +125,13 @@ class SecretSecurer implements Securer {
 
   connect(socket: Socket, attempt: number): TLSSocket {
     const key = this.keys[attempt] ?? null;
+    this.secureContext ??= createSecureContext({ ...VERSION, ciphers: PSK_SUITE, ca: [] });
     return connect({
-      ...VERSION,
+      secureContext: this.secureContext,
       socket,
-      ciphers: PSK_SUITE,
       pskCallback: () => key,
       // NODE_TLS_REJECT_UNAUTHORIZED must not change this.
       rejectUnauthorized: true,
-      // Without this, a server with a valid certificate would pass without proving the key. No authority is
-      // trusted here, so no certificate is valid.
-      ca: [],
       checkServerIdentity: () => new Error('a certificate does not prove the secret'),
     });
   }

@@ -1,4 +1,6 @@
-import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { getDefaultHighWaterMark, pipeline, setDefaultHighWaterMark } from 'node:stream';
 import type { Address, Incarnation } from '@nest-cluster/protocol';
 import { link, linked, TestPeer, TestPeers } from './peer.fixture.js';
 import { TcpProxy } from './tcp-proxy.fixture.js';
@@ -199,6 +201,21 @@ describe('dials', () => {
     await until(() => a.failures.length === 1, 'it has failed');
     expect(a.dialFailures).toEqual(['unreachable']);
     await silent.close();
+  });
+
+  it('go on after they were reported as late, and link without a second dial', async () => {
+    const a = await peers.start({ connectTimeoutMs: 100 });
+    const busy = await peers.start();
+    const waiting: Socket[] = [];
+    const queue = createServer({ pauseOnConnect: true }, (socket) => waiting.push(socket));
+    await once(queue.listen(0, '127.0.0.1'), 'listening');
+    for (const failures of [1, 2]) {
+      a.transport.dial(`127.0.0.1:${(queue.address() as AddressInfo).port}` as Address);
+      await until(() => a.failures.length === failures, 'it is reported');
+    }
+    for (const socket of waiting) pipeline(socket, connect(busy.port, '127.0.0.1'), socket, () => undefined);
+    await until(() => a.log.length === 1, 'the link is open');
+    queue.close();
   });
 
   it.each(['nonsense', 'host:0', ':1', '[::1', '', 'no.such.host.invalid:4000'])(

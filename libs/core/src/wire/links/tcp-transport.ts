@@ -35,12 +35,9 @@ export interface TcpTransportOptions {
   readonly port: number;
   /** How links are authenticated and encrypted. */
   readonly security: LinkSecurity;
-  /**
-   * Timeout for connecting, and again for authentication and handshake of a dial, in milliseconds. Default
-   * 2,000.
-   */
+  /** Timeout for connecting, in milliseconds. A handshake that takes longer is reported as unreachable, but goes on. Default 2,000. */
   readonly connectTimeoutMs?: number;
-  /** Timeout for the handshake of an accepted connection, in milliseconds. Default 5,000. */
+  /** Timeout for a handshake, in milliseconds. Default 10,000. */
   readonly handshakeTimeoutMs?: number;
   /** Maximum number of accepted connections in their handshake. One more evicts the oldest. Default 256. */
   readonly handshakesPendingMax?: number;
@@ -137,7 +134,9 @@ class TcpTransport implements Transport {
   }
 
   dial(address: Address): void {
-    if (!this.linkContext || this.dials.has(address)) return;
+    if (!this.linkContext) return;
+    const running = this.dials.get(address);
+    if (running) return running.expectResult();
     const { self } = this.linkContext.handshakeContext;
     const known = this.aliases.leadsTo(address);
     if (known === self.incarnation) return this.failSoon(address, 'self');
@@ -149,13 +148,18 @@ class TcpTransport implements Transport {
       linkContext: this.linkContext,
       timeoutMs: this.options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
     };
-    const dial = new Dial(target, context, (result, met) => {
-      this.dials.delete(address);
-      if (result === 'self') this.aliases.learn(address, self, true);
-      else if (met) this.aliases.learn(address, met, false);
-      if (result !== 'linked') this.listener?.dialFailed(address, result);
-      else if (met) this.listener?.reached?.(address, met.incarnation);
-    });
+    const dial = new Dial(
+      target,
+      context,
+      (result, met) => {
+        this.dials.delete(address);
+        if (result === 'self') this.aliases.learn(address, self, true);
+        else if (met) this.aliases.learn(address, met, false);
+        if (result !== 'linked') this.listener?.dialFailed(address, result);
+        else if (met) this.listener?.reached?.(address, met.incarnation);
+      },
+      () => this.listener?.dialFailed(address, 'unreachable'),
+    );
     this.dials.set(address, dial);
   }
 

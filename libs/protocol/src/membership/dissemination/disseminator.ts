@@ -74,7 +74,9 @@ export class Disseminator {
     const { step, table, options } = this.context;
     const fresh = this.fresh;
     this.fresh = [];
-    this.gossip(options.gossipFanout);
+    // Nodes often start together. The first join is sent at once, and further ones share the next round.
+    const areJoins = fresh.every(({ kind, version }) => kind === 'alive' && version === 1);
+    if (!areJoins || !this.isRoundSet) this.gossip(options.gossipFanout);
     for (const claim of fresh) {
       const suspect = claim.kind === 'suspect' ? table.get(claim.node.incarnation) : undefined;
       if (suspect) step.send(suspect, { type: 'gossip', claims: [claim] });

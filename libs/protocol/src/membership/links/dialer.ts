@@ -7,6 +7,7 @@ import { isUp, type Address } from '../../node.js';
 import type { Timer } from '../timer-queue.js';
 import type { MembershipContext } from '../context.js';
 import { CONTACTS_MAX } from '../limits.js';
+import { secondDialAt } from './dial-turns.js';
 import type { MemberRecord } from '../members/member-record.js';
 
 interface Wait {
@@ -21,6 +22,8 @@ interface Wait {
   allottedUntil: number;
   /** The dial already has its slot in the global rate limit. */
   hasSlot: boolean;
+  /** It is the turn of the node at this address. The timer ends that turn. */
+  isSecond: boolean;
 }
 
 /** Number of dials without a delay; further ones are spaced. */
@@ -36,6 +39,7 @@ const BURST_PER_ADDRESS = 32;
 export class Dialer {
   private readonly waits = new Map<Address, Wait>();
   private allottedUntil = 0;
+  private linkedAt = -Infinity;
 
   constructor(private readonly context: MembershipContext) {}
 
@@ -48,6 +52,19 @@ export class Dialer {
     this.send(wait);
   }
 
+  /** The node at this new address learns of this one, too. The one with the lower address dials first. */
+  takeTurns(address: Address): void {
+    const { table, step } = this.context;
+    if (table.self.node.address <= address || this.waits.has(address) || table.at(address)?.linked) return;
+    this.awaitTurn(this.waitFor(address), step.mono);
+  }
+
+  /** A link has opened. */
+  linked(address: Address): void {
+    this.linkedAt = this.context.step.mono;
+    this.reached(address);
+  }
+
   /** Adds an address where a node may be. */
   dialContact(address: Address): void {
     const { step, table } = this.context;
@@ -55,7 +72,8 @@ export class Dialer {
     const member = table.at(address);
     if (member?.linked && isUp(member)) return;
     const wait = this.waitFor(address);
-    if (step.mono < wait.until || step.mono < this.freeAt(wait) || this.delayMs() > 0) return;
+    if (wait.isSecond || step.mono < wait.until || step.mono < this.freeAt(wait) || this.delayMs() > 0)
+      return;
     this.takeSlot();
     this.dial(wait);
     this.setTimer(wait);
@@ -78,7 +96,7 @@ export class Dialer {
   }
 
   /** A node was reached at this address, which resets the back-off. */
-  reached(address: Address): void {
+  private reached(address: Address): void {
     const wait = this.waits.get(address);
     if (!wait) return;
     const { timers, step } = this.context;
@@ -89,6 +107,16 @@ export class Dialer {
 
   stopDialling(record: MemberRecord): void {
     if (this.waits.get(record.node.address)?.record === record) this.reached(record.node.address);
+  }
+
+  private awaitTurn(wait: Wait, since: number): void {
+    const { timers, step } = this.context;
+    const at = secondDialAt(since, this.linkedAt);
+    wait.isSecond = step.mono < at;
+    wait.timer = wait.isSecond ? timers.at(at, () => this.awaitTurn(wait, since)) : null;
+    if (wait.isSecond) return;
+    if (wait.record) this.setTimer(wait);
+    else this.dialContact(wait.address);
   }
 
   private waitFor(address: Address): Wait {
@@ -110,19 +138,23 @@ export class Dialer {
       timer: null,
       allottedUntil: -Infinity,
       hasSlot: false,
+      isSecond: false,
     };
   }
 
   private makeRoom(): void {
     if (this.waits.size < CONTACTS_MAX + this.context.options.membersMax) return;
     for (const wait of this.waits.values()) {
-      if (!wait.record) return void this.waits.delete(wait.address);
+      if (wait.record) continue;
+      this.context.timers.cancel(wait.timer);
+      return void this.waits.delete(wait.address);
     }
   }
 
   private setTimer(wait: Wait): void {
     const { timers, step } = this.context;
     if (!wait.record) return;
+    wait.isSecond = false;
     timers.cancel(wait.timer);
     wait.timer = timers.at(Math.max(wait.until, step.mono, this.freeAt(wait)), () => this.retry(wait));
   }

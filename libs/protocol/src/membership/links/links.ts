@@ -29,7 +29,7 @@ export class MembershipLinks {
     const record = table.get(peer.incarnation);
     this.replaceAt(peer);
     this.indirectProbes.linked(peer);
-    this.dialer.reached(peer.address);
+    this.dialer.linked(peer.address);
     if (!record) return this.nameConflicts.admit(alive(peer, 1, false));
     record.linked = true;
     this.transitions.updateInfo(record, peer);

@@ -31,6 +31,7 @@ export class MemberTransitions {
     record.linked = linked;
     record.seen = linked;
     if (linked) record.receivedAt = step.mono;
+    else this.dialer.takeTurns(claim.node.address);
     this.bringUp(record, claim);
     return record;
   }
