@@ -1,6 +1,7 @@
 // Runs the benchmarks.
 import { parseArgs } from 'node:util';
 import { buildOf, CURRENT } from './builds.mjs';
+import { benchClusterCosts } from './cluster/costs.mjs';
 import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchApplication } from './costs/application.mjs';
@@ -16,6 +17,7 @@ const BENCHES = {
   application: benchApplication,
   calls: benchCalls,
   cluster: benchCluster,
+  nodes: benchClusterCosts,
   store: benchStore,
   messages: benchMessages,
   coordination: benchCoordination,

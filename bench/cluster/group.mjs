@@ -100,14 +100,14 @@ export class Group {
   }
 }
 
-function cpuMs(pid) {
+export function cpuMs(pid) {
   const nanos = readdirSync(`/proc/${pid}/task`).map((task) =>
     Number(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8').split(' ')[0]),
   );
   return nanos.reduce((sum, one) => sum + one, 0) / 1e6;
 }
 
-function loopbackBytes() {
+export function loopbackBytes() {
   const [, counters] = /^\s*lo:(.*)$/m.exec(readFileSync('/proc/net/dev', 'utf8'));
   return Number(counters.trim().split(/\s+/)[0]);
 }

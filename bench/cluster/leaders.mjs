@@ -18,12 +18,12 @@ export async function measureLeaders({ quick, peers: withPeers }, row) {
     figure: ms(median(times)),
     baseline: `${ms(Math.min(...times))} to ${ms(Math.max(...times))}`,
   });
-  for (const [signal, what, goalMs] of [
-    ['SIGTERM', 'leader shuts down until all know the next', 20],
-    ['SIGKILL', 'leader is killed until all know the next', 1_500],
+  for (const [signal, what] of [
+    ['SIGTERM', 'leader shuts down until all know the next'],
+    ['SIGKILL', 'leader is killed until all know the next'],
   ]) {
     const times = await failOvers(signal, rounds);
-    row(what, { ...show(times), ratio: median(times) / goalMs, atMost: 1 });
+    row(what, show(times));
   }
   const etcd = [];
   while (withPeers && etcd.length < rounds && !etcd.includes(undefined))

@@ -14,7 +14,6 @@ export async function benchCluster({ quick, peers: withPeers }, row) {
   for (const size of quick ? [3, 5] : [3, 5, 10])
     for (const { title, commands } of systems)
       await membership(title, size, await commands(size), quick, row);
-  if (!quick) await formation(30, row);
   await measureLeaders({ quick, peers: withPeers }, row);
   await starts(quick, row);
 }
@@ -55,11 +54,6 @@ async function detection(group, size, quick, row) {
     const isKnown = !times.includes(Infinity);
     row(`  ${signal} until all others know`, { figure: isKnown ? ms(median(times)) : 'not within 30 s' });
   }
-}
-
-async function formation(size, row) {
-  const time = await Group.using(ours(size), size, (group) => group.until(sees(size), 120_000));
-  row(`nest-cluster: ${size} processes start and meet`, { figure: ms(time) });
 }
 
 /** The same application with and without the cluster, in turns. */

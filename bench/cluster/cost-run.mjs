@@ -1,0 +1,87 @@
+// One measurement of costs.mjs, printed as JSON. It is a program, so that it can have a network, and its counters, for itself.
+import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { clusterEnv, Processes } from '../processes.mjs';
+import { cpuMs, loopbackBytes } from './group.mjs';
+
+const NODE = fileURLToPath(new URL('cost-node.mjs', import.meta.url));
+const FLOOR = fileURLToPath(new URL('floor-node.mjs', import.meta.url));
+const FORM_MS = 120_000;
+/** V8 collects the garbage of the start within this time. */
+const SETTLE_MS = 60_000;
+
+const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
+const askAll = (nodes, act, argument) => Promise.all(nodes.map((node) => node.ask(act, argument)));
+const dials = () =>
+  Number(
+    readFileSync('/proc/net/snmp', 'utf8')
+      .match(/^Tcp: .*/gm)[1]
+      .split(' ')[5],
+  );
+
+function loaded(processes, size) {
+  const start = (_, at) =>
+    processes.start(NODE, { CLUSTER_SIZE: `${size}`, CLUSTER_NODE_NAME: `n${at}@bench` });
+  return Promise.all(Array.from({ length: size }, start));
+}
+
+async function form(nodes) {
+  if ((await askAll(nodes, 'form', FORM_MS)).includes(false))
+    throw new Error(`${nodes.length} nodes were not in sync within ${FORM_MS} ms`);
+}
+
+/** What each node uses during the work, divided by `units`. */
+async function costOf(nodes, units, work) {
+  const read = () => ({
+    ms: sum(nodes.map(({ child }) => cpuMs(child.pid))),
+    bytes: loopbackBytes(),
+    dials: dials(),
+  });
+  const before = read();
+  await work();
+  return Object.fromEntries(
+    Object.entries(read()).map(([name, after]) => [name, (after - before[name]) / nodes.length / units]),
+  );
+}
+
+async function perSecond(nodes, seconds) {
+  await pause(SETTLE_MS);
+  return costOf(nodes, seconds, () => pause(seconds * 1_000));
+}
+
+const MEASUREMENTS = {
+  async formation(processes, size) {
+    const nodes = await loaded(processes, size);
+    const cost = await costOf(nodes, 1, () => form(nodes));
+    // Each pair of nodes has two links.
+    return { ...cost, dialsPerLink: cost.dials / (size - 1), downs: sum(await askAll(nodes, 'downs')) };
+  },
+  async idle(processes, seconds) {
+    const nodes = await loaded(processes, 3);
+    await form(nodes);
+    return perSecond(nodes, seconds);
+  },
+  async floor(processes, seconds) {
+    const leader = await processes.start(FLOOR);
+    const follower = () => processes.start(FLOOR, { BENCH_LEADER: `${leader.hello.port}` });
+    return perSecond([leader, await follower(), await follower()], seconds);
+  },
+  /** Two single nodes take turns. Only one of them has run leader work. */
+  async awaits(processes, rounds) {
+    const nodes = await Promise.all([0, 1].map(() => processes.start(NODE, clusterEnv(1))));
+    await form(nodes);
+    await nodes[1].ask('lead');
+    const [without, after] = [[], []];
+    while (after.length < rounds) {
+      without.push(await nodes[0].ask('awaitNanos'));
+      after.push(await nodes[1].ask('awaitNanos'));
+    }
+    return { without, after };
+  },
+};
+
+const [name, amount] = process.argv.slice(2);
+console.log(
+  JSON.stringify(await Processes.using((processes) => MEASUREMENTS[name](processes, Number(amount)))),
+);

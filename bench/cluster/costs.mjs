@@ -1,0 +1,80 @@
+// Measures what it costs an application to be a node: to form a cluster, to be idle, and to have run leader work. Linux only.
+import { execFile, spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { median, ms } from '../figures.mjs';
+import { ratioOf } from '../turns.mjs';
+
+const RUN = fileURLToPath(new URL('cost-run.mjs', import.meta.url));
+/** Arguments of `unshare`. In a network of its own, only the measured nodes add to the kernel's counters. */
+const OWN_NETWORK = ['-rn', 'sh', '-c', 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"', 'sh'];
+
+export async function benchClusterCosts(options, row) {
+  if (spawnSync('unshare', [...OWN_NETWORK, 'true']).status !== 0)
+    return row('only measured on Linux, with `unshare -rn` and `ip`', { figure: '' });
+  const compare = (what, [own, ...beside], rest) => row(what, { ...own, beside, ...rest });
+  await formation(options, compare);
+  await idle(options, compare);
+  await awaits(options, compare);
+}
+
+async function measure(build, name, amount) {
+  const command = [process.execPath, build.program(RUN), name, `${amount}`];
+  return JSON.parse((await promisify(execFile)('unshare', [...OWN_NETWORK, ...command])).stdout);
+}
+
+async function formation({ builds, quick }, compare) {
+  const runs = builds.map(() => []);
+  for (let round = 0; round < (quick ? 1 : 3); round++)
+    for (const [at, build] of builds.entries()) runs[at].push(await measure(build, 'formation', 10));
+  const figuresOf = (name) => runs.map((rounds) => rounds.map((run) => run[name]));
+  const dials = figuresOf('dialsPerLink')
+    .map(median)
+    .map((ratio) => ({ figure: ratio.toFixed(2), ratio }));
+  compare('10 nodes form: connections per link', dials, { baseline: 'needed: 1', atMost: 1 });
+  const times = figuresOf('ms');
+  const [own, other] = times;
+  compare(
+    '10 nodes form: processor time per node',
+    times.map((each) => ({ figure: ms(median(each)), ...(other && ratioOf(each, other)) })),
+    other && { baseline: `${builds[1].name}: ${ms(median(other))}` },
+  );
+  if (quick) return;
+  const large = await measure(builds[0], 'formation', 30);
+  compare(
+    '30 nodes form: processor time per node',
+    [{ figure: `${ms(large.ms)}, ${large.downs} false nodeDown`, ratio: large.ms / median(own) }],
+    { baseline: `10 nodes: ${ms(median(own))}`, atMost: 2 },
+  );
+}
+
+async function idle({ builds, quick }, compare) {
+  const seconds = quick ? 10 : 20;
+  const [floor, ...costs] = await Promise.all([
+    measure(builds[0], 'floor', seconds),
+    ...builds.map((build) => measure(build, 'idle', seconds)),
+  ]);
+  for (const [what, name, show, atMost] of [
+    ['processor time', 'ms', ms, 2],
+    ['traffic', 'bytes', (bytes) => `${Math.round(bytes)} bytes`, 1.1],
+  ])
+    compare(
+      `idle node of 3: ${what} per second`,
+      costs.map((cost) => ({ figure: show(cost[name]), ratio: cost[name] / floor[name] })),
+      { baseline: `bare lease over TLS: ${show(floor[name])}`, atMost },
+    );
+}
+
+async function awaits({ builds, quick }, compare) {
+  const show = (nanos) => `${Math.round(median(nanos))} ns`;
+  const results = [];
+  for (const build of builds) {
+    const { without, after } = await measure(build, 'awaits', quick ? 7 : 21);
+    results.push({
+      figure: show(after),
+      baseline: `no leader work: ${show(without)}`,
+      ...ratioOf(after, without),
+    });
+  }
+  compare('an await after leader work has ended', results, { atMost: 1.1 });
+}
