@@ -8,6 +8,7 @@ export const USAGE = `npm run chaos -- [options]
   --phases N       this many faults in a history
   --faults A,B     only these faults
   --profile A=B    settings of the cluster, such as recovery=manual
+  --disk           nodes have directories, all are killed, and nothing may be lost
   --scenario A,B   play these scenarios, or all
   --deploys A,B    play these acts of an operator in each history, or all
   --mutant A,B     check that these faulty builds are detected, or all
@@ -26,6 +27,7 @@ export interface Options {
   readonly mutant?: string;
   readonly scenario?: string;
   readonly deploys?: string;
+  readonly disk: boolean;
   readonly list: boolean;
   readonly help: boolean;
 }
@@ -54,6 +56,7 @@ function parse(): Options {
       mutant: { type: 'string' },
       scenario: { type: 'string' },
       deploys: { type: 'string' },
+      disk: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },

@@ -10,6 +10,7 @@ import { missingForNamespaces, Network } from './lab/network.js';
 import { runInNamespace, list } from './run-in-namespace.js';
 
 const HOSTS_MAX = 6;
+const SQLITE = new URL('../../../../scripts/sqlite.mjs', import.meta.url).href;
 /** Environment variable that marks the process in the namespace of the clients. */
 const INSIDE = 'CHAOS_INSIDE';
 
@@ -51,6 +52,12 @@ async function outside(options: Options): Promise<number> {
   if (missing !== undefined) {
     console.error(`This needs root, iproute2 and nftables: ${missing}`);
     return 2;
+  }
+  if (options.disk) {
+    if (options.scenario ?? options.deploys ?? options.mutant)
+      throw new OptionError('--disk works only with random faults');
+    const { prepareSqlite } = (await import(SQLITE)) as { prepareSqlite: () => boolean };
+    if (!prepareSqlite()) return 2;
   }
   const name = `ncc${process.pid.toString(36)}`;
   const network = Network.create(name, hostsFor(options));

@@ -2,11 +2,12 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { check } from './checkers/index.js';
+import { r3 } from './checkers/r3.js';
 import { coordinate } from './clients/coordination-clients.js';
 import { subscribe } from './clients/subscriber.js';
 import { StoreClients } from './clients/store-clients.js';
 import { watchLeader, watchReadiness } from './clients/watchers.js';
-import type { Violation } from './history/history.js';
+import { History, type Violation } from './history/history.js';
 import { Recorder } from './history/recorder.js';
 import { ChaosCluster } from './lab/cluster.js';
 import type { Network } from './lab/network.js';
@@ -14,7 +15,7 @@ import type { Plan } from './nemesis/plan.js';
 import { heal, runPhase } from './nemesis/run-phase.js';
 import { Random } from './random.js';
 import { settle } from './settle.js';
-import { hold, until } from './until.js';
+import { hold, until, within } from './until.js';
 
 /** Average time between two operations of a client, in milliseconds. */
 const EVERY_MS = 90;
@@ -72,6 +73,7 @@ export async function runRound(plan: Plan, settings: RoundSettings): Promise<Run
       print(`  healed: green after ${after(greenAt)}, equal after ${after(equalAt)}`);
       if (equalAt === null) break;
     }
+    await within(QUIET_WITHIN_MS, () => r3(new History(recorder.all())).length === 0);
   } finally {
     isOver = true;
     users.end();

@@ -7,6 +7,7 @@ import { runDeploys } from './deploys/run.js';
 import type { Violation } from './history/history.js';
 import type { Profile } from './history/records.js';
 import type { Network } from './lab/network.js';
+import { DISK_FAULTS } from './nemesis/disk-faults.js';
 import { FAULT_NAMES, type FaultName } from './nemesis/faults.js';
 import { draw, type PlanSettings } from './nemesis/plan.js';
 import { runRound, type RoundSettings, type RunResult } from './round.js';
@@ -157,17 +158,19 @@ export function report(violations: readonly Violation[]): void {
   }
 }
 
-function planSettings({ nodes, phases, profile, faults }: Options): PlanSettings {
+function planSettings({ nodes, phases, profile, faults, disk }: Options): PlanSettings {
   const chosen = faults?.split(',') ?? [];
   const unknown = chosen.filter((name) => !(FAULT_NAMES as readonly string[]).includes(name));
   if (unknown.length > 0)
     throw new OptionError(`no fault ${unknown.join(', ')}; there is: ${FAULT_NAMES.join(', ')}`);
+  if (!disk && chosen.some((name) => name in DISK_FAULTS))
+    throw new OptionError(`${Object.keys(DISK_FAULTS).join(', ')} need --disk`);
   return {
     hosts: numberOf('nodes', nodes),
     phases: numberOf('phases', phases),
     faults: chosen as FaultName[],
     profile: Object.fromEntries(
-      (profile?.split(',') ?? []).map((pair) => pair.split('=')),
+      [...(disk ? ['disk=on'] : []), ...(profile?.split(',') ?? [])].map((pair) => pair.split('=')),
     ) as Partial<Profile>,
   };
 }
@@ -180,8 +183,9 @@ function numberOf(option: string, text: string | undefined): number | undefined 
 }
 
 /** Options that affect the plan of a seed. */
-function again({ nodes, phases, profile, faults, deploys }: Options): string {
+function again({ nodes, phases, profile, faults, deploys, disk }: Options): string {
   return Object.entries({ nodes, phases, profile, faults, deploys })
     .flatMap(([name, value]) => (value === undefined ? [] : [` --${name} ${value}`]))
+    .concat(disk ? [' --disk'] : [])
     .join('');
 }

@@ -13,6 +13,7 @@ import { p2 } from './p2.js';
 import { p3 } from './p3.js';
 import { p4Apart } from './p4-apart.js';
 import { p4 } from './p4.js';
+import { r3 } from './r3.js';
 import { s2 } from './s2.js';
 import { s3 } from './s3.js';
 import { s4 } from './s4.js';
@@ -36,6 +37,7 @@ export const CHECKERS: Readonly<Record<string, Checker>> = {
   k1,
   x1,
   c1,
+  r3,
   convergence,
 };
 

@@ -30,6 +30,7 @@ export const l3: Checker = (history) => {
 
 /** So many voters were restarted meanwhile that none may remember the earlier term. */
 function isForgotten(history: History, from: number, to: number): boolean {
+  if (history.profile.disk !== undefined) return false;
   const hosts = new Set(
     history.of('ended').flatMap(({ host, t0 }) => (t0 >= from && t0 <= to ? [host] : [])),
   );

@@ -36,9 +36,19 @@ export class Guarantees {
   endOf(operation: Operation): number {
     const known = this.ends.get(operation.id);
     if (known !== undefined) return known;
-    const end = this.follow(operation);
+    const end = this.history.profile.disk ? this.followDisks(operation) : this.follow(operation);
     this.ends.set(operation.id, end);
     return end;
+  }
+
+  /** R1. Without a quorum, only the disk of the writer is known to have it, until the nodes are equal. */
+  private followDisks({ host, ack, t0 }: Operation): number {
+    const { history } = this;
+    if (ack === 'quorum' && history.profile.voters !== 'none') return Infinity;
+    const end = history.of('diskReplaced').find((disk) => disk.host === host && disk.t > t0)?.t ?? Infinity;
+    return history.of('settled').some(({ equalAt }) => equalAt !== null && equalAt > t0 && equalAt < end)
+      ? Infinity
+      : end;
   }
 
   private follow({ host, ack, t0, t1 }: Operation): number {

@@ -11,6 +11,8 @@ export interface Profile {
   readonly minority: 'available' | 'read-only';
   /** Voters known by name, only by `size`, or not at all. */
   readonly voters: 'named' | 'size' | 'none';
+  /** Turns on the faults and the promises of disks. With `missing`, the nodes get no directories, so the checkers must fail. */
+  readonly disk?: 'on' | 'missing';
 }
 
 export interface Setup {
@@ -38,6 +40,13 @@ export interface Ended {
   readonly t1: number;
   /** A signal, an exit code, or `stuck` if it was asked to end and had to be killed. */
   readonly how: string;
+}
+
+/** The directory of a host was deleted, or set back to an earlier copy. */
+export interface DiskReplaced {
+  readonly type: 'diskReplaced';
+  readonly t: number;
+  readonly host: number;
 }
 
 /** Response of a process to a request for keys: 200, or 503 before it has the store. */
@@ -212,6 +221,7 @@ export type Entry =
   | Setup
   | Began
   | Ended
+  | DiskReplaced
   | Readiness
   | Links
   | Halt

@@ -1,6 +1,8 @@
 /**
  * The processes of one cluster on the hosts of a network. They must be started and ended through this class.
  */
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Recorder } from '../history/recorder.js';
 import type { Profile } from '../history/records.js';
 import { TOKEN } from '../clients/http.js';
@@ -67,6 +69,7 @@ export class ChaosCluster {
   start(host: number, isRenamed = false): NodeProcess {
     const count = (this.counts.get(host) ?? 0) + 1;
     this.counts.set(host, count);
+    if (this.settings.profile.disk) mkdirSync(this.directoryOf(host), { recursive: true });
     const name = isRenamed ? `n${host}-${count}@chaos` : `n${host}@chaos`;
     const node = new NodeProcess(
       {
@@ -97,6 +100,17 @@ export class ChaosCluster {
     const node = this.on(host) ?? this.start(host, isRenamed);
     await this.listening(node);
     return node;
+  }
+
+  directoryOf(host: number): string {
+    return resolve(this.settings.folder, `disk-${host}`);
+  }
+
+  /** Kills the process, acts while the host has none, and starts another. */
+  async whileDown(host: number, act: () => void): Promise<void> {
+    while (this.isTaken(host)) await this.nodes.get(host)?.end('SIGKILL');
+    act();
+    await this.listening(this.start(host));
   }
 
   /** Changes the state of the network until the returned function is called. */
@@ -150,6 +164,7 @@ export class ChaosCluster {
       CLUSTER_MINORITY: profile.minority,
       ...(profile.voters === 'named' ? named : found),
       ...(profile.voters === 'size' ? { CLUSTER_SIZE: String(profile.hosts) } : {}),
+      ...(profile.disk === 'on' ? { CLUSTER_STORE_DIRECTORY: this.directoryOf(host) } : {}),
       ...env?.(host),
     };
   }

@@ -3,17 +3,25 @@ import { snapshotOf } from '../clients/snapshots.js';
 import type { ChaosCluster } from '../lab/cluster.js';
 import type { NodeProcess } from '../lab/node-process.js';
 import { between, type LinkState } from '../lab/links.js';
+import type { Random } from '../random.js';
 import { within } from '../until.js';
 
 const READY_WITHIN_MS = 20_000;
 
 export class FaultTarget {
   isOver = false;
+  private minority: readonly number[] | undefined;
 
   constructor(readonly cluster: ChaosCluster) {}
 
   get hosts(): readonly number[] {
     return this.cluster.hosts;
+  }
+
+  /** All hosts that one phase gets from here are together a minority. */
+  pickOfMinority(random: Random): number {
+    this.minority ??= random.shuffle(this.hosts).slice(this.cluster.majority);
+    return random.pick(this.minority);
   }
 
   /** Blocks all packets between these groups. */

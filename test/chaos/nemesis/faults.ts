@@ -7,6 +7,7 @@ import { call } from '../clients/http.js';
 import { among, between } from '../lab/links.js';
 import type { Random } from '../random.js';
 import { hold } from '../until.js';
+import { DISK_FAULTS } from './disk-faults.js';
 import type { FaultTarget } from './fault-target.js';
 
 /** Ends the fault. Resolves when the affected processes run again. */
@@ -159,6 +160,7 @@ export const FAULTS = {
     weight: 1,
     lastsMs: [0, 0],
     start: async (target, random) => {
+      if (target.cluster.running().length === 0) return { detail: 'no node', stop: () => undefined };
       const node = random.pick(target.cluster.running());
       const { status } = await call(node, '/cluster/leader', { method: 'DELETE', timeoutMs: 3_000 });
       return { detail: `${node.id} answered ${status}`, stop: () => undefined };
@@ -203,6 +205,7 @@ export const FAULTS = {
       };
     },
   },
+  ...DISK_FAULTS,
 } as const satisfies Readonly<Record<string, Fault>>;
 
 export type FaultName = keyof typeof FAULTS;

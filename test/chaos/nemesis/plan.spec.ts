@@ -12,7 +12,8 @@ describe('a plan', () => {
 
   it('eventually uses every fault, every recovery mode and every kind of voters', () => {
     const plans = SEEDS.map((seed) => draw(seed, ANY));
-    const faults = new Set(plans.flatMap(({ phases }) => phases.flat().map(({ fault }) => fault)));
+    const withDisks = SEEDS.map((seed) => draw(seed, { ...ANY, profile: { disk: 'on' } }));
+    const faults = new Set(withDisks.flatMap(({ phases }) => phases.flat().map(({ fault }) => fault)));
     expect([...faults].sort()).toEqual([...FAULT_NAMES].sort());
     const drawn = (name: 'hosts' | 'recovery' | 'minority' | 'voters') =>
       new Set(plans.map(({ profile }) => profile[name])).size;

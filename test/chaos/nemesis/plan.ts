@@ -1,6 +1,7 @@
 /** The schedule of faults, derived from the seed. */
 import type { Profile } from '../history/records.js';
 import { Random } from '../random.js';
+import { DISK_FAULTS } from './disk-faults.js';
 import { FAULTS, FAULT_NAMES, faultOf, type FaultName } from './faults.js';
 
 /** One fault in a phase. Times are relative to the start of the phase, in milliseconds. */
@@ -39,13 +40,19 @@ export function draw(seed: number, settings: PlanSettings): Plan {
     hosts,
     recovery: random.chance(0.35) ? 'manual' : 'automatic',
     minority: random.chance(0.25) ? 'read-only' : 'available',
-    voters: random.pick(['size', 'size', 'named', 'named', 'none'] as const),
+    voters: random.pick(['size', 'size', 'named', 'named', settings.profile.disk ? 'size' : 'none'] as const),
     ...settings.profile,
   };
-  const names = settings.faults.length > 0 ? settings.faults : FAULT_NAMES;
+  const names =
+    settings.faults.length > 0 ? settings.faults : FAULT_NAMES.filter((name) => isPossible(name, profile));
   const count = settings.phases ?? random.pick(PHASES);
   const phases = Array.from({ length: count }, () => drawPhase(random, names));
   return { seed, profile, phases, clients: 3 };
+}
+
+/** Fewer than three hosts have no minority that could lose a directory. */
+function isPossible(name: FaultName, { disk, hosts }: Profile): boolean {
+  return !(name in DISK_FAULTS) || (disk !== undefined && (name === 'killAll' || hosts >= 3));
 }
 
 function drawPhase(random: Random, names: readonly FaultName[]): PlannedFault[] {
@@ -61,7 +68,11 @@ function drawPhase(random: Random, names: readonly FaultName[]): PlannedFault[] 
       seed: random.below(2 ** 31),
     };
   });
-  return acts.sort((one, other) => one.atMs - other.atMs);
+  // Nodes cannot know that a disk was set back if all of them stop before it has caught up.
+  const stopsAll = acts.some(({ fault }) => fault === 'killAll');
+  return acts
+    .map((act): PlannedFault => (stopsAll && act.fault === 'oldDisk' ? { ...act, fault: 'lostDisk' } : act))
+    .sort((one, other) => one.atMs - other.atMs);
 }
 
 function drawFault(random: Random, names: readonly FaultName[]): FaultName {
