@@ -6,7 +6,7 @@ FROM node:22-alpine AS build
 WORKDIR /app
 COPY . .
 RUN npm ci --include=dev --ignore-scripts \
- && node node_modules/typescript-7/bin/tsc -b apps/demo libs/kubernetes
+ && node node_modules/typescript-7/bin/tsc -b apps/demo libs/disk libs/kubernetes
 
 # Only what the application needs to run, without scripts of packages.
 FROM node:22-alpine AS packages
@@ -19,12 +19,15 @@ RUN find libs -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -rf {} + \
  # Half of what packages ship is for compilers and debuggers.
  && find node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' -o -name '*.md' \) -delete
 
+# A disk uses the SQLite that Node has from 22.13 on.
 FROM node:22-alpine
 ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=packages /app/ ./
 COPY --from=build /app/libs/ libs/
 COPY --from=build /app/apps/demo/dist/ apps/demo/dist/
+# A new Docker volume takes the owner of this folder.
+RUN mkdir /data && chown 1000:1000 /data
 # The user of the base image; by number, so that Kubernetes can see that it is not root.
 USER 1000
 EXPOSE 3000 45893 45894

@@ -6,18 +6,23 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES, startEngine } from './engines.mjs';
+import { prepareSqlite } from './sqlite.mjs';
 
 const GRACE_MS = 10_000;
 const PROBE_MS = 200;
 const main = fileURLToPath(new URL('../apps/demo/dist/main.js', import.meta.url));
 
-const { nodes: count, port: firstPort, engine } = readOptions();
+const { nodes: count, port: firstPort, engine, disk } = readOptions();
+// Another port or size is another cluster.
+const data = fileURLToPath(new URL(`../.demo-data/${firstPort}-${count}`, import.meta.url));
 const ports = Array.from({ length: count }, (_, index) => firstPort + index);
 const colours = [36, 33, 35, 32, 34, 31];
 const children = new Map();
 let stopping = false;
 
 await refuseTakenPorts();
+if (disk && !prepareSqlite()) process.exit(1);
+if (disk) console.log(`The nodes keep their data in ${data}. Delete it to start empty.`);
 const token = process.env.CLUSTER_MANAGEMENT_TOKEN ?? randomBytes(16).toString('hex');
 // A unique secret and name per run, so several demos on one network stay separate.
 const shared = {
@@ -29,6 +34,7 @@ const shared = {
   CLUSTER_SIZE: String(count),
   CLUSTER_MANAGEMENT_TOKEN: token,
   DEMO_CHAOS: '1',
+  ...(disk && { CLUSTER_STORE_DIRECTORY: data }),
   ...(engine && (await startEngine(engine).catch(refuseEngine))),
 };
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(0));
@@ -38,22 +44,26 @@ await announceGreen();
 function readOptions() {
   const fail = (message) => {
     console.error(
-      `${message}\nUse: npm start -- [--nodes 1..20] [--port 1..65535] [--engine ${ENGINE_NAMES.join('|')}]`,
+      `${message}\nUse: npm start -- [--nodes 1..20] [--port 1..65535] [--disk | --engine ${ENGINE_NAMES.join('|')}]`,
     );
     process.exit(1);
   };
   try {
     const text = { type: 'string' };
-    const { values } = parseArgs({ options: { nodes: text, port: text, engine: text } });
+    const { values } = parseArgs({
+      options: { nodes: text, port: text, engine: text, disk: { type: 'boolean' } },
+    });
     const [nodes, port] = [Number(values.nodes ?? 3), Number(values.port ?? 3000)];
     if (!(Number.isInteger(nodes) && nodes >= 1 && nodes <= 20))
       fail('--nodes must be a number from 1 to 20.');
     if (!(Number.isInteger(port) && port >= 1 && port + nodes <= 65_536))
       fail('--port is too high for the number of nodes.');
-    const { engine } = values;
+    const { engine, disk } = values;
+    if (disk && engine !== undefined)
+      fail('--disk and --engine exclude each other: an engine keeps the data itself.');
     if (engine !== undefined && !ENGINE_NAMES.includes(engine))
       fail(`--engine must be one of ${ENGINE_NAMES.join(', ')}.`);
-    return { nodes, port, engine };
+    return { nodes, port, engine, disk };
   } catch (error) {
     return fail(error.message);
   }

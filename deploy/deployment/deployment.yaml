@@ -141,7 +141,12 @@ spec:
             - name: secret
               mountPath: /etc/cluster
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
+        # An import keeps its upload here.
+        - name: tmp
+          emptyDir: {}
         - name: secret
           secret:
             secretName: demo

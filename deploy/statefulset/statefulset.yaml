@@ -33,7 +33,9 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
+        # Makes a new volume writable, and leaves the modes of its files alone later.
         fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
       affinity:
@@ -79,6 +81,8 @@ spec:
               value: '45893'
             - name: CLUSTER_DATA_PORT
               value: '45894'
+            - name: CLUSTER_STORE_DIRECTORY
+              value: /data
             - name: CLUSTER_SECRET_FILE
               value: /etc/cluster/cluster-secret
             - name: CLUSTER_SHUTDOWN_TIMEOUT_MS
@@ -131,10 +135,17 @@ spec:
             capabilities:
               drop: ['ALL']
           volumeMounts:
+            - name: data
+              mountPath: /data
             - name: secret
               mountPath: /etc/cluster
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
+        # An import keeps its upload here.
+        - name: tmp
+          emptyDir: {}
         - name: secret
           secret:
             secretName: demo
@@ -143,3 +154,12 @@ spec:
             items:
               - key: cluster-secret
                 path: cluster-secret
+  # Needs a default storage class with block storage. Network file systems are not supported.
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: ['ReadWriteOnce']
+        resources:
+          requests:
+            storage: 1Gi

@@ -159,6 +159,11 @@ describe('the StatefulSet', () => {
       CLUSTER_SERVICE: 'demo',
     });
     expect(workload.metadata.name).toBe(env['CLUSTER_SERVICE']);
+    expect(podOf(workload).container.volumeMounts).toContainEqual({
+      name: 'data',
+      mountPath: env['CLUSTER_STORE_DIRECTORY'],
+    });
+    expect(workload).toMatchObject({ spec: { volumeClaimTemplates: [{ metadata: { name: 'data' } }] } });
     expect(workload.spec).toMatchObject({
       replicas: 3,
       serviceName: 'demo',
@@ -288,11 +293,13 @@ describe('the demo, with the environment of the manifests', () => {
       ...given,
       CLUSTER_PORT: String(await freePort()),
       CLUSTER_NAMESPACE: 'shop',
+      CLUSTER_STORE_DIRECTORY: join(folder, 'data'),
     });
-    const node = DemoNode.start('demo-0', { ...env, NODE_ENV: 'production', HOSTNAME: 'demo-0' });
+    const node = DemoNode.start('demo-0', { ...env, NODE_ENV: 'production', HOSTNAME: 'demo-0' }, UNBUNDLED);
     nodes.push(node);
     await node.listening();
     expect(await node.status()).toMatchObject({ self: 'demo-0', state: 'red', leader: null });
+    expect(readdirSync(join(folder, 'data'))).not.toEqual([]);
     const { livenessProbe, readinessProbe } = container;
     expect((await node.fetch(livenessProbe?.httpGet?.path ?? '')).status).toBe(200);
     expect((await node.fetch(readinessProbe?.httpGet?.path ?? '')).status).toBe(503);

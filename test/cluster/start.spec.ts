@@ -1,6 +1,7 @@
 /** `npm start` in a fresh checkout: starts quickly, leaves nothing behind, and explains errors. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { installedProgram } from '../integration/engines/server-process.js';
@@ -55,6 +56,25 @@ it('runs three green nodes with one leader within 10 s, and Ctrl-C ends all of t
   }
 });
 
+it('counts on after Ctrl-C with --disk (R3)', async () => {
+  const port = await freePorts(3);
+  const count = async (): Promise<unknown> => {
+    const started = start('--disk', '--port', String(port));
+    try {
+      await until('all are green', () => started.lines.some((line) => /3 nodes are green/.test(line)));
+      return await (await fetch(`http://127.0.0.1:${port}/demo/counters/a`, { method: 'POST' })).json();
+    } finally {
+      started.process.kill('SIGINT');
+      await ended(started);
+    }
+  };
+  try {
+    expect([await count(), await count()]).toEqual([{ value: 1 }, { value: 2 }]);
+  } finally {
+    rmSync(join(__dirname, `../../.demo-data/${port}-3`), { recursive: true, force: true });
+  }
+});
+
 const withRedis =
   installedProgram('redis-server') !== undefined || process.env['CI'] === 'true' ? it : it.skip;
 withRedis('starts a server for --engine, and its nodes use it (needs redis-server)', async () => {
@@ -96,8 +116,11 @@ it('ends its nodes when it is killed itself', async () => {
   });
 });
 
-it.each([['--nodes', '0'], ['--port', 'x'], ['--what']])('explains %s %s', async (...args) => {
-  const started = start(...args.filter(Boolean));
-  expect(await ended(started)).toBe(1);
-  expect(started.lines.join('\n')).toMatch(/npm start -- \[--nodes/);
-});
+it.each([['--nodes', '0'], ['--port', 'x'], ['--what'], ['--disk', '--engine=redis']])(
+  'explains %s %s',
+  async (...args) => {
+    const started = start(...args.filter(Boolean));
+    expect(await ended(started)).toBe(1);
+    expect(started.lines.join('\n')).toMatch(/npm start -- \[--nodes/);
+  },
+);

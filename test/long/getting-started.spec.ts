@@ -9,6 +9,13 @@ import { createRepository } from '../support/installed-application.js';
 import { until } from '../support/until.js';
 
 const MINUTES = 60_000;
+/** On Node 20, better-sqlite3 would download its binary, or the headers of Node, from outside of the registry. */
+const COMPILE = {
+  npm_config_build_from_source: 'true',
+  npm_config_nodedir: join(process.execPath, '../..'),
+  CFLAGS: '-O0',
+  CXXFLAGS: '-O0',
+};
 const page = readFileSync(join(__dirname, '../../docs/getting-started.md'), 'utf8');
 const blocks = Array.from(page.matchAll(/^```(?:sh|ts)\n([^]*?)^```$/gm), ([, code = '']) => code);
 
@@ -17,9 +24,9 @@ beforeAll(() => (workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-start-'))))
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 
 it(
-  'leads to three nodes that go on when one is killed',
+  'leads to three nodes that go on when one is killed, and when all have stopped',
   async () => {
-    const [create = '', module = '', start = '', use = '', fail = '', stop = ''] = blocks;
+    const [create = '', module = '', start = '', use = '', fail = '', restart = '', stop = ''] = blocks;
     const repository = createRepository(join(workshop, 'repository'));
     const port = await freePorts(3);
     const here = (commands: string) =>
@@ -27,12 +34,16 @@ it(
         .replace('git+<url of this repository>', repository)
         .replace(/\b300([123])\b/g, (_, node: string) => `${port + Number(node) - 1}`);
     const env = { ...process.env, NO_COLOR: '1', CLUSTER_GOSSIP_PORT: `${await freePort()}` };
-    const shell = spawn('bash', ['-m'], { cwd: workshop, env: { ...env, npm_config_yes: 'true' } });
+    const shell = spawn('bash', ['-m'], {
+      cwd: workshop,
+      env: { ...env, ...COMPILE, npm_config_yes: 'true' },
+    });
     const gone = new Promise((resolve) => shell.once('close', resolve));
     const log = linesOf(shell);
     // Otherwise the programs read the next commands.
     const enter = (commands: string) => shell.stdin.write(`{\n${here(commands)}} </dev/null\n`);
-    const seen = (text: string) => log.filter((line) => line.includes(text)).length;
+    let from = 0;
+    const seen = (text: string) => log.slice(from).filter((line) => line.includes(text)).length;
     try {
       enter(`${create}echo created\n`);
       await until('the application is created', () => log.at(-1) === 'created', 5 * MINUTES);
@@ -48,8 +59,14 @@ it(
       await until('another node counts on', () => seen('"visits":3') === 1);
       const next = async () => (await fetch(`http://localhost:${port}/visits`)).text();
       await until('the new process counts on', async () => (await next()).includes('"visits":4'));
+      from = log.length;
+      enter(restart);
+      await until('all nodes are back', () => seen('the cluster is green: 3 of 3 nodes') >= 3, 2 * MINUTES);
+      enter(`${stop}wait\necho; echo stopped\n`);
+      await until('the count has survived', () => seen('"visits":5') === 1);
+      await until('all nodes have ended', () => log.includes('stopped'));
     } finally {
-      shell.stdin.end(`${stop}kill %1\nwait\n`);
+      shell.stdin.end('kill $(jobs -p)\nwait\n');
       await gone;
     }
   },

@@ -27,21 +27,27 @@ const DISCOVERY = {
 };
 
 /** A Compose file that runs the built application in several containers. */
-export function composeFile(strategy: keyof typeof DISCOVERY, size: number): string {
+export function composeFile(strategy: keyof typeof DISCOVERY, size: number, hasDisk: boolean): string {
   return `# npm run build && CLUSTER_SECRET=$(openssl rand -hex 32) docker compose -f compose.cluster.yaml up
 services:
   app:
     image: node:22-slim
     working_dir: /app
     command: node dist/main.js
-    volumes: ['.:/app:ro']
+    volumes: ['.:/app:ro'${hasDisk ? ", 'data:/data'" : ''}]
     ports: ['3000']
     deploy: { replicas: ${size} }
     environment:
 ${DISCOVERY[strategy]}      CLUSTER_SIZE: ${size}
       CLUSTER_SECRET: \${CLUSTER_SECRET:?is missing}
-`;
+${hasDisk ? DISK : ''}`;
 }
+
+const DISK = `      # Each replica takes a subdirectory. This needs Node 22.13 or newer, and a user who may write the volume.
+      CLUSTER_STORE_DIRECTORY: /data
+volumes:
+  data:
+`;
 
 /** The controller for readiness and liveness checks. */
 export const HEALTH_CONTROLLER = `import { Controller, Get } from '@nestjs/common';

@@ -50,7 +50,7 @@ function add(files: Map<string, string>, options: Partial<NestAddOptions> = {}) 
 
 describe('nest add @nest-cluster/core', () => {
   it('imports the module, and enables shutdown hooks', () => {
-    const files = application();
+    const files = application({ '@nest-cluster/disk': '^0.1.0' });
     expect(add(files)).toEqual({ messages: [], tasks: [] });
     expect(files.get('src/app.module.ts')).toContain("import { ClusterModule } from '@nest-cluster/core';");
     expect(files.get('src/app.module.ts')).toContain('imports: [ClusterModule.forRoot()]');
@@ -63,6 +63,10 @@ describe('nest add @nest-cluster/core', () => {
     const files = application();
     add(files, { strategy: 'dns', size: 5 });
     expect(files.get('compose.cluster.yaml')).toMatch(/replicas: 5[^]*CLUSTER_DNS_QUERY: app[^]*SIZE: 5/u);
+    expect(files.get('compose.cluster.yaml')).toMatch(
+      /'data:\/data'[^]*DIRECTORY: \/data\nvolumes:\n {2}data:/u,
+    );
+    expect(files.get('package.json')).toContain('"@nest-cluster/disk": "^0.1.0"');
   });
 
   it('adds health checks and metrics if the application uses Terminus and Prometheus', () => {
@@ -94,6 +98,8 @@ describe('nest add @nest-cluster/core', () => {
     expect(add(files).messages).toEqual([
       expect.stringContaining('add ClusterModule.forRoot() to the imports'),
       expect.stringContaining('Call app.enableShutdownHooks()'),
+      expect.stringContaining('keeps the data in memory'),
     ]);
+    expect(files.get('compose.cluster.yaml')).not.toContain('data');
   });
 });

@@ -39,6 +39,7 @@ type MetadataManager = new (content: string) => {
 };
 
 const MANUAL = 'add ClusterModule.forRoot() to the imports of your module';
+const DISK = '@nest-cluster/disk';
 
 export function nestAdd(options: NestAddOptions): (tree: Tree, context: Context) => void {
   return (tree, context) => {
@@ -61,7 +62,7 @@ export function nestAdd(options: NestAddOptions): (tree: Tree, context: Context)
     if (options.strategy === 'kubernetes') added.push('@nest-cluster/kubernetes');
     module.save();
     enableShutdownHooks(tree, context, `${options.sourceRoot}/main.ts`);
-    addDeployment(tree, context, options);
+    added.push(...addDeployment(tree, context, manifest, options));
     install(tree, context, manifest, added);
   };
 }
@@ -115,13 +116,35 @@ function enableShutdownHooks(tree: Tree, context: Context, path: string): void {
   );
 }
 
-function addDeployment(tree: Tree, { logger }: Context, { strategy, size }: NestAddOptions): void {
-  if (strategy === 'kubernetes')
-    return logger.info(
-      'The manifests for Kubernetes are in the folder deploy of the nest-cluster repository',
-    );
+/** Returns the packages that the new files need. */
+function addDeployment(
+  tree: Tree,
+  { logger }: Context,
+  manifest: Manifest,
+  { strategy, size }: NestAddOptions,
+): string[] {
+  if (strategy === 'kubernetes') {
+    logger.info('The manifests for Kubernetes are in the folder deploy of the nest-cluster repository');
+    return [];
+  }
   const path = 'compose.cluster.yaml';
-  if (!tree.exists(path)) tree.create(path, composeFile(strategy, size));
+  if (tree.exists(path)) return [];
+  const hasDisk = canInstall(DISK, manifest);
+  tree.create(path, composeFile(strategy, size, hasDisk));
+  if (hasDisk) return [DISK];
+  logger.warn(
+    `the Compose file keeps the data in memory: install ${DISK}, delete ${path}, and run nest add again`,
+  );
+  return [];
+}
+
+function canInstall(name: string, { dependencies, devDependencies }: Manifest): boolean {
+  try {
+    missingFor([name], { ...devDependencies, ...dependencies }, existsSync);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Adds the packages to package.json, and installs them with the application's package manager. */
