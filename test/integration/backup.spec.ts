@@ -11,7 +11,7 @@ import {
   type ClusterOptions,
   type ClusterTick,
 } from '@nest-cluster/core';
-import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { ClusterTestingModule, type ClusterTestingOptions, type TestNode } from '@nest-cluster/testing';
 import type { Provider } from '@nestjs/common';
 import { expectSample, SAMPLE_ITEMS, sourceOf, writeSample } from '../support/backup-sample.js';
 
@@ -22,7 +22,7 @@ const REPLACE = { existing: 'replace' } as const;
 let cluster: ClusterTestingModule;
 let node: TestNode;
 
-interface Setup {
+interface Setup extends Pick<ClusterTestingOptions, 'disks' | 'logger'> {
   readonly nodes?: readonly string[];
   readonly options?: ClusterOptions;
   readonly providers?: Provider[];
@@ -90,6 +90,16 @@ describe('entries', () => {
     expect([node.store.peek('count'), node.store.peek('json')]).toEqual(['plain', 'conditional']);
     expect(await node.store.import(sourceOf(FORMAT_1), REPLACE)).toMatchObject({ kept: 0 });
     expectSample(node, cluster.now);
+  });
+
+  it('reach the disks, and no warning says that schedules are in memory', async () => {
+    const warn = jest.fn();
+    await start({ nodes: ['a', 'b', 'c'], disks: true, logger: { log: jest.fn(), warn, error: warn } });
+    await cluster.finish(node.store.import(sourceOf(FORMAT_1)));
+    await cluster.restart();
+    expectSample(node, cluster.now);
+    await cluster.finish(node.get(ClusterCrons).schedule('mail', { name: 'bob', at: cluster.now }));
+    expect(warn.mock.calls.join()).not.toContain('kept in memory');
   });
 
   it('can be saved without a quorum', async () => {

@@ -13,9 +13,10 @@ import { Decisions } from '../coordination/decisions.js';
 import type { Cluster } from '../cluster.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
 import { TextLogger } from '../text-logger.js';
-import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
+import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { EngineRecords } from './engine-records.js';
 import { RegisterRecords, type RecordListener, type RecordStore } from './record-store.js';
 import { decoded, idOf, isScheduleKey, methodKeyOf, type StoredRecord } from './records.js';
@@ -44,6 +45,7 @@ export class JobRecords {
     @Inject(LocalNode) node: LocalNode,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     const learn: RecordListener = (key, stored) => this.learn(key, stored);
     this.store = new RegisterRecords(decisions, learn);
@@ -62,7 +64,7 @@ export class JobRecords {
 
   /** They survive a stop of all nodes. */
   get isDurable(): boolean {
-    return this.store instanceof EngineRecords;
+    return this.store instanceof EngineRecords || this.options.disk !== undefined;
   }
 
   subscribe(changed: (key: string) => void): void {
