@@ -104,7 +104,7 @@ it.each([
     await stopInOrder();
     await node('a').start();
     await cluster.advance(40_000);
-    await expect(claim('a', 'new')).rejects.toThrow();
+    await expect(claim('a', 'new')).rejects.toMatchObject({ code: 'CLUSTER_NO_LEADER' });
     const { state, voters, warnings } = node('a').cluster;
     expect([state, voters.missing, node('a').store.ready]).toEqual(['red', ['b', 'c'], false]);
     expect(warnings.find(({ code }) => code === 'CLUSTER_MAJORITY_LOST')?.message).toContain('directories');

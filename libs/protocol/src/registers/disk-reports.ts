@@ -1,4 +1,4 @@
-/** Tells the election and the store of this node what the disks allow: one effect for each change (R2, R3). */
+/** Reports to the election and the store of this node what the disks allow: one effect for each change (R2, R3). */
 import { directoryOf } from '../directory.js';
 import type { DiskStanding } from '../machine.js';
 import type { Incarnation } from '../node.js';

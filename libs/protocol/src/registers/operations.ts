@@ -68,7 +68,7 @@ export class Operations {
 
   execute(asked: Asked): void {
     const { operation } = asked;
-    const { table, now, config } = this.context;
+    const { now, config } = this.context;
     const register = this.unexpired(operation.key);
     if (isCrowded(operation.key, this.answers.size, config.options.callsMax))
       return this.answer(asked.from, asked.id, FULL);
