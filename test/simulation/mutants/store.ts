@@ -201,7 +201,7 @@ export const STORE_MUTANTS = [
     fault: 'a joining node accepts writes',
     breaks: ['S7'],
     file: 'store/replication/writing.js',
-    find: "if (phase === 'joining')",
+    find: 'if (!isServing)',
     replace: 'if (false)',
     scenarios: ['oneByOne', 'quickRestarts'],
   },
