@@ -71,6 +71,22 @@ describe.each<[string, ClusterOptions]>([
   });
 });
 
+it('R4: a node does not start with a store that lacks a row', async () => {
+  const disk = new MemoryDisk({ after: atOnce });
+  const cluster = await ClusterTestingModule.start({
+    nodes: 1,
+    seed: 1,
+    module: (node) => ({ imports: [node] }),
+    options: { store: { disk: { openDisk: () => disk } } },
+  });
+  const node = cluster.node('node-1');
+  await cluster.finish(Promise.all(['kept', 'lost'].map((key) => node.store.set(key, true))));
+  await node.stop();
+  disk.file.store.delete('lost');
+  await expect(node.start()).rejects.toThrow('Move the directory aside');
+  expect([...disk.file.store.keys()]).toEqual(['kept']);
+});
+
 function atOnce(_ms: number, act: () => void): () => void {
   queueMicrotask(act);
   return () => undefined;
