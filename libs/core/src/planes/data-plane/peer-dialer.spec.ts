@@ -32,7 +32,7 @@ describe('the data port of a live member', () => {
 it.each([
   ['at once by the first node', false, false, [0]],
   ['not by the second node if the link comes', true, true, []],
-  ['by the second node if no link comes', true, false, [1_000]],
+  ['by the second node if no link comes', true, false, [4_000]],
 ])('a new member is dialled %s', (_, isSecond, doesLink, times) => {
   let now = 0;
   let timer: { at: number; act: () => void } | undefined;
@@ -48,6 +48,6 @@ it.each([
   );
   dialer.want(PEER, false, isSecond);
   if (doesLink) dialer.opened(PEER.incarnation);
-  for (; now < 3_000; now += 100) if (timer?.at === now) timer.act();
+  for (; now < 5_000; now += 100) if (timer?.at === now) timer.act();
   expect(dials).toEqual(times);
 });

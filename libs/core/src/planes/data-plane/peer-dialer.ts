@@ -31,13 +31,16 @@ export class PeerDialer {
   private readonly wanted = new Map<Incarnation, Wanted>();
   private timer: Cancel | undefined;
   private linkedAt = -Infinity;
+  private readonly startedAt: number;
 
   constructor(
     private readonly dial: (address: Address) => void,
     private readonly runtime: Runtime,
     /** Called once per missing link. */
     private readonly unreachable: (node: NodeInfo, address: Address, failure: DialFailure) => void,
-  ) {}
+  ) {
+    this.startedAt = runtime.mono();
+  }
 
   /** Ignores nodes without a data plane. */
   want(node: NodeInfo, isLinked: boolean, isSecond = false): void {
@@ -115,7 +118,7 @@ export class PeerDialer {
     let next = Infinity;
     for (const peer of this.wanted.values()) {
       if (peer.isLinked) continue;
-      if (peer.isSecond) peer.dialAt = secondDialAt(peer.missedAt, this.linkedAt);
+      if (peer.isSecond) peer.dialAt = secondDialAt(peer.missedAt, this.linkedAt, this.startedAt);
       if (peer.dialAt <= now) {
         peer.isSecond = false;
         peer.dialAt = now + SILENCE_MS;

@@ -1,4 +1,4 @@
-import { seededRandom, type Incarnation, type Message } from '@nest-cluster/protocol';
+import type { Incarnation, Message } from '@nest-cluster/protocol';
 import { encodeMessage } from './codec.js';
 import { RenewalCodec } from './renewal-codec.js';
 
@@ -53,7 +53,8 @@ describe('renewals on a link', () => {
 
   it('are never read as another message, although frames are lost, repeated and late (L4)', () => {
     const [leader, voter] = linked(6);
-    const random = seededRandom(1);
+    let state = 1;
+    const random = (): number => (state = (state * 75) % 65_537) / 65_537;
     const sent: [Message, Uint8Array][] = [];
     for (let round = 5; round < 300; round++) {
       const message = accept(round, Math.floor(round / 6));

@@ -6,11 +6,15 @@
 
 /** Time without a new link after which the second node dials, in milliseconds. */
 const DIAL_TURN_MS = 1_000;
+/** The same in the first seconds of a node. Nodes that start together keep their machine busy. */
+const STARTING_TURN_MS = 4_000;
+const STARTING_MS = 10_000;
 /** Longest wait of the second node, in milliseconds. */
 export const DIAL_TURN_MAX_MS = 10_000;
 
 /** When the second node dials, if it has waited `since` then, and its last link to any node opened at `linkedAt`. Monotonic times. */
-export function secondDialAt(since: number, linkedAt: number): number {
+export function secondDialAt(since: number, linkedAt: number, startedAt: number): number {
   const busyMs = Math.max(0, linkedAt - since);
-  return since + Math.min(DIAL_TURN_MS + 3 * busyMs, DIAL_TURN_MAX_MS);
+  const turnMs = since - startedAt < STARTING_MS ? STARTING_TURN_MS : DIAL_TURN_MS;
+  return since + Math.min(turnMs + 3 * busyMs, DIAL_TURN_MAX_MS);
 }

@@ -40,8 +40,11 @@ export class Dialer {
   private readonly waits = new Map<Address, Wait>();
   private allottedUntil = 0;
   private linkedAt = -Infinity;
+  private readonly startedAt: number;
 
-  constructor(private readonly context: MembershipContext) {}
+  constructor(private readonly context: MembershipContext) {
+    this.startedAt = context.step.mono;
+  }
 
   /** Dials at once, without back-off. */
   dialNow(address: Address): void {
@@ -111,7 +114,7 @@ export class Dialer {
 
   private awaitTurn(wait: Wait, since: number): void {
     const { timers, step } = this.context;
-    const at = secondDialAt(since, this.linkedAt);
+    const at = secondDialAt(since, this.linkedAt, this.startedAt);
     wait.isSecond = step.mono < at;
     wait.timer = wait.isSecond ? timers.at(at, () => this.awaitTurn(wait, since)) : null;
     if (wait.isSecond) return;

@@ -1,10 +1,10 @@
 // Counts the dials, messages and timers of the control plane, and shows that the savings do not delay failure detection (M3, M6).
 import type { NodeEffect } from '@nest-cluster/protocol';
-import { CALM } from '../../libs/testing/src/simulator/conditions.js';
-import { loseHost } from '../../libs/testing/src/simulator/faults.js';
-import { PRODUCT } from '../../libs/testing/src/simulator/product.js';
-import { settingsOf } from '../../libs/testing/src/simulator/settings.js';
-import { World } from '../../libs/testing/src/simulator/world.js';
+import { CALM } from './conditions.js';
+import { loseHost } from './faults.js';
+import { PRODUCT } from './product.js';
+import { settingsOf } from './settings.js';
+import { World } from './world.js';
 
 /** Nodes that start together and hear of each other, as with gossip. The dials of the first `walled` ones get nowhere. */
 function formed(nodes: number, { seed = 1, walled = 0 } = {}) {
