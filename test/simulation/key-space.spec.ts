@@ -228,7 +228,13 @@ function withoutFence(this: ConditionalEntries, key: string) {
 }
 
 it.each<[string, History, object, string, (...args: never[]) => unknown]>([
-  ['a delete asks no quorum for a register', mixedCalls, KeyWrites.prototype, 'look', async () => 'plain'],
+  [
+    'a delete asks no quorum for a register',
+    mixedCalls,
+    KeyWrites.prototype,
+    'look',
+    async () => ({ result: 'plain' }),
+  ],
   [
     'a conditional call trusts its own copy',
     mixedCalls,

@@ -23,6 +23,7 @@ const [REPEAT_MS_MIN, REPEAT_MS_MAX] = [10, 320];
 /** Number of answers in a round after which their sender is asked again at once. Most differences are writes under way. */
 const QUICK_REPEATS = 16;
 
+type Result = Comparison['result'];
 type Request = Extract<RegisterInput, { readonly type: 'compare' }>;
 
 interface Question {
@@ -30,6 +31,7 @@ interface Question {
   /** Nodes whose answer meets the goal. */
   readonly agreeing: Incarnation[];
   found: 'conditional' | 'moving' | undefined;
+  revision: number;
   isOpen: boolean;
 }
 
@@ -67,7 +69,7 @@ export class Comparisons {
   add(request: Request): void {
     const { mono } = this.context.now;
     const found = this.isMoving(request.key) ? 'moving' : undefined;
-    const question: Question = { request, agreeing: [], found, isOpen: true };
+    const question: Question = { request, agreeing: [], found, revision: 0, isOpen: true };
     if (isMove(question)) this.moves.add(request.key, mono);
     // The store limits the number of its deletes.
     const isCrowded = ++this.open > this.context.config.options.callsMax && request.goal.type !== 'kind';
@@ -142,6 +144,7 @@ export class Comparisons {
     for (const [at, question] of round.questions.entries()) {
       const sighting = sightings[at];
       if (sighting === undefined || !question.isOpen || question.agreeing.includes(from)) continue;
+      question.revision = Math.max(question.revision, sighting.revision);
       if (this.mayExist(question.request.key, sighting)) question.found = 'conditional';
       else if (sighting.isMoving) question.found ??= 'moving';
       if (this.meets(question.request, sighting, applied >= round.written)) question.agreeing.push(from);
@@ -198,9 +201,8 @@ export class Comparisons {
   private review(round: Round): void {
     const waitedMs = this.context.now.mono - round.since;
     // Most questions of a round have the same answers.
-    let last:
-      { readonly agreeing: readonly Incarnation[]; readonly result: Comparison | undefined } | undefined;
-    const count = (agreeing: readonly Incarnation[]): Comparison | undefined => {
+    let last: { readonly agreeing: readonly Incarnation[]; readonly result: Result | undefined } | undefined;
+    const count = (agreeing: readonly Incarnation[]): Result | undefined => {
       if (
         last?.agreeing.length !== agreeing.length ||
         last.agreeing.some((peer, at) => peer !== agreeing[at])
@@ -220,8 +222,8 @@ export class Comparisons {
   private resultOf(
     { request: { key, goal }, agreeing }: Question,
     round: Round,
-    count: (agreeing: readonly Incarnation[]) => Comparison | undefined,
-  ): Comparison | undefined {
+    count: (agreeing: readonly Incarnation[]) => Result | undefined,
+  ): Result | undefined {
     const { peers, config } = this.context;
     if (goal.type === 'spread')
       return [...peers.keys()].every((peer) => agreeing.includes(peer) || round.abstaining.has(peer))
@@ -231,7 +233,7 @@ export class Comparisons {
     return result && (goal.type === 'kind' || config.plainTime?.(key) !== undefined) ? result : undefined;
   }
 
-  private count(agreeing: readonly Incarnation[], round: Round): Comparison | undefined {
+  private count(agreeing: readonly Incarnation[], round: Round): Result | undefined {
     if (this.isQuorum(agreeing)) return 'plain';
     return this.isBestPossible(round, agreeing) ? 'unsure' : undefined;
   }
@@ -259,10 +261,10 @@ export class Comparisons {
     return peers.filter((peer) => context.isVoter(peer)).length + Number(context.votes) >= context.needed;
   }
 
-  private end(question: Question, result: Comparison): void {
+  private end(question: Question, result: Result): void {
     question.isOpen = false;
     this.open--;
-    this.context.emit({ type: 'compared', id: question.request.id, result });
+    this.context.emit({ type: 'compared', id: question.request.id, result, revision: question.revision });
   }
 }
 

@@ -131,11 +131,16 @@ export type ComparisonGoal =
   /** All linked nodes have the conditional entry, in this revision or a later one. */
   | { readonly type: 'spread'; readonly revision: number };
 
-/**
- * `conditional`: a peer has a conditional entry. `moving`: a plain entry may be on its way to become one. `unsure`: too few nodes can tell.
- * `late` and `full`: the goal was not reached.
- */
-export type Comparison = 'plain' | 'conditional' | 'moving' | 'unsure' | 'late' | 'full';
+/** The end of a comparison. */
+export interface Comparison {
+  /**
+   * `conditional`: a peer has a conditional entry. `moving`: a plain entry may be on its way to become one. `unsure`: too few nodes can tell.
+   * `late` and `full`: the goal was not reached.
+   */
+  readonly result: 'plain' | 'conditional' | 'moving' | 'unsure' | 'late' | 'full';
+  /** The peers had no later revision when they answered. */
+  readonly revision: number;
+}
 
 /** Inputs of the machine. */
 export type RegisterInput =
@@ -199,7 +204,7 @@ export type RegisterEffect =
   | { readonly type: 'holders'; readonly nodes: readonly Incarnation[] | undefined }
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: RegisterMessage }
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
-  | { readonly type: 'compared'; readonly id: number; readonly result: Comparison }
+  | ({ readonly type: 'compared'; readonly id: number } & Comparison)
   /** This node leads, but cannot decide anything: a voter that may have the last state does not respond (K3). */
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
   /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */

@@ -58,7 +58,7 @@ export class KeySpace {
   ) {
     this.ephemeral = new EphemeralStoreEntries(entries);
     this.ephemeral.changes.subscribe((change) => this.changed('ephemeral', change));
-    this.ephemeral.outranked.subscribe((key) => this.withdraw(key, 'at the same time'));
+    this.ephemeral.outranked.subscribe((key) => this.withdraw(key, 'too, and has been up longer'));
     conditional.changes.subscribe((change) => this.changed('conditional', change, change.replaced));
   }
 

@@ -15,6 +15,7 @@ import {
   TransientMap,
   wallOf,
   type AckLevel,
+  type Comparison,
   type ComparisonGoal,
   type Condition,
   type Register,
@@ -90,17 +91,21 @@ export class KeyWrites {
     const { runtime } = this.decisions;
     const startedAt = runtime.wall();
     const keys = (): string[] => Array.from(conditional.entries(), ([key]) => key);
-    await Promise.all([
+    const known = keys();
+    const [before] = await Promise.all([
+      this.asksQuorum(store, ack) ? this.look(ALL_KEYS) : undefined,
       store.clear(ack),
-      inBatches(keys(), CLEARED_AT_ONCE, runtime, (key) => conditional.delete(key, ANY)),
+      inBatches(known, CLEARED_AT_ONCE, runtime, (key) => conditional.delete(key, ANY)),
     ]);
-    if (!this.asksQuorum(store, ack)) return;
-    if ((await this.look(ALL_KEYS)) === 'plain' && conditional.size === 0) return;
+    if (before === undefined) return;
+    if (before.result === 'plain' && (await this.look(ALL_KEYS)).result === 'plain') return;
     // With the answer, this node has the registers that it had missed.
     await conditional.fence(ALL_KEYS);
+    const deleted = new Set(conditional.size > 0 ? known : []);
     await inBatches(keys(), CLEARED_AT_ONCE, runtime, async (key) => {
-      const register = conditional.lastWrite(key)?.register;
-      if (register !== undefined && isOlder(register, startedAt)) await conditional.delete(key, PRESENT);
+      const { revision = Infinity, movedTime = Infinity } = conditional.lastWrite(key)?.register ?? {};
+      const wasMissed = revision <= before.revision && !deleted.has(key);
+      if (wasMissed || wallOf(movedTime) <= startedAt) await conditional.delete(key, PRESENT);
     });
   }
 
@@ -159,7 +164,7 @@ export class KeyWrites {
   /** A later conditional call asks only the leader, so the write must be in the register before it resolves. */
   private async awaitMove(key: string): Promise<void> {
     try {
-      if (this.conditional.read(key) !== undefined || (await this.look(key)) === 'conditional')
+      if (this.conditional.read(key) !== undefined || (await this.look(key)).result === 'conditional')
         await this.takeovers.current(key);
     } catch (cause) {
       throw new ClusterError(
@@ -182,7 +187,7 @@ export class KeyWrites {
       const plain = store.delete(key, ack);
       // The store holds the delete back or refuses it. The question must follow it.
       if (time !== undefined && store.read(key) !== undefined) await plain;
-      const [wasPlain, found] = await Promise.all([plain, this.look(key)]);
+      const [wasPlain, { result: found }] = await Promise.all([plain, this.look(key)]);
       if (found === 'plain') return wasPlain;
       const register = await this.conditional.fence(key);
       if (register === undefined || this.deletes.get(key) !== deletes) return wasPlain;
@@ -197,20 +202,21 @@ export class KeyWrites {
   }
 
   /** What a quorum knows of a register for this key. */
-  private async look(key: string): Promise<'plain' | 'moving' | 'conditional'> {
+  private async look(key: string): Promise<Comparison> {
     const { decisions } = this;
-    const result = await decisions.registers.compare(key, KIND, this.options.store.writeTimeoutMs);
+    const comparison = await decisions.registers.compare(key, KIND, this.options.store.writeTimeoutMs);
+    const { result } = comparison;
     if (result === 'late' || result === 'full')
       throw new ClusterError(
         'CLUSTER_QUORUM_UNAVAILABLE',
         `no quorum has confirmed the delete of ${key === ALL_KEYS ? 'all keys' : key} in time; it may still spread`,
       );
-    if (result !== 'unsure') return result;
-    if (decisions.leaderName === '') return 'plain';
+    if (result !== 'unsure') return comparison;
+    if (decisions.leaderName === '') return { result: 'plain', revision: 0 };
     // The changes of the leader arrive before its answer.
     await settlesWithin(UNSURE_MS, this.conditional.fence(key), decisions.runtime);
     const isThere = key === ALL_KEYS ? this.conditional.size > 0 : this.conditional.read(key) !== undefined;
-    return isThere ? 'conditional' : 'plain';
+    return { result: isThere ? 'conditional' : 'plain', revision: decisions.registers.version };
   }
 }
 

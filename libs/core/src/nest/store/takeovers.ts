@@ -182,7 +182,7 @@ export class Takeovers implements ConditionalStore {
   private async catchUp(key: string, goal: ComparisonGoal = { type: 'current' }): Promise<void> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const { writeTimeoutMs } = this.options.store;
-    const result = await this.decisions.registers.compare(key, goal, writeTimeoutMs);
+    const { result } = await this.decisions.registers.compare(key, goal, writeTimeoutMs);
     if (result === 'full') throw this.decisions.errorOf({ type: 'refused', reason: 'full' }, 0);
     if (result !== 'late') return;
     const cause = this.access.isReady

@@ -233,7 +233,7 @@ export class Registers implements PlaneMachine {
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
     if (news.type === 'compared') {
-      this.comparisons.get(news.id)?.settle(news.result);
+      this.comparisons.get(news.id)?.settle(news);
       return this.comparisons.delete(news.id);
     }
     if (news.type !== 'answered') return this.subscribers.forEach((subscriber) => subscriber(news));
