@@ -5,7 +5,7 @@
  * Nothing is copied here. While the nodes differ, the question is repeated, and the replication of the store catches up.
  *
  * The quorums of a move and of a delete have a node in common. If the delete came first there, that node does not confirm the move.
- * Otherwise it tells the deleting node of the move.
+ * Otherwise it reports the move to the deleting node.
  */
 import { speaks, type Incarnation } from '../node.js';
 import { reachedByMajority } from '../voter-list.js';

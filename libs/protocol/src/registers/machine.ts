@@ -186,7 +186,7 @@ export type RegisterInput =
       readonly goal: ComparisonGoal;
       readonly timeoutMs: number;
     }
-  /** Tells all peers at once that the plain entry with this key is about to move (K6). */
+  /** Reports to all peers at once that the plain entry with this key is about to move (K6). */
   | { readonly type: 'announceMove'; readonly key: string }
   /** Ends a call without an answer. It may still be executed. */
   | { readonly type: 'cancel'; readonly id: number }

@@ -126,6 +126,7 @@ describe('one key has one history (K6)', () => {
   it('a clear of such a node deletes it, and keeps a later one', async () => {
     cutOff(far, [leader]);
     await near.store.set('k', 1, { if: 'absent' });
+    await cluster.advance(5);
     const cleared = far.store.clear();
     await cluster.advance(300);
     await near.store.set('later', 1, { if: 'absent' });

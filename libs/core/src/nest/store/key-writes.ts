@@ -103,9 +103,11 @@ export class KeyWrites {
     await conditional.fence(ALL_KEYS);
     const deleted = new Set(conditional.size > 0 ? known : []);
     await inBatches(keys(), CLEARED_AT_ONCE, runtime, async (key) => {
-      const { revision = Infinity, movedTime = Infinity } = conditional.lastWrite(key)?.register ?? {};
-      const wasMissed = revision <= before.revision && !deleted.has(key);
-      if (wasMissed || wallOf(movedTime) <= startedAt) await conditional.delete(key, PRESENT);
+      const register = conditional.lastWrite(key)?.register;
+      // A late answer can name a new revision, and a clock can be behind. So both must agree.
+      if (register === undefined || !isOlder(register, startedAt)) return;
+      const wasMissed = register.revision <= before.revision && !deleted.has(key);
+      if (wasMissed || register.movedTime !== undefined) await conditional.delete(key, PRESENT);
     });
   }
 
