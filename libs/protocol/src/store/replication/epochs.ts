@@ -121,7 +121,7 @@ export class Epochs {
     this.follow(theirs);
     if (core.loaded === 'whole') {
       core.loaded = 'outdated';
-      core.effects.push({ type: 'outdated', entries: core.state.entries.size });
+      if (!core.state.isBlank) core.effects.push({ type: 'outdated', entries: core.state.entries.size });
     }
     if (!core.state.isBlank) core.signal({ type: 'copyUseless' });
     this.reconnect();

@@ -224,6 +224,8 @@ export class StoreFleet implements Checker {
       for (const checker of this.checkers) checker.changed?.(node, change);
       return;
     }
+    // The node reports that it discards what it has loaded. R1 still expects the writes that a quorum acknowledged.
+    if (effect.type === 'outdated') this.memories.set(node, new Memory(this.operations));
     if (effect.type === 'dropped' && effect.isOwn) this.memoryOf(node).drop();
     else if (effect.type === 'dropped')
       for (const { key } of effect.dropped.entries)

@@ -9,6 +9,7 @@ import type {
   Incarnation,
   NodeEvent,
   NodeInfo,
+  StoreEffect,
   StoreInput,
   StoreMachine,
   StoreOptions,
@@ -49,6 +50,8 @@ export class StoreNode {
   drops = 0;
   /** Peers that were reported as connected, with the time of the event. */
   readonly connected = new Map<Incarnation, number>();
+  /** With a disk, `ready` follows the decision by a sync. These peers were connected at the decision. */
+  decidedAmong: ReadonlySet<Incarnation> | undefined;
   private readonly up = new Map<Incarnation, NodeInfo>();
   private readonly linked = new Map<Incarnation, NodeInfo>();
   readonly links: DataLinks;
@@ -198,6 +201,8 @@ export class StoreNode {
         this.snapshot = undefined;
         const effects = machine.step(input, now);
         this.look();
+        if (this.disk && !this.ready && effects.some(isReadyClock))
+          this.decidedAmong ??= new Set(this.connected.keys());
         const isDue = input.type === 'tick' && machine.nextDeadline() <= now.mono;
         this.ticksInVain = isDue ? this.ticksInVain + 1 : 0;
         if (this.ticksInVain > STALLED_TICKS)
@@ -230,4 +235,8 @@ export class StoreNode {
       this.context.violation('invariant', `${this.name}: ${messageOf(cause)}`);
     }
   }
+}
+
+function isReadyClock(effect: StoreEffect): boolean {
+  return effect.type === 'send' && effect.message.type === 'clock' && effect.message.phase === 'ready';
 }

@@ -69,7 +69,9 @@ export function whole(fleet: StoreFleet, losses: Losses): StoreChecker {
       for (const other of fleet.living.filter((one) => !one.ready && isCut(one, node)))
         hidden.push({ node: other, source: node, at: fleet.world.scheduler.now, isCut: true });
       // The node may not know yet that some of them have ended.
-      const spoken = [...fleet.allNodes].filter(({ info }) => node.connected.has(info.incarnation));
+      const spoken = [...fleet.allNodes].filter(
+        ({ info }) => node.connected.has(info.incarnation) || node.decidedAmong?.has(info.incarnation),
+      );
       const near = spoken.filter(({ ended }) => !ended);
       const sources = near.filter(({ ready }) => ready);
       if (
