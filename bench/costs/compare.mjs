@@ -1,4 +1,5 @@
-// Compares the processor time that systems need for the same work. Unlike a rate, it hardly depends on who shares the cores.
+// Compares the processor time that systems need for the same work. It includes what the processes use while they wait, so
+// the machine must be quiet.
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { median, micros, perSecond } from '../figures.mjs';
