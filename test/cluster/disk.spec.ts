@@ -2,11 +2,11 @@
 import { cpSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskCluster } from '../support/disk-cluster.js';
-import { killUnderLoad } from '../support/disk-kills.js';
+import { expectNoLossInKills } from '../support/disk-kills.js';
 import { until } from '../support/until.js';
 
 it.concurrent.each([1, 3])('R1-R3: a kill of all %i nodes under load loses nothing', (size) =>
-  DiskCluster.using(size, (cluster) => killUnderLoad(cluster, 1)),
+  DiskCluster.using(size, (cluster) => expectNoLossInKills(cluster, 1)),
 );
 
 it.concurrent('R4: an old copy and a damaged file neither delete a key nor bring one back', () =>
@@ -56,6 +56,11 @@ it.concurrent(
       await node.ask('cluster', 'leave');
       await node.ask('cluster', 'rejoin');
       await until('it has the key', async () => (await node.ask('store', 'get', 'a')) === 'a');
+      await node.ask('endControlThread');
+      await until('it is replaced', () => node.lines.some((line) => line.includes('was replaced')));
+      await until('it decides again', () => node.ask('store', 'read', 'b'));
+      await node.ask('store', 'set', 'b', 'b');
+      expect(await node.ask('missing', ['a', 'b'])).toEqual([]);
       await node.stop();
 
       const folder = join(cluster.directory(0), '0');

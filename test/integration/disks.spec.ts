@@ -37,7 +37,7 @@ describe.each([1, 3])('%i nodes', (nodes) => {
   });
   afterEach(() => cluster.close());
 
-  it('a restart keeps the data, also writes that nobody awaited', async () => {
+  it('a restart keeps the data, also writes that were not awaited', async () => {
     void cluster
       .node('node-1')
       .store.set('last', 3)

@@ -21,6 +21,11 @@ interface State {
   readonly warnings: readonly string[];
 }
 
+function expectState(state: State, expected: object): true {
+  expect(state).toMatchObject(expected);
+  return true;
+}
+
 export class DiskNode extends ProcessDriver {
   readonly lines = linesOf(this.process);
   private readonly closed = once(this.process, 'close');
@@ -31,17 +36,16 @@ export class DiskNode extends ProcessDriver {
 
   /** Waits until the state is as described. A timeout shows the log. */
   async reaches(expected: object): Promise<this> {
-    await until('the state', async () => (expect(await this.state()).toMatchObject(expected), true)).catch(
-      (error: Error) => {
-        throw new Error(`${error.message}\n${this.lines.slice(-30).join('\n')}`);
-      },
-    );
+    await until('the state', async () => expectState(await this.state(), expected)).catch((error: Error) => {
+      throw new Error(`${error.message}\n${this.lines.slice(-30).join('\n')}`);
+    });
     return this;
   }
 
   /** The output of a start that fails. */
   async refusal(): Promise<string> {
-    expect(await this.closed).toEqual([1, null]);
+    await this.closed;
+    if (this.process.exitCode !== 1) throw new Error(`it ended with ${this.process.exitCode}`);
     return this.lines.join('\n');
   }
 

@@ -6,7 +6,7 @@ const ORDERS = ['012', '210', '102', '021', '201', '120'];
 const KINDS = ['key', 'count', 'lock', 'term'] as const;
 
 /** `prepare` is called before each start. The last start only checks what the last kill has left. */
-export async function killUnderLoad(
+export async function expectNoLossInKills(
   cluster: DiskCluster,
   kills: number,
   prepare?: (round: number) => void,

@@ -39,6 +39,8 @@ Module({
   providers: [Jobs],
 })(App);
 
+let controlThread;
+process.on('worker', (worker) => worker.once('message', ({ from }) => from && (controlThread = worker)));
 process.once('disconnect', () => process.exit(0));
 const app = await NestFactory.createApplicationContext(App);
 app.enableShutdownHooks();
@@ -64,6 +66,7 @@ const acts = {
   store: (call, ...args) => store[call](...args),
   crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
   cluster: (call) => cluster[call](),
+  endControlThread: () => controlThread.terminate(),
   missing: (keys) => keys.filter((key) => store.peek(key) !== key),
   load(prefix) {
     let count = 0;
@@ -76,6 +79,7 @@ const acts = {
     void repeat(async () => note('count', await store.update('count', (value = 0) => value + 1)));
     void repeat(async () => {
       const lock = await locks.acquire('lock', { ttlMs: 2_000 });
+      if (lock === null) return;
       note('lock', lock.token);
       await lock.release();
     });

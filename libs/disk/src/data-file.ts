@@ -2,7 +2,7 @@
  * One SQLite database, in format 1. SQLite does not notice a changed value or a page of an earlier state, so each row has a
  * checksum, and the head has the number of rows and the sum of their checksums (R4).
  *
- * Each later format must keep the table `head`, so that this release can tell it from damage.
+ * Each later format must keep the table `head`, so that this release does not take it for damage.
  */
 import { accessSync, constants, statSync } from 'node:fs';
 import { crc32 } from 'node:zlib';

@@ -1,4 +1,4 @@
-/** Tells damage from other failures. Only damage lets a node go on without its file. */
+/** Separates damage from other failures. Only damage lets a node go on without its file. */
 import type { Answer } from './messages.js';
 
 /** The content of a file is not what was written. */

@@ -15,22 +15,24 @@ export function readDisk(
   const setting = reader.at('store.disk', 'CLUSTER_STORE_DIRECTORY');
   const directory = unquoted(reader.variable(setting.variable) ?? '');
   if (setting.given === undefined && directory === '') return undefined;
-  if (engine !== undefined)
-    return void reader.problem(
-      setting,
-      `unset, because ${engine.name} keeps the store; choose a disk or an engine`,
-    );
-  if (role === 'observer')
-    return void reader.note('store.disk (CLUSTER_STORE_DIRECTORY) has no effect: an observer stores nothing');
+  if (engine !== undefined) {
+    reader.problem(setting, `unset, because ${engine.name} keeps the store; choose a disk or an engine`);
+    return undefined;
+  }
+  if (role === 'observer') {
+    reader.note('store.disk (CLUSTER_STORE_DIRECTORY) has no effect: an observer stores nothing');
+    return undefined;
+  }
   reader.overrides(setting, () => false);
   const disk = setting.given ?? diskIn(directory);
   if (isDisk(disk)) return disk;
-  return void reader.problem(
+  reader.problem(
     setting,
     setting.given === undefined
       ? 'used with its package: add @nest-cluster/disk in the same way as @nest-cluster/core; in a bundle, pass disk() in code'
       : "the result of disk({ directory: '/data' }) from @nest-cluster/disk",
   );
+  return undefined;
 }
 
 function diskIn(directory: string): unknown {
