@@ -10,7 +10,7 @@ export type Harm = 'wiped' | 'damaged' | 'misleading';
 export class Disks {
   readonly byName = new Map<string, VirtualDisk>();
   /** In this phase. */
-  readonly harmed = new Map<string, Harm>();
+  readonly harmed = new Map<string, { readonly harm: Harm; readonly at: number }>();
   /** Files from the beginnings of phases. */
   readonly backups: MemoryFile[] = [];
 

@@ -77,7 +77,7 @@ export class StoreFleet implements Checker {
       return this.create(process);
     } catch (error) {
       if (this.disks === undefined) throw error;
-      if (this.disks.harmed.get(name) !== 'damaged')
+      if (this.disks.harmed.get(name)?.harm !== 'damaged')
         this.violate('R4', `${name} refuses what it has stored: ${messageOf(error)}`);
       this.disks.of(name).wipe();
       return this.create(process);

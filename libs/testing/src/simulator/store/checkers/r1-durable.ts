@@ -39,7 +39,7 @@ export function durable(fleet: StoreFleet, disks: Disks): StoreChecker {
       if (ack !== 'quorum') return;
       // A disk may have been harmed while its acknowledgement was on the way.
       const { length } = (settings.voters ?? [...disks.byName.keys()]).filter(
-        (name) => disks.harmed.has(name) || has(name),
+        (name) => operation.at <= (disks.harmed.get(name)?.at ?? -1) || has(name),
       );
       if (length < quorumOf(settings))
         fleet.violate('R1', `${node.name} acknowledged ${word}, which ${length} disks have`);
@@ -49,7 +49,11 @@ export function durable(fleet: StoreFleet, disks: Disks): StoreChecker {
       if (fleet.living.length === 0) beforeStop = [...acknowledged];
     },
     effect(node, news) {
-      if (news.type === 'ready' && news.isComplete && ![...disks.harmed.values()].includes('misleading'))
+      if (
+        news.type === 'ready' &&
+        news.isComplete &&
+        ![...disks.harmed.values()].some(({ harm }) => harm === 'misleading')
+      )
         expect('R2', node, beforeStop);
     },
     converged() {

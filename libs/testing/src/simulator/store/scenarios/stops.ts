@@ -79,7 +79,7 @@ export function stopScenarios(
     else yield* end(world, [victim], true);
     const disk = disks.of(victim);
     const harm = pick(['wiped', 'damaged', 'misleading'] as const, random);
-    disks.harmed.set(victim, harm);
+    disks.harmed.set(victim, { harm, at: world.scheduler.now });
     if (harm === 'wiped') disk.wipe();
     else if (harm === 'damaged') disk.dropRow(random() < 0.7 ? 'store' : 'clock');
     else
