@@ -54,9 +54,9 @@ async function idle({ builds, quick }, compare) {
     measure(builds[0], 'floor', seconds),
     ...builds.map((build) => measure(build, 'idle', seconds)),
   ]);
-  for (const [what, name, show, atMost] of [
-    ['processor time', 'ms', ms, 2],
-    ['traffic', 'bytes', (bytes) => `${Math.round(bytes)} bytes`, 1.1],
+  for (const { what, name, show, atMost } of [
+    { what: 'processor time', name: 'ms', show: ms, atMost: 2 },
+    { what: 'traffic', name: 'bytes', show: (bytes) => `${Math.round(bytes)} bytes`, atMost: 1.1 },
   ])
     compare(
       `idle node of 3: ${what} per second`,

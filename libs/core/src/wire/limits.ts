@@ -15,6 +15,9 @@ export const HANDSHAKE_FRAME_BYTES_MAX = 4 * 1024;
 /** Time from the first packet of a new connection to the end of its handshake, in milliseconds. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000;
 
+/** Time that a peer that was linked before has to decide about an offered connection, in milliseconds. Further ones wait meanwhile. */
+export const OFFER_TIMEOUT_MS = 2_000;
+
 /** Maximum number of incoming connections in their handshake. One more evicts the oldest. */
 export const HANDSHAKES_PENDING_MAX = 256;
 

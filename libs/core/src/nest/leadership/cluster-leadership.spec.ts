@@ -55,6 +55,16 @@ describe('ClusterLeadership', () => {
     jest.useRealTimers();
   });
 
+  it('L3: a task that outlives its work keeps the token of that term', async () => {
+    acquire(5);
+    let resume = (): void => undefined;
+    const paused = new Promise<void>((resolve) => (resume = resolve));
+    const { task } = await leadership.runAsLeader(() => ({ task: paused.then(() => leadership.token) }));
+    acquire(7);
+    resume();
+    expect([await task, leadership.token]).toEqual([5, 7]);
+  });
+
   it('does not lead before the start', () => {
     const early = new ClusterLeadership(events);
     expect(early.isLeader()).toBe(false);

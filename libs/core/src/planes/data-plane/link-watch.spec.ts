@@ -54,16 +54,7 @@ describe('LinkWatch', () => {
   });
 
   it('also reports a link on which this node sends nothing (W7)', () => {
-    pass(14_900);
-    expect(reports).toEqual([]);
-    pass(3_100);
-    expect(reports).toEqual(['ask', 'dead']);
-  });
-
-  it('reports an idle link within 4 s after its next use (W7)', () => {
-    pass(7_000);
-    watch.sent(link);
-    pass(4_000);
+    pass(5_000);
     expect(reports).toEqual(['ask', 'dead']);
   });
 
@@ -80,7 +71,7 @@ describe('LinkWatch', () => {
     const links = [link, ...Array.from({ length: 19 }, (_, at) => watch.opened(`peer ${at}` as Incarnation))];
     const asked = (): WatchedLink[] => links.filter(({ state }) => state === 'asked');
     const all = new Set<WatchedLink>();
-    pass(14_000);
+    pass(1_000);
     for (let second = 0; second < links.length; second++) {
       pass(1_000);
       expect(asked()).toHaveLength(1);
@@ -122,7 +113,6 @@ describe('LinkWatch', () => {
   });
 
   it('reports a dead link although this process or the peer is blocked again and again', () => {
-    watch.sent(link);
     for (let round = 0; round < 5; round++) {
       pass(2_000, 2_000);
       watch.setBlocked(peer, true);
@@ -134,7 +124,6 @@ describe('LinkWatch', () => {
   });
 
   it('reports no link after a pause of this process', () => {
-    watch.sent(link);
     pass(4_000);
     pass(10_000, 10_000);
     expect(reports).toEqual(['ask']);

@@ -16,6 +16,8 @@ export interface DialContext {
   readonly linkContext: LinkContext;
   /** Timeout for connecting, in milliseconds. */
   readonly timeoutMs: number;
+  /** Timeout for authentication, and for each step of the handshake, in milliseconds. */
+  readonly handshakeMs: number;
 }
 
 /** `linked`: the handshake succeeded, and the link table has reported the link if it is new. */
@@ -43,7 +45,7 @@ export class Dial {
 
   /** A slow handshake is reported as late, but goes on: on a busy machine, a new one would only add to the load. */
   expectResult(): void {
-    if (!this.isConnected) return;
+    if (!this.isConnected || this.context.handshakeMs <= this.context.timeoutMs) return;
     this.lateTimer ??= setTimeout(() => {
       this.lateTimer = undefined;
       this.late();
@@ -68,7 +70,7 @@ export class Dial {
       socket.off('error', failed);
       // From now on an error closes the socket, and the layer above sees the close.
       socket.on('error', () => socket.destroy());
-      this.limit(socket, this.context.linkContext.handshakeContext.timeoutMs);
+      this.limit(socket, this.context.handshakeMs);
       this.isConnected = true;
       this.expectResult();
       this.authenticate(socket, key);
@@ -108,8 +110,11 @@ export class Dial {
   private handshake(socket: Socket): void {
     clearTimeout(this.timer);
     const { handshakeContext, makeLink } = this.context.linkContext;
-    new Handshake(makeLink(socket, this.socket), 'dialler', handshakeContext, (outcome) =>
-      this.greeted(outcome),
+    new Handshake(
+      makeLink(socket, this.socket),
+      'dialler',
+      { ...handshakeContext, timeoutMs: this.context.handshakeMs },
+      (outcome) => this.greeted(outcome),
     );
   }
 

@@ -8,6 +8,7 @@ import type { RejectReason } from '../../ports/transport.js';
 import { decodeHandshake, encodeHandshake, type RejectionReason, type Hello } from './hello.js';
 import type { Versions } from '../versions.js';
 import type { Link, LinkFault } from './link.js';
+import { OFFER_TIMEOUT_MS } from '../limits.js';
 import type { LinkTable } from './link-table.js';
 
 export interface HandshakeContext {
@@ -106,7 +107,7 @@ export class Handshake {
   private offer(peer: NodeInfo): void {
     this.isOffered = true;
     this.link.send(encodeHandshake({ type: 'ready', link: this.context.table.numberWith(peer.incarnation) }));
-    this.wait();
+    this.wait(this.context.table.wasLinked(peer.incarnation) ? OFFER_TIMEOUT_MS : Infinity);
   }
 
   private decide(peer: NodeInfo, theirs: number): void {
@@ -145,12 +146,15 @@ export class Handshake {
     else this.settle({ type: 'closed', error, isMet: this.peer !== undefined });
   }
 
-  private wait(): void {
+  private wait(longestMs = Infinity): void {
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => {
-      this.settle({ type: 'timedOut' });
-      this.link.destroy();
-    }, this.context.timeoutMs);
+    this.timer = setTimeout(
+      () => {
+        this.settle({ type: 'timedOut' });
+        this.link.destroy();
+      },
+      Math.min(this.context.timeoutMs, longestMs),
+    );
   }
 
   /** Ends this connection and flushes its last frames. */

@@ -9,7 +9,8 @@
  * So a working link is never replaced, a half-open one always is, and `opened` and `closed` alternate for
  * every peer.
  */
-import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
+import type { Address, Incarnation, NodeInfo } from '@nest-cluster/protocol';
+import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { TransportListener } from '../../ports/transport.js';
 import type { Link, LinkFault } from './link.js';
 import { LINKS_MAX } from '../limits.js';
@@ -30,6 +31,8 @@ export class LinkTable {
   private readonly peers = new Map<Incarnation, LivePeer>();
   /** Connections waiting to be offered to a deciding peer. The first of each list is on offer. */
   private readonly offers = new Map<Incarnation, (() => void)[]>();
+  /** Incarnations and addresses of the last peers, oldest first. */
+  private readonly met = new Set<string>();
   private lastNumber = 0;
 
   constructor(
@@ -40,6 +43,11 @@ export class LinkTable {
   /** No room for another peer. */
   isFullFor(incarnation: Incarnation): boolean {
     return this.peers.size >= this.linksMax && !this.peers.has(incarnation);
+  }
+
+  /** Only the first link to a peer may take long. A dead one must be replaced quickly (W7). */
+  wasLinked(peer: Incarnation | Address): boolean {
+    return this.met.has(peer);
   }
 
   get(incarnation: Incarnation): Link | undefined {
@@ -94,6 +102,7 @@ export class LinkTable {
     }
     const peer: LivePeer = { node, number, link, isSuspect: false };
     this.peers.set(incarnation, peer);
+    this.remember(node);
     link.open();
     link.serve({
       frame: (frame) => {
@@ -113,6 +122,16 @@ export class LinkTable {
       link.end();
     }
     this.peers.clear();
+  }
+
+  private remember({ incarnation, address, dataPort }: NodeInfo): void {
+    const host = parseContactPoint(address)?.host;
+    const keys = [incarnation, address, ...(host === undefined ? [] : [contactPoint(host, dataPort)])];
+    for (const key of keys) this.met.add(key);
+    for (const oldest of this.met) {
+      if (this.met.size <= keys.length * this.linksMax) return;
+      this.met.delete(oldest);
+    }
   }
 
   private remove(peer: LivePeer, fault: LinkFault | undefined): void {

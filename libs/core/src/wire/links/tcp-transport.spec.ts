@@ -218,6 +218,25 @@ describe('dials', () => {
     queue.close();
   });
 
+  it('to a peer that was linked begin again after the short timeout (W7)', async () => {
+    const [a, b] = [await peers.start({ connectTimeoutMs: 100 }), await peers.start()];
+    b.dial(a);
+    await until(() => a.log.length === 1, 'the link is open');
+    await b.transport.close();
+    const sockets: Socket[] = [];
+    const silent = createServer({ pauseOnConnect: true }, (socket) => sockets.push(socket));
+    await once(silent.listen(b.port, '127.0.0.1'), 'listening');
+    for (const count of [1, 2]) {
+      a.dial(b);
+      await until(
+        () => a.failures.length === count && sockets.length === count,
+        'a new connection has failed',
+      );
+    }
+    for (const socket of sockets) socket.destroy();
+    silent.close();
+  });
+
   it.each(['nonsense', 'host:0', ':1', '[::1', '', 'no.such.host.invalid:4000'])(
     'to %p fail as unreachable',
     async (address) => {

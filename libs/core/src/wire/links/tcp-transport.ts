@@ -35,7 +35,7 @@ export interface TcpTransportOptions {
   readonly port: number;
   /** How links are authenticated and encrypted. */
   readonly security: LinkSecurity;
-  /** Timeout for connecting, in milliseconds. A handshake that takes longer is reported as unreachable, but goes on. Default 2,000. */
+  /** Timeout for connecting, in milliseconds. A slower first handshake is reported as unreachable, but goes on. Default 2,000. */
   readonly connectTimeoutMs?: number;
   /** Timeout for a handshake, in milliseconds. Default 10,000. */
   readonly handshakeTimeoutMs?: number;
@@ -143,10 +143,12 @@ class TcpTransport implements Transport {
     if (known && this.table.numberWith(known) !== 0) return this.listener?.reached?.(address, known);
     const target = parseContactPoint(address);
     if (!target || this.dials.size >= DIALS_MAX) return this.failSoon(address, 'unreachable');
+    const timeoutMs = this.options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
     const context = {
       securer: this.securer,
       linkContext: this.linkContext,
-      timeoutMs: this.options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
+      timeoutMs,
+      handshakeMs: Math.min(this.timeoutMs, this.table.wasLinked(address) ? timeoutMs : Infinity),
     };
     const dial = new Dial(
       target,
