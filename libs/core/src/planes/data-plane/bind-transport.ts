@@ -29,15 +29,7 @@ async function bind(config: DataPlaneConfig, wanted: number): Promise<BoundTrans
   const backlogBytesMax = frameBytesMax + 2 * WINDOW_BYTES;
   const transport =
     inPlaceOfTcp?.({ name, host, port: wanted }) ??
-    createTcpTransport({
-      cluster,
-      host,
-      port: wanted,
-      security,
-      frameBytesMax,
-      backlogBytesMax,
-      sharesFrames: true,
-    });
+    createTcpTransport({ cluster, host, port: wanted, security, frameBytesMax, backlogBytesMax });
   const { port } = await transport.listen();
   return { transport, port };
 }

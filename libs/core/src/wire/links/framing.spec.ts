@@ -71,21 +71,6 @@ describe('FrameReader', () => {
     expect(fc.check(property, { numRuns: 2_000 }).failed).toBe(false);
   });
 
-  it.each([false, true])('reuses the memory of a frame only if frames are shared (%s)', (sharesFrames) => {
-    const frames = [100_000, 70_000, 9_000, 150_000, 400_000, 20_000].map((length, at) =>
-      Buffer.alloc(length, at),
-    );
-    const writer = Object.assign(new FrameWriter(), { sharesFrames });
-    for (const frame of frames) writer.append(frame);
-    const bytes = Buffer.concat(takeAll(writer));
-    const kept: Buffer[] = [];
-    const isWhole = (frame: Buffer, at: number) => frames[at]?.equals(frame);
-    const reader = new FrameReader(1e6, (frame) => expect(isWhole(frame, kept.push(frame) - 1)).toBe(true));
-    reader.sharesFrames = sharesFrames;
-    for (let at = 0; at < bytes.length; at += 5_000) reader.push(bytes.subarray(at, at + 5_000));
-    expect([kept.length, kept.every(isWhole)]).toEqual([frames.length, !sharesFrames]);
-  });
-
   it('reads a large frame byte by byte in linear time', () => {
     const frame = Buffer.alloc(1_000_000, 7);
     let read: Buffer | undefined;

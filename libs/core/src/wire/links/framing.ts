@@ -12,22 +12,16 @@ const GROWTH = 16;
 const BATCH_BYTES_KEPT = 64 * 1024;
 /** A longer frame is divided into pieces. Encrypting one blocks the event loop for about 0.1 ms. A full batch of the store fits into one. */
 export const PIECE_BYTES_MAX = 160 * 1024;
-/** Above this length, a copy of a frame for each peer costs more than a second write. */
-const SHARED_BYTES = 64 * 1024;
 /** Only the start of such a frame is copied, so that it leaves with its header. */
 const START_BYTES = 16 * 1024;
 
 export class FrameReader {
   /** Longest accepted frame. A frame callback may change it for later frames. */
   bytesMax: number;
-  /** The callback keeps no frame, so their memory can be reused. */
-  sharesFrames = false;
   private headerBytes = 0;
   /** The current frame, when it arrives in several chunks. */
   private partial: Buffer | undefined;
   private partialBytes = 0;
-  /** The buffer of an earlier frame. New memory costs more in page faults and garbage collection than filling it does. */
-  private spare: Buffer | undefined;
   /** Length of the current frame. */
   private expected = 0;
   private stopped = false;
@@ -67,8 +61,9 @@ export class FrameReader {
           this.onFrame(chunk.subarray(at, (at += this.expected)));
           continue;
         }
-        const bytes = Math.min(this.expected, Math.max(PARTIAL_BYTES, GROWTH * (chunk.length - at)));
-        this.partial = this.spare && this.spare.length >= bytes ? this.spare : Buffer.allocUnsafe(bytes);
+        this.partial = Buffer.allocUnsafe(
+          Math.min(this.expected, Math.max(PARTIAL_BYTES, GROWTH * (chunk.length - at))),
+        );
         this.partialBytes = 0;
       }
       at += this.fill(this.partial, chunk, at);
@@ -98,16 +93,13 @@ export class FrameReader {
     this.partial = buffer;
     if (needed === this.expected) {
       this.partial = undefined;
-      if (this.sharesFrames && buffer.length <= PIECE_BYTES_MAX) this.spare = buffer;
-      this.onFrame(buffer.subarray(0, needed));
+      this.onFrame(buffer);
     }
     return taken;
   }
 }
 
 export class FrameWriter {
-  /** No frame changes after `append`. */
-  sharesFrames = false;
   private batch: Buffer | undefined;
   private length = 0;
   private lastLength = 0;
@@ -122,8 +114,7 @@ export class FrameWriter {
 
   /** The frame must not change afterwards, because a long one is not copied. */
   append(frame: Uint8Array): void {
-    const copied =
-      frame.length > (this.sharesFrames ? SHARED_BYTES : PIECE_BYTES_MAX) ? START_BYTES : frame.length;
+    const copied = frame.length > PIECE_BYTES_MAX ? START_BYTES : frame.length;
     const batch = this.room(HEADER_BYTES + copied);
     batch.writeUInt32BE(frame.length, this.length);
     batch.set(copied < frame.length ? frame.subarray(0, copied) : frame, this.length + HEADER_BYTES);

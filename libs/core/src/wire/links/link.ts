@@ -10,7 +10,6 @@ import { CLOSE_TIMEOUT_MS, HANDSHAKE_FRAME_BYTES_MAX } from '../limits.js';
 export interface LinkOptions {
   readonly frameBytesMax: number;
   readonly backlogBytesMax: number;
-  readonly sharesFrames?: boolean | undefined;
 }
 
 export interface LinkHandler {
@@ -81,7 +80,6 @@ export class Link {
   open(): void {
     this.isOpen = true;
     this.reader.bytesMax = this.options.frameBytesMax;
-    this.reader.sharesFrames = this.writer.sharesFrames = this.options.sharesFrames ?? false;
   }
 
   send(frame: Uint8Array): void {

@@ -45,8 +45,6 @@ export interface TcpTransportOptions {
   readonly frameBytesMax?: number;
   /** Maximum backlog for a slow peer, in bytes. Beyond it the link is closed. Default 16 MiB. */
   readonly backlogBytesMax?: number;
-  /** @internal The owner neither changes a frame that it has sent, nor keeps one that it has received. This saves memory and copies. */
-  readonly sharesFrames?: boolean;
   /** Maximum number of linked peers. Default 4,096. */
   readonly linksMax?: number;
   /** Protocol versions of this node, for tests of mixed clusters. */
@@ -80,7 +78,6 @@ class TcpTransport implements Transport {
     this.linkOptions = {
       frameBytesMax: options.frameBytesMax ?? FRAME_BYTES_MAX,
       backlogBytesMax: options.backlogBytesMax ?? BACKLOG_BYTES_MAX,
-      sharesFrames: options.sharesFrames,
     };
     this.securer = createSecurer(options.security, options.cluster);
     this.server = new LinkServer({ ...options, handshakeTimeoutMs: this.timeoutMs }, this.securer, (socket) =>
