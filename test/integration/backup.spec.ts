@@ -185,6 +185,15 @@ describe('a file', () => {
     expect([...node.store.entries()].filter(([, value]) => value !== 1)).toEqual([]);
   });
 
+  it('is not reported as imported while only this node has its entries', async () => {
+    await fill(3);
+    const source = sourceOf(await move({ nodes: ['a', 'b', 'c'] }));
+    cluster.split(['a'], ['b', 'c']);
+    await expect(cluster.finish(node.store.import(source))).rejects.toThrow('after 0 of 3');
+    expect(node.store.size).toBe(3);
+    await expect(cluster.finish(node.store.import(source))).rejects.toThrow('after 0 of 3');
+  });
+
   it('can be imported again after an interruption', async () => {
     await fill(600);
     const source = sourceOf(await move({ nodes: ['a', 'b', 'c'], options: { store: { writesMax: 100 } } }));
@@ -238,6 +247,15 @@ describe('jobs', () => {
     await node.store.import(source, REPLACE);
     await cluster.advance(60_000);
     expect(ticks).toEqual([1, 2, 3, 4]);
+  });
+
+  it('get their pause although they have run before the import', async () => {
+    await node.get(ClusterCrons).pause('each');
+    const source = sourceOf(await move({ providers: [Jobs] }));
+    await cluster.advance(60_000);
+    await node.store.import(source);
+    await cluster.advance(60_000);
+    expect(ticks).toEqual([1]);
   });
 
   it('repeat a saved run, but not while it lasts', async () => {

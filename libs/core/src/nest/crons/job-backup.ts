@@ -74,7 +74,9 @@ function restored(
   const hasBegun = (run ?? last ?? askedAt) !== null;
   // Each job gets an empty record as soon as the application starts.
   const exists = !isCancelled && (hasBegun || isPaused || definition !== undefined);
-  if (exists && existing === 'keep') return undefined;
+  // A frequent job runs before anyone can import its pause.
+  if (exists && existing === 'keep')
+    return saved.isPaused && !isPaused ? { ...current, isPaused: true } : undefined;
   const isOtherSchedule =
     definition !== undefined && (current.plan !== saved.plan || definition.at !== saved.definition?.at);
   if (isCancelled || isOtherSchedule)

@@ -14,7 +14,7 @@ export type StoreImportSource = () =>
 export interface StoreImportOptions {
   /** What happens to keys, jobs and schedules that the cluster has already. Default `keep`. */
   readonly existing?: 'keep' | 'replace' | undefined;
-  /** Called when the file is verified, and after each batch of writes. */
+  /** Called when the file is verified, and after each batch of writes. Default: none. */
   readonly onProgress?: ((progress: StoreImportResult) => void) | undefined;
 }
 

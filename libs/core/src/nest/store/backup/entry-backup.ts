@@ -109,7 +109,7 @@ export class EntryBackup {
     const { key } = item;
     const store = this.access.readable();
     const reason = this.reasonToSkip(item, existing);
-    if (reason) return reason;
+    if (reason === 'expired' || (reason === 'kept' && (await this.confirm(item)))) return reason;
     const value = this.budget.admit(key, item.value);
     const ttlMs = this.ttlOf(item);
     const isConditional = item.conditional === true || this.conditional.isDeclared(key);
@@ -122,6 +122,20 @@ export class EntryBackup {
       if (existing === 'keep' && isConditionFailure(error)) return 'kept';
       throw error;
     }
+  }
+
+  /** This node may show a write of an interrupted import that no quorum or disk has. Resolves with false if the entry is gone. */
+  private async confirm(item: EntryItem): Promise<boolean> {
+    const { key } = item;
+    const store = this.access.readable();
+    if (this.keySpace.owner(key) === 'conditional')
+      return (await this.conditional.current(key)) !== undefined;
+    const plain = store.conditions ? undefined : this.keySpace.plain(key);
+    if (plain?.value.equals(StoreValue.of(item.value, Infinity))) {
+      const ttlMs = this.ttlOf({ ...item, expiresAt: plain.expiresAt || undefined });
+      await this.writes.write(store, key, plain.value, ttlMs, 'quorum');
+    }
+    return true;
   }
 
   private checkRegister(key: string, value: StoreValue, room: Room): void {
