@@ -6,6 +6,7 @@ import {
   type ClusterOptions,
   type ClusterTick,
 } from '@nest-cluster/core';
+import type { MemoryDisk } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
 import { Injectable } from '@nestjs/common';
 
@@ -151,4 +152,63 @@ it('R5: the others restart and decide while the disk of the leader fails', async
     await claim(other.name, other.name);
   }
   expect(leader.cluster.losses).toEqual([]);
+});
+
+it.each([[['a']], [['a', 'b', 'c']]])(
+  'R3, R5: nodes that start with failed disks serve reads, and issue no token that they would forget: %j',
+  async (names) => {
+    await start(names);
+    await claim('a', 'kept');
+    await stopInOrder();
+    for (const each of cluster.nodes) each.disk.failure = new Error('no space left');
+    for (const each of cluster.nodes) await each.start();
+    await cluster.advance(15_000);
+    expect(cluster.leader?.name).toBeUndefined();
+    expect(await cluster.finish(node('a').store.get('kept'))).toBe('a');
+    for (const each of cluster.nodes) each.disk.failure = undefined;
+    await cluster.advance(15_000);
+    await claim('a', 'after');
+  },
+);
+
+it.each([1, 2])('R5: one failed disk of three does not prevent a start; sizeMin %i', async (sizeMin) => {
+  await start(['a', 'b', 'c'], { sizeMin });
+  await stopInOrder();
+  node('a').disk.failure = new Error('no space left');
+  for (const each of cluster.nodes) await each.start();
+  await joined('b');
+  await claim('b', 'after');
+});
+
+it.each([
+  ['loses against an established cluster', 660_000, 'runs', 'b', 'a'],
+  ['loses against an established cluster that starts with it', 660_000, 'stops', 'b', 'a'],
+  ['wins against nodes that have just started empty', 0, 'runs', 'a', 'b'],
+])('R4, V5: a directory of an earlier founding %s', async (_, ageMs, meanwhile, kept, dropped) => {
+  cluster = await ClusterTestingModule.start({
+    seed: 1,
+    disks: true,
+    nodes: ['a', 'b', 'c'],
+    module: (own) => ({ imports: [own] }),
+  });
+  await claim('a', 'key');
+  await cluster.advance(3_000);
+  await stopInOrder();
+  const wiped = [node('b'), node('c')];
+  for (const { disk } of wiped) for (const table of Object.values((disk as MemoryDisk).file)) table.clear();
+  for (const each of wiped) await each.start();
+  await joined('b');
+  await claim('b', 'key');
+  await stopInOrder();
+  await cluster.advance(ageMs);
+  if (meanwhile === 'runs') {
+    for (const each of wiped) await each.start();
+    await joined('b');
+  }
+  for (const each of cluster.nodes) await each.start();
+  await cluster.advance(40_000);
+  expect([await read('a', 'key'), await read('b', 'key')]).toEqual([kept, kept]);
+  expect(node('b').cluster.losses.flatMap(({ conflicts }) => conflicts)).toMatchObject([
+    { key: 'key', kept, dropped },
+  ]);
 });

@@ -71,6 +71,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['powerFailure'],
   },
   {
+    fault: 'failed disks vote for a token that none of them stores',
+    breaks: ['R3'],
+    file: 'registers/persistence.js',
+    find: 'othersStore ? Infinity',
+    replace: 'this.isFailed ? Infinity',
+    scenarios: ['startWithFullDisks'],
+  },
+  {
     fault: 'the registers are missing in the file after a failure',
     breaks: ['V2', ...LOST],
     file: 'registers/persistence.js',

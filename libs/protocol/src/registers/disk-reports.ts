@@ -25,6 +25,7 @@ export class DiskReports {
       seats.list,
       seats.mayBeOld,
       disk?.tokenLimit,
+      disk?.isFailed,
     ];
     if (causes.every((cause, at) => cause === this.causes[at])) return;
     this.causes = causes;
@@ -46,12 +47,14 @@ export class DiskReports {
 
   /** Only a leader's roster is certain to be the last one. A cluster without any candidate has neither. */
   private holdersNow(isLed: boolean): readonly Incarnation[] | undefined {
-    const { roster, config, peers } = this.context;
+    const { roster, config, peers, disk } = this.context;
     const mayBeLed =
       roster.isBinding ||
       config.list?.engineLeaseMs !== undefined ||
       [config.self, ...peers.values()].some(({ priority }) => priority > Number.MIN_SAFE_INTEGER);
-    if ((mayBeLed && !isLed) || roster.missing.length > 0) return undefined;
+    // Failed disks elect no leader, and must still serve reads (R5).
+    const awaitsLeader = mayBeLed && !isLed && !(disk?.isFailed && roster.isBinding);
+    if (awaitsLeader || roster.missing.length > 0) return undefined;
     return roster.present.filter((node) => directoryOf(node) !== undefined);
   }
 }

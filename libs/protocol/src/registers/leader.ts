@@ -206,13 +206,11 @@ export class RegisterLeader {
   }
 
   private collect(surveyed: Surveyed): void {
-    const {
-      term,
-      survey: { source },
-    } = surveyed;
+    const { term, survey } = surveyed;
+    const { source } = survey;
     if (source === undefined) return this.decide(surveyed);
     this.state = { ...surveyed, type: 'fetching', source };
-    this.replica.fetch(source, term);
+    this.replica.fetch(source, term, survey.isLoaded(source));
   }
 
   private get decider(): Decider | undefined {
@@ -231,7 +229,8 @@ export class RegisterLeader {
     this.ask(token, survey);
     const needsCopy =
       context.table.position === undefined || context.table.isLoaded || context.roster.isBinding;
-    if (survey.source !== undefined && needsCopy) this.replica.fetch(survey.source, term);
+    const { source } = survey;
+    if (source !== undefined && needsCopy) this.replica.fetch(source, term, survey.isLoaded(source));
   }
 
   private decide({ token, term, survey, isDoubtful, isAfterStop, groups }: Surveyed): void {

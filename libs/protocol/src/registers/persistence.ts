@@ -34,9 +34,14 @@ export class Persistence {
     return this.state !== 'working';
   }
 
-  /** The highest token for which this node may vote. A failed disk must not leave the others without a leader (R5). */
+  /**
+   * The highest token for which this node may vote. A list may need the vote of a failed disk to seat the working ones (R5), which
+   * then store the token.
+   */
   get tokenLimit(): number {
-    return this.isFailed ? Infinity : (this.durable?.tokenLimit ?? 0);
+    const { context } = this;
+    const othersStore = this.isFailed && context.seats.list !== undefined && !context.lacksDisks;
+    return othersStore ? Infinity : (this.durable?.tokenLimit ?? 0);
   }
 
   /** The version of the current term that is on the disk; -1 for none. */

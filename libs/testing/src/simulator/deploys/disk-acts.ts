@@ -39,6 +39,11 @@ function* restart(platform: Platform, disks: readonly VirtualDisk[]): Steps {
   }
 }
 
+function setClocksBack({ world, ledger }: Platform): void {
+  for (const host of world.hosts) host.wallOffset -= HOUR_MS;
+  ledger.clocksWentBack();
+}
+
 /** Three voters, none of which is about to get or lose its seat. */
 function* threeVoters(platform: Platform): Steps {
   yield* resize(platform, 3);
@@ -59,7 +64,7 @@ export const DISK_ACTS: readonly Act[] = [
     name: 'powerFailure',
     harm: 'none',
     *run(platform) {
-      const { world, ledger } = platform;
+      const { world } = platform;
       const before = disksOf(platform.nodes);
       const changes: (() => unknown)[] = [
         () => platform.nodes.find((node) => node.leads())?.stepDown(),
@@ -74,10 +79,7 @@ export const DISK_ACTS: readonly Act[] = [
         yield between(world, 0, pick([20, 700, 5_000], world.random));
         yield* cutPower(platform);
         yield pick([0, 1_000, 30_000], world.random);
-        if (world.random() < 0.4) {
-          for (const host of world.hosts) host.wallOffset -= HOUR_MS;
-          ledger.clocksWentBack();
-        }
+        if (world.random() < 0.4) setClocksBack(platform);
         // Empty disks that start by themselves cannot know of the cluster.
         yield* restart(platform, [...shuffled(before, world.random), ...added]);
       } while (world.random() < 0.4);
@@ -156,6 +158,21 @@ export const DISK_ACTS: readonly Act[] = [
       disk.failure = undefined;
       yield between(world, 0, 8_000);
       yield* restart(platform, yield* cutPower(platform));
+    },
+  },
+  {
+    name: 'startWithFullDisks',
+    harm: 'none',
+    *run(platform) {
+      yield* threeVoters(platform);
+      const disks = yield* cutPower(platform);
+      for (const disk of disks) disk.failure = new Error('no space left');
+      yield* restart(platform, disks);
+      yield 10_000;
+      yield* cutPower(platform);
+      setClocksBack(platform);
+      for (const disk of disks) disk.failure = undefined;
+      yield* restart(platform, disks);
     },
   },
   {
