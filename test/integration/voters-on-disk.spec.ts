@@ -178,6 +178,7 @@ it.each([1, 2])('R5: one failed disk of three does not prevent a start; sizeMin 
   for (const each of cluster.nodes) await each.start();
   await joined('b');
   await claim('b', 'after');
+  expect(await read('c', 'after')).toBe('b');
 });
 
 it.each([
