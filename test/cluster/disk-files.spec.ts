@@ -18,8 +18,8 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-function open(cluster = 'shop', path = directory): Disk {
-  const made = disk({ directory: path }).openDisk({ cluster, threadEnv: {} });
+function open(cluster = 'shop', path = directory, nodes = 4): Disk {
+  const made = disk({ directory: path }).openDisk({ cluster, nodes, threadEnv: {} });
   opened.push(made);
   return made;
 }
@@ -123,6 +123,25 @@ it("refuses another cluster's directory while it runs, and its files, and keeps 
   expect(await load(stranger)).toMatch(/^refused: .*cluster "shop"/);
   await call(stranger, 'close');
   expect(await load(open())).toBe('store/a=1');
+});
+
+it.each([
+  ['is the only node', 1],
+  ['shuts down', 3],
+])('R6: waits for the files of a process that %s', async (_, nodes) => {
+  const former = await filled();
+  if (nodes > 1) former.announceClose?.();
+  await commit(former, put('a', '2'));
+  const loading = load(open('shop', directory, nodes));
+  // Other threads start and load meanwhile.
+  for (const name of ['one', 'two']) await load(open('shop', at(name)));
+  await call(former, 'close');
+  expect(await loading).toBe('store/a=2');
+});
+
+it('refuses the subdirectory of a process', async () => {
+  await filled();
+  expect(await load(open('shop', at('0')))).toContain(`set the directory to ${directory}`);
 });
 
 it('refuses a newer format', async () => {

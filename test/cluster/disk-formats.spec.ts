@@ -64,7 +64,7 @@ async function write(node: TestNode, archive: string): Promise<void> {
 }
 
 async function tablesWithRows(): Promise<string[]> {
-  const own = disk({ directory }).openDisk({ cluster: 'shop', threadEnv: {} });
+  const own = disk({ directory }).openDisk({ cluster: 'shop', nodes: 1, threadEnv: {} });
   const result = await new Promise<DiskLoad>((resolve) => own.load(resolve));
   await new Promise((resolve) => own.close(resolve));
   return Object.entries(result.type === 'loaded' ? result.rows : {}).flatMap(([table, rows]) =>

@@ -37,6 +37,20 @@ it.concurrent('R4: an old copy and a damaged file neither delete a key nor bring
   }),
 );
 
+it.concurrent('R6: a single node that starts before the last one has ended gets its data', () =>
+  DiskCluster.using(1, async (cluster) => {
+    const [former] = await cluster.startAll(0);
+    await former.ask('store', 'set', 'a', 'a');
+    former.signal('SIGSTOP');
+    const next = cluster.start(0);
+    // A process that has no need to wait is ready by then.
+    await cluster.start(1, { CLUSTER_NAME: 'blog' }).reaches({ ready: true });
+    await former.end();
+    await next.reaches({ ready: true });
+    expect(await next.ask('missing', ['a'])).toEqual([]);
+  }),
+);
+
 it.concurrent('R6: two processes share a volume', () =>
   DiskCluster.using(2, async (cluster) => {
     const [first] = await cluster.startAll(0, 0);

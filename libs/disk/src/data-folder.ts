@@ -3,7 +3,7 @@
  * complete: so an empty or cut file is never taken for a new disk, and the log of one file never meets another.
  */
 import { existsSync, readdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { DataFile, otherCluster, type TakeRow } from './data-file.js';
 import { Damage } from './failures.js';
 import { lockFolder, makeFolder, syncFolder, type FolderLock } from './folder-lock.js';
@@ -27,12 +27,14 @@ export class DataFolder {
   }
 
   load(take: TakeRow): void {
-    const { directory, cluster } = this.settings;
+    const { directory, cluster, nodes } = this.settings;
     const own = encodeURIComponent(cluster) + OWNER;
     makeFolder(directory);
+    if (readdirSync(directory).some((name) => numberOf(name) > 0))
+      throw new Error(`it is the subdirectory of one process; set the directory to ${dirname(directory)}`);
     const other = readdirSync(directory).find((name) => name.endsWith(OWNER) && name !== own);
     if (other !== undefined) throw otherCluster(decodeURIComponent(other.slice(0, -OWNER.length)), cluster);
-    this.lock ??= lockFolder(directory);
+    this.lock ??= lockFolder(directory, nodes);
     this.closeFile();
     if (this.latest() === 0) {
       this.beginFile();
@@ -94,6 +96,10 @@ export class DataFolder {
     renameSync(join(this.location, NEXT), path);
     this.closeFile();
     this.use(DataFile.open(path, this.settings.cluster));
+  }
+
+  announceClose(): void {
+    this.lock?.announceClose();
   }
 
   close(): void {

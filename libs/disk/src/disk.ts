@@ -15,7 +15,7 @@ export function disk(options: DiskOptions): DiskProvider {
   if (typeof directory !== 'string' || directory.trim() === '')
     throw new TypeError("disk() needs the path of a directory, as in disk({ directory: '/data' })");
   return {
-    openDisk: ({ cluster, threadEnv }) =>
-      new ThreadDisk({ directory: resolve(directory), cluster }, threadEnv),
+    openDisk: ({ cluster, nodes, threadEnv }) =>
+      new ThreadDisk({ directory: resolve(directory), cluster, nodes }, threadEnv),
   };
 }

@@ -11,36 +11,56 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
+  rmSync,
   statSync,
   utimesSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from './failures.js';
 import { openDatabase } from './sqlite.js';
 
 const LOCK = 'lock';
-const FOLDERS_MAX = 1_024;
+/** Exists while the owner of a subdirectory shuts down. */
+const CLOSING = 'closing';
+const WAIT_MS = 60_000;
+const RETRY_MS = 100;
 /** How often a process notes that it still uses its subdirectory, in milliseconds. */
 const IN_USE_MS = 1_000;
 
 export interface FolderLock {
   readonly path: string;
+  announceClose(): void;
   release(): void;
 }
 
-/** Takes the free subdirectory that was used last: after a deploy with an additional process, an outdated one is left over. */
-export function lockFolder(directory: string): FolderLock {
-  makeFolder(directory);
+/**
+ * Takes the free subdirectory that was used last. A process that replaces another one waits for its subdirectory: with an empty
+ * one, it could found an empty cluster as soon as the other has ended.
+ */
+export function lockFolder(directory: string, nodes: number): FolderLock {
+  const deadline = performance.now() + WAIT_MS;
+  do {
+    for (const path of candidates(directory, nodes)) {
+      const lock = tryLock(path);
+      if (lock !== undefined) return lock;
+      if (existsSync(join(path, CLOSING))) break;
+    }
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+  } while (performance.now() < deadline);
+  throw new Error(
+    `another process still uses it after ${WAIT_MS / 1000} s; stop that one first. If more than ${nodes} must share it, set CLUSTER_SIZE to the number of nodes`,
+  );
+}
+
+function candidates(directory: string, nodes: number): string[] {
   const existing = readdirSync(directory)
     .filter((name) => /^\d+$/.test(name))
     .map((name) => ({ name, usedAt: lastUse(join(directory, name)) }))
     .sort((a, b) => b.usedAt - a.usedAt)
     .map(({ name }) => name);
-  for (const name of new Set([...existing, ...Array.from({ length: FOLDERS_MAX }, (_, at) => String(at))])) {
-    const lock = tryLock(join(directory, name));
-    if (lock !== undefined) return lock;
-  }
-  throw new Error(`${FOLDERS_MAX} subdirectories are locked; use a local file system`);
+  const names = new Set([...existing, ...Array.from({ length: nodes }, (_, at) => String(at))]);
+  return [...names].slice(0, nodes).map((name) => join(directory, name));
 }
 
 /** Makes the names in a folder durable. Windows cannot sync a folder. */
@@ -88,6 +108,8 @@ function tryLock(path: string): FolderLock | undefined {
     if (hasCode(error, 'BUSY')) return undefined;
     throw error;
   }
+  const closing = join(path, CLOSING);
+  rmSync(closing, { force: true });
   const noteUse = (): void => {
     try {
       utimesSync(file, new Date(), new Date());
@@ -98,10 +120,12 @@ function tryLock(path: string): FolderLock | undefined {
   const timer = setInterval(noteUse, IN_USE_MS).unref();
   return {
     path,
+    announceClose: () => writeFileSync(closing, '', { mode: 0o600 }),
     release: () => {
       clearInterval(timer);
       noteUse();
       database.close();
+      rmSync(closing, { force: true });
     },
   };
 }

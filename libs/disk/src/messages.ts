@@ -3,11 +3,13 @@
 export interface DiskSettings {
   readonly directory: string;
   readonly cluster: string;
+  /** Most processes that share the directory. */
+  readonly nodes: number;
 }
 
 export type Request =
   | { readonly type: 'commit'; readonly changes: Uint8Array }
-  | { readonly type: 'load' | 'moveAside' | 'beginFile' | 'completeFile' | 'close' };
+  | { readonly type: 'load' | 'moveAside' | 'beginFile' | 'completeFile' | 'announceClose' | 'close' };
 
 export interface Answer {
   readonly type: 'answer';

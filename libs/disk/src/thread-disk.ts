@@ -66,6 +66,10 @@ export class ThreadDisk implements Disk {
     this.call({ type: 'completeFile' }, withError(done));
   }
 
+  announceClose(): void {
+    this.call({ type: 'announceClose' }, () => undefined);
+  }
+
   close(done: DiskDone): void {
     this.call({ type: 'close' }, withError(done));
   }

@@ -47,6 +47,8 @@ export interface Disk {
   beginFile(done: DiskDone): void;
   /** Replaces the old file with the new one. */
   completeFile(done: DiskDone): void;
+  /** The node shuts down, so a process that starts now must wait for these files. */
+  announceClose?(): void;
   /** Releases the files. */
   close(done: DiskDone): void;
 }
@@ -54,5 +56,10 @@ export interface Disk {
 /** What the option `store.disk` takes. `disk()` of `@nest-cluster/disk` creates it. */
 export interface DiskProvider {
   /** @internal Called at each start of a node. `threadEnv` has no preloads of the application. */
-  openDisk(node: { readonly cluster: string; readonly threadEnv: Record<string, string | undefined> }): Disk;
+  openDisk(node: {
+    readonly cluster: string;
+    /** The number of nodes by the settings; 1 if they have none. */
+    readonly nodes: number;
+    readonly threadEnv: Record<string, string | undefined>;
+  }): Disk;
 }

@@ -47,6 +47,7 @@ export class NodeDisk {
     if (options.disk === undefined) return;
     node.register('disk', {
       reload: () => this.flush().then(() => this.load(false)),
+      closing: () => this.driver?.disk.announceClose?.(),
       obstacles: { diskFailed: () => this.driver?.failure !== undefined },
     });
   }
@@ -67,17 +68,19 @@ export class NodeDisk {
   async open({ voters }: StrategyFacts): Promise<DiskHandle | undefined> {
     const { disk, cluster, size, sizeMin } = this.options;
     if (disk === undefined) return undefined;
-    const hasPeers = Math.max(voters?.length ?? 0, size ?? sizeMin ?? 0) > 1;
+    const nodes = Math.max(voters?.length ?? 0, size ?? sizeMin ?? 1);
     const threadEnv = { ...process.env, NODE_OPTIONS: onlyPnp(process.env['NODE_OPTIONS'] ?? '') };
     try {
-      const driver: DiskDriver = new DiskDriver(disk.openDisk({ cluster, threadEnv }), this.runtime, () =>
-        this.report(driver),
+      const driver: DiskDriver = new DiskDriver(
+        disk.openDisk({ cluster, nodes, threadEnv }),
+        this.runtime,
+        () => this.report(driver),
       );
       this.driver = driver;
     } catch (cause) {
       throw unusable('the disk', cause);
     }
-    await this.load(hasPeers);
+    await this.load(nodes > 1);
     this.logger.log(`this node keeps its data in ${this.driver.disk.location}`);
     return this.driver;
   }

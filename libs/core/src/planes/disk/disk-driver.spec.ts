@@ -94,3 +94,13 @@ it('R4: never completes the half-written file of an earlier incarnation', async 
   await next.hears('recovered');
   expect(keys()).toEqual(['new']);
 });
+
+it('R5: the next incarnation waits for a sync that hangs', async () => {
+  const { disk, load, attach, one } = await setUp();
+  disk.delayMs = () => 2 * SYNC_MS_MAX;
+  one.put('a');
+  await one.hears('failed');
+  disk.delayMs = () => 1;
+  expect(await load()).toMatchObject({ type: 'loaded' });
+  await attach().hears('rewrite');
+});

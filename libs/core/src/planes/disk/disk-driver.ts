@@ -53,8 +53,7 @@ export class DiskDriver implements DiskHandle {
   load(done: (result: DiskLoad) => void): void {
     this.detach();
     this.whenIdle(() => {
-      if (this.state === 'closed' || this.call === 'overdue')
-        return done({ type: 'refused', error: this.failure ?? new Error('the disk is closed') });
+      if (this.state === 'closed') return done({ type: 'refused', error: new Error('the disk is closed') });
       this.state = 'loading';
       this.disk.load((result) => {
         if (result.type === 'loaded' && this.state === 'loading') {
