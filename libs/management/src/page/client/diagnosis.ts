@@ -124,7 +124,7 @@ export function diagnose(cluster: ClusterResponse, now: number): readonly Findin
     add('warning', `${cluster.self} does not have the store yet.`, 'store');
   else if (
     state === 'yellow' &&
-(cluster.disk?.state ?? 'working') === 'working' &&
+    (cluster.disk?.state ?? 'working') === 'working' &&
     size.current >= size.expected &&
     abstaining.length === 0 &&
     (cluster.leader !== null || nodes.some(({ self, sees }) => self && sees.length < size.current))
