@@ -20,7 +20,16 @@ describe.each(['11', '12'])('a new application of Nest %s', (version) => {
     'is a node of a cluster after `nest add`',
     async () => {
       const tarballs = packInto(workshop, ['protocol', 'core', 'terminus', 'prometheus']);
-      run(workshop, 'npx', ['--yes', `@nestjs/cli@${version}`, 'new', 'shop', '-p', 'npm', '--skip-git']);
+      run(workshop, 'npx', [
+        '--yes',
+        `@nestjs/cli@${version}`,
+        'new',
+        'shop',
+        '-p',
+        'npm',
+        '--skip-git',
+        ...(version === '11' ? [] : ['--no-observe']),
+      ]);
       const shop = join(workshop, 'shop');
       const others = ['@nestjs/terminus', '@willsoto/nestjs-prometheus', 'prom-client'];
       run(shop, 'npm', [...INSTALL, ...others, ...tarballs]);
