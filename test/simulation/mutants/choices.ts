@@ -3,6 +3,16 @@ import type { Mutant } from './mutant.js';
 
 export const CHOICE_MUTANTS = [
   {
+    fault: 'a choice that has waited runs on sides that another one has changed',
+    breaks: ['P4'],
+    file: 'store/partitions/choices.js',
+    find: "on(own, peers.all()).some((peer) => peer.state === 'apart')",
+    replace: 'false',
+    scenarios: [],
+    options: ['--strict'],
+    seedsMax: 1_200,
+  },
+  {
     fault: 'a keep does not write over the keys that the other side has changed',
     breaks: ['P4', 'I3', 'S2', 'S8'],
     file: 'store/state/comparison.js',

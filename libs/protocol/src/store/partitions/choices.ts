@@ -252,6 +252,9 @@ export class Choices {
     if (hasStore && on(expected, together).length < together.length) return this.end(SIDES_CHANGED);
     if (revision !== undefined && this.partitions.find(resolution.partition) === undefined)
       return this.end(SIDES_CHANGED);
+    // Another choice has split this side while the request waited for the register.
+    if (revision !== undefined && on(own, peers.all()).some((peer) => peer.state === 'apart'))
+      return this.end(SIDES_CHANGED);
     this.partitions.chosen = {
       kind: resolution.kind,
       opposite,
