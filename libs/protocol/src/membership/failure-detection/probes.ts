@@ -53,6 +53,8 @@ type IndirectAck = MembershipMessage & { readonly type: 'indirectAck' };
 export class Probes {
   private readonly byTarget = new Map<MemberRecord, Probe>();
   private readonly byNumber = new Map<number, Probe>();
+  /** The last probe that another message has ended. A vote often overtakes the answer, whose time still counts. */
+  private overtaken: Probe | undefined;
 
   constructor(
     private readonly context: MembershipContext,
@@ -123,9 +125,14 @@ export class Probes {
 
   /** True if this acknowledges one of the pending probes. */
   acked(number: number, from: MemberRecord): boolean {
-    const probe = this.byNumber.get(number);
+    const isOvertaken = this.overtaken?.number === number;
+    const probe = isOvertaken ? this.overtaken : this.byNumber.get(number);
     if (probe?.target !== from) return false;
     this.context.step.probed(from.node.incarnation, this.context.step.mono - probe.since);
+    if (isOvertaken) {
+      this.overtaken = undefined;
+      return true;
+    }
     if (!probe.isIndirect) this.health.better();
     this.answered(probe, 'ack');
     return true;
@@ -136,7 +143,9 @@ export class Probes {
    */
   received(from: MemberRecord): void {
     const probe = this.byTarget.get(from);
-    if (probe && probe.reason !== 'urgent') this.answered(probe, 'heard');
+    if (!probe || probe.reason === 'urgent') return;
+    this.overtaken = probe;
+    this.answered(probe, 'heard');
   }
 
   linked(target: MemberRecord): void {
