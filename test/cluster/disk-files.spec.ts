@@ -106,13 +106,36 @@ it('R6: disks that open at once take the first subdirectories, one each', async 
   expect(all.map(({ location }) => location).sort()).toEqual(['0', '1', '2', '3'].map(at));
 });
 
-it('R6: takes the subdirectory that was used last', async () => {
+it('R6: takes the subdirectory that a ready node used last', async () => {
   const [former, next] = [await filled(), await filled()];
+  const unready = await filled();
+  former.announceReady?.();
   await call(former, 'close');
+  next.announceReady?.();
   await commit(next, put('a', '2'));
   await call(next, 'close');
+  await commit(unready, put('a', '3'));
+  await call(unready, 'close');
   expect(await load(open())).toBe('store/a=2');
 });
+
+it.each([
+  [false, 'free', 'store/a=2'],
+  [true, 'none', 'store/a=1'],
+])(
+  'R6: only a node that is not ready takes the data of one that ends; ready: %s',
+  async (isReady, later, rows) => {
+    const [former, next] = [await filled(), await filled()];
+    const asked = () => new Promise((resolve) => next.laterData?.(resolve));
+    expect(await asked()).toBe('none');
+    former.announceReady?.();
+    await commit(former, put('a', '2'));
+    expect(await asked()).toBe('held');
+    if (isReady) next.announceReady?.();
+    await call(former, 'close');
+    expect([await asked(), await load(next), await asked()]).toEqual([later, rows, 'none']);
+  },
+);
 
 it("refuses another cluster's directory while it runs, and its files, and keeps them", async () => {
   const own = await filled();

@@ -51,6 +51,33 @@ it.concurrent('R6: a single node that starts before the last one has ended gets 
   }),
 );
 
+it.each(['empty', 'outdated'])(
+  'R6: replacements on %s subdirectories get the data of nodes that end before the copy',
+  (kind) =>
+    DiskCluster.using(2, async (cluster) => {
+      let old = await cluster.startAll(0, 1);
+      if (kind === 'outdated') {
+        const first = old;
+        old = await cluster.startAll(0, 1);
+        for (const node of first) await node.stop();
+        await until('they decide', () => old[0].ask('store', 'read', 'b'));
+      }
+      await old[0].ask('store', 'set', 'a', 'a');
+      await old[0].ask('store', 'set', 'b', 'b', { if: 'absent' });
+      for (const node of old) node.signal('SIGSTOP');
+      const next = [cluster.start(0), cluster.start(1)];
+      const warning = kind === 'empty' ? 'on this directory has the data' : 'CLUSTER_MAJORITY_LOST';
+      await until('they wait', () => next.every(({ lines }) => lines.join().includes(warning)));
+      for (const node of next) expect(await node.state()).toMatchObject({ ready: false });
+      await Promise.all(old.map((node) => node.end()));
+      for (const node of next) {
+        await node.reaches({ ready: true, state: 'green' });
+        expect(await node.ask('missing', ['a', 'b'])).toEqual([]);
+        expect((await node.state()).warnings).not.toContain('CLUSTER_DECISIONS_LOST');
+      }
+    }),
+);
+
 it.concurrent('R6: two processes share a volume', () =>
   DiskCluster.using(2, async (cluster) => {
     const [first] = await cluster.startAll(0, 0);
@@ -84,6 +111,6 @@ it.concurrent(
       );
       truncateSync(join(folder, 'data-1.db'), 5_000);
       expect(await cluster.start(0).refusal()).toMatch(/its data is damaged.*only copy/);
-      expect(readdirSync(folder)).toEqual(['data-1.db', 'data-1.db-count', 'lock']);
+      expect(readdirSync(folder)).toEqual(['data-1.db', 'data-1.db-count', 'lock', 'used']);
     }),
 );

@@ -126,6 +126,58 @@ it('R3: a single node without a size reports no loss', async () => {
   expect(node('a').cluster.losses).toEqual([]);
 });
 
+it.each([
+  [['a'], ['votersLost']],
+  [['a', 'b'], []],
+])('R2: three named voters become %j during a stop, which reports %j', async (fewer, causes) => {
+  let names = ['a', 'b', 'c'];
+  await start(names, { size: undefined, strategy: { name: 'named', discover, voters: () => names } });
+  await claim('a', 'kept');
+  await stopInOrder();
+  names = fewer;
+  for (const name of names) await node(name).start();
+  await joined('a');
+  expect(await read('a', 'kept')).toBe('a');
+  expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(causes);
+});
+
+describe('R2: without a size, after c has written alone', () => {
+  beforeEach(async () => {
+    await start(['a', 'b', 'c'], { size: undefined });
+    await cluster.advance(20_000);
+    for (const name of ['a', 'b']) await node(name).stop();
+    await cluster.advance(20_000);
+    await cluster.finish(node('c').store.set('last', 'c'));
+    await node('c').stop();
+  });
+
+  it('a waits for the others', async () => {
+    await node('a').start();
+    await cluster.advance(20_000);
+    expect([node('a').store.ready, node('a').isLeader]).toEqual([false, false]);
+    expect(node('a').cluster.warnings.map(({ code }) => code)).toContain('CLUSTER_FOUNDING_WAITS');
+    for (const name of ['b', 'c']) await node(name).start();
+    await joined('a');
+    expect(node('a').store.peek('last')).toBe('c');
+    expect(node('a').cluster.losses).toEqual([]);
+  });
+
+  it('a reports a possible loss if they do not come', async () => {
+    await node('a').start();
+    await joined('a');
+    expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
+  });
+
+  it('c reports no loss beside empty nodes', async () => {
+    for (const name of ['a', 'b'])
+      for (const table of Object.values((node(name).disk as MemoryDisk).file)) table.clear();
+    await cluster.restart();
+    await joined('a');
+    expect(node('a').store.peek('last')).toBe('c');
+    expect(node('c').cluster.losses).toEqual([]);
+  });
+});
+
 it('R5: a single node refuses locks while its disk fails, and stores everything afterwards', async () => {
   await start(['a']);
   await claim('a', 'before');

@@ -107,7 +107,16 @@ export { Fifo } from '@nest-cluster/protocol';
 
 export { waitForOpen } from './nest/node/open-work.js';
 // The disk.
-export type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskRows, DiskTable } from './ports/disk.js';
+export type {
+  Disk,
+  DiskBatch,
+  DiskDone,
+  DiskLoad,
+  DiskRow,
+  DiskRows,
+  DiskTable,
+  LaterData,
+} from './ports/disk.js';
 export { DiskDriver, type DiskHandle, type DiskUser, type DiskWriter } from './planes/index.js';
 export { decodeStoreRows } from './wire/index.js';
 export { MemoryDisk, type MemoryFile } from './planes/disk/memory-disk.js';

@@ -141,7 +141,10 @@ export class DataFile {
     if (found.rows !== head.rows || found.sum !== head.sum)
       throw new Damage(`its ${found.rows} rows are not the ${head.rows} that were written`);
     const lost = count.read() - head.commits;
-    if (lost > 0) throw new Damage(`its last ${lost} commits are missing, as ${count.path} shows`);
+    if (lost > 0)
+      throw new Damage(
+        `its last ${lost} commits are missing (to accept the earlier state, delete ${count.path})`,
+      );
     try {
       // The last process may have ended between a write and its sync.
       this.checkpoint();

@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { LaterData } from '@nest-cluster/core/internal';
 import { DataFile, otherCluster, type TakeRow } from './data-file.js';
 import { Damage } from './failures.js';
 import { lockFolder, makeFolder, syncFolder, type FolderLock } from './folder-lock.js';
@@ -36,6 +37,7 @@ export class DataFolder {
     if (other !== undefined) throw otherCluster(decodeURIComponent(other.slice(0, -OWNER.length)), cluster);
     this.lock ??= lockFolder(directory, nodes);
     this.closeFile();
+    this.lock = this.lock.exchange();
     if (this.latest() === 0) {
       this.beginFile();
       this.completeFile();
@@ -51,6 +53,7 @@ export class DataFolder {
   moveAside(): void {
     const aside = join(this.location, `damaged-${new Date().toISOString().replaceAll(':', '-')}`);
     makeFolder(aside);
+    this.lock?.forgetUse();
     const names = this.dataNames().sort((a, b) => numberOf(a) - numberOf(b) || a.length - b.length);
     for (const name of names) renameSync(join(this.location, name), join(aside, name));
     syncFolder(aside);
@@ -96,6 +99,14 @@ export class DataFolder {
     renameSync(join(this.location, NEXT), path);
     this.closeFile();
     this.use(DataFile.open(path, this.settings.cluster));
+  }
+
+  laterData(): LaterData {
+    return this.lock?.laterData() ?? 'none';
+  }
+
+  announceReady(): void {
+    this.lock?.beginUse();
   }
 
   announceClose(): void {

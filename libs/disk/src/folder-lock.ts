@@ -12,13 +12,13 @@ import {
   openSync,
   readdirSync,
   rmSync,
-  statSync,
-  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { LaterData } from '@nest-cluster/core/internal';
 import { hasCode } from './failures.js';
-import { openDatabase } from './sqlite.js';
+import { forgetUse, lastUse, noteUse } from './last-use.js';
+import { openDatabase, type Database } from './sqlite.js';
 
 const LOCK = 'lock';
 /** Exists while the owner of a subdirectory shuts down. */
@@ -28,16 +28,77 @@ const RETRY_MS = 100;
 /** How often a process notes that it still uses its subdirectory, in milliseconds. */
 const IN_USE_MS = 1_000;
 
-export interface FolderLock {
-  readonly path: string;
-  announceClose(): void;
-  release(): void;
+export class FolderLock {
+  /** Set from the time at which the node is ready. */
+  private use: { readonly timer: NodeJS.Timeout; readonly note: () => void } | undefined;
+
+  constructor(
+    readonly path: string,
+    private readonly database: Database,
+  ) {
+    rmSync(join(path, CLOSING), { force: true });
+  }
+
+  laterData(): LaterData {
+    const later = this.later();
+    const free = firstFree(later);
+    free?.release();
+    if (free !== undefined) return 'free';
+    return later.length > 0 && lastUse(this.path) === 0 ? 'held' : 'none';
+  }
+
+  /** Gives this subdirectory up for a free one with later data, if there is one. */
+  exchange(): FolderLock {
+    const free = firstFree(this.later());
+    if (free !== undefined) this.release();
+    return free ?? this;
+  }
+
+  /** The node is ready, so no free subdirectory has later data, whatever the wall clock says. */
+  beginUse(): void {
+    if (this.use !== undefined) return;
+    const { path } = this;
+    const [latest = path] = subdirectories(dirname(path));
+    const offset = Math.max(Date.now(), lastUse(latest) + 1) - performance.now();
+    let isSynced = false;
+    const note = (): void => {
+      try {
+        noteUse(path, Math.ceil(offset + performance.now()), !isSynced);
+        if (!isSynced) syncFolder(path);
+        isSynced = true;
+      } catch {
+        // The next commit fails too, and is reported.
+      }
+    };
+    note();
+    this.use = { timer: setInterval(note, IN_USE_MS).unref(), note };
+  }
+
+  /** The subdirectory has lost its data. */
+  forgetUse(): void {
+    clearInterval(this.use?.timer);
+    this.use = undefined;
+    forgetUse(this.path);
+  }
+
+  announceClose(): void {
+    writeFileSync(join(this.path, CLOSING), '', { mode: 0o600 });
+  }
+
+  release(): void {
+    clearInterval(this.use?.timer);
+    this.use?.note();
+    this.database.close();
+    rmSync(join(this.path, CLOSING), { force: true });
+  }
+
+  private later(): string[] {
+    const usedAt = this.use === undefined ? lastUse(this.path) : Infinity;
+    return subdirectories(dirname(this.path)).filter((path) => lastUse(path) > usedAt);
+  }
 }
 
-/**
- * Takes the free subdirectory that was used last. A process that replaces another one waits for its subdirectory: with an empty
- * one, it could found an empty cluster as soon as the other has ended.
- */
+/** Takes the free subdirectory that was used last. A process that finds another one shutting down waits for its subdirectory. */
 export function lockFolder(directory: string, nodes: number): FolderLock {
   const deadline = performance.now() + WAIT_MS;
   do {
@@ -54,13 +115,17 @@ export function lockFolder(directory: string, nodes: number): FolderLock {
 }
 
 function candidates(directory: string, nodes: number): string[] {
-  const existing = readdirSync(directory)
+  const further = Array.from({ length: nodes }, (_, at) => join(directory, String(at)));
+  return [...new Set([...subdirectories(directory), ...further])].slice(0, nodes);
+}
+
+/** The one that was used last comes first. */
+function subdirectories(directory: string): string[] {
+  return readdirSync(directory)
     .filter((name) => /^\d+$/.test(name))
     .map((name) => ({ name, usedAt: lastUse(join(directory, name)) }))
     .sort((a, b) => b.usedAt - a.usedAt)
-    .map(({ name }) => name);
-  const names = new Set([...existing, ...Array.from({ length: nodes }, (_, at) => String(at))]);
-  return [...names].slice(0, nodes).map((name) => join(directory, name));
+    .map(({ name }) => join(directory, name));
 }
 
 /** Makes the names in a folder durable. Windows cannot sync a folder. */
@@ -86,12 +151,12 @@ export function makeFolder(path: string): void {
   syncFolder(dirname(path));
 }
 
-function lastUse(path: string): number {
-  const names = readdirSync(path);
-  // A start that failed may have left only the lock.
-  if (names.length <= 1) return 0;
-  const times = names.map((name) => statSync(join(path, name), { throwIfNoEntry: false })?.mtimeMs ?? 0);
-  return Math.max(0, ...times);
+function firstFree(paths: readonly string[]): FolderLock | undefined {
+  for (const path of paths) {
+    const lock = tryLock(path);
+    if (lock !== undefined) return lock;
+  }
+  return undefined;
 }
 
 function tryLock(path: string): FolderLock | undefined {
@@ -108,24 +173,5 @@ function tryLock(path: string): FolderLock | undefined {
     if (hasCode(error, 'BUSY')) return undefined;
     throw error;
   }
-  const closing = join(path, CLOSING);
-  rmSync(closing, { force: true });
-  const noteUse = (): void => {
-    try {
-      utimesSync(file, new Date(), new Date());
-    } catch {
-      // The next commit fails too, and is reported.
-    }
-  };
-  const timer = setInterval(noteUse, IN_USE_MS).unref();
-  return {
-    path,
-    announceClose: () => writeFileSync(closing, '', { mode: 0o600 }),
-    release: () => {
-      clearInterval(timer);
-      noteUse();
-      database.close();
-      rmSync(closing, { force: true });
-    },
-  };
+  return new FolderLock(path, database);
 }

@@ -1,4 +1,5 @@
 /** Messages between a node and the thread of its disk. Each request gets one answer, in order. */
+import type { LaterData } from '@nest-cluster/core/internal';
 
 export interface DiskSettings {
   readonly directory: string;
@@ -9,12 +10,14 @@ export interface DiskSettings {
 
 export type Request =
   | { readonly type: 'commit'; readonly changes: Uint8Array }
-  | { readonly type: 'load' | 'moveAside' | 'beginFile' | 'completeFile' | 'announceClose' | 'close' };
+  | { readonly type: 'load' | 'moveAside' | 'beginFile' | 'completeFile' | 'close' }
+  | { readonly type: 'laterData' | 'announceReady' | 'announceClose' };
 
 export interface Answer {
   readonly type: 'answer';
   readonly location: string;
   readonly bytes: number;
+  readonly later: LaterData | undefined;
   readonly failure?: { readonly message: string; readonly isDamage: boolean };
 }
 

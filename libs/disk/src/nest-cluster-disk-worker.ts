@@ -8,15 +8,23 @@ import { PageWriter, TABLES } from './packed-rows.js';
 function serve(port: MessagePort, folder: DataFolder): void {
   port.on('message', (request: Request) => {
     let failure: Answer['failure'];
+    let later: Answer['later'];
     try {
       if (request.type === 'commit') folder.commit(request.changes);
       else if (request.type === 'load') load(port, folder);
+      else if (request.type === 'laterData') later = folder.laterData();
       else folder[request.type]();
     } catch (error) {
       failure = failureOf(error);
     }
     const { location, bytes } = folder;
-    port.postMessage({ type: 'answer', location, bytes, ...(failure && { failure }) } satisfies Answer);
+    port.postMessage({
+      type: 'answer',
+      location,
+      bytes,
+      later,
+      ...(failure && { failure }),
+    } satisfies Answer);
     if (request.type === 'close') port.close();
   });
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import type { Disk, DiskBatch, DiskDone, DiskLoad } from '@nest-cluster/core/internal';
+import type { Disk, DiskBatch, DiskDone, DiskLoad, LaterData } from '@nest-cluster/core/internal';
 import type { Answer, DiskSettings, Page, Request } from './messages.js';
 // oxlint-disable-next-line import/default -- what a CommonJS file exports is its default export
 import ownFolder from './own-folder.cjs';
@@ -19,7 +19,7 @@ const DEADLINES_MS: Partial<Record<Request['type'], number>> = {
 /** The thread keeps no objects, and frees its buffers sooner with a small heap. */
 const LIMITS = { maxYoungGenerationSizeMb: 4 };
 
-type Settle = (failure: Answer['failure']) => void;
+type Settle = (failure: Answer['failure'], later?: LaterData) => void;
 
 export class ThreadDisk implements Disk {
   location: string;
@@ -66,6 +66,15 @@ export class ThreadDisk implements Disk {
     this.call({ type: 'completeFile' }, withError(done));
   }
 
+  laterData(done: (later: LaterData) => void): void {
+    // What cannot be read may be data.
+    this.call({ type: 'laterData' }, (_, later = 'held') => done(later));
+  }
+
+  announceReady(): void {
+    this.call({ type: 'announceReady' }, () => undefined);
+  }
+
   announceClose(): void {
     this.call({ type: 'announceClose' }, () => undefined);
   }
@@ -78,9 +87,9 @@ export class ThreadDisk implements Disk {
     if (this.ended !== undefined) return void setImmediate(settle, this.ended);
     const ms = DEADLINES_MS[request.type];
     const timer = ms && setTimeout(() => this.end(`it has not answered for ${ms / 1000} s`), ms);
-    this.calls.push((failure) => {
+    this.calls.push((failure, later) => {
       clearTimeout(timer);
-      settle(failure);
+      settle(failure, later);
     });
     this.worker.postMessage(request, moved);
   }
@@ -89,7 +98,7 @@ export class ThreadDisk implements Disk {
     if (message.type === 'page') return void this.pages.push(message);
     this.location = message.location;
     this.bytes = message.bytes;
-    this.calls.shift()?.(message.failure);
+    this.calls.shift()?.(message.failure, message.later);
   }
 
   private end(message: string): void {

@@ -63,6 +63,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['allShutDown'],
   },
   {
+    fault: 'the roster changes before the former directories have stored that',
+    breaks: ['R2', ...LOST],
+    file: 'registers/roster-change.js',
+    find: "roster.reached('half', stored, others) < this.goal",
+    replace: 'false',
+    scenarios: ['majorityOfDisksFails'],
+  },
+  {
     fault: 'a restarted voter forgets its tokens',
     breaks: ['R3'],
     file: 'leadership/leadership.js',

@@ -28,7 +28,7 @@ import {
 } from './tokens.js';
 import { logNotes } from './options/option-reader.js';
 import { LocalNode } from './node/local-node.js';
-import { VersionGate } from './lifecycle/version-gate.js';
+import { FoundingGate } from './lifecycle/founding-gate.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 
 type Given = ClusterOptions | StrategySource;
@@ -123,7 +123,7 @@ function clusterModule(
       { provide: CREATE_DATA_PLANE, useValue: createDataPlane },
       ...FEATURES.flatMap(({ providers }) => providers),
       ApplicationParts,
-      VersionGate,
+      FoundingGate,
       ClusterRuntime,
       ...PARTS.flatMap(([own, part]) => [
         { provide: own, useClass: part },

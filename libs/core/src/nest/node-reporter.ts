@@ -1,6 +1,7 @@
 /** Reports changes that the control plane observed: one log line and one typed event per change. */
 import { Inject, Injectable } from '@nestjs/common';
 import {
+  directoryOf,
   hasSeat,
   isObserver,
   type ClusterState,
@@ -166,6 +167,9 @@ export class NodeReporter {
       return 'this node has left the cluster';
     if (this.node.has('otherVersion')) return 'this node cannot join nodes of another release';
     if (state !== 'red') return `${this.count()}${this.lag(state)}`;
+    const missing = this.view().voting?.missing ?? [];
+    if (missing.length > 0 && directoryOf(self.incarnation) !== undefined)
+      return `no quorum: the directories of ${missing.join(', ')} are missing`;
     const voters = this.view().voting?.list?.voters ?? [];
     const seated = members.filter((member) => isCounted(member) && hasSeat(voters, member.node.incarnation));
     if (voters.length > 0 && members.filter(isCounted).length > seated.length)

@@ -46,4 +46,4 @@ export type { VoterNews } from './registers/register-driver.js';
 // The disk, which the store and the registers share.
 export { DiskDriver, type DiskState } from './disk/disk-driver.js';
 export type { DiskHandle, DiskUser, DiskWriter } from './disk/disk-handle.js';
-export { directoryIn } from './registers/register-rows.js';
+export { directoryIn, votersIn } from './registers/register-rows.js';

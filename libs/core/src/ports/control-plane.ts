@@ -39,8 +39,8 @@ export interface ControlPlane {
    * possible.
    */
   leave(): Promise<void>;
-  /** Rejoins after `leave` as a new incarnation, under another name if one is given. */
-  rejoin(name?: string): Promise<NodeInfo>;
+  /** Rejoins after `leave` as a new incarnation, under another name or with the id of another directory if one is given. */
+  rejoin(name?: string, directory?: string): Promise<NodeInfo>;
   /** Closes everything that this plane owns: links, listener, timers, worker. */
   close(): Promise<void>;
 }

@@ -28,6 +28,12 @@ export type DiskLoad =
   /** The files may be intact, so they must stay as they are. */
   | { readonly type: 'refused'; readonly error: Error };
 
+/**
+ * What other processes on the same directory have (R6). `free`: one has ended with later data, which the next `load` takes. `held`: a
+ * running one has data, and this one has none.
+ */
+export type LaterData = 'none' | 'held' | 'free';
+
 /** Ends a call of a disk. */
 export type DiskDone = (error?: Error) => void;
 
@@ -47,6 +53,10 @@ export interface Disk {
   beginFile(done: DiskDone): void;
   /** Replaces the old file with the new one. */
   completeFile(done: DiskDone): void;
+  /** Asks for the data of other processes. `none` after `announceReady`. */
+  laterData?(done: (later: LaterData) => void): void;
+  /** The node is ready, so these files have the data of the cluster. */
+  announceReady?(): void;
   /** The node shuts down, so a process that starts now must wait for these files. */
   announceClose?(): void;
   /** Releases the files. */

@@ -23,6 +23,8 @@ export function didYouMean(name: string, known: readonly string[]): string {
 /** A whole word too many or too few, such as a unit or a group, costs little more than two wrong letters. */
 function costOf(typed: string, known: string): number {
   const edits = distance(typed, known);
+  // An abbreviation is likelier than a further word.
+  if (known.startsWith(typed)) return Math.min(edits, 2 + edits / 10_000);
   return known.includes(typed) || typed.includes(known) ? Math.min(edits, 2 + edits / 100) : edits;
 }
 

@@ -81,6 +81,8 @@ export interface StoredHead {
   readonly lineage: Lineage | undefined;
   /** The state is a copy that does not count for a quorum. */
   readonly isSpare: boolean;
+  /** The number of voters when this state last had a leader. */
+  readonly voters?: number | undefined;
 }
 
 /** A register on a disk. */

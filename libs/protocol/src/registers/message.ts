@@ -211,6 +211,8 @@ export type RegisterMessage =
       readonly isSpare: boolean;
       /** The sender has its state from its disk, and has not followed a leader yet. */
       readonly isLoaded?: true;
+      /** The number of voters when a loaded state last had a leader. */
+      readonly voters?: number;
       readonly lineage?: Lineage | undefined;
     }
   /** The sender has promised this term, or a later one than that of the receiver, to another leader. */

@@ -20,6 +20,8 @@ const RESERVED_TOKENS = 1_000;
 export class Persistence {
   /** No earlier process on this directory has voted for a higher token. */
   tokenMin = 0;
+  /** See `StoredHead.voters`. */
+  voters: number | undefined;
   private state: 'working' | 'failed' | 'rewriting' = 'working';
   private readonly changed = new Set<string>();
   private isOutstanding = false;
@@ -57,7 +59,10 @@ export class Persistence {
     const { sent } = this;
     const { position, isSpare } = this.context.table;
     return (
-      sent?.tokenLimit !== this.wantedLimit || sent.isSpare !== isSpare || !isSame(sent.position, position)
+      sent?.tokenLimit !== this.wantedLimit ||
+      sent.isSpare !== isSpare ||
+      sent.voters !== this.voters ||
+      !isSame(sent.position, position)
     );
   }
 
@@ -74,6 +79,7 @@ export class Persistence {
     table.lineage = head.lineage;
     table.isSpare = head.isSpare;
     table.isLoaded = true;
+    this.voters = head.voters;
     table.receipts = new Receipts({ after: head.position.version, all: [] });
     // The leader of that term may still lead.
     context.promised = head.position.term - 1;
@@ -117,7 +123,14 @@ export class Persistence {
     // Without a position, the registers are a part of the first copy.
     const registers = position ? Array.from(changed, (key) => this.stored(key)) : [];
     if (position) changed.clear();
-    this.sent = { directory: this.directory, tokenLimit: this.wantedLimit, position, lineage, isSpare };
+    this.sent = {
+      directory: this.directory,
+      tokenLimit: this.wantedLimit,
+      position,
+      lineage,
+      isSpare,
+      voters: this.voters,
+    };
     this.isOutstanding = true;
     context.emit({ type: 'persist', head: this.sent, registers });
   }

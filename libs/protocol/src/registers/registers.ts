@@ -72,6 +72,8 @@ class Registers implements RegisterMachine {
     this.context.now = now;
     if (input.type !== 'call') this.calls.flush();
     this.handle(input);
+    const { disk, voterCount } = this.context;
+    if (disk && this.isLed && voterCount < Infinity) disk.voters = voterCount;
     this.diskReports.review(this.isLed);
     if (this.context.roster.isWaived) this.leader.waived();
     this.calls.follows(this.isLed ? this.context.table.current.term : undefined);

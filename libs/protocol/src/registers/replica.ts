@@ -59,6 +59,7 @@ export class RegisterReplica {
       isSpare,
       lineage,
       ...(isLoaded && { isLoaded }),
+      ...(isLoaded && context.disk?.voters && { voters: context.disk.voters }),
     });
     // The leader may have to wait for another node, and its own state may be the only one that is reachable.
     if (position === null) this.fetch(from, term);

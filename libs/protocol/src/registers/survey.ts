@@ -19,6 +19,7 @@ import type { VoterList } from '../voter-list.js';
 
 type Answer = Pick<RegisterMessageOf<'surveyed'>, 'position' | 'isSpare' | 'lineage'> & {
   readonly isLoaded?: boolean | undefined;
+  readonly voters?: number | undefined;
 };
 
 /** `certain`: an answer has all acknowledged changes. `doubtful`: the leader begins, although some may be missing. */
@@ -55,9 +56,9 @@ export class Survey {
     this.context.send(to, { type: 'survey', term: this.term });
   }
 
-  answered(from: Incarnation, { position, isSpare, isLoaded, lineage }: Answer): void {
+  answered(from: Incarnation, answer: Answer): void {
     // The sender has promised this term, so its state cannot be from a later one (W7).
-    if ((position?.term ?? 0) <= this.term) this.answers.set(from, { position, isSpare, isLoaded, lineage });
+    if ((answer.position?.term ?? 0) <= this.term) this.answers.set(from, answer);
   }
 
   closed(peer: Incarnation): void {
@@ -74,6 +75,7 @@ export class Survey {
     if (finding === 'open' || this.answers.size >= peers.size || now.mono >= this.until) return finding;
     // Any other node may have more.
     return ((finding === 'doubtful' || seats.mayBeOld) && (seats.list ?? seats.emptiedBy)) ||
+      (finding === 'doubtful' && this.isAfterStop) ||
       roster.isWaived ||
       this.expectsForeign ||
       this.hasBranches
@@ -119,7 +121,10 @@ export class Survey {
   /** The answers, and that of this node. */
   private get all(): ReadonlyMap<Incarnation, Answer> {
     const { position = null, isSpare, isLoaded } = this.context.table;
-    return new Map([...this.answers, [this.context.self, { position, isSpare, isLoaded }]]);
+    return new Map([
+      ...this.answers,
+      [this.context.self, { position, isSpare, isLoaded, voters: this.context.disk?.voters }],
+    ]);
   }
 
   private get hasBranches(): boolean {
@@ -157,7 +162,7 @@ export class Survey {
     const withState = new Set(states.map(([node, { isLoaded }]) => (isLoaded ? homeOf(node) : node))).size;
     // If this node has lost no peer, those without a state are additional ones.
     const hasAll =
-      withState > voterCount - needed ||
+      withState > this.mayLackChange() ||
       (since === 'nothing' && table.position !== undefined && !table.isSpare);
     // Without a roster, the last voters may have had no disks.
     const mayLack = since === 'recovery' || (config.list !== undefined && this.isAfterStop);
@@ -165,6 +170,19 @@ export class Survey {
     if (withState >= needed) return finding;
     if (answers.length >= voterCount) return finding;
     return answers.length - withState >= needed && now.mono >= this.until ? finding : 'open';
+  }
+
+  /** The most voters that may lack an acknowledged change. The settings may have changed during a stop (R2). */
+  private mayLackChange(): number {
+    const { voterCount, needed, config } = this.context;
+    if (!this.isAfterStop) return voterCount - needed;
+    const states = [...this.all.values()].filter(counts);
+    const before = Math.max(...states.map(({ voters = 1 }) => voters));
+    if (!config.isUncounted) return Math.max(voterCount - needed, Math.ceil(before / 2) - 1);
+    // Any one of them may have continued alone.
+    const wasLast = (one: Answer): boolean =>
+      one.voters === 1 && states.every((other) => includes(one, other));
+    return states.some(wasLast) ? 0 : before - 1;
   }
 
   private amongListed({ voters, author, former }: VoterList): Finding {

@@ -1,9 +1,9 @@
 /** Opens the disk of this node, loads it before each incarnation, reports its failures (R5), and closes it. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { DiskDriver, onlyPnp, type DiskHandle } from '../../planes/index.js';
-import type { DiskDone, DiskLoad } from '../../ports/disk.js';
-import type { Runtime } from '../../ports/runtime.js';
+import { directoryIn, DiskDriver, onlyPnp, votersIn, type DiskHandle } from '../../planes/index.js';
+import type { DiskDone, DiskLoad, LaterData } from '../../ports/disk.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -32,11 +32,20 @@ export interface ClusterDiskStatus {
 const DAMAGED_MS = 3_600_000;
 /** Longest wait for the last commits of an incarnation, in milliseconds. */
 const FLUSH_MS = 10_000;
+/** How often a node that is not ready looks for later data in its directory, in milliseconds. */
+const WATCH_MS = 100;
 
 @Injectable()
 export class NodeDisk {
+  later: LaterData = 'none';
+  /** The number of voters when this disk last followed a leader; 0 if it never has. */
+  lastVoters = 0;
   private readonly logger = new TextLogger('Cluster');
   private driver: DiskDriver | undefined;
+  /** By the settings, other nodes have the data too. */
+  private hasReplicas = false;
+  private isReady = false;
+  private stopWatch: Cancel | undefined;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -46,7 +55,9 @@ export class NodeDisk {
   ) {
     if (options.disk === undefined) return;
     node.register('disk', {
-      reload: () => this.flush().then(() => this.load(false)),
+      reload: () => this.flush().then(() => this.load()),
+      enter: () => this.watch(),
+      release: () => this.stopWatch?.(),
       closing: () => this.driver?.disk.announceClose?.(),
       obstacles: { diskFailed: () => this.driver?.failure !== undefined },
     });
@@ -80,9 +91,16 @@ export class NodeDisk {
     } catch (cause) {
       throw unusable('the disk', cause);
     }
-    await this.load(nodes > 1);
+    this.hasReplicas = nodes > 1;
+    await this.load();
     this.logger.log(`this node keeps its data in ${this.driver.disk.location}`);
     return this.driver;
+  }
+
+  /** This node has the data of the cluster. Called before the application can write. */
+  ready(): void {
+    this.isReady = true;
+    this.driver?.disk.announceReady?.();
   }
 
   /** Resolves when the machines have nothing more to store. */
@@ -103,14 +121,29 @@ export class NodeDisk {
     if (driver !== undefined) await ended((done) => driver.close(done));
   }
 
-  /** A process keeps the identity of its directory, so only its first incarnation may begin without the file. */
-  private async load(mayBeginEmpty: boolean): Promise<void> {
+  /** A process that this one replaces may end before the copy. Its files may then have the only data (R6). */
+  private watch(): void {
+    const { node, driver } = this;
+    const heard = (later: LaterData): void => {
+      if (this.isReady || node.state !== 'member' || node.shutdown.hasBegun) return;
+      this.later = later;
+      if (later !== 'free') return this.watch();
+      this.logger.log('another process on this directory has ended; this node continues with its data');
+      void node.startOver('load the data of that process');
+    };
+    this.stopWatch?.();
+    this.stopWatch = this.runtime.after(WATCH_MS, () => driver?.disk.laterData?.(heard));
+  }
+
+  /** Resolves with the id of the directory. */
+  private async load(): Promise<string | undefined> {
     const { driver } = this;
-    if (driver === undefined) return;
+    if (driver === undefined) return undefined;
+    this.isReady = false;
     const read = (): Promise<DiskLoad> => new Promise((resolve) => driver.load(resolve));
     try {
       let result = await read();
-      if (result.type === 'damaged' && mayBeginEmpty) {
+      while (result.type === 'damaged' && this.hasReplicas) {
         await ended((done) => driver.disk.moveAside(done));
         this.warnings.raise(
           'CLUSTER_DISK_DAMAGED',
@@ -126,6 +159,11 @@ export class NodeDisk {
           `its data is damaged: ${result.reason}. This may be the only copy, so the node does not start without it. ` +
             'Move the directory away and start again; if no other node has the data, import a backup',
         );
+      const { disk } = driver;
+      if (disk.laterData) this.later = await new Promise((resolve) => disk.laterData?.(resolve));
+      const head = driver.peekRows('voters');
+      this.lastVoters = votersIn(head);
+      return directoryIn(head, this.runtime);
     } catch (cause) {
       throw unusable(`the directory ${driver.disk.location}`, cause);
     }

@@ -116,7 +116,12 @@ export class LocalNode {
     if (event.type !== 'nameTaken' || this.state !== 'member' || this.started().keepsName) return;
     const name = otherName(event.holder.name, this.runtime.random);
     this.logger.log(`another process is called ${event.holder.name}; this node joins as ${name}`);
-    void this.replace('join under another name', async ({ plane }) => {
+    void this.startOver('join under another name', name);
+  }
+
+  /** Replaces an incarnation that has nothing to hand over. `what` is for the log. */
+  startOver(what: string, name?: string): Promise<void> {
+    return this.replace(what, async ({ plane }) => {
       await plane.leave();
       await this.enterAgain(name);
     });
@@ -146,9 +151,10 @@ export class LocalNode {
   /** Calls at the same time share one incarnation. */
   private enterAgain(name?: string): Promise<void> {
     const run = async (): Promise<NodeInfo> => {
-      for (const { reload } of this.parts) if (reload) await reload();
+      let directory: string | undefined;
+      for (const { reload } of this.parts) if (reload) directory = await reload();
       this.shutdown.check();
-      return this.started().plane.rejoin(name);
+      return this.started().plane.rejoin(name, directory);
     };
     return (this.returning ??= run()
       .finally(() => (this.returning = undefined))

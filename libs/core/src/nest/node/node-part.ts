@@ -54,8 +54,8 @@ export interface NodePart extends Stages, Pick<ControlPlaneListener, 'event' | '
   readonly machine?: PlaneMachine;
   /** The ports are bound. */
   readonly bound?: (running: RunningNode) => void;
-  /** Before each further incarnation, while the node is outside of the cluster. */
-  readonly reload?: () => Promise<void>;
+  /** Before each further incarnation, while the node is outside of the cluster. Resolves with the id of its directory. */
+  readonly reload?: () => Promise<string | undefined>;
   /** An incarnation starts: first its data plane, then its election, then all that uses them. */
   readonly connect?: Start;
   readonly elect?: Start;

@@ -22,6 +22,7 @@ import { StoreSubscriptions } from './store-subscriptions.js';
 import { ClusterWarnings, HOW_IT_FAILED } from '../warnings/warnings.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { NodeDisk } from '../disk/node-disk.js';
 import { TextLogger } from '../text-logger.js';
 
 /** Duration of the warning after the last error of the resolver, in milliseconds. */
@@ -45,6 +46,7 @@ export class StoreReporter implements StoreProviderListener {
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(NodeReporter) private readonly nodes: NodeReporter,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(NodeDisk) private readonly disk: NodeDisk,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     store.keySpace.changes.subscribe((change) => this.report(change));
@@ -120,6 +122,7 @@ export class StoreReporter implements StoreProviderListener {
     store.indexes.end();
     void store.keySpace.review();
     if (readiness !== 'stopped') {
+      this.disk.ready();
       const isComplete = readiness === 'complete';
       if (isComplete) this.logger.log(`the store is ready: ${count(store.size, 'key')}`);
       else

@@ -120,10 +120,10 @@ export class ControlLoop {
   }
 
   /** Rejoins after `leave`, as a new incarnation on the same listener. Dials the previous members first. */
-  rejoin(name = this.config.name): ClusterView {
+  rejoin(identity?: Pick<ControlPlaneConfig, 'name' | 'directory'>): ClusterView {
     if (this.phase === 'joined') return this.updates.view;
     const addresses = this.driver.knownAddresses();
-    this.config = { ...this.config, name };
+    this.config = { ...this.config, ...identity };
     const self = drawIdentity(this.config);
     this.driver = this.drive(self, this.machineOf(self));
     this.start();

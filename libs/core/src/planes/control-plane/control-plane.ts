@@ -137,10 +137,11 @@ export class SupervisedPlane implements ControlPlane {
     if (this.isOpen) await this.loop?.request('leave', undefined);
   }
 
-  async rejoin(name?: string): Promise<NodeInfo> {
+  async rejoin(name = this.config.name, directory?: string): Promise<NodeInfo> {
     if (this.phase !== 'left' || !this.loop) throw notStarted();
-    if (name !== undefined) this.config = { ...this.config, name };
-    this.latest = await this.loop.request('rejoin', name);
+    const identity = { name, ...(directory !== undefined && { directory }) };
+    this.config = { ...this.config, ...identity };
+    this.latest = await this.loop.request('rejoin', identity);
     this.phase = 'joined';
     return this.latest.self;
   }

@@ -5,13 +5,14 @@
 import type { Address, ClusterErrorCode, NodeEvent, VoterCommand } from '@nest-cluster/protocol';
 import type { ClusterView, ControlPlaneCounters } from '../../ports/control-plane.js';
 import type { Rejection } from '../rejections.js';
+import type { ControlPlaneConfig } from './config.js';
 
 /** Requests to the control loop and their replies. */
 export interface LoopRequests {
   listen: { readonly argument: undefined; readonly result: ListenResult };
   counters: { readonly argument: undefined; readonly result: ControlPlaneCounters };
   leave: { readonly argument: undefined; readonly result: undefined };
-  rejoin: { readonly argument: string | undefined; readonly result: ClusterView };
+  rejoin: { readonly argument: Pick<ControlPlaneConfig, 'name' | 'directory'>; readonly result: ClusterView };
   close: { readonly argument: undefined; readonly result: undefined };
 }
 

@@ -2,7 +2,7 @@ import type { DiskRow } from '../../ports/disk.js';
 import { batchesOf, storedIn } from './register-rows.js';
 
 const HEAD =
-  '{"format":1,"directory":"0123456789ab","tokenLimit":1007,"isSpare":false,"position":{"term":7,"version":7002},' +
+  '{"format":1,"directory":"0123456789ab","tokenLimit":1007,"isSpare":false,"voters":3,"position":{"term":7,"version":7002},' +
   '"lineage":{"id":"b","founding":3,"generation":1,"earlier":[{"id":"a","until":3009,"isMerged":true}]}}';
 const ENTRY =
   '{"revision":7001,"ttlMs":500,"writer":"shop","time":9,"movedTime":8,"writtenAt":6}\ns\u0002\n\u00ff';

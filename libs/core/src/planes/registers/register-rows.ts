@@ -3,7 +3,7 @@
  * the wire but the encoding of values.
  *
  *   table       key                    bytes
- *   voters      `head`                 JSON: format, directory, tokenLimit, isSpare, and with a state position and lineage
+ *   voters      `head`                 JSON: format, directory, tokenLimit, isSpare, and with a state voters, position and lineage
  *   registers   name of the register   JSON: revision, ttlMs, and any of writer, time, movedTime, writtenAt; a line feed; the value
  */
 import {
@@ -39,6 +39,11 @@ export function directoryIn(voters: Iterable<DiskRow>, runtime: Pick<Runtime, 'i
   return headIn(voters)?.directory ?? directoryFrom(drawIncarnation(runtime));
 }
 
+/** See `StoredHead.voters`; 0 without a state. */
+export function votersIn(voters: Iterable<DiskRow>): number {
+  return headIn(voters)?.voters ?? 0;
+}
+
 function headIn(voters: Iterable<DiskRow>): StoredHead | undefined {
   const bytes = new Map(voters).get(HEAD);
   if (bytes === undefined) return undefined;
@@ -49,13 +54,14 @@ function headIn(voters: Iterable<DiskRow>): StoredHead | undefined {
   );
 }
 
-function headToBytes({ directory, tokenLimit, isSpare, position, lineage }: StoredHead): Uint8Array {
+function headToBytes({ directory, tokenLimit, isSpare, voters, position, lineage }: StoredHead): Uint8Array {
   return Buffer.from(
     JSON.stringify({
       format: FORMAT,
       directory,
       tokenLimit,
       isSpare,
+      voters,
       position: position && { term: position.term, version: position.version },
       lineage: lineage && {
         id: lineage.id,

@@ -108,9 +108,10 @@ class RegisterReader extends ByteReader {
     return this.protocol >= 6 && this.flag();
   }
 
-  private origin(): { readonly isSpare: boolean; readonly isLoaded?: true } {
-    const bits = this.protocol < 6 ? Number(this.flag()) : this.uint(3);
-    return { isSpare: bits % 2 === 1, ...(bits >= 2 && { isLoaded: true }) };
+  private origin(): { readonly isSpare: boolean; readonly isLoaded?: true; readonly voters?: number } {
+    const bits = this.protocol < 6 ? Number(this.flag()) : this.uint();
+    const voters = Math.floor(bits / 4);
+    return { isSpare: bits % 2 === 1, ...(bits >= 2 && { isLoaded: true }), ...(voters > 0 && { voters }) };
   }
 
   private state(type: 'state'): RegisterMessage {

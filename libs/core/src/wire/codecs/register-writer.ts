@@ -48,7 +48,10 @@ class RegisterWriter extends ByteWriter {
       case 'surveyed':
         this.uint(message.term);
         this.position(message.position);
-        this.byte(Number(message.isSpare) + (message.isLoaded && this.protocol >= 6 ? 2 : 0));
+        this.uint(
+          Number(message.isSpare) +
+            (message.isLoaded && this.protocol >= 6 ? 2 + 4 * (message.voters ?? 0) : 0),
+        );
         return this.lineage(message.lineage);
       case 'lead':
         this.uint(message.term);

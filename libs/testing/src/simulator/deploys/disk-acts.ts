@@ -161,6 +161,24 @@ export const DISK_ACTS: readonly Act[] = [
     },
   },
   {
+    name: 'majorityOfDisksFails',
+    harm: 'none',
+    applies: startsWithTwo,
+    *run(platform) {
+      yield* threeVoters(platform);
+      // They cannot store the loss of their seats, so the third must not continue without them.
+      const failed = disksOf(platform.some(2));
+      for (const disk of failed) disk.failure = new Error('no space left');
+      yield between(platform.world, 500, 6_000);
+      const others = (yield* cutPower(platform)).filter((disk) => !failed.includes(disk));
+      for (const disk of failed) disk.failure = undefined;
+      yield* restart(platform, failed);
+      yield* serve(platform);
+      platform.ledger.survived(platform.nodes);
+      yield* restart(platform, others);
+    },
+  },
+  {
     name: 'startWithFullDisks',
     harm: 'none',
     *run(platform) {

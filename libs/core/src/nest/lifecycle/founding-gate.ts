@@ -1,0 +1,140 @@
+/**
+ * Keeps a starting node from founding a cluster while it knows of data that it cannot get yet.
+ *
+ *   reason         begins                                                   ends, unless the node gets a store before
+ *   otherVersion   it meets a node whose protocol it does not speak         none for a while
+ *   sameDirectory  it has no data, and a process on its directory has some  that process ends, and leaves its files (R6)
+ *   lastVoters     without a number of voters, its disk knows of others     as many nodes are up, or its patience ends (R2)
+ *
+ * While the gate is closed, this node is not ready, does not lead and starts no store. It still votes and copies, so it can
+ * join a running cluster. Members of a running cluster have passed, so a joining node cannot stop them.
+ */
+import { isObserver, isUp } from '@nest-cluster/protocol';
+import { NodeDisk } from '../disk/node-disk.js';
+import type { StrategyFacts } from '../options/strategy-facts.js';
+import { listOptions } from '../options/voting-options.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { RejectReason } from '../../ports/transport.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
+import { Inject, Injectable } from '@nestjs/common';
+import { LocalNode } from '../node/local-node.js';
+import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { StoreLifecycle } from '../store/store-lifecycle.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+
+const REVIEW_MS = 500;
+/** Covers a dial, its handshake and the delay of its report. */
+const DIAL_MS = 10_000;
+/** Longest wait for the other nodes of the last run, in milliseconds. */
+const PATIENCE_MS = 30_000;
+/** A wait is usual for this long, in milliseconds. */
+const USUAL_MS = 5_000;
+
+type Reason = 'otherVersion' | 'sameDirectory' | 'lastVoters';
+
+@Injectable()
+export class FoundingGate {
+  private timer: Cancel | undefined;
+  private opensAt = 0;
+  private enteredAt = 0;
+  private readonly reasons = new Set<Reason>();
+
+  constructor(
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(NodeDisk) private readonly disk: NodeDisk,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    node.register('founding gate', {
+      enter: (_, { facts }) => this.entered(facts),
+      rejected: (reason, detail) => this.rejected(reason, detail),
+      obstacles: { otherVersion: () => this.reasons.has('otherVersion') },
+      closed: () => this.timer?.(),
+    });
+  }
+
+  private entered(facts: StrategyFacts): void {
+    const { options, disk } = this;
+    this.enteredAt = this.runtime.mono();
+    if (disk.later !== 'none') this.close('sameDirectory');
+    if (disk.lastVoters > 1 && (options.size ?? facts.voters ?? listOptions(options, facts)) === undefined)
+      this.close('lastVoters');
+  }
+
+  private rejected(reason: RejectReason, detail: string): void {
+    if (reason !== 'otherVersion' || this.store.hasReplica) return;
+    this.opensAt = this.runtime.mono() + this.options.membership.redialMaxMs + DIAL_MS;
+    if (this.reasons.has(reason)) return;
+    this.warnings.raise(
+      'CLUSTER_OTHER_VERSION',
+      `this node cannot join nodes of another release (${detail}). It is not ready, and starts no second cluster. ` +
+        'Run their release here, or stop all of them, which ends their embedded store; see docs/upgrading.md',
+    );
+    this.close(reason);
+  }
+
+  private close(reason: Reason): void {
+    this.reasons.add(reason);
+    this.timer ??= this.runtime.every(REVIEW_MS, () => this.review());
+    this.changed();
+  }
+
+  private changed(): void {
+    const isClosed = this.reasons.size > 0;
+    this.node.started().plane.standBack?.(isClosed);
+    this.store.standBack(isClosed);
+    this.leadership.standBack(isClosed);
+    this.node.review();
+  }
+
+  private review(): void {
+    for (const reason of this.reasons) {
+      if (this.store.hasReplica || !this.holds(reason)) this.end(reason);
+      else if (reason === 'otherVersion') void this.dialAgain();
+      else if (this.runtime.mono() >= this.enteredAt + USUAL_MS) this.warn(reason);
+    }
+    // Repeated, because a new incarnation has a new machine.
+    if (this.reasons.size > 0) return this.node.started().plane.standBack?.(true);
+    this.timer?.();
+    this.timer = undefined;
+    this.changed();
+  }
+
+  private holds(reason: Reason): boolean {
+    if (reason === 'otherVersion') return this.runtime.mono() < this.opensAt;
+    if (reason === 'sameDirectory') return this.disk.later !== 'none';
+    const { members } = this.node.started().plane.view();
+    const up = members.filter((member) => isUp(member) && !isObserver(member.node)).length;
+    return up < this.disk.lastVoters && this.runtime.mono() < this.enteredAt + PATIENCE_MS;
+  }
+
+  private warn(about: Exclude<Reason, 'otherVersion'>): void {
+    const message =
+      about === 'sameDirectory'
+        ? 'another process on this directory has the data. This node waits until it has a copy, or until that process ends'
+        : `this node was one of ${this.disk.lastVoters}. It waits up to ${PATIENCE_MS / 1000} s for the others, which may have later data`;
+    this.warnings.raise('CLUSTER_FOUNDING_WAITS', message, { about });
+  }
+
+  private end(reason: Reason): void {
+    this.reasons.delete(reason);
+    if (reason !== 'otherVersion') return this.warnings.clear('CLUSTER_FOUNDING_WAITS', reason);
+    this.warnings.clear(
+      'CLUSTER_OTHER_VERSION',
+      undefined,
+      'this node no longer waits for nodes of another release',
+    );
+  }
+
+  /** Discovery may be slow or down, and its silence must not open the gate. */
+  private async dialAgain(): Promise<void> {
+    const { plane } = this.node.started();
+    // A plane that is being replaced has no counters, and dials its contacts anyway.
+    const { failedDials = [] } = (await plane.counters().catch(() => undefined)) ?? {};
+    plane.contacts(failedDials.map(({ address }) => address));
+  }
+}
