@@ -42,12 +42,18 @@ export class DataFile {
   private readonly count: CommitCount;
   /** Why a file that could be read must not be written. */
   private failure: Error | undefined;
+  /** The checksum of the row that the last `put` has replaced. A query for it would cost a quarter more. */
+  private replaced: number | undefined;
 
   private constructor(
     private readonly path: string,
     private readonly database: Database,
     private readonly head: Head,
   ) {
+    database.function('replacing', (old, checksum) => {
+      this.replaced = old;
+      return checksum;
+    });
     this.sql = statementsOf(database);
     this.count = new CommitCount(`${path}-count`);
   }
@@ -117,13 +123,17 @@ export class DataFile {
         tally(head, -1, checksum);
       return;
     }
-    const old = sql.find.get(name);
-    if (old !== undefined) tally(head, -1, old.checksum);
-    if (action === ACTIONS.delete) return void (old && sql.remove.run(old.id));
+    if (action === ACTIONS.delete) {
+      const old = sql.find.get(name);
+      if (old === undefined) return;
+      tally(head, -1, old.checksum);
+      return void sql.remove.run(old.id);
+    }
     const checksum = crc32(packed.subarray(nameAt, end), name.length);
     tally(head, 1, checksum);
-    if (old === undefined) sql.insert.run(name, checksum, packed.subarray(bytesAt, end));
-    else sql.update.run(checksum, packed.subarray(bytesAt, end), old.id);
+    sql.put.run(name, checksum, packed.subarray(bytesAt, end));
+    if (this.replaced !== undefined) tally(head, -1, this.replaced);
+    this.replaced = undefined;
   }
 
   private load(take: TakeRow): void {
@@ -187,8 +197,9 @@ function statementsOf(database: Database) {
     commit: database.prepare('COMMIT'),
     setHead: database.prepare('UPDATE head SET json = ?, checksum = ?'),
     find: database.prepare<{ id: number; checksum: number }>('SELECT id, checksum FROM rows WHERE name = ?'),
-    insert: database.prepare('INSERT INTO rows (name, checksum, bytes) VALUES (?, ?, ?)'),
-    update: database.prepare('UPDATE rows SET checksum = ?, bytes = ? WHERE id = ?'),
+    put: database.prepare(`
+      INSERT INTO rows (name, checksum, bytes) VALUES (?, ?, ?)
+      ON CONFLICT (name) DO UPDATE SET checksum = replacing(checksum, excluded.checksum), bytes = excluded.bytes`),
     remove: database.prepare('DELETE FROM rows WHERE id = ?'),
     clear: database.prepare<{ checksum: number }>(
       'DELETE FROM rows WHERE name >= ? AND name < ? RETURNING checksum',

@@ -15,6 +15,7 @@ export interface Statement<Row = never> {
 export interface Database {
   exec(sql: string): unknown;
   prepare<Row = never>(sql: string): Statement<Row>;
+  function(name: string, call: (first: number, second: number) => number): unknown;
   close(): unknown;
 }
 
