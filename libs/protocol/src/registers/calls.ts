@@ -221,7 +221,7 @@ export class Calls {
     if (id !== call.id && !this.canRepeat(call)) return this.end(call, UNKNOWN);
     call.sentTo = leader;
     const sent =
-      operation.type === 'write'
+      operation.type === 'write' && operation.waitMs > 0
         ? { ...operation, waitMs: Math.max(0, call.waitsUntil - context.now.mono) }
         : operation;
     if (leader === context.self) this.own.execute({ from: leader, id, operation: sent, attempt });

@@ -92,7 +92,7 @@ export class Operations {
         // A merge can keep a lock that was never granted, while a holder from the other state still has it (V5).
         if (isRepeated && !this.isBarred(operation.key)) return this.conclude(asked, 'done', register);
         if (this.isMet(operation, register) && !this.isBarred(operation.key))
-          return this.write(asked as Asked<WriteOperation>);
+          return this.write(asked as Asked<WriteOperation>, register);
         const waits = operation.condition.type === 'absent' && operation.waitMs > 0;
         if (!waits) return this.conclude(asked, 'conflict', register);
         if (isCrowded(operation.key, this.waiters.size, config.options.callsMax))
@@ -202,20 +202,20 @@ export class Operations {
     this.append({ key, register, receipt: { caller: asked.from, call: asked.attempt.call, version } });
   }
 
-  private write(asked: Asked<WriteOperation>): void {
+  private write(asked: Asked<WriteOperation>, previous?: Register): void {
     const { table, config } = this.context;
     const { key, value, ttlMs } = asked.operation;
     const { registersMax, bytesMax } = config.options;
-    const isNew = !table.all.has(key);
+    const isNew = previous === undefined;
     const revision = table.current.version + 1;
     const writer = isEntry(key) ? (asked.operation.writer ?? this.context.nameOf(asked.from)) : undefined;
     const { time } = asked.operation;
-    const movedTime = asked.operation.writer === undefined ? table.all.get(key)?.movedTime : time;
+    const movedTime = asked.operation.writer === undefined ? previous?.movedTime : time;
     const register: { -readonly [Field in keyof Register]: Register[Field] } = { value, ttlMs, revision };
     if (writer !== undefined) register.writer = writer;
     if (time !== undefined) register.time = time;
     if (movedTime !== undefined) register.movedTime = movedTime;
-    const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, table.all.get(key));
+    const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, previous);
     const kind = kindOf(key);
     if (
       (isNew &&

@@ -79,13 +79,17 @@ export class Decisions {
     signal?: AbortSignal,
     { allowsBestEffort = false } = {},
   ): Promise<Decided> {
-    return this.turn.run(async () => {
+    const decided = new Promise<Decided>((resolve, stop) => {
       this.check(operation.type !== 'read', allowsBestEffort);
       const timeoutMs = this.timeoutOf(operation);
-      const outcome = await this.registers.call(operation, timeoutMs, signal);
-      if (outcome.type === 'done' || outcome.type === 'conflict') return outcome;
-      throw this.errorOf(outcome, timeoutMs);
+      const settle = (outcome: RegisterOutcome): void => {
+        if (outcome.type === 'done' || outcome.type === 'conflict') resolve(outcome);
+        else stop(this.errorOf(outcome, timeoutMs));
+      };
+      if (signal === undefined) this.registers.begin(operation, timeoutMs, { settle, stop });
+      else this.registers.call(operation, timeoutMs, signal).then(settle, stop);
     });
+    return this.turn.spend(decided);
   }
 
   /** False if two nodes may lead. */

@@ -147,7 +147,7 @@ export class ConditionalEntries {
         ? previous.writer
         : undefined;
     const node = (register === undefined ? actor : register.writer) ?? decisions.leaderName;
-    this.bytes += bytesOf(key, register?.value) - bytesOf(key, this.values.get(key)?.text);
+    this.bytes += bytesOf(key, register?.value) - bytesOf(key, previous?.value);
     if (register === undefined) {
       this.values.delete(key);
       this.changes.next({ type: 'deleted', key, node, local: false, expired: false, replaced });

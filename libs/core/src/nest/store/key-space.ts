@@ -147,11 +147,11 @@ export class KeySpace {
   }
 
   private readBeside(kind: KeyKind | undefined, key: string): ApplicationValue | undefined {
-    for (const other of KINDS) {
-      const value = other === kind ? undefined : this.entriesOf(other)?.read(key);
-      if (value !== undefined) return value;
-    }
-    return undefined;
+    return (
+      (kind === 'plain' ? undefined : this.access.provider?.read(key)) ??
+      (kind === 'conditional' ? undefined : this.conditional.read(key)) ??
+      (kind === 'ephemeral' ? undefined : this.ephemeral.read(key))
+    );
   }
 
   private resolve(key: string, overlap: Overlap, replaced: Register | undefined): void {

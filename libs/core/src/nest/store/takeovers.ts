@@ -140,7 +140,7 @@ export class Takeovers implements ConditionalStore {
   private isSettled(key: string, expected: StoreRevision, isFresh: boolean): boolean {
     if (this.keys.plain(key) !== undefined) return false;
     return (
-      isFresh || this.isNeverPlain(key) || (expected !== 'absent' && this.conditional.read(key) !== undefined)
+      isFresh || (expected !== 'absent' && this.conditional.read(key) !== undefined) || this.isNeverPlain(key)
     );
   }
 

@@ -117,9 +117,10 @@ export class ByteReader {
     return isAscii ? readLatin1(this.bytes, start, end) : this.unicode(start, end);
   }
 
-  /** Any well-formed text of 1 to `bytesMax` bytes of UTF-8. */
-  utf8(bytesMax: number): string {
+  /** Any well-formed text of 1 to `bytesMax` bytes of UTF-8. The length 0 is valid only with `ifEmpty`. */
+  utf8(bytesMax: number, ifEmpty?: string): string {
     const length = this.uint(bytesMax);
+    if (length === 0 && ifEmpty !== undefined) return ifEmpty;
     if (length === 0) this.failed = true;
     if (!this.has(length)) return '';
     const start = this.position;

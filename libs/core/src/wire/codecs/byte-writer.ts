@@ -11,6 +11,7 @@ const START_BYTES = 4_096;
 /** A larger buffer is not reused, so one large message does not hold its memory forever. */
 const KEPT_BYTES_MAX = 64 * START_BYTES;
 const UINT_BYTES_MAX = 8;
+const FOUR_BYTES = 2 ** 28;
 /** Up to this length, a loop copies texts and bytes faster than a native call. */
 const SHORT = 64;
 const HEX = /^[0-9a-f]*$/;
@@ -73,9 +74,14 @@ export class ByteWriter {
     const { buffer } = this;
     let { length } = this;
     let rest = value;
-    // `&` keeps the lowest bits of any safe integer. `%` would call a function for large numbers.
-    for (; rest > 0x7f; rest = Math.floor(rest / 128)) buffer[length++] = (rest & 0x7f) | 0x80;
-    buffer[length] = rest;
+    // Times and revisions are large, and shifts are faster than divisions. A shift keeps the lowest bits of any safe integer.
+    if (value >= FOUR_BYTES) {
+      for (let shift = 0; shift < 28; shift += 7) buffer[length++] = (value >>> shift) | 0x80;
+      rest = value / FOUR_BYTES;
+    }
+    let bits = rest | 0;
+    for (; bits > 0x7f; bits >>>= 7) buffer[length++] = bits | 0x80;
+    buffer[length] = bits;
     this.length = length + 1;
   }
 

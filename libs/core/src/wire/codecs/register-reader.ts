@@ -52,6 +52,9 @@ function sharing(): (text: string) => string {
 const [sharedCaller, sharedWriter] = [sharing(), sharing()];
 
 class RegisterReader extends ByteReader {
+  private lastCaller: string | undefined;
+  private lastWriter: string | undefined;
+
   message(): RegisterMessage | undefined {
     const type = TYPES[this.byte() - CHANNELS.registers];
     switch (type) {
@@ -134,11 +137,8 @@ class RegisterReader extends ByteReader {
   }
 
   private receipt(): Receipt {
-    return {
-      caller: sharedCaller(this.utf8(CALLER_BYTES_MAX)) as Incarnation,
-      call: this.uint(),
-      version: this.uint(),
-    };
+    this.lastCaller = sharedCaller(this.utf8(CALLER_BYTES_MAX, this.lastCaller));
+    return { caller: this.lastCaller as Incarnation, call: this.uint(), version: this.uint() };
   }
 
   private comparison(type: 'compare' | 'compared'): RegisterMessage {
@@ -215,7 +215,8 @@ class RegisterReader extends ByteReader {
     const ttlMs = this.uint(MS_MAX);
     const value = this.value();
     const register: { -readonly [Field in keyof Register]: Register[Field] } = { value, ttlMs, revision };
-    if (this.adds()) register.writer = sharedWriter(this.utf8(WRITER_BYTES_MAX));
+    if (this.adds())
+      register.writer = this.lastWriter = sharedWriter(this.utf8(WRITER_BYTES_MAX, this.lastWriter));
     if (this.adds()) register.time = this.uint();
     if (this.adds()) register.movedTime = this.uint();
     return register;

@@ -38,7 +38,11 @@ export function encodeRegisters(message: RegisterMessage, protocol?: number): Ui
 }
 
 class RegisterWriter extends ByteWriter {
+  private lastCaller: string | undefined;
+  private lastWriter: string | undefined;
+
   message(message: RegisterMessage): void {
+    this.lastCaller = this.lastWriter = undefined;
     this.byte(CHANNELS.registers + TYPES.indexOf(message.type));
     switch (message.type) {
       case 'survey':
@@ -148,8 +152,15 @@ class RegisterWriter extends ByteWriter {
     for (const receipt of receipts.all) this.receipt(receipt);
   }
 
+  /** Most changes come from the same node as the one before. The length 0 stands for its text. */
+  private repeated(text: string, last: string | undefined, bytesMax: number): string {
+    if (text === last) this.byte(0);
+    else this.utf8(text, bytesMax);
+    return text;
+  }
+
   private receipt({ caller, call, version }: Receipt): void {
-    this.utf8(caller, CALLER_BYTES_MAX);
+    this.lastCaller = this.repeated(caller, this.lastCaller, CALLER_BYTES_MAX);
     this.uint(call);
     this.uint(version);
   }
@@ -193,7 +204,8 @@ class RegisterWriter extends ByteWriter {
     if (register === undefined) return;
     this.uint(Math.ceil(register.ttlMs));
     this.value(register.value);
-    if (this.adds(register.writer)) this.utf8(register.writer, WRITER_BYTES_MAX);
+    if (this.adds(register.writer))
+      this.lastWriter = this.repeated(register.writer, this.lastWriter, WRITER_BYTES_MAX);
     if (this.adds(register.time)) this.uint(register.time);
     if (this.adds(register.movedTime)) this.uint(register.movedTime);
   }
