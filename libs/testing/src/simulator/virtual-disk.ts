@@ -14,6 +14,8 @@ export class VirtualDisk extends MemoryDisk {
   syncMs = SYNC_MS;
   /** The next transaction is stored, and reported as failed. */
   failsNextSync = false;
+  /** The disk is full from the first transaction with this row on. */
+  fillsAt: string | undefined;
 
   constructor(private readonly random: Random) {
     super({ after: () => () => undefined }, () => random() * this.syncMs);
@@ -35,6 +37,8 @@ export class VirtualDisk extends MemoryDisk {
 
   /** The answer takes time too, so a process may end without knowing of its last transaction. */
   override commit(batches: readonly DiskBatch[], done: DiskDone): void {
+    if (this.fillsAt && batches.some(({ rows }) => rows.some(([key]) => key === this.fillsAt)))
+      this.failure = new Error('no space left');
     super.commit(batches, (error) => {
       const result = this.failsNextSync ? new Error('the sync has failed') : error;
       this.failsNextSync = false;
@@ -45,7 +49,7 @@ export class VirtualDisk extends MemoryDisk {
   mend(): void {
     this.syncMs = SYNC_MS;
     this.failsNextSync = false;
-    this.failure = undefined;
+    this.failure = this.fillsAt = undefined;
   }
 
   wipe(): void {

@@ -167,11 +167,13 @@ export const DISK_ACTS: readonly Act[] = [
     *run(platform) {
       yield* threeVoters(platform);
       // They cannot store the loss of their seats, so the third must not continue without them.
-      const failed = disksOf(platform.some(2));
-      for (const disk of failed) disk.failure = new Error('no space left');
+      const leaving = platform.nodes.filter((node) => !node.leads()).slice(0, 2);
+      const failed = disksOf(leaving);
+      for (const disk of failed) disk.fillsAt = 'roster:';
+      platform.terminate(leaving);
       yield between(platform.world, 500, 6_000);
       const others = (yield* cutPower(platform)).filter((disk) => !failed.includes(disk));
-      for (const disk of failed) disk.failure = undefined;
+      for (const disk of failed) disk.mend();
       yield* restart(platform, failed);
       yield* serve(platform);
       platform.ledger.survived(platform.nodes);
