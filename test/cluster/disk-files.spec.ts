@@ -109,9 +109,11 @@ it('R6: disks that open at once take the first subdirectories, one each', async 
 it('R6: takes the subdirectory that a ready node used last', async () => {
   const [former, next] = [await filled(), await filled()];
   const unready = await filled();
-  former.announceReady?.();
+  for (const isReady of [true, false]) unready.announceReady?.(isReady);
+  await commit(unready);
+  former.announceReady?.(true);
   await call(former, 'close');
-  next.announceReady?.();
+  next.announceReady?.(true);
   await commit(next, put('a', '2'));
   await call(next, 'close');
   await commit(unready, put('a', '3'));
@@ -128,10 +130,10 @@ it.each([
     const [former, next] = [await filled(), await filled()];
     const asked = () => new Promise((resolve) => next.laterData?.(resolve));
     expect(await asked()).toBe('none');
-    former.announceReady?.();
+    former.announceReady?.(true);
     await commit(former, put('a', '2'));
     expect(await asked()).toBe('held');
-    if (isReady) next.announceReady?.();
+    if (isReady) next.announceReady?.(true);
     await call(former, 'close');
     expect([await asked(), await load(next), await asked()]).toEqual([later, rows, 'none']);
   },

@@ -62,6 +62,41 @@ describe.each([1, 3])('%i nodes', (nodes) => {
     },
   );
 
+  it('R6: its files count as current only while the disk works, and the node is a member', async () => {
+    const node = cluster.node('node-1');
+    const announceReady = jest.fn();
+    Object.assign(node.disk, { announceReady, failure: new Error('no room') });
+    await cluster.finish(Promise.allSettled([node.store.set('other', 0)]));
+    expect(announceReady).toHaveBeenLastCalledWith(false);
+    node.disk.failure = undefined;
+    await green();
+    expect(announceReady).toHaveBeenLastCalledWith(true);
+    await cluster.finish(node.cluster.leave());
+    expect(announceReady).toHaveBeenLastCalledWith(false);
+  });
+
+  it('R6: warns while it cannot load the files of an ended process, and tries again', async () => {
+    const node = cluster.node('node-1');
+    const codes = () => node.cluster.warnings.map(({ code }) => code);
+    let later = 'held';
+    Object.assign(node.disk, { laterData: (done: (later: string) => void) => done(later) });
+    await cluster.close();
+    await node.start();
+    await cluster.advance(40_000);
+    expect([node.store.ready, node.isLeader]).toEqual([false, false]);
+    const ready = node.store.whenReady();
+    later = 'free';
+    Object.assign(node.disk, { isDamaged: true, failure: new Error('no room') });
+    await cluster.eventually('it warns', () => codes().includes('CLUSTER_DISK_FAILED'));
+    later = 'none';
+    Object.assign(node.disk, { isDamaged: false, failure: undefined });
+    for (const each of cluster.nodes) await each.start();
+    await cluster.finish(ready);
+    await green();
+    expect(values('plain')).toEqual(everywhere(1));
+    expect(codes()).not.toContain('CLUSTER_DISK_FAILED');
+  });
+
   it('R5: a failed disk shows in health and metrics until it works again', async () => {
     const node = cluster.node('node-1');
     const shown = async () => [
@@ -95,6 +130,12 @@ describe('the option', () => {
     [{ disk: '/data' }, "must be the result of disk({ directory: '/data' })"],
   ])('refuses %j', (store, message) => {
     expect(() => resolveOptions({ store } as unknown as ClusterOptions, env)).toThrow(message);
+  });
+
+  it('names the variable for an abbreviation', () => {
+    expect(resolveOptions({}, { CLUSTER_STORE_DIR: '/data' }).notes.join()).toContain(
+      'CLUSTER_STORE_DIRECTORY?',
+    );
   });
 
   it.each<ClusterOptions>([{ role: 'observer' }, { store: { disk: disk({ directory: '/other' }) } }])(

@@ -162,6 +162,19 @@ describe('R2: without a size, after c has written alone', () => {
     expect(node('a').cluster.losses).toEqual([]);
   });
 
+  it('nodes that were killed together continue as soon as all are back', async () => {
+    await cluster.restart();
+    await cluster.advance(20_000);
+    const files = cluster.nodes.map(({ disk }) => [disk, { file: (disk as MemoryDisk).copy() }] as const);
+    await cluster.close();
+    for (const [disk, killed] of files) Object.assign(disk, killed);
+    const since = cluster.now;
+    await cluster.restart();
+    await joined('a');
+    expect(cluster.now - since).toBeLessThan(15_000);
+    expect(node('a').cluster.losses).toEqual([]);
+  });
+
   it('a reports a possible loss if they do not come', async () => {
     await node('a').start();
     await joined('a');

@@ -8,6 +8,7 @@ import type { LaterData } from '@nest-cluster/core/internal';
 import { DataFile, otherCluster, type TakeRow } from './data-file.js';
 import { Damage } from './failures.js';
 import { lockFolder, makeFolder, syncFolder, type FolderLock } from './folder-lock.js';
+import { forgetUse } from './last-use.js';
 import type { DiskSettings } from './messages.js';
 
 const NEXT = 'next.db';
@@ -53,7 +54,7 @@ export class DataFolder {
   moveAside(): void {
     const aside = join(this.location, `damaged-${new Date().toISOString().replaceAll(':', '-')}`);
     makeFolder(aside);
-    this.lock?.forgetUse();
+    forgetUse(this.location);
     const names = this.dataNames().sort((a, b) => numberOf(a) - numberOf(b) || a.length - b.length);
     for (const name of names) renameSync(join(this.location, name), join(aside, name));
     syncFolder(aside);
@@ -105,8 +106,12 @@ export class DataFolder {
     return this.lock?.laterData() ?? 'none';
   }
 
-  announceReady(): void {
+  beginUse(): void {
     this.lock?.beginUse();
+  }
+
+  endUse(): void {
+    this.lock?.endUse();
   }
 
   announceClose(): void {

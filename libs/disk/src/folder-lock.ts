@@ -17,7 +17,7 @@ import {
 import { dirname, join } from 'node:path';
 import type { LaterData } from '@nest-cluster/core/internal';
 import { hasCode } from './failures.js';
-import { forgetUse, lastUse, noteUse } from './last-use.js';
+import { lastUse, noteUse } from './last-use.js';
 import { openDatabase, type Database } from './sqlite.js';
 
 const LOCK = 'lock';
@@ -29,7 +29,7 @@ const RETRY_MS = 100;
 const IN_USE_MS = 1_000;
 
 export class FolderLock {
-  /** Set from the time at which the node is ready. */
+  /** Set while the node is ready, and its disk works. */
   private use: { readonly timer: NodeJS.Timeout; readonly note: () => void } | undefined;
 
   constructor(
@@ -63,7 +63,7 @@ export class FolderLock {
     let isSynced = false;
     const note = (): void => {
       try {
-        noteUse(path, Math.ceil(offset + performance.now()), !isSynced);
+        noteUse(path, Math.max(Date.now(), Math.ceil(offset + performance.now())), !isSynced);
         if (!isSynced) syncFolder(path);
         isSynced = true;
       } catch {
@@ -74,11 +74,10 @@ export class FolderLock {
     this.use = { timer: setInterval(note, IN_USE_MS).unref(), note };
   }
 
-  /** The subdirectory has lost its data. */
-  forgetUse(): void {
+  /** The files no longer follow the cluster. */
+  endUse(): void {
     clearInterval(this.use?.timer);
     this.use = undefined;
-    forgetUse(this.path);
   }
 
   announceClose(): void {

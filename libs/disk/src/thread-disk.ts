@@ -71,8 +71,8 @@ export class ThreadDisk implements Disk {
     this.call({ type: 'laterData' }, (_, later = 'held') => done(later));
   }
 
-  announceReady(): void {
-    this.call({ type: 'announceReady' }, () => undefined);
+  announceReady(isReady: boolean): void {
+    this.call({ type: isReady ? 'beginUse' : 'endUse' }, () => undefined);
   }
 
   announceClose(): void {

@@ -53,10 +53,10 @@ export interface Disk {
   beginFile(done: DiskDone): void;
   /** Replaces the old file with the new one. */
   completeFile(done: DiskDone): void;
-  /** Asks for the data of other processes. `none` after `announceReady`. */
+  /** Asks for the data of other processes. `none` while this one is ready. */
   laterData?(done: (later: LaterData) => void): void;
-  /** The node is ready, so these files have the data of the cluster. */
-  announceReady?(): void;
+  /** Whether the node is ready, and these files follow the data of the cluster. */
+  announceReady?(isReady: boolean): void;
   /** The node shuts down, so a process that starts now must wait for these files. */
   announceClose?(): void;
   /** Releases the files. */

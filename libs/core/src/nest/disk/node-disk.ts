@@ -34,6 +34,8 @@ const DAMAGED_MS = 3_600_000;
 const FLUSH_MS = 10_000;
 /** How often a node that is not ready looks for later data in its directory, in milliseconds. */
 const WATCH_MS = 100;
+/** Pause after such data could not be loaded, in milliseconds. */
+const RETRY_MS = 5_000;
 
 @Injectable()
 export class NodeDisk {
@@ -58,6 +60,7 @@ export class NodeDisk {
       reload: () => this.flush().then(() => this.load()),
       enter: () => this.watch(),
       release: () => this.stopWatch?.(),
+      closed: () => this.stopWatch?.(),
       closing: () => this.driver?.disk.announceClose?.(),
       obstacles: { diskFailed: () => this.driver?.failure !== undefined },
     });
@@ -97,10 +100,10 @@ export class NodeDisk {
     return this.driver;
   }
 
-  /** This node has the data of the cluster. Called before the application can write. */
-  ready(): void {
-    this.isReady = true;
-    this.driver?.disk.announceReady?.();
+  /** Whether this node has the data of the cluster. Called before the application can write. */
+  ready(isReady: boolean): void {
+    this.isReady = isReady;
+    this.driver?.disk.announceReady?.(isReady && this.driver.failure === undefined);
   }
 
   /** Resolves when the machines have nothing more to store. */
@@ -129,17 +132,29 @@ export class NodeDisk {
       this.later = later;
       if (later !== 'free') return this.watch();
       this.logger.log('another process on this directory has ended; this node continues with its data');
-      void node.startOver('load the data of that process');
+      void this.takeOver();
     };
     this.stopWatch?.();
     this.stopWatch = this.runtime.after(WATCH_MS, () => driver?.disk.laterData?.(heard));
+  }
+
+  private async takeOver(): Promise<void> {
+    const { node, warnings } = this;
+    if (node.shutdown.hasBegun || this.isReady) return;
+    // This incarnation must not become ready while it ends.
+    node.started().data.stop('this node loads the data of another process');
+    await node.startOver('load the data of that process');
+    if (node.state !== 'left' || node.shutdown.hasBegun) return warnings.clear('CLUSTER_DISK_FAILED', 'load');
+    const message = `this node cannot load ${this.driver?.disk.location}, and tries again. The log has the cause`;
+    warnings.raise('CLUSTER_DISK_FAILED', message, { about: 'load', holds: () => !this.isReady });
+    this.stopWatch = this.runtime.after(RETRY_MS, () => void this.takeOver());
   }
 
   /** Resolves with the id of the directory. */
   private async load(): Promise<string | undefined> {
     const { driver } = this;
     if (driver === undefined) return undefined;
-    this.isReady = false;
+    this.ready(false);
     const read = (): Promise<DiskLoad> => new Promise((resolve) => driver.load(resolve));
     try {
       let result = await read();
@@ -177,6 +192,7 @@ export class NodeDisk {
         `this node cannot write to ${disk.location}: ${failure.message}. It serves reads, refuses writes, and recovers ` +
           'by itself when the disk works and has room',
       );
+    this.ready(this.isReady);
     this.node.review();
   }
 }

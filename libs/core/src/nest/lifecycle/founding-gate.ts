@@ -9,7 +9,7 @@
  * While the gate is closed, this node is not ready, does not lead and starts no store. It still votes and copies, so it can
  * join a running cluster. Members of a running cluster have passed, so a joining node cannot stop them.
  */
-import { isObserver, isUp } from '@nest-cluster/protocol';
+import { isObserver } from '@nest-cluster/protocol';
 import { NodeDisk } from '../disk/node-disk.js';
 import type { StrategyFacts } from '../options/strategy-facts.js';
 import { listOptions } from '../options/voting-options.js';
@@ -20,6 +20,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
+import { StoreReporter } from '../store/store-reporter.js';
 import { StoreLifecycle } from '../store/store-lifecycle.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 
@@ -46,6 +47,7 @@ export class FoundingGate {
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(NodeDisk) private readonly disk: NodeDisk,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
@@ -95,7 +97,8 @@ export class FoundingGate {
     for (const reason of this.reasons) {
       if (this.store.hasReplica || !this.holds(reason)) this.end(reason);
       else if (reason === 'otherVersion') void this.dialAgain();
-      else if (this.runtime.mono() >= this.enteredAt + USUAL_MS) this.warn(reason);
+      else if (this.node.state === 'member' && this.runtime.mono() >= this.enteredAt + USUAL_MS)
+        this.warn(reason);
     }
     // Repeated, because a new incarnation has a new machine.
     if (this.reasons.size > 0) return this.node.started().plane.standBack?.(true);
@@ -108,8 +111,11 @@ export class FoundingGate {
     if (reason === 'otherVersion') return this.runtime.mono() < this.opensAt;
     if (reason === 'sameDirectory') return this.disk.later !== 'none';
     const { members } = this.node.started().plane.view();
-    const up = members.filter((member) => isUp(member) && !isObserver(member.node)).length;
-    return up < this.disk.lastVoters && this.runtime.mono() < this.enteredAt + PATIENCE_MS;
+    // A member without a data link would not be asked for its state.
+    const others = members.filter(
+      ({ node }) => !isObserver(node) && this.reporter.isConnected(node.incarnation),
+    );
+    return others.length + 1 < this.disk.lastVoters && this.runtime.mono() < this.enteredAt + PATIENCE_MS;
   }
 
   private warn(about: Exclude<Reason, 'otherVersion'>): void {

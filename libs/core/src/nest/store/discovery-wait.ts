@@ -30,8 +30,13 @@ export class DiscoveryWait {
 
   /** `patienceMs`: limit of the wait for discovery, in milliseconds. */
   start(timeoutMs: number): void {
-    this.stop();
     this.answeredAt = this.runtime.mono() + timeoutMs;
+    this.resume();
+  }
+
+  /** Waits again, and keeps the answer that discovery has given. */
+  resume(): void {
+    this.stop();
     this.timer = this.runtime.every(CHECK_MS, () => this.check());
     this.check();
   }

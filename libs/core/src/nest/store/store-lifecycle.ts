@@ -146,7 +146,7 @@ export class StoreLifecycle {
     discoveryWait.isHeld = isOn;
     if (!isOn) return;
     data.discoveryReopened();
-    discoveryWait.start(0);
+    discoveryWait.resume();
   }
 
   discoveryAnswered(): void {

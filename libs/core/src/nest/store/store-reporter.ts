@@ -119,10 +119,10 @@ export class StoreReporter implements StoreProviderListener {
 
   ready(readiness: StoreReadiness): void {
     const { store, events, warnings } = this;
+    this.disk.ready(readiness !== 'stopped');
     store.indexes.end();
     void store.keySpace.review();
     if (readiness !== 'stopped') {
-      this.disk.ready();
       const isComplete = readiness === 'complete';
       if (isComplete) this.logger.log(`the store is ready: ${count(store.size, 'key')}`);
       else
