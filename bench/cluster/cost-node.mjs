@@ -16,13 +16,14 @@ const AWAITS = 200_000;
 
 class Job {
   async work() {
-    return true;
+    await new Promise((resolve) => (endWork = resolve));
   }
 }
 const descriptor = Object.getOwnPropertyDescriptor(Job.prototype, 'work');
 Object.defineProperty(Job.prototype, 'work', LeaderOnly()(Job.prototype, 'work', descriptor));
 
 let app;
+let endWork;
 let downs = 0;
 
 serve({
@@ -41,7 +42,15 @@ serve({
   downs: () => downs,
   async lead() {
     while (!app.get(ClusterLeadership).isLeader()) await pause(100);
-    if (!(await app.get(Job).work())) throw new Error('the leader work did not run');
+    void app.get(Job).work();
+  },
+  endWork() {
+    endWork();
+    endWork = undefined;
+  },
+  async collect() {
+    globalThis.gc();
+    await pause(100);
   },
   async awaitNanos() {
     const before = process.cpuUsage();

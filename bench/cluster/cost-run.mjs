@@ -67,17 +67,23 @@ const MEASUREMENTS = {
     const follower = () => processes.start(FLOOR, { BENCH_LEADER: `${leader.hello.port}` });
     return perSecond([leader, await follower(), await follower()], seconds);
   },
-  /** Two single nodes take turns. Only one of them has run leader work. */
+  /** Two single nodes take turns. Only one of them runs leader work. */
   async awaits(processes, rounds) {
     const nodes = await Promise.all([0, 1].map(() => processes.start(NODE, clusterEnv(1))));
     await form(nodes);
     await nodes[1].ask('lead');
-    const [without, after] = [[], []];
-    while (after.length < rounds) {
-      without.push(await nodes[0].ask('awaitNanos'));
-      after.push(await nodes[1].ask('awaitNanos'));
-    }
-    return { without, after };
+    const inTurns = async () => {
+      const [without, after] = [[], []];
+      while (after.length < rounds) {
+        without.push(await nodes[0].ask('awaitNanos'));
+        after.push(await nodes[1].ask('awaitNanos'));
+      }
+      return { without, after };
+    };
+    const working = await inTurns();
+    await nodes[1].ask('endWork');
+    await askAll(nodes, 'collect');
+    return { working, collected: await inTurns() };
   },
 };
 

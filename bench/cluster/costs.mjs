@@ -40,12 +40,14 @@ async function formation({ builds, quick }, compare) {
     other && { baseline: `${builds[1].name}: ${ms(median(other))}` },
   );
   if (quick) return;
-  const large = await measure(builds[0], 'formation', 30);
-  compare(
-    '30 nodes form: processor time per node',
-    [{ figure: `${ms(large.ms)}, ${large.downs} false nodeDown`, ratio: large.ms / median(own) }],
-    { baseline: `10 nodes: ${ms(median(own))}`, atMost: 2 },
-  );
+  for (const size of [20, 30]) {
+    const large = await measure(builds[0], 'formation', size);
+    compare(
+      `${size} nodes form: processor time per node`,
+      [{ figure: `${ms(large.ms)}, ${large.downs} false nodeDown`, ratio: large.ms / median(own) }],
+      { baseline: `10 nodes: ${ms(median(own))}`, atMost: 2 },
+    );
+  }
 }
 
 async function idle({ builds, quick }, compare) {
@@ -68,13 +70,13 @@ async function idle({ builds, quick }, compare) {
 async function awaits({ builds, quick }, compare) {
   const show = (nanos) => `${Math.round(median(nanos))} ns`;
   const results = [];
-  for (const build of builds) {
-    const { without, after } = await measure(build, 'awaits', quick ? 7 : 21);
-    results.push({
+  for (const build of builds) results.push(await measure(build, 'awaits', quick ? 7 : 21));
+  const cellsOf = (phase) =>
+    results.map(({ [phase]: { without, after } }) => ({
       figure: show(after),
       baseline: `no leader work: ${show(without)}`,
       ...ratioOf(after, without),
-    });
-  }
-  compare('an await after leader work has ended', results, { atMost: 1.1 });
+    }));
+  compare('an await while leader work runs', cellsOf('working'));
+  compare('an await after it and a garbage collection', cellsOf('collected'), { atMost: 1.1 });
 }

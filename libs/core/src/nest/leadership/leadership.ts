@@ -6,7 +6,6 @@
  * a renewal is overdue, and at once on loss. L4: the lease is released only after all work of the term has
  * ended.
  */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { ClusterError, type Guarantee, type LossReason } from '@nest-cluster/protocol';
 import { isPromiseLike } from '../../ports/unknown-value.js';
 import type {
@@ -18,17 +17,13 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
+import { currentWork, runWork } from './current-work.js';
 import { workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
-import { LeaderTerm, UnsettledTerms, type LeaderWork } from './leader-term.js';
+import { LeaderTerm, UnsettledTerms } from './leader-term.js';
 import { TextLogger } from '../text-logger.js';
 import { holdsWithin } from '../with-timeout.js';
 
-/**
- * The leader work that the current call belongs to. One storage for all elections: each one slows down every promise. It stays on,
- * because a task that outlives its work must keep the old token (L3).
- */
-const WORK = new AsyncLocalStorage<ReadonlyMap<Leadership, LeaderWork>>();
 /** Longest time for which running calls delay a handover, in milliseconds. New ones wait meanwhile, and have timeouts. */
 const CALLS_MS = 2_000;
 const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'this node does not lead'));
@@ -102,7 +97,7 @@ export abstract class Leadership {
    * current term, or 0 if this node does not lead.
    */
   get token(): number {
-    const work = WORK.getStore()?.get(this);
+    const work = currentWork(this);
     if (work !== undefined) return work.token;
     return this.isLeader() ? (this.term?.token ?? 0) : 0;
   }
@@ -112,7 +107,7 @@ export abstract class Leadership {
    * work. Elsewhere it is the signal of the current term, already aborted if this node does not lead.
    */
   get signal(): AbortSignal {
-    const work = WORK.getStore()?.get(this);
+    const work = currentWork(this);
     if (work !== undefined) return work.signal;
     return this.isLeader() ? (this.term?.signal ?? NOT_LEADING) : NOT_LEADING;
   }
@@ -174,9 +169,7 @@ export abstract class Leadership {
     const ended = () => term.finish(piece);
     let isOpen = false;
     try {
-      const result = WORK.run(new Map(WORK.getStore()).set(this, piece), () =>
-        work(piece.signal, piece.token),
-      );
+      const result = runWork(this, piece, () => work(piece.signal, piece.token));
       if (!isPromiseLike(result)) return { isDone: true, result };
       isOpen = true;
       // Some query builders run their query at each call of `then`, so only this promise may call it.
@@ -190,7 +183,7 @@ export abstract class Leadership {
 
   /** @internal Like `attempt`, for work for which a client waits. A handover lets it finish before it aborts the rest. */
   serve<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
-    if (!this.takesCalls && !WORK.getStore()?.has(this)) return { isDone: false };
+    if (!this.takesCalls && !currentWork(this)) return { isDone: false };
     const attempt = this.attempt(work);
     if (attempt.isDone && isPromiseLike(attempt.result)) {
       const ended = (): void => void this.calls--;
