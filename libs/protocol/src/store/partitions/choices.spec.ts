@@ -108,3 +108,16 @@ describe('two choices at almost the same time (P4)', () => {
     }
   });
 });
+
+it('S6: the keys that a keep deletes do not hide the writes that the dropped side has missed', () => {
+  const { fleet } = waiting(2);
+  const [kept, dropped] = [fleet.at(0), fleet.at(2)];
+  for (const value of ['first', 'second']) fleet.set(kept, 'twice', value, 'local');
+  for (let key = 0; key < 20; key++) fleet.set(dropped, `dropped${key}`, 'v', 'local');
+  fleet.run(1_000);
+  const before = dropped.effects.length;
+  choose(fleet, kept, dropped, keep(kept));
+  fleet.run(10_000);
+  expect(fleet.get(dropped, 'twice')).toBe('second');
+  expect(dropped.effects.slice(before).map(({ type }) => type)).toContain('missed');
+});

@@ -111,7 +111,9 @@ export class Comparison {
     const origin = origins.of(writer);
     for (const changes of [this.there, this.here, this.lapsed])
       for (const key of changes.keys()) {
-        entries.rewrite(key, origin);
+        if (entries.table.has(key)) entries.rewrite(key, origin);
+        // Like any delete, it has a dot. Missed writes are counted as the dots beyond the changed keys (S6).
+        else if (changes === this.there) origins.raise(origin, origin.counter + 1);
         yield;
       }
     for (const [bucket, known] of this.buckets) knowledge.raiseBucket(bucket, known);
