@@ -235,6 +235,8 @@ export const ACTS: readonly Act[] = [
     applies: (platform) => !platform.deployment.hasEngine && isSmall(platform),
     *run(platform) {
       const { world, deployment, ledger } = platform;
+      // Only wall clocks can show which of two clusters is older.
+      platform.setClocks(0);
       // Locks from before end, and so do stale addresses.
       yield 10_000;
       platform.hidden = platform.start(deployment.size ?? pick([2, 3], world.random));

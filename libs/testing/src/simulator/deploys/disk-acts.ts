@@ -39,15 +39,19 @@ function* restart(platform: Platform, disks: readonly VirtualDisk[]): Steps {
   }
 }
 
-function setClocksBack({ world, ledger }: Platform): void {
-  for (const host of world.hosts) host.wallOffset -= HOUR_MS;
-  ledger.clocksWentBack();
+function setClocksBack(platform: Platform): void {
+  platform.setClocks(platform.clockErrorMs - HOUR_MS);
+  platform.ledger.clocksWentBack();
 }
 
 /** Three voters, none of which is about to get or lose its seat. */
 function* threeVoters(platform: Platform): Steps {
   yield* resize(platform, 3);
   yield 5_000;
+}
+
+function* enoughToFound(platform: Platform): Steps {
+  if (!startsWithTwo(platform) && platform.nodes.length < 3) yield* threeVoters(platform);
 }
 
 function* serve(platform: Platform, nodes = platform.nodes): Steps {
@@ -65,6 +69,7 @@ export const DISK_ACTS: readonly Act[] = [
     harm: 'none',
     *run(platform) {
       const { world } = platform;
+      yield* enoughToFound(platform);
       const before = disksOf(platform.nodes);
       const changes: (() => unknown)[] = [
         () => platform.nodes.find((node) => node.leads())?.stepDown(),
@@ -115,7 +120,7 @@ export const DISK_ACTS: readonly Act[] = [
     *run(platform) {
       const { world, ledger, deployment } = platform;
       const keepsSeats = deployment.sizeMin === 2;
-      if (keepsSeats) yield* threeVoters(platform);
+      yield* keepsSeats ? threeVoters(platform) : enoughToFound(platform);
       const disks = shuffled(disksOf(platform.nodes), world.random);
       if (world.random() < 0.5) yield* platform.stop(platform.nodes);
       while (platform.nodes.length > 0) yield* platform.stop(platform.some(1));

@@ -35,6 +35,8 @@ export class Platform implements Checker {
   private readonly disks: VirtualDisk[] = [];
   /** Nodes without a disk may acknowledge writes. */
   isVolatile = false;
+  /** The error that all wall clocks share, in milliseconds. */
+  clockErrorMs = 0;
   private count = 0;
 
   constructor(
@@ -140,6 +142,11 @@ export class Platform implements Checker {
       this.world,
       sides.map((side) => side.map(({ process }) => process)),
     );
+  }
+
+  setClocks(errorMs: number): void {
+    for (const host of this.world.hosts) host.wallOffset += errorMs - this.clockErrorMs;
+    this.clockErrorMs = errorMs;
   }
 
   /** The data links across the cut break, as if a firewall reset them. */
