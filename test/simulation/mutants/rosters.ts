@@ -71,6 +71,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['majorityOfDisksFails'],
   },
   {
+    fault: 'a node is ready before the roster has dropped the former group',
+    breaks: ['convergence'],
+    file: 'registers/status-reports.js',
+    find: '!isJoint',
+    replace: 'true',
+    scenarios: ['writerKilledAfterGrowth'],
+  },
+  {
     fault: 'a restarted voter forgets its tokens',
     breaks: ['R3'],
     file: 'leadership/leadership.js',

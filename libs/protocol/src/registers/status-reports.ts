@@ -29,7 +29,9 @@ export class StatusReports {
     const list = config.list?.engineLeaseMs && seats.wish !== 'later' ? seats.list : undefined;
     if (list !== this.list) context.emit({ type: 'useList', list });
     this.list = list;
-    const isReady = status.isReady || (isLed && seats.isSettled);
+    // While the roster has both groups, this node does not make up for the loss of a former voter (R2).
+    const isJoint = seats.list !== undefined && context.roster.groups.length > 1;
+    const isReady = status.isReady || (isLed && seats.isSettled && !isJoint);
     const isStalled = now.mono >= this.stalledAt;
     const isNeeded = seats.wish === 'never' && seats.isNeeded;
     if (isReady === status.isReady && isStalled === status.isStalled && isNeeded === status.isNeeded) return;
