@@ -79,6 +79,15 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['writerKilledAfterGrowth'],
   },
   {
+    fault: 'voters leave before the others have the roster without them',
+    breaks: ['convergence'],
+    file: 'registers/seating.js',
+    find: '!this.rosterChange.isDropping',
+    replace: 'true',
+    scenarios: [],
+    seedsMax: 1_500,
+  },
+  {
     fault: 'a restarted voter forgets its tokens',
     breaks: ['R3'],
     file: 'leadership/leadership.js',

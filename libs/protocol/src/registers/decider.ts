@@ -170,7 +170,7 @@ export class Decider {
     const isNew = this.followers.versionOf(from) < 0;
     this.followers.ack(from, Math.min(version, this.version));
     if (isNew) this.context.seats.tellList([from]);
-    if (isNew || this.seating?.isSettled === false) this.seating?.review();
+    if (isNew || this.seating?.awaitsAcks) this.seating?.review();
     this.release();
   }
 

@@ -17,6 +17,8 @@ export class RosterChange {
   private settled: Groups;
   /** The version that the voters must have. An earlier term's change counts only with a version of this term. */
   private goal: number;
+  /** The version that has dropped a group, until the remaining one has stored it. */
+  private droppedIn: number | undefined;
 
   constructor(
     private readonly context: RegisterContext,
@@ -26,6 +28,11 @@ export class RosterChange {
   ) {
     this.settled = context.roster.groups;
     this.goal = context.table.current.version;
+  }
+
+  /** The next leader may still find both groups, so the former one must not leave yet (V2). */
+  get isDropping(): boolean {
+    return this.droppedIn !== undefined;
   }
 
   /** Returns true when these voters may be listed. The caller must then list them. */
@@ -50,7 +57,12 @@ export class RosterChange {
   /** No change of the list is under way. */
   settle(): void {
     if (this.context.seats.isCountedForGood) this.settled = [];
+    const { roster } = this.context;
+    const drops = roster.groups.length > this.settled.length;
     this.write(this.settled);
+    if (drops) this.droppedIn = this.goal;
+    const stored = roster.reached('majority', (node) => this.followers.versionOf(node));
+    if (stored >= (this.droppedIn ?? 0)) this.droppedIn = undefined;
   }
 
   /** Directories that are away keep their seats while that raises no quorum, so any majority can start after a shutdown. */

@@ -56,6 +56,10 @@ export class Seating {
     return this.goal === undefined && this.context.seats.pending === undefined;
   }
 
+  get awaitsAcks(): boolean {
+    return !this.isSettled || this.rosterChange.isDropping;
+  }
+
   /** A leader without the state must know how long locks may be held. */
   lockAsked(ttlMs: number): void {
     if (ttlMs <= this.lockMs) return;
@@ -71,7 +75,7 @@ export class Seating {
     this.hadVoters ||= seats.writtenIn === token || 2 * this.unlinkedSince.size <= current.length;
     if (seats.pending !== undefined) return proposals.rest();
     if (this.goal === undefined) this.rosterChange.settle();
-    if (seats.writtenIn === token) seats.dismissLeavers();
+    if (seats.writtenIn === token && !this.rosterChange.isDropping) seats.dismissLeavers();
     const wanted = seats.isListing ? this.next(current, gone) : current;
     const isChange = !areSameSeats(wanted, current);
     const asks = isChange && current.length > 0 && context.config.leads(token);

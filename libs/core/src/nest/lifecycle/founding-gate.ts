@@ -98,7 +98,7 @@ export class FoundingGate {
       if (this.store.hasReplica || !this.holds(reason)) this.end(reason);
       else if (reason === 'otherVersion') void this.dialAgain();
       else if (this.node.state === 'member' && this.runtime.mono() >= this.enteredAt + USUAL_MS)
-        this.warn(reason);
+        this.explain(reason);
     }
     // Repeated, because a new incarnation has a new machine.
     if (this.reasons.size > 0) return this.node.started().plane.standBack?.(true);
@@ -118,7 +118,7 @@ export class FoundingGate {
     return others.length + 1 < this.disk.lastVoters && this.runtime.mono() < this.enteredAt + PATIENCE_MS;
   }
 
-  private warn(about: Exclude<Reason, 'otherVersion'>): void {
+  private explain(about: Exclude<Reason, 'otherVersion'>): void {
     const message =
       about === 'sameDirectory'
         ? 'another process on this directory has the data. This node waits until it has a copy, or until that process ends'
