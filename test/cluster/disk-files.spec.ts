@@ -1,12 +1,13 @@
 /** Real files through the thread of a disk, without a cluster. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Disk, DiskBatch, DiskDone, DiskLoad } from '@nest-cluster/core/internal';
 import { disk } from '@nest-cluster/disk';
 import { harm } from '../support/harm.js';
+import { until } from '../support/until.js';
 
 let directory: string;
 const opened: Disk[] = [];
@@ -138,6 +139,21 @@ it.each([
     expect([await asked(), await load(next), await asked()]).toEqual([later, rows, 'none']);
   },
 );
+
+it('R6: a process that has shut down ranks below its replacement, however soon that ends', async () => {
+  const [next, former] = [await filled(), await filled()];
+  for (const own of [next, former]) {
+    own.announceReady?.(true);
+    await commit(own);
+  }
+  former.announceClose?.();
+  await commit(former);
+  await until('its last use is past', () => Date.now() > Number(readFileSync(at('1/used'), 'latin1')));
+  await commit(next, put('a', '2'));
+  await call(next, 'close');
+  await call(former, 'close');
+  expect(await load(open())).toBe('store/a=2');
+});
 
 it("refuses another cluster's directory while it runs, and its files, and keeps them", async () => {
   const own = await filled();

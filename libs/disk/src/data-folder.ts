@@ -67,6 +67,7 @@ export class DataFolder {
       file.commit(changes);
       // This also fails if someone has deleted the file, to which SQLite would go on writing.
       this.bytes = file.size();
+      this.lock?.committed();
     } catch (error) {
       this.closeFile();
       throw error;

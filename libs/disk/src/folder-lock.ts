@@ -80,13 +80,18 @@ export class FolderLock {
     this.use = undefined;
   }
 
+  committed(): void {
+    this.use?.note();
+  }
+
+  /** A process that stays stores the end of this one, and so ranks above it. */
   announceClose(): void {
+    this.endUse();
     writeFileSync(join(this.path, CLOSING), '', { mode: 0o600 });
   }
 
   release(): void {
-    clearInterval(this.use?.timer);
-    this.use?.note();
+    this.endUse();
     this.database.close();
     rmSync(join(this.path, CLOSING), { force: true });
   }
