@@ -53,7 +53,9 @@ async function perSecond(nodes, seconds) {
 const MEASUREMENTS = {
   async formation(processes, size) {
     const nodes = await loaded(processes, size);
-    const cost = await costOf(nodes, 1, () => form(nodes));
+    let formed;
+    const cost = await costOf(nodes, 1, async () => (formed = await askAll(nodes, 'form', FORM_MS)));
+    if (formed.includes(false)) return { failure: `not in sync within ${FORM_MS / 1_000} s` };
     // Each pair of nodes has two links.
     return { ...cost, dialsPerLink: cost.dials / (size - 1), downs: sum(await askAll(nodes, 'downs')) };
   },

@@ -27,6 +27,7 @@ async function formation({ builds, quick }, compare) {
   const runs = builds.map(() => []);
   for (let round = 0; round < (quick ? 1 : 3); round++)
     for (const [at, build] of builds.entries()) runs[at].push(await measure(build, 'formation', 10));
+  for (const { failure } of runs.flat()) if (failure) throw new Error(`10 nodes were ${failure}`);
   const figuresOf = (name) => runs.map((rounds) => rounds.map((run) => run[name]));
   const dials = figuresOf('dialsPerLink')
     .map(median)
@@ -44,7 +45,11 @@ async function formation({ builds, quick }, compare) {
     const large = await measure(builds[0], 'formation', size);
     compare(
       `${size} nodes form: processor time per node`,
-      [{ figure: `${ms(large.ms)}, ${large.downs} false nodeDown`, ratio: large.ms / median(own) }],
+      [
+        large.failure
+          ? { figure: large.failure }
+          : { figure: `${ms(large.ms)}, ${large.downs} false nodeDown`, ratio: large.ms / median(own) },
+      ],
       { baseline: `10 nodes: ${ms(median(own))}`, atMost: 2 },
     );
   }
