@@ -247,34 +247,111 @@ it.each([1, 2])('R5: one failed disk of three does not prevent a start; sizeMin 
 });
 
 it.each([
-  ['loses against an established cluster', 660_000, 'runs', 'b', 'a'],
-  ['loses against an established cluster that starts with it', 660_000, 'stops', 'b', 'a'],
-  ['wins against nodes that have just started empty', 0, 'runs', 'a', 'b'],
-])('R4, V5: a directory of an earlier founding %s', async (_, ageMs, meanwhile, kept, dropped) => {
-  cluster = await ClusterTestingModule.start({
-    seed: 1,
-    disks: true,
-    nodes: ['a', 'b', 'c'],
-    module: (own) => ({ imports: [own] }),
-  });
-  await claim('a', 'key');
-  await cluster.advance(3_000);
+  [2, 1, 1],
+  [3, 1, 1],
+  [3, 1, 2],
+  [5, 1, 2],
+  [5, 2, 2],
+])('R2: a size of %i with a sizeMin of %i restarts with its last %i', async (size, sizeMin, left) => {
+  await start([...'abcde'.slice(0, size)], { sizeMin });
+  for (const each of cluster.nodes.slice(left)) await each.stop();
+  await claim('a', 'kept');
   await stopInOrder();
-  const wiped = [node('b'), node('c')];
-  for (const { disk } of wiped) for (const table of Object.values((disk as MemoryDisk).file)) table.clear();
-  for (const each of wiped) await each.start();
-  await joined('b');
-  await claim('b', 'key');
+  for (const each of cluster.nodes.slice(0, left)) await each.start();
+  await joined('a');
+  await claim('a', 'after');
+  for (const each of cluster.nodes.slice(left)) await each.start();
+  for (const { name } of cluster.nodes) await joined(name);
+  expect([await read('b', 'kept'), await read('b', 'after')]).toEqual(['a', 'a']);
+  expect(node('a').cluster.losses).toEqual([]);
+});
+
+it('R2, V8: one node of a size of 3 with a sizeMin of 1 continues after a recovery', async () => {
+  await start(['a', 'b', 'c'], { sizeMin: 1 });
+  await claim('a', 'kept');
   await stopInOrder();
-  await cluster.advance(ageMs);
-  if (meanwhile === 'runs') {
-    for (const each of wiped) await each.start();
+  await node('a').start();
+  await cluster.advance(40_000);
+  expect([node('a').isLeader, node('a').cluster.voters.missing]).toEqual([false, ['b', 'c']]);
+  await cluster.finish(node('a').cluster.recover({ ended: ['b', 'c'] }));
+  await joined('a');
+  expect(await read('a', 'kept')).toBe('a');
+  expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
+});
+
+describe('R4, V5: the directory of a is of an earlier founding', () => {
+  const fileOf = (name: string) => (node(name).disk as MemoryDisk).file;
+  const wipe = (name: string) => Object.values(fileOf(name)).forEach((table) => table.clear());
+
+  async function startOthers(): Promise<void> {
+    for (const name of ['b', 'c']) await node(name).start();
     await joined('b');
   }
-  for (const each of cluster.nodes) await each.start();
-  await cluster.advance(40_000);
-  expect([await read('a', 'key'), await read('b', 'key')]).toEqual([kept, kept]);
-  expect(node('b').cluster.losses.flatMap(({ conflicts }) => conflicts)).toMatchObject([
-    { key: 'key', kept, dropped },
-  ]);
+
+  beforeEach(async () => {
+    cluster = await ClusterTestingModule.start({
+      seed: 1,
+      disks: true,
+      nodes: ['a', 'b', 'c'],
+      module: (own) => ({ imports: [own] }),
+    });
+    await claim('a', 'key');
+    await claim('a', 'conditional');
+    await cluster.finish(node('a').store.set('plain', 'a'));
+    await stopInOrder();
+    ['b', 'c'].forEach(wipe);
+    await startOthers();
+    await claim('b', 'key');
+    await stopInOrder();
+  });
+
+  it.each(['runs', 'starts with it'])('an established cluster that %s refuses it', async (meanwhile) => {
+    const { store, registers } = (node('a').disk as MemoryDisk).copy();
+    await cluster.advance(660_000);
+    if (meanwhile === 'runs') await startOthers();
+    for (const attempt of ['first', 'second']) {
+      for (const each of cluster.nodes) await each.start();
+      await cluster.advance(40_000);
+      const { isMember, state, warnings } = node('a').cluster;
+      expect([isMember, state, node('a').store.ready]).toEqual([false, 'red', false]);
+      expect(warnings.map(({ code }) => code).sort()).toEqual(['CLUSTER_DISK_REFUSED', 'CLUSTER_NOT_GREEN']);
+      await claim('b', attempt);
+      await node('a').stop();
+    }
+    expect([fileOf('a').store, fileOf('a').registers]).toEqual([store, registers]);
+    wipe('a');
+    await node('a').start();
+    await joined('a');
+    expect(['key', 'conditional', 'plain'].map((key) => node('a').store.peek(key))).toEqual([
+      'b',
+      undefined,
+      undefined,
+    ]);
+    expect(node('b').cluster.losses).toEqual([]);
+  });
+
+  it('it still starts after a refusal, once the other directories are gone', async () => {
+    await cluster.advance(660_000);
+    for (const each of cluster.nodes) await each.start();
+    await cluster.eventually('a is refused', () => !node('a').cluster.isMember);
+    await stopInOrder();
+    ['b', 'c'].forEach(wipe);
+    for (const each of cluster.nodes) await each.start();
+    await joined('b');
+    expect([await read('b', 'key'), await read('b', 'plain')]).toEqual(['a', 'a']);
+  });
+
+  it('it wins against nodes that have just started empty', async () => {
+    await startOthers();
+    await node('a').start();
+    await cluster.advance(40_000);
+    expect([await read('a', 'key'), await read('b', 'key'), await read('b', 'plain')]).toEqual([
+      'a',
+      'a',
+      'a',
+    ]);
+    expect(node('b').cluster.losses.flatMap(({ conflicts }) => conflicts)).toMatchObject([
+      { key: 'key', kept: 'a', dropped: 'b' },
+    ]);
+  });
 });

@@ -16,6 +16,8 @@ export interface DiskStanding {
   readonly tokenLimit: number;
   /** The voters have disks, and this node knows their directories (R2). */
   readonly hasRoster: boolean;
+  /** They are the last voters, and enough of them have restarted here, so no cluster runs elsewhere (R2). */
+  readonly resumes: boolean;
   /** The voters whose directories are out of reach; empty if the others are enough. */
   readonly missing: readonly NodeName[];
 }

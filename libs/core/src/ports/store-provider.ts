@@ -172,6 +172,8 @@ export interface StoreProviderListener {
   vanished?(count: number, system: string): void;
   /** The disk was too old to merge, so this node has discarded its entries. */
   diskOutdated?(count: number): void;
+  /** The disk is of another cluster than that node, so the store has stopped. The numbers are the wall times of the foundings. */
+  diskRefused?(node: NodeInfo, own: number, theirs: number): void;
   connected(node: NodeInfo): void;
   disconnected(node: NodeInfo): void;
   /** Concurrent writes met. `threw`: the error of the resolver; the latest write won instead. */

@@ -273,7 +273,10 @@ export class Leadership {
       for (const { node } of members.up()) this.changes.inform(node.incarnation);
     this.missedVoters = missing.length > 0;
     if (missing.length === 0 || this.candidate.lacksDisks) return this.lostMajority.reset();
-    const rule = this.lostMajority.review(now.mono, this.leader !== null, this.disks?.hasRoster);
+    // Gossip shows no silent address, and nodes that are only cut off may elect by their number.
+    const mayBeOutvoted = this.listed?.isResuming === true && !this.config.search?.listsAll;
+    const hasDisks = this.disks?.hasRoster === true && !mayBeOutvoted;
+    const rule = this.lostMajority.review(now.mono, this.leader !== null, hasDisks);
     if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
       this.changes.recover(missing, now.mono, rule === 'sized');
   }
@@ -357,7 +360,9 @@ export class Leadership {
   }
 
   private settleVoters(now: Instant): void {
-    this.search?.review(this.members.view.upCount, now.mono);
+    const resumes = this.disks?.resumes === true;
+    this.search?.review(this.members.view.upCount, now.mono, resumes);
+    if (resumes && !this.search?.awaited) this.listed?.resume();
     this.voter.isSearching = this.search?.awaited !== undefined;
     this.voters.abstaining.expire(now.mono);
     const self = this.self.incarnation;

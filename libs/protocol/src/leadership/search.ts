@@ -25,13 +25,13 @@ export class Search {
     this.awaited = undefined;
   }
 
-  /** `upCount`: live members without observers. */
-  review(upCount: number, now: number): void {
+  /** `upCount`: live members without observers. `resumes`: the last voters are among them, so no further ones are needed (R2). */
+  review(upCount: number, now: number, resumes = false): void {
     if (this.awaited === undefined) return;
     this.answeredAt = Math.min(this.answeredAt, this.contacts.answeredAt ?? Infinity);
     this.isAlone = upCount <= 1;
     this.awaited = this.contacts.silent(now);
-    if (upCount >= this.options.nodesMin && now >= this.endsAt) this.end();
+    if ((resumes || upCount >= this.options.nodesMin) && now >= this.endsAt) this.end();
   }
 
   nextDeadline(now: number): number {

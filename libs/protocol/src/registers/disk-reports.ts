@@ -22,6 +22,7 @@ export class DiskReports {
       peers.size,
       roster.groups,
       roster.isWaived,
+      roster.loaded.size,
       seats.list,
       seats.mayBeOld,
       disk?.tokenLimit,
@@ -34,6 +35,7 @@ export class DiskReports {
       tokenMin: disk?.tokenMin ?? 0,
       tokenLimit: disk?.tokenLimit ?? Infinity,
       hasRoster: roster.isBinding,
+      resumes: roster.resumes,
       missing: roster.isWaived ? [] : roster.missing,
     };
     const text = JSON.stringify(standing);

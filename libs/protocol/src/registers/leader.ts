@@ -210,7 +210,7 @@ export class RegisterLeader {
     const { source } = survey;
     if (source === undefined) return this.decide(surveyed);
     this.state = { ...surveyed, type: 'fetching', source };
-    this.replica.fetch(source, term, survey.isLoaded(source));
+    this.replica.fetch(source, term);
   }
 
   private get decider(): Decider | undefined {
@@ -230,7 +230,7 @@ export class RegisterLeader {
     const needsCopy =
       context.table.position === undefined || context.table.isLoaded || context.roster.isBinding;
     const { source } = survey;
-    if (source !== undefined && needsCopy) this.replica.fetch(source, term, survey.isLoaded(source));
+    if (source !== undefined && needsCopy) this.replica.fetch(source, term);
   }
 
   private decide({ token, term, survey, isDoubtful, isAfterStop, groups }: Surveyed): void {

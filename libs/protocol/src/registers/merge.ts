@@ -3,20 +3,15 @@
  * These registers get new revisions above those of both, so the loser's locks cannot be renewed, and end with their time to live.
  */
 import type { Incarnation } from '../node.js';
-import { BAR_VALUE, barOf, isBar, isLock, isRenewable, ROSTER } from './keys.js';
+import { BAR_VALUE, barOf, isBar, isLock, isRenewable } from './keys.js';
 import { joined, outranks, seenUntil, type Traced } from './lineage.js';
 import type { RegisterOptions } from './machine.js';
 import type { Conflict } from './message.js';
 import { sizeOf, type Copied } from './register-table.js';
 import { FILL_MAX, kindOf } from './room.js';
 
-/** Age from which a cluster is more than empty nodes that started before those with the data, in milliseconds. */
-const ESTABLISHED_MS = 600_000;
-
 export interface WholeState extends Traced {
   readonly copies: ReadonlyMap<string, Copied>;
-  /** It is from a disk, and has had no leader since. */
-  readonly isLoaded?: boolean;
 }
 
 export interface Merging {
@@ -24,7 +19,6 @@ export interface Merging {
   readonly term: number;
   /** Higher than the versions of both states. */
   readonly version: number;
-  readonly wall: number;
   readonly options: RegisterOptions;
 }
 
@@ -33,9 +27,7 @@ export function merged(
   other: WholeState,
   merging: Merging,
 ): WholeState & { readonly conflicts: readonly Conflict[] } {
-  const [higher, lower] = outranks(other.lineage, own.lineage) ? [other, own] : [own, other];
-  const hasLeftover = isLeftover(higher, lower, merging.wall);
-  const [winner, loser] = hasLeftover ? [lower, higher] : [higher, lower];
+  const [winner, loser] = outranks(other.lineage, own.lineage) ? [other, own] : [own, other];
   const [winnerSeen, loserSeen] = [seenUntil(winner, loser), seenUntil(loser, winner)];
   // A renewal changes no revision, so such a register may be in use on either side.
   const isChanged = ({ key, register }: Copied, seen: number): boolean =>
@@ -46,8 +38,6 @@ export function merged(
   const conflicts: Conflict[] = [];
   for (const copy of loser.copies.values()) {
     const { key, register: dropped } = copy;
-    // A cluster without disks would wait for these directories.
-    if (hasLeftover && key === ROSTER) continue;
     const rival = winner.copies.get(key);
     if (isBar(key)) result.bar(key, dropped.ttlMs);
     if (isBar(key) || !isChanged(copy, loserSeen)) continue;
@@ -64,14 +54,6 @@ export function merged(
     position: { term: merging.term, version },
     lineage: joined(winner, loser, merging.leader, version),
   };
-}
-
-/** Whether a state lay on a disk while another cluster took the place of its own (R4). A founding is a token, and so a time. */
-function isLeftover(state: WholeState, successor: WholeState, wall: number): boolean {
-  const { founding } = successor.lineage;
-  if (!state.isLoaded || state.lineage.founding === founding || wall - founding < ESTABLISHED_MS)
-    return false;
-  return !successor.isLoaded || state.position.term < successor.position.term;
 }
 
 class Result {

@@ -266,6 +266,8 @@ export type RegisterMessage =
   | { readonly type: 'consent'; readonly id: number }
   /** The leader knows that the receiver shuts down. It has no seat, and none is on its way. */
   | { readonly type: 'unseated' }
+  /** The sender has its state from its disk, and knows of no change of the roster after this revision (R2). */
+  | { readonly type: 'loaded'; readonly revision: number }
   /** An operator says that the directories of these voters are lost (V8). */
   | { readonly type: 'waive'; readonly names: readonly NodeName[] }
   | { readonly type: 'lost'; readonly loss: Loss }

@@ -117,11 +117,13 @@ class Registers implements RegisterMachine {
       case 'linkOpened':
         context.peers.set(input.peer.incarnation, input.peer);
         context.seats.tellWish([input.peer.incarnation]);
+        context.roster.opened(input.peer.incarnation);
         leader.opened(input.peer.incarnation);
         return calls.opened(input.peer.incarnation);
       case 'linkClosed':
         context.peers.delete(input.incarnation);
         context.seats.closed(input.incarnation);
+        context.roster.loaded.delete(input.incarnation);
         if (context.since === 'nothing') context.since = 'peerLost';
         replica.closed(input.incarnation);
         leader.closed(input.incarnation);
@@ -222,6 +224,8 @@ class Registers implements RegisterMachine {
         return;
       case 'waive':
         return context.roster.waive(message.names);
+      case 'loaded':
+        return void context.roster.loaded.set(from, message.revision);
       case 'lost':
         return context.emit(message);
       case 'compare':

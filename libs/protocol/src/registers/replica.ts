@@ -25,7 +25,6 @@ type Following =
       readonly from: Incarnation;
       readonly term: number;
       readonly parts: Map<string, Copied>;
-      readonly isLoaded: boolean;
       bytes: number;
     }
   | { readonly type: 'following'; readonly leader: Incarnation };
@@ -94,11 +93,11 @@ export class RegisterReplica {
     this.follow(from);
   }
 
-  /** Requests the whole state of another replica, unless it is under way. `isLoaded` is from its answer to the survey. */
-  fetch(from: Incarnation, term: number, isLoaded = false): void {
+  /** Requests the whole state of another replica, unless it is under way. */
+  fetch(from: Incarnation, term: number): void {
     const { state } = this;
     if (state.type === 'fetching' && state.from === from && state.term === term) return;
-    this.state = { type: 'fetching', from, term, parts: new Map(), isLoaded, bytes: 0 };
+    this.state = { type: 'fetching', from, term, parts: new Map(), bytes: 0 };
     this.context.send([from], { type: 'fetch', term });
   }
 
@@ -154,7 +153,7 @@ export class RegisterReplica {
     const hasState = message.position.version > 0;
     if (isForeign(context.table, message.lineage)) {
       if (context.leader !== context.self) return;
-      this.merge(state, message);
+      this.merge(state.parts, message);
     } else if (hasState) {
       context.table.replaceBy(state.parts, message.position, message.lineage);
       context.table.receipts = new Receipts(message.receipts ?? { after: message.position.version, all: [] });
@@ -213,22 +212,21 @@ export class RegisterReplica {
   }
 
   private merge(
-    { parts: copies, isLoaded }: Extract<Following, { readonly type: 'fetching' }>,
+    copies: ReadonlyMap<string, Copied>,
     { term, position, lineage }: RegisterMessageOf<'state'>,
   ): void {
-    const { table, self: leader, config, now } = this.context;
+    const { table, self: leader, config } = this.context;
     if (!table.position || !table.lineage || !lineage) return;
     const own = {
       position: table.position,
       lineage: table.lineage,
-      isLoaded: table.isLoaded,
       copies: new Map(Array.from(table.copies(), (copy) => [copy.key, copy])),
     };
     const version = startOf(term, Math.max(position.version, own.position.version));
     const result = merged(
       own,
-      { position, lineage, copies, isLoaded },
-      { leader, term, version, wall: now.wall, options: config.options },
+      { position, lineage, copies },
+      { leader, term, version, options: config.options },
     );
     if (copies.size > 0 && own.copies.size > 0)
       this.context.report({ cause: 'merged', conflicts: result.conflicts });

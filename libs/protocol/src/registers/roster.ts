@@ -19,6 +19,8 @@ type Progress = (node: Incarnation) => number;
 export class Roster {
   /** The voters without a link, if the others are too few. */
   missing: readonly NodeName[] = [];
+  /** The revisions of the rosters that linked peers have loaded. */
+  readonly loaded = new Map<Incarnation, number>();
   private parsed: { readonly value: string | undefined; readonly groups: Groups } = {
     value: undefined,
     groups: [],
@@ -47,6 +49,14 @@ export class Roster {
     return this.context.now.mono >= this.replacedAt || missing.every((name) => ended.includes(name));
   }
 
+  /** Half of a roster stores its change. So this one is the last if a majority of it has loaded no later one. */
+  get resumes(): boolean {
+    const { revision, loaded } = this;
+    if (revision === undefined || !this.isBinding) return false;
+    if ([...loaded.values()].some((theirs) => theirs > revision)) return false;
+    return this.isWaived || this.isMetBy((node) => node === this.context.self || loaded.has(node));
+  }
+
   get nextDeadline(): number {
     return this.replacedAt > this.context.now.mono ? this.replacedAt : Infinity;
   }
@@ -57,6 +67,11 @@ export class Roster {
     return [config.self, ...peers.values()]
       .filter((node) => !isObserver(node))
       .map((node) => node.incarnation);
+  }
+
+  opened(peer: Incarnation): void {
+    const { revision } = this;
+    if (revision !== undefined) this.context.sendNew([peer], { type: 'loaded', revision });
   }
 
   waive(ended: readonly string[]): void {
@@ -97,6 +112,14 @@ export class Roster {
     const areReplaced =
       this.missing.length > 0 && this.present.length >= size && groups.every(({ length }) => length <= size);
     this.replacedAt = areReplaced ? Math.min(this.replacedAt, now.mono + PATIENCE_MS) : Infinity;
+  }
+
+  /** Defined for a loaded state, if a quorum may be too few nodes for a founding (V4). */
+  private get revision(): number | undefined {
+    const { table, config } = this.context;
+    const { size = 0, sizeMin = 1, engineLeaseMs } = config.list ?? {};
+    if (!table.isLoaded || table.isSpare || engineLeaseMs || 2 * sizeMin > size) return undefined;
+    return table.all.get(ROSTER)?.revision ?? table.position?.version;
   }
 
   /** No process counts for two seats. */

@@ -103,10 +103,6 @@ export class Survey {
     return source;
   }
 
-  isLoaded(peer: Incarnation): boolean {
-    return this.answers.get(peer)?.isLoaded === true;
-  }
-
   /** The lineage of any answer. A state from a node of protocol 5 has none. */
   get lineage(): Lineage | undefined {
     return [...this.answers.values()].find(({ lineage }) => lineage !== undefined)?.lineage;

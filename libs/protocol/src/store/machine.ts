@@ -242,6 +242,8 @@ export type StoreEffect =
   | { readonly type: 'persist'; readonly changes: StoredChanges }
   /** The disk has missed an epoch, so the node has discarded this many entries, and copies the store (S10). */
   | { readonly type: 'outdated'; readonly entries: number }
+  /** The disk is of another cluster. Stop this replica and the registers at once (R4). The numbers are the wall times of the foundings. */
+  | { readonly type: 'otherCluster'; readonly node: NodeInfo; readonly own: number; readonly theirs: number }
   | { readonly type: 'acked'; readonly id: number }
   | { readonly type: 'failed'; readonly id: number; readonly code: ClusterErrorCode; readonly reason: string }
   | { readonly type: 'change'; readonly change: StoreChange }

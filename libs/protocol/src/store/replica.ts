@@ -404,7 +404,7 @@ class StoreReplica implements StoreMachine {
   }
 
   private clockReceived(peer: Peer, message: ClockMessage): void {
-    if (!this.epochs.accepts(peer, message, this.isIdle)) return;
+    if (!this.epochs.admits(peer, message) || !this.epochs.accepts(peer, message, this.isIdle)) return;
     const arrival = this.clocks.receive(peer, message);
     if (arrival === undefined) return;
     this.recovery.clockReceived(peer, message, !arrival.hadSide);

@@ -53,7 +53,12 @@ export class NoPeersWarning {
     const { failedDials = [] } = await situation.counters();
     if (this.isOver || situation.hasPeers()) return;
     // The other nodes refuse this one, and a warning already says why.
-    if (this.warnings.list().some(({ code }) => code === 'CLUSTER_NAME_TAKEN')) return;
+    if (
+      this.warnings
+        .list()
+        .some(({ code }) => code === 'CLUSTER_NAME_TAKEN' || code === 'CLUSTER_DISK_REFUSED')
+    )
+      return;
     const problem = problemOf(situation, failedDials);
     if (problem === undefined) return;
     this.isOver = true;

@@ -5,6 +5,7 @@ import { directoryIn, DiskDriver, onlyPnp, votersIn, type DiskHandle } from '../
 import type { DiskDone, DiskLoad, LaterData } from '../../ports/disk.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
+import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { StrategyFacts } from '../options/strategy-facts.js';
@@ -104,6 +105,19 @@ export class NodeDisk {
   ready(isReady: boolean): void {
     this.isReady = isReady;
     this.driver?.disk.announceReady?.(isReady && this.driver.failure === undefined);
+  }
+
+  /** The cluster of `peer` is not that of these files (R4). The numbers are the wall times of the foundings. */
+  refuse(peer: string, own: number, theirs: number): void {
+    const at = (wall: number): string => new Date(wall).toJSON();
+    this.warnings.raise(
+      'CLUSTER_DISK_REFUSED',
+      `${this.driver?.disk.location} has the data of another cluster: that was founded at ${at(own)}, and the one of ${peer} at ` +
+        `${at(theirs)}. This node leaves, and keeps the files. Move the directory away, and restart it. ` +
+        'If you need that data, see "A directory of another cluster" in docs/durability.md',
+      { holds: () => !this.isReady },
+    );
+    void attempt('leave the cluster', () => this.node.leave());
   }
 
   /** Resolves when the machines have nothing more to store. */

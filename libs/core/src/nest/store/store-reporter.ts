@@ -155,6 +155,10 @@ export class StoreReporter implements StoreProviderListener {
     );
   }
 
+  diskRefused(node: NodeInfo, own: number, theirs: number): void {
+    this.disk.refuse(node.name, own, theirs);
+  }
+
   dropped(total: number, saved: number): void {
     this.logger.log(
       `a keep has dropped ${total} changes; GET /cluster/partitions/dropped has ${saved} of them for 24 hours`,

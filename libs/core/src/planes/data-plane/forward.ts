@@ -10,6 +10,7 @@ type Forwarded = Extract<
       | 'change'
       | 'missed'
       | 'outdated'
+      | 'otherCluster'
       | 'dropped'
       | 'connected'
       | 'disconnected'
@@ -27,6 +28,8 @@ export function forward(effect: Forwarded, listener: StoreProviderListener): voi
       return listener.missed(effect.count);
     case 'outdated':
       return listener.diskOutdated?.(effect.entries);
+    case 'otherCluster':
+      return listener.diskRefused?.(effect.node, effect.own, effect.theirs);
     case 'dropped':
       return listener.dropped(effect.dropped.total, effect.dropped.entries.length);
     case 'connected':

@@ -37,6 +37,7 @@ export const TYPES: readonly RegisterMessage['type'][] = [
   'answers',
   'asks',
   'waive',
+  'loaded',
 ];
 export const OPERATIONS: readonly RegisterOperation['type'][] = ['read', 'write', 'delete', 'renew'];
 export const CONDITIONS: readonly Condition['type'][] = ['none', 'absent', 'revision', 'present'];

@@ -97,6 +97,7 @@ class RegisterReader extends ByteReader {
       case 'propose':
       case 'consent':
       case 'waive':
+      case 'loaded':
       case 'unseated':
       case 'lost':
         return this.protocol < 6 ? undefined : this.aboutVoters(type);
@@ -164,13 +165,14 @@ class RegisterReader extends ByteReader {
   }
 
   private aboutVoters(
-    type: 'seat' | 'voters' | 'propose' | 'consent' | 'waive' | 'unseated' | 'lost',
+    type: 'seat' | 'voters' | 'propose' | 'consent' | 'waive' | 'loaded' | 'unseated' | 'lost',
   ): RegisterMessage | undefined {
     if (type === 'voters') return { type, list: this.flag() ? readVoterList(this) : null };
     if (type === 'propose')
       return { type, proposal: { id: this.uint(), after: this.uint(), voters: readSeats(this) } };
     if (type === 'consent') return { type, id: this.uint() };
     if (type === 'waive') return { type, names: readNames(this) };
+    if (type === 'loaded') return { type, revision: this.uint() };
     if (type === 'unseated') return { type };
     if (type === 'seat') {
       const wish = WISHES[this.byte()];

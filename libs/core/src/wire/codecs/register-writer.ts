@@ -117,6 +117,8 @@ class RegisterWriter extends ByteWriter {
         return writeSeats(this, message.proposal.voters);
       case 'consent':
         return this.uint(message.id);
+      case 'loaded':
+        return this.uint(message.revision);
       case 'waive':
         return writeNames(this, message.names);
       case 'unseated':

@@ -56,6 +56,10 @@ export class SizedElectorate implements Electorate {
     return majority(phase.is === 'lowering' ? Math.max(phase.from, this.expected) : this.expected);
   }
 
+  get met(): NonNullable<Electorate['met']> {
+    return { count: this.nodes.voters, lost: this.nodes.lostNames };
+  }
+
   get votersMax(): number {
     // If there are more nodes than the size, their number is unknown.
     return this.configuration === undefined ? this.size : Infinity;

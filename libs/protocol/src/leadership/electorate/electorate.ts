@@ -35,6 +35,8 @@ export interface Electorate {
   processEnded(node: NodeInfo, now: number): void;
   /** The voters that are out of contact, if a quorum were possible without them (V8). */
   missing(): readonly NodeName[];
+  /** The nodes that this one has met, and that may still run: their number, and the names of those out of contact. */
+  readonly met?: { readonly count: number; readonly lost: readonly NodeName[] };
   /** After a recovery, a step that was under way no longer needs the previous quorum. */
   restartSteps?(): void;
   /** The list of voters for requests; undefined while the nodes are counted (V1). */

@@ -6,7 +6,8 @@
  * only after a quorum has accepted the current one with its ballot, and only by one seat. So all lists with which a lease is still
  * possible differ by one seat at most, and their majorities have a voter in common (L1).
  *
- * Until there is a list, the `counted` electorate decides. It does so again after a node of protocol 5 has joined.
+ * Until there is a list, the `counted` electorate decides. It does so again after a node of protocol 5 has joined. The last voters
+ * before a stop may be too few for it. Then the votes of all nodes that the candidate has met are enough (R2).
  */
 import type { Guarantee } from '../../event.js';
 import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
@@ -27,6 +28,7 @@ export class ListedElectorate implements Electorate {
   kept: KeptList | undefined;
   private accepted: VoterRecord | undefined;
   private wanted: KeptList | undefined;
+  private resumes = false;
   /** Token of the last request of this node. */
   private token = 0;
   /** Live members of a version without lists. */
@@ -53,7 +55,13 @@ export class ListedElectorate implements Electorate {
   }
 
   get quorum(): number {
-    return Math.max(this.list ? majority(this.list.voters.length) : this.counted.quorum, this.sizeMin);
+    if (this.list) return Math.max(majority(this.list.voters.length), this.sizeMin);
+    return Math.max(Math.min(this.counted.quorum, this.resumed?.count ?? Infinity), this.sizeMin);
+  }
+
+  /** The last voters before a stop are back, and have no list yet. */
+  get isResuming(): boolean {
+    return this.resumes && this.list === undefined;
   }
 
   /** Number of live members that count for the quorum; undefined without a list. Any node can make up `sizeMin`. */
@@ -93,6 +101,10 @@ export class ListedElectorate implements Electorate {
     );
   }
 
+  resume(): void {
+    this.resumes = this.older.size === 0 && this.end === undefined;
+  }
+
   voterId(node: NodeInfo): string | undefined {
     const answers = this.list ? !isObserver(node) : this.counted.voterId(node) !== undefined;
     return answers ? node.incarnation : undefined;
@@ -107,12 +119,13 @@ export class ListedElectorate implements Electorate {
   }
 
   missing(voters = this.record?.list.voters): readonly NodeName[] {
-    if (voters === undefined) return this.counted.missing();
+    if (voters === undefined) return this.resumed?.lost ?? this.counted.missing();
     if (this.members.view.upCount < this.sizeMin) return [];
     const missing = voters
       .filter(({ incarnation }) => !this.members.has(incarnation))
       .map(({ name }) => name);
-    if (voters.length - missing.length >= majority(voters.length)) return this.counting?.missing() ?? [];
+    if (voters.length - missing.length >= majority(voters.length))
+      return this.resumed?.lost ?? this.counting?.missing() ?? [];
     // A name has one process at a time (T1), so no operator needs to confirm the end of a voter that has restarted.
     const up = new Set(this.members.up().map(({ node }) => node.name));
     const unknown = missing.filter((name) => !up.has(name));
@@ -135,6 +148,7 @@ export class ListedElectorate implements Electorate {
     counted.observe(withoutObservers({ ...members.view, changes }), now);
     this.counted = this.counting ?? counted;
     this.record = this.accepted = this.wanted = undefined;
+    this.resumes = false;
   }
 
   /** The next list of this term. It differs from the current one by one seat at most. */
@@ -172,6 +186,7 @@ export class ListedElectorate implements Electorate {
         this.older.add(node.incarnation);
       else this.older.delete(node.incarnation);
     }
+    this.resumes &&= this.older.size === 0;
     this.counting?.observe(view, now);
   }
 
@@ -209,6 +224,10 @@ export class ListedElectorate implements Electorate {
 
   private get counting(): Electorate | undefined {
     return this.record?.isFirst === false ? undefined : this.counted;
+  }
+
+  private get resumed(): Electorate['met'] {
+    return this.isResuming ? this.counted.met : undefined;
   }
 
   private upAmong(voters: readonly Seat[]): Seat[] {

@@ -65,6 +65,7 @@ export class Persistence {
       if (record.type === 'plan') this.epochs.plan = { ...record, type: 'retire' };
       if (record.type !== 'side') continue;
       core.epoch = record.epoch;
+      core.isEpochLoaded = record.epoch.oldest > 0;
       core.loaded = record.isWhole ? 'whole' : record.isOutdated ? 'outdated' : 'nothing';
       // A mode that no operator has switched comes from the options of this process.
       if (record.recovery.time > 0) core.recovery = record.recovery;

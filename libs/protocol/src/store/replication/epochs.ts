@@ -20,6 +20,7 @@ import { compareReplicas, type Replica } from '../state/entry.js';
 import type { Origin } from '../state/origins.js';
 import { counterIn, type VersionVector } from '../state/version-vector.js';
 import type { ClockExchange, ClockMessage } from './clock-exchange.js';
+import { verdictOn } from './foundings.js';
 import { isOpen, forgetClock, isLinked, isPresent, isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 import type { TransferReceiver } from './transfer-receiver.js';
@@ -102,6 +103,21 @@ export class Epochs {
     } else if (phase !== 'joining' && !canFollow(theirs, core.epoch)) return true;
     else if (reply) this.clocks.sendClock([peer], false);
     return false;
+  }
+
+  /** Returns false for a clock of another cluster (R4). */
+  admits({ node }: Peer, { epoch: theirs, phase }: ClockMessage): boolean {
+    const { core } = this;
+    if (theirs === undefined) return true;
+    const verdict = verdictOn(theirs, phase !== 'joining', core);
+    if (verdict === 'refuse')
+      core.effects.push({ type: 'otherCluster', node, own: core.epoch.oldest, theirs: theirs.oldest });
+    if (verdict === 'change') {
+      core.epoch = theirs;
+      this.enter(0);
+      this.reconnect();
+    }
+    return verdict === 'accept';
   }
 
   /** An operator has reunited this node with these peers. All continue in the latest of their epochs. */

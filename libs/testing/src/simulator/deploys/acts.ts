@@ -236,7 +236,7 @@ export const ACTS: readonly Act[] = [
     *run(platform) {
       const { world, deployment, ledger } = platform;
       // Only wall clocks can show which of two clusters is older.
-      platform.setClocks(0);
+      platform.setClocks(Math.max(0, platform.clockErrorMs));
       // Locks from before end, and so do stale addresses.
       yield 10_000;
       platform.hidden = platform.start(deployment.size ?? pick([2, 3], world.random));

@@ -21,6 +21,7 @@ import {
   type StoreMachine,
 } from '@nest-cluster/protocol';
 import { DataLinks, HOP_MS } from '../data-links.js';
+import { leave } from '../faults.js';
 import type { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { FullImplementation } from '../product.js';
@@ -46,6 +47,8 @@ export class DeployNode {
   hasStore = false;
   /** Its shutdown has begun. */
   isStopping = false;
+  /** Its disk is of another cluster. */
+  isForeign = false;
   readonly machine: RegisterMachine;
   readonly store: StoreMachine;
   readonly lease: EngineLease | undefined;
@@ -257,10 +260,21 @@ export class DeployNode {
     if (news.type === 'acked' || news.type === 'failed') this.writes.delete(news.id);
     if (news.type === 'prepared') this.registers.feed(news);
     if (news.type === 'handedOver') this.isHandedOver = true;
+    if (news.type === 'otherCluster') this.refused();
     if (news.type !== 'ready') return;
     this.note('has the store');
     this.hasStore = true;
     this.registers.feed({ type: 'seat', wish: 'now' });
+  }
+
+  private refused(): void {
+    const { world } = this.context;
+    if (!this.isForeign) world.violate('R4', `${this.name} is refused by its own cluster`);
+    this.isStopping = true;
+    this.registers.end();
+    this.replica.end();
+    this.links.end();
+    leave(world, this.process);
   }
 
   private ofRegisters(news: RegisterNews): void {

@@ -8,11 +8,9 @@ import type { DeployNode } from './deploy-node.js';
 import type { Platform, Steps } from './platform.js';
 
 const HOUR_MS = 3_600_000;
+const FOREIGN = 'foreign';
 
 const isListed = ({ deployment }: Platform): boolean => deployment.voters === undefined;
-
-/** With own votes, a founding also needs `size - sizeMin + 1` nodes (V4). */
-const startsWithTwo = ({ deployment: { size, sizeMin } }: Platform): boolean => size !== 3 || sizeMin === 2;
 
 function disksOf(nodes: readonly DeployNode[]): VirtualDisk[] {
   return nodes.flatMap(({ disk }) => disk ?? []);
@@ -50,10 +48,6 @@ function* threeVoters(platform: Platform): Steps {
   yield 5_000;
 }
 
-function* enoughToFound(platform: Platform): Steps {
-  if (!startsWithTwo(platform) && platform.nodes.length < 3) yield* threeVoters(platform);
-}
-
 function* serve(platform: Platform, nodes = platform.nodes): Steps {
   const served = new Set<DeployNode>();
   let turn = 0;
@@ -69,7 +63,6 @@ export const DISK_ACTS: readonly Act[] = [
     harm: 'none',
     *run(platform) {
       const { world } = platform;
-      yield* enoughToFound(platform);
       const before = disksOf(platform.nodes);
       const changes: (() => unknown)[] = [
         () => platform.nodes.find((node) => node.leads())?.stepDown(),
@@ -93,7 +86,6 @@ export const DISK_ACTS: readonly Act[] = [
   {
     name: 'majorityReturns',
     harm: 'none',
-    applies: startsWithTwo,
     *run(platform) {
       const { world, ledger } = platform;
       yield* threeVoters(platform);
@@ -120,7 +112,7 @@ export const DISK_ACTS: readonly Act[] = [
     *run(platform) {
       const { world, ledger, deployment } = platform;
       const keepsSeats = deployment.sizeMin === 2;
-      yield* keepsSeats ? threeVoters(platform) : enoughToFound(platform);
+      if (keepsSeats) yield* threeVoters(platform);
       const disks = shuffled(disksOf(platform.nodes), world.random);
       if (world.random() < 0.5) yield* platform.stop(platform.nodes);
       while (platform.nodes.length > 0) yield* platform.stop(platform.some(1));
@@ -128,6 +120,70 @@ export const DISK_ACTS: readonly Act[] = [
       yield* serve(platform);
       ledger.survived(platform.nodes);
       yield* restart(platform, disks);
+    },
+  },
+  {
+    name: 'lastVotersReturn',
+    harm: 'none',
+    applies: ({ fewest }) => fewest === 1,
+    *run(platform) {
+      yield* resize(platform, pick([1, 2], platform.world.random));
+      yield* restart(platform, yield* cutPower(platform));
+      yield* serve(platform);
+      platform.ledger.survived(platform.nodes);
+    },
+  },
+  {
+    name: 'formerVotersReturn',
+    harm: 'none',
+    applies: ({ deployment }) => deployment.size === 3 && deployment.sizeMin === 1,
+    *run(platform) {
+      const { world } = platform;
+      yield* threeVoters(platform);
+      const former = platform.some(2);
+      // The first one never hears that it has lost its seat.
+      platform.kill(former.slice(0, 1));
+      yield 10_000;
+      yield* platform.stop(former.slice(1));
+      const restarts = world.random() < 0.6;
+      if (restarts) for (const disk of yield* cutPower(platform)) platform.startOn(disk);
+      const returned = disksOf(former).map((disk) => platform.startOn(disk));
+      if (restarts) yield between(world, 0, pick([500, 3_000], world.random));
+      platform.isolate(returned);
+      yield 45_000;
+    },
+  },
+  {
+    name: 'directoryOfAnotherCluster',
+    harm: 'split',
+    applies: ({ deployment }) => !deployment.hasEngine,
+    *run(platform) {
+      const { world, deployment } = platform;
+      yield* threeVoters(platform);
+      const own = yield* cutPower(platform);
+      const laterMs = Math.max(0, platform.clockErrorMs) + HOUR_MS;
+      const isEarlier = world.random() < 0.7;
+      platform.setClocks(isEarlier ? -1_000 * HOUR_MS : laterMs);
+      const others = platform.start(deployment.size ?? 3);
+      // The clients do not use them.
+      for (const node of others) node.isStopping = true;
+      yield* platform.ready(others);
+      let writer = others[0];
+      writer?.write(FOREIGN, () => (writer = undefined));
+      yield* platform.until('acknowledging', () => writer);
+      platform.kill(others);
+      platform.setClocks(laterMs + HOUR_MS);
+      platform.ledger.clocksWentBack();
+      yield* restart(platform, own.splice(0, isListed(platform) ? 3 : 2));
+      if (!isEarlier || world.random() < 0.5) yield* serve(platform);
+      const stranger = platform.startOn(others[0]?.disk);
+      stranger.isForeign = true;
+      if (isListed(platform)) platform.start(1);
+      yield* platform.until('refused', () => (stranger.ended || stranger.hasStore ? undefined : stranger));
+      yield* restart(platform, own);
+      yield* serve(platform);
+      const taker = platform.nodes.find(({ store }) => store.lookup(FOREIGN));
+      if (taker) world.violate('R4', `${taker.name} has a key of another cluster`);
     },
   },
   {
@@ -168,7 +224,6 @@ export const DISK_ACTS: readonly Act[] = [
   {
     name: 'majorityOfDisksFails',
     harm: 'none',
-    applies: startsWithTwo,
     *run(platform) {
       yield* threeVoters(platform);
       // They cannot store the loss of their seats, so the third must not continue without them.

@@ -226,6 +226,7 @@ export class StoreFleet implements Checker {
     }
     // The node reports that it discards what it has loaded. R1 still expects the writes that a quorum acknowledged.
     if (effect.type === 'outdated') this.memories.set(node, new Memory(this.operations));
+    if (effect.type === 'otherCluster') this.world.violate('R4', 'a node is refused by its own cluster');
     if (effect.type === 'dropped' && effect.isOwn) this.memoryOf(node).drop();
     else if (effect.type === 'dropped')
       for (const { key } of effect.dropped.entries)
