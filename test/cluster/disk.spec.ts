@@ -37,6 +37,44 @@ it.concurrent('R4: an old copy and a damaged file neither delete a key nor bring
   }),
 );
 
+it.concurrent(
+  'R4: the directory of another founding is refused, and a node that has met it starts again',
+  () =>
+    DiskCluster.using(3, async (cluster) => {
+      const found = async (places: number[], hoursAgo: number, key: string) => {
+        const clock = `const{now}=Date;Date.now=()=>now()-${hoursAgo}*3600000`;
+        const env = { NODE_OPTIONS: `--import=data:text/javascript,${clock}`, CLUSTER_THREAD: 'main' };
+        const nodes = places.map((place) => cluster.start(place, env));
+        for (const node of nodes) await node.reaches({ ready: true });
+        await nodes[0]?.ask('store', 'set', key, key, { ack: 'all' });
+        await cluster.kill();
+      };
+      await found([0, 1], 2, 'earlier');
+      await found([2, 3], 1, 'later');
+      const forgotten = cluster.start(0, { CLUSTER_WAIT_FOR_QUORUM: 'leader' });
+      const empty = await cluster
+        .start(4)
+        .reaches({ warnings: expect.arrayContaining(['CLUSTER_MAJORITY_LOST']) });
+      await cluster.startAll(2, 3);
+      expect(await forgotten.refusal()).toContain('ClusterError: this node leaves, and keeps its files');
+      await empty.reaches({ ready: true });
+      expect(await empty.ask('missing', ['earlier', 'later'])).toEqual(['earlier']);
+    }),
+);
+
+it.concurrent('R2: a size of 3 with a sizeMin of 1 restarts with its last node', () =>
+  DiskCluster.using(3, async (cluster) => {
+    const start = (place: number) => cluster.start(place, { CLUSTER_SIZE_MIN: '1' });
+    const [last, ...others] = [start(0), start(1), start(2)] as const;
+    for (const node of [last, ...others]) await node.reaches({ ready: true, state: 'green' });
+    for (const node of others) await node.stop();
+    await last.ask('store', 'set', 'a', 'a', { if: 'absent' });
+    await cluster.kill();
+    const next = await start(0).reaches({ ready: true });
+    expect(await next.ask('missing', ['a'])).toEqual([]);
+  }),
+);
+
 it.concurrent('R6: a single node that starts before the last one has ended gets its data', () =>
   DiskCluster.using(1, async (cluster) => {
     const [former] = await cluster.startAll(0);

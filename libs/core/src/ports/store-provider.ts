@@ -17,6 +17,7 @@ import type {
   PartitionDiff,
   RecoveryMode,
   StoreStatus,
+  StoreEffect,
 } from '@nest-cluster/protocol';
 import type { Durations } from './durations.js';
 import type { DialFailure, RejectReason, TransportCounters } from './transport.js';
@@ -172,8 +173,8 @@ export interface StoreProviderListener {
   vanished?(count: number, system: string): void;
   /** The disk was too old to merge, so this node has discarded its entries. */
   diskOutdated?(count: number): void;
-  /** The disk is of another cluster than that node, so the store has stopped. The numbers are the wall times of the foundings. */
-  diskRefused?(node: NodeInfo, own: number, theirs: number): void;
+  /** This node and a peer have the data of different clusters. */
+  otherCluster?(meeting: OtherCluster): void;
   connected(node: NodeInfo): void;
   disconnected(node: NodeInfo): void;
   /** Concurrent writes met. `threw`: the error of the resolver; the latest write won instead. */
@@ -227,3 +228,5 @@ export interface ConflictResolver {
    */
   resolve(key: string, writes: readonly ConflictingWrite[]): unknown;
 }
+
+export type OtherCluster = Extract<StoreEffect, { readonly type: 'otherCluster' }>;

@@ -56,9 +56,7 @@ export class Core {
   loaded: Loaded = 'nothing';
   /** The same on all nodes. `time`: hybrid time of its choice. */
   recovery: { readonly mode: RecoveryMode; readonly time: number };
-  epoch: Epoch = { id: 0, next: 0, oldest: 0, youngest: 0, retired: 0 };
-  /** The disk belongs to a store, also if it has only a part of it. */
-  isEpochLoaded = false;
+  epoch: Epoch = { id: 0, next: 0, oldest: 0, youngest: 0, retired: 0, readyAt: 0 };
   /** Number of all voters, including those that are down or unknown. */
   voterCount = 0;
   /** The parts that are in the middle of a change that peers must get whole or not at all (P4). */

@@ -242,8 +242,16 @@ export type StoreEffect =
   | { readonly type: 'persist'; readonly changes: StoredChanges }
   /** The disk has missed an epoch, so the node has discarded this many entries, and copies the store (S10). */
   | { readonly type: 'outdated'; readonly entries: number }
-  /** The disk is of another cluster. Stop this replica and the registers at once (R4). The numbers are the wall times of the foundings. */
-  | { readonly type: 'otherCluster'; readonly node: NodeInfo; readonly own: number; readonly theirs: number }
+  /** A peer has the data of another cluster (R4). Unless that peer is refused, stop this replica and the registers at once. */
+  | {
+      readonly type: 'otherCluster';
+      /** `refused`: this node leaves, and keeps its files. `wrongCopy`: it has only begun to copy, and starts again empty. */
+      readonly outcome: 'refused' | 'wrongCopy' | 'peerRefused';
+      readonly node: NodeInfo;
+      /** The wall times of the two foundings; 1 for one in protocol 5. */
+      readonly own: number;
+      readonly theirs: number;
+    }
   | { readonly type: 'acked'; readonly id: number }
   | { readonly type: 'failed'; readonly id: number; readonly code: ClusterErrorCode; readonly reason: string }
   | { readonly type: 'change'; readonly change: StoreChange }

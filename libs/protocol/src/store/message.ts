@@ -58,6 +58,8 @@ export interface Epoch {
   readonly youngest: number;
   /** `youngest` at the last retirement. No dot of a younger store was renamed. */
   readonly retired: number;
+  /** The last wall-clock time at which a node became ready with this store. */
+  readonly readyAt: number;
 }
 
 /** What a process has found on its disk: `whole` is the store of a ready node, and `outdated` one that had missed an epoch. */

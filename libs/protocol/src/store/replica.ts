@@ -25,6 +25,7 @@ import { MIXED_RELEASES, type Protocol5Message } from './protocol-5.js';
 import { ClockExchange, type ClockMessage } from './replication/clock-exchange.js';
 import { WriteDelivery } from './replication/delivery.js';
 import { Epochs } from './replication/epochs.js';
+import { admits } from './replication/foundings.js';
 import { Handover } from './replication/handover.js';
 import { Lag } from './replication/lag.js';
 import { NextVoters } from './replication/next-voters.js';
@@ -404,7 +405,7 @@ class StoreReplica implements StoreMachine {
   }
 
   private clockReceived(peer: Peer, message: ClockMessage): void {
-    if (!this.epochs.admits(peer, message) || !this.epochs.accepts(peer, message, this.isIdle)) return;
+    if (!admits(this.core, peer, message) || !this.epochs.accepts(peer, message, this.isIdle)) return;
     const arrival = this.clocks.receive(peer, message);
     if (arrival === undefined) return;
     this.recovery.clockReceived(peer, message, !arrival.hadSide);

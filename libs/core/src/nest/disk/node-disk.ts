@@ -4,6 +4,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { directoryIn, DiskDriver, onlyPnp, votersIn, type DiskHandle } from '../../planes/index.js';
 import type { DiskDone, DiskLoad, LaterData } from '../../ports/disk.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { OtherCluster } from '../../ports/store-provider.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
@@ -29,8 +30,8 @@ export interface ClusterDiskStatus {
   readonly failures: number;
 }
 
-/** Duration of `CLUSTER_DISK_DAMAGED`, in milliseconds. */
-const DAMAGED_MS = 3_600_000;
+/** Duration of a warning about a past event, in milliseconds. */
+const WARNING_MS = 3_600_000;
 /** Longest wait for the last commits of an incarnation, in milliseconds. */
 const FLUSH_MS = 10_000;
 /** How often a node that is not ready looks for later data in its directory, in milliseconds. */
@@ -48,6 +49,8 @@ export class NodeDisk {
   /** By the settings, other nodes have the data too. */
   private hasReplicas = false;
   private isReady = false;
+  private hasWrongCopy = false;
+  private refuse: ((error: ClusterError) => void) | undefined;
   private stopWatch: Cancel | undefined;
 
   constructor(
@@ -107,17 +110,31 @@ export class NodeDisk {
     this.driver?.disk.announceReady?.(isReady && this.driver.failure === undefined);
   }
 
-  /** The cluster of `peer` is not that of these files (R4). The numbers are the wall times of the foundings. */
-  refuse(peer: string, own: number, theirs: number): void {
-    const at = (wall: number): string => new Date(wall).toJSON();
-    this.warnings.raise(
-      'CLUSTER_DISK_REFUSED',
-      `${this.driver?.disk.location} has the data of another cluster: that was founded at ${at(own)}, and the one of ${peer} at ` +
-        `${at(theirs)}. This node leaves, and keeps the files. Move the directory away, and restart it. ` +
-        'If you need that data, see "A directory of another cluster" in docs/durability.md',
-      { holds: () => !this.isReady },
-    );
-    void attempt('leave the cluster', () => this.node.leave());
+  /** This node and a peer have the data of different clusters (R4). */
+  met({ outcome, node: { name }, own, theirs }: OtherCluster): void {
+    const { node, warnings } = this;
+    if (outcome === 'peerRefused') {
+      const message = `${name} cannot join: its directory ${otherFounding(theirs, own)}`;
+      return warnings.raise('CLUSTER_DISK_REFUSED', message, { about: name, lastsMs: WARNING_MS });
+    }
+    if (node.state !== 'member') return;
+    if (outcome === 'wrongCopy') {
+      this.logger.log(`this node has begun to copy another cluster than that of ${name}, and starts again`);
+      this.hasWrongCopy = true;
+      return void this.reload();
+    }
+    const message = `this node leaves, and keeps its files: ${this.driver?.disk.location} ${otherFounding(own, theirs)}`;
+    warnings.raise('CLUSTER_DISK_REFUSED', message, { holds: () => !this.isReady });
+    this.refuse?.(new ClusterError('CLUSTER_DISK_FAILED', message));
+    void attempt('leave the cluster', () => node.leave());
+  }
+
+  /** Rejects if the cluster refuses the directory before the start has ended. */
+  orRefusal(start: Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.refuse = reject;
+      start.then(resolve, reject);
+    });
   }
 
   /** Resolves when the machines have nothing more to store. */
@@ -146,22 +163,22 @@ export class NodeDisk {
       this.later = later;
       if (later !== 'free') return this.watch();
       this.logger.log('another process on this directory has ended; this node continues with its data');
-      void this.takeOver();
+      void this.reload();
     };
     this.stopWatch?.();
     this.stopWatch = this.runtime.after(WATCH_MS, () => driver?.disk.laterData?.(heard));
   }
 
-  private async takeOver(): Promise<void> {
+  private async reload(): Promise<void> {
     const { node, warnings } = this;
     if (node.shutdown.hasBegun || this.isReady) return;
     // This incarnation must not become ready while it ends.
-    node.started().data.stop('this node loads the data of another process');
-    await node.startOver('load the data of that process');
+    node.started().data.stop('this node loads its data again');
+    await node.startOver('load its data again');
     if (node.state !== 'left' || node.shutdown.hasBegun) return warnings.clear('CLUSTER_DISK_FAILED', 'load');
     const message = `this node cannot load ${this.driver?.disk.location}, and tries again. The log has the cause`;
     warnings.raise('CLUSTER_DISK_FAILED', message, { about: 'load', holds: () => !this.isReady });
-    this.stopWatch = this.runtime.after(RETRY_MS, () => void this.takeOver());
+    this.stopWatch = this.runtime.after(RETRY_MS, () => void this.reload());
   }
 
   /** Resolves with the id of the directory. */
@@ -171,6 +188,9 @@ export class NodeDisk {
     this.ready(false);
     const read = (): Promise<DiskLoad> => new Promise((resolve) => driver.load(resolve));
     try {
+      // First, because a load may change to another subdirectory.
+      if (this.hasWrongCopy) await ended((done) => driver.discard(done));
+      this.hasWrongCopy = false;
       let result = await read();
       while (result.type === 'damaged' && this.hasReplicas) {
         await ended((done) => driver.disk.moveAside(done));
@@ -178,7 +198,7 @@ export class NodeDisk {
           'CLUSTER_DISK_DAMAGED',
           `the data in ${driver.disk.location} is damaged: ${result.reason}. It was moved to a folder named damaged-* there, ` +
             'and this node copies the data of the others',
-          { lastsMs: DAMAGED_MS },
+          { lastsMs: WARNING_MS },
         );
         result = await read();
       }
@@ -213,6 +233,16 @@ export class NodeDisk {
 
 function ended(call: (done: DiskDone) => void): Promise<void> {
   return new Promise((resolve, reject) => call((error) => (error ? reject(error) : resolve())));
+}
+
+function otherFounding(refused: number, staying: number): string {
+  const when = (wall: number): string =>
+    wall > 1 ? `at ${new Date(wall).toJSON()}` : 'by an earlier release';
+  return (
+    `has the data of a cluster that was founded ${when(refused)}, and the running one was founded ${when(staying)}. ` +
+    (refused > staying ? 'That one may have started from a forgotten directory. ' : '') +
+    'Move the directories of the unwanted one away, and restart their nodes; see docs/durability.md'
+  );
 }
 
 function unusable(what: string, cause: unknown): ClusterError {

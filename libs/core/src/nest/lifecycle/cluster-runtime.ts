@@ -13,6 +13,7 @@ import { ApplicationParts } from './application-parts.js';
 import { attempt } from '../node/attempt.js';
 import { namePort } from './bind-failure.js';
 import type { Cluster } from '../cluster.js';
+import { NodeDisk } from '../disk/node-disk.js';
 import { NodeReporter } from '../node-reporter.js';
 import { isNameChosen, planeConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -41,6 +42,7 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnApplicationShut
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(NodeDisk) private readonly disk: NodeDisk,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
@@ -83,12 +85,8 @@ export class ClusterRuntime implements OnApplicationBootstrap, OnApplicationShut
     plane.start(store, node, ...node.parts, quorum);
     reporter.reviewState();
     await shutdown.orStop(entered);
-    await quorumReached(
-      cluster,
-      options.waitForQuorum,
-      () => stores.store.isReady,
-      shutdown,
-      runtimeOf(options),
+    await this.disk.orRefusal(
+      quorumReached(cluster, options.waitForQuorum, () => stores.store.isReady, shutdown, runtimeOf(options)),
     );
     shutdown.check();
   }

@@ -4,7 +4,12 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Address, MergeReport, NodeInfo, Partition, RecoveryMode } from '@nest-cluster/protocol';
-import type { ApplicationChange, StoreProviderListener, StoreReadiness } from '../../ports/store-provider.js';
+import type {
+  ApplicationChange,
+  OtherCluster,
+  StoreProviderListener,
+  StoreReadiness,
+} from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
 import { PartitionDetectedEvent, PartitionHealedEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
@@ -155,8 +160,8 @@ export class StoreReporter implements StoreProviderListener {
     );
   }
 
-  diskRefused(node: NodeInfo, own: number, theirs: number): void {
-    this.disk.refuse(node.name, own, theirs);
+  otherCluster(meeting: OtherCluster): void {
+    this.disk.met(meeting);
   }
 
   dropped(total: number, saved: number): void {

@@ -90,7 +90,8 @@ export class DataPlane {
           if (effect.type === 'handedOver') return void (this.isHandedOver = true);
           if (effect.type === 'prepared')
             return this.config.machines.forEach((machine) => machine.storePrepared?.(effect.proposal));
-          if (effect.type === 'otherCluster') this.stop('the directory of this node is of another cluster');
+          if (effect.type === 'otherCluster' && effect.outcome !== 'peerRefused')
+            this.stop('the data of this node is of another cluster');
           store.carryOut(effect);
           if (effect.type === 'ready') for (const machine of this.config.machines) machine.storeReady?.();
         },

@@ -29,7 +29,7 @@ export function forward(effect: Forwarded, listener: StoreProviderListener): voi
     case 'outdated':
       return listener.diskOutdated?.(effect.entries);
     case 'otherCluster':
-      return listener.diskRefused?.(effect.node, effect.own, effect.theirs);
+      return listener.otherCluster?.(effect);
     case 'dropped':
       return listener.dropped(effect.dropped.total, effect.dropped.entries.length);
     case 'connected':

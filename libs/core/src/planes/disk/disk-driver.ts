@@ -65,6 +65,13 @@ export class DiskDriver implements DiskHandle {
     });
   }
 
+  /** Detaches all users, and replaces the file by an empty one. */
+  discard(done: DiskDone): void {
+    const { disk } = this;
+    this.detach();
+    this.whenIdle(() => disk.beginFile((error) => (error ? done(error) : disk.completeFile(done))));
+  }
+
   takeRows(table: DiskTable): Iterable<DiskRow> {
     const { [table]: rows, ...others } = this.rows;
     if (rows === undefined) throw new Error(`the table ${table} is not loaded for this incarnation`);

@@ -63,6 +63,7 @@ class StoreReader extends StorePartsReader {
                 oldest: this.uint(),
                 youngest: this.uint(),
                 retired: this.uint(),
+                readyAt: this.uint(),
               },
             }),
           ...(this.protocol >= 6 &&

@@ -133,6 +133,7 @@ class StoreWriter extends StorePartsWriter {
     this.uint(epoch.oldest);
     this.uint(epoch.youngest);
     this.uint(epoch.retired);
+    this.uint(epoch.readyAt);
   }
 
   private disk(disk: DiskReport | undefined): void {

@@ -64,8 +64,7 @@ export class Persistence {
     for (const record of stored.records.values()) {
       if (record.type === 'plan') this.epochs.plan = { ...record, type: 'retire' };
       if (record.type !== 'side') continue;
-      core.epoch = record.epoch;
-      core.isEpochLoaded = record.epoch.oldest > 0;
+      core.epoch = { readyAt: 0, ...record.epoch };
       core.loaded = record.isWhole ? 'whole' : record.isOutdated ? 'outdated' : 'nothing';
       // A mode that no operator has switched comes from the options of this process.
       if (record.recovery.time > 0) core.recovery = record.recovery;

@@ -45,7 +45,9 @@ export type StoredRecord =
       readonly isWhole: boolean;
       /** The partial copy replaces a whole store that had missed an epoch. */
       readonly isOutdated?: boolean;
-      readonly epoch: Readonly<Record<'id' | 'next' | 'oldest' | 'youngest' | 'retired', number>>;
+      readonly epoch: Readonly<
+        Record<'id' | 'next' | 'oldest' | 'youngest' | 'retired', number> & { readyAt?: number }
+      >;
       readonly recovery: { readonly mode: 'automatic' | 'manual'; readonly time: number };
       readonly marks: readonly {
         readonly name: NodeName;

@@ -20,7 +20,6 @@ import { compareReplicas, type Replica } from '../state/entry.js';
 import type { Origin } from '../state/origins.js';
 import { counterIn, type VersionVector } from '../state/version-vector.js';
 import type { ClockExchange, ClockMessage } from './clock-exchange.js';
-import { verdictOn } from './foundings.js';
 import { isOpen, forgetClock, isLinked, isPresent, isTogether, type Peer } from './peers.js';
 import type { Stream } from './stream.js';
 import type { TransferReceiver } from './transfer-receiver.js';
@@ -32,7 +31,7 @@ const REVIEW_MS = 1_000;
 /** Limit of the dots in a plan. Only forged counters reach it (W7). */
 const DOTS_MAX = 2 ** 50;
 /** A store of protocol 5 counts as older than all others. */
-const PROTOCOL_5: Epoch = { id: 0, next: 0, oldest: 1, youngest: 1, retired: 0 };
+const PROTOCOL_5: Epoch = { id: 0, next: 0, oldest: 1, youngest: 1, retired: 0, readyAt: 0 };
 
 export class Epochs {
   plan: Plan | undefined;
@@ -103,21 +102,6 @@ export class Epochs {
     } else if (phase !== 'joining' && !canFollow(theirs, core.epoch)) return true;
     else if (reply) this.clocks.sendClock([peer], false);
     return false;
-  }
-
-  /** Returns false for a clock of another cluster (R4). */
-  admits({ node }: Peer, { epoch: theirs, phase }: ClockMessage): boolean {
-    const { core } = this;
-    if (theirs === undefined) return true;
-    const verdict = verdictOn(theirs, phase !== 'joining', core);
-    if (verdict === 'refuse')
-      core.effects.push({ type: 'otherCluster', node, own: core.epoch.oldest, theirs: theirs.oldest });
-    if (verdict === 'change') {
-      core.epoch = theirs;
-      this.enter(0);
-      this.reconnect();
-    }
-    return verdict === 'accept';
   }
 
   /** An operator has reunited this node with these peers. All continue in the latest of their epochs. */
@@ -219,13 +203,14 @@ export class Epochs {
   }
 
   /** This node may get dots of that store from now on. */
-  private inherit({ oldest, youngest, retired }: Epoch): void {
+  private inherit({ oldest, youngest, retired, readyAt }: Epoch): void {
     const { epoch } = this.core;
     this.core.epoch = {
       ...epoch,
       oldest: Math.min(epoch.oldest || oldest, oldest || epoch.oldest),
       youngest: Math.max(epoch.youngest, youngest),
       retired: Math.max(epoch.retired, retired),
+      readyAt: Math.max(epoch.readyAt, readyAt),
     };
   }
 

@@ -124,7 +124,8 @@ export class Readiness {
     this.core.phase = 'ready';
     const { epoch, now } = this.core;
     const began = Math.max(1, Math.floor(now.wall));
-    if (epoch.oldest === 0) this.core.epoch = { ...epoch, oldest: began, youngest: began };
+    const readyAt = Math.max(epoch.readyAt, began);
+    this.core.epoch = { ...epoch, ...(epoch.oldest === 0 && { oldest: began, youngest: began }), readyAt };
     this.announce();
     this.marks.raise('joined');
     this.clocks.sendClocks();

@@ -47,7 +47,7 @@ export class DeployNode {
   hasStore = false;
   /** Its shutdown has begun. */
   isStopping = false;
-  /** Its disk is of another cluster. */
+  /** Its disk is of another cluster, or it may copy such a disk. */
   isForeign = false;
   readonly machine: RegisterMachine;
   readonly store: StoreMachine;
@@ -260,7 +260,7 @@ export class DeployNode {
     if (news.type === 'acked' || news.type === 'failed') this.writes.delete(news.id);
     if (news.type === 'prepared') this.registers.feed(news);
     if (news.type === 'handedOver') this.isHandedOver = true;
-    if (news.type === 'otherCluster') this.refused();
+    if (news.type === 'otherCluster' && news.outcome !== 'peerRefused') this.refused();
     if (news.type !== 'ready') return;
     this.note('has the store');
     this.hasStore = true;

@@ -175,11 +175,15 @@ export const DISK_ACTS: readonly Act[] = [
       platform.setClocks(laterMs + HOUR_MS);
       platform.ledger.clocksWentBack();
       yield* restart(platform, own.splice(0, isListed(platform) ? 3 : 2));
-      if (!isEarlier || world.random() < 0.5) yield* serve(platform);
+      yield* serve(platform);
+      if (world.random() < 0.5) {
+        yield 2_000;
+        yield* restart(platform, yield* cutPower(platform));
+      }
       const stranger = platform.startOn(others[0]?.disk);
-      stranger.isForeign = true;
-      if (isListed(platform)) platform.start(1);
-      yield* platform.until('refused', () => (stranger.ended || stranger.hasStore ? undefined : stranger));
+      const suspects = [stranger, ...platform.start(Number(isListed(platform)))];
+      for (const node of suspects) node.isForeign = true;
+      yield* platform.until('refused', () => suspects.find(({ ended, hasStore }) => !ended && !hasStore));
       yield* restart(platform, own);
       yield* serve(platform);
       const taker = platform.nodes.find(({ store }) => store.lookup(FOREIGN));
