@@ -58,6 +58,7 @@ const NEEDS = {
   'test/integration/engines/redis': ['redis-server'],
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
+  'test/long/compose': ['root', 'ip', 'curl', 'a package registry'],
   'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
   'test/long/disk': ['SQLite', 'a package registry'],
   'test/long/fuzz': ['Linux'],

@@ -28,18 +28,23 @@ const DISCOVERY = {
 
 /** A Compose file that runs the built application in several containers. */
 export function composeFile(strategy: keyof typeof DISCOVERY, size: number, hasDisk: boolean): string {
-  return `# npm run build && CLUSTER_SECRET=$(openssl rand -hex 32) docker compose -f compose.cluster.yaml up
+  return `# Once:  node -e "fs.appendFileSync('.env', os.EOL + 'CLUSTER_SECRET=' + crypto.randomBytes(32).toString('hex') + os.EOL)"
+# Start: npm run build && docker compose -f compose.cluster.yaml up
+# Ports: docker compose -f compose.cluster.yaml ps
+# Compose reads the secret from .env. Do not commit that file.
 services:
   app:
     image: node:22-slim
     working_dir: /app
     command: node dist/main.js
+    # As process 1, Node would not end after the shutdown hooks while a timer or a connection is open.
+    init: true
     volumes: ['.:/app:ro'${hasDisk ? ", 'data:/data'" : ''}]
     ports: ['3000']
     deploy: { replicas: ${size} }
     environment:
 ${DISCOVERY[strategy]}      CLUSTER_SIZE: ${size}
-      CLUSTER_SECRET: \${CLUSTER_SECRET:?is missing}
+      CLUSTER_SECRET: \${CLUSTER_SECRET:?run the first line of compose.cluster.yaml}
 ${hasDisk ? DISK : ''}`;
 }
 
