@@ -67,7 +67,7 @@ export function createApplication(folder: string): void {
   const files = {
     'package.json': JSON.stringify(manifest),
     'tsconfig.json': JSON.stringify({ compilerOptions: COMPILER, include: ['src'] }),
-    'src/reports.ts': example.slice(0, example.indexOf('const size')),
+    'src/reports.ts': example.slice(0, example.indexOf('const options')),
     'src/app.module.ts': MODULE,
     'src/main.ts': MAIN,
   };

@@ -1,7 +1,9 @@
-# CLUSTER_SECRET=$(openssl rand -hex 32) docker compose up --build
+# Once:  echo CLUSTER_SECRET=$(openssl rand -hex 32) >> .env
+# Start: docker compose up --build
 services:
   app:
     build: .
+    init: true
     deploy: { replicas: 3 }
     restart: unless-stopped
     environment:
