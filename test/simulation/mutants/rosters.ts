@@ -135,6 +135,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['directoryOfAnotherCluster'],
   },
   {
+    fault: 'a second survey leaves the roster with both groups',
+    breaks: ['convergence'],
+    file: 'registers/seating.js',
+    find: '!this.owesRoster',
+    replace: 'true',
+    scenarios: ['directoryOfAnotherCluster'],
+  },
+  {
     fault: 'a restarted voter forgets its tokens',
     breaks: ['R3'],
     file: 'leadership/leadership.js',

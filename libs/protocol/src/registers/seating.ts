@@ -34,6 +34,8 @@ export class Seating {
   private unlinkedSince = new Map<Incarnation, number>();
   /** This term has had links to half of the voters, so it did not begin as the one that continues without them. */
   private hadVoters = false;
+  /** The roster follows only a list that is written. A second survey in one term may have interrupted that, or changed the roster. */
+  private owesRoster: boolean;
 
   constructor(
     private readonly context: RegisterContext,
@@ -42,6 +44,7 @@ export class Seating {
     private readonly followers: Followers,
     private readonly append: (change: RegisterChange) => void,
   ) {
+    this.owesRoster = context.disk !== undefined || context.roster.isBinding;
     this.proposals = new Proposals(context, token);
     this.rosterChange = new RosterChange(context, options, followers, append);
     for (const [key, { ttlMs }] of context.table.all)
@@ -75,7 +78,8 @@ export class Seating {
     this.hadVoters ||= seats.writtenIn === token || 2 * this.unlinkedSince.size <= current.length;
     if (seats.pending !== undefined) return proposals.rest();
     if (this.goal === undefined) this.rosterChange.settle();
-    if (seats.writtenIn === token && !this.rosterChange.isDropping) seats.dismissLeavers();
+    const isOwn = seats.writtenIn === token && !this.owesRoster;
+    if (isOwn && !this.rosterChange.isDropping) seats.dismissLeavers();
     const wanted = seats.isListing ? this.next(current, gone) : current;
     const isChange = !areSameSeats(wanted, current);
     const asks = isChange && current.length > 0 && context.config.leads(token);
@@ -83,8 +87,7 @@ export class Seating {
     const voters = current.length === 0 || (asks && proposals.ask(current, wanted)) ? wanted : current;
     const isSame = !isChange || voters === current;
     const isAbandoned = !isChange && proposals.isOpen;
-    const isWritten =
-      seats.list === undefined || (seats.writtenIn === token && seats.list.lockMs >= lockMs && !isAbandoned);
+    const isWritten = seats.list === undefined || (isOwn && seats.list.lockMs >= lockMs && !isAbandoned);
     // A link can look open for seconds after a cut, while other nodes acknowledge plain writes that this voter lacks.
     if (!isSame && this.goal === undefined && current.length > 0) this.probe();
     this.goal = isSame && isWritten ? undefined : (this.goal ?? table.position?.version ?? 0);
@@ -104,6 +107,7 @@ export class Seating {
     if (!dropsMajority && 2 * answering.length < current.length) return;
     if (!this.rosterChange.prepare(voters)) return;
     this.goal = undefined;
+    this.owesRoster = false;
     if (dropsMajority && !context.roster.isBinding && seats.doubted !== seats.version) {
       seats.doubted = seats.version;
       context.report({ cause: 'votersLost', conflicts: [] });
