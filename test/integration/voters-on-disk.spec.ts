@@ -278,3 +278,24 @@ it('R2, V8: one node of a size of 3 with a sizeMin of 1 continues after a recove
   expect(await read('a', 'kept')).toBe('a');
   expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
 });
+
+it.each([1, 3])(
+  'R1: one directory of three acknowledges nothing before the first list; size %i',
+  async (size) => {
+    await start(['a', 'b', 'c'], { size, sizeMin: 1 });
+    const files = cluster.nodes.map(({ disk }) => [disk, { file: (disk as MemoryDisk).copy() }] as const);
+    await cluster.close();
+    for (const [disk, killed] of files) Object.assign(disk, killed);
+    for (const name of ['a', 'b']) await node(name).start();
+    // Without this disk, the roster cannot change.
+    node('a').cluster.events$.subscribe(({ type }) => {
+      if (type === 'storeReady') node('b').disk.failure = new Error('no space left');
+    });
+    await cluster.eventually('a has the store', () => node('a').store.ready);
+    await node('b').stop();
+    await cluster.advance(20_000);
+    await expect(cluster.finish(node('a').store.set('alone', 1))).rejects.toMatchObject({
+      code: 'CLUSTER_QUORUM_UNAVAILABLE',
+    });
+  },
+);

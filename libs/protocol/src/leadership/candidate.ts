@@ -26,6 +26,8 @@ export class Candidate {
   standsBack = false;
   /** Too many directories of the voters are out of reach (R2). */
   lacksDisks = false;
+  /** A node that it has not met may resume with fewer votes than a founding has (R2). */
+  mayMissVoter = false;
   private readonly self: Incarnation;
   private readonly options: LeadershipOptions;
   private lagMs = 0;
@@ -159,6 +161,7 @@ export class Candidate {
       this.options.candidate &&
       !this.standsBack &&
       !this.lacksDisks &&
+      !this.mayMissVoter &&
       this.voter.tokenLimit > 0 &&
       this.voter.voterId !== undefined &&
       this.members.has(this.self) &&

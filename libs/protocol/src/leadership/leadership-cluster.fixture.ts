@@ -5,7 +5,7 @@ import type { Message } from '../message.js';
 import type { Address, Incarnation, NodeInfo, NodeName, NodeStatus } from '../node.js';
 import { LEADERSHIP_DEFAULTS, type LeadershipOptions } from '../options.js';
 import { seededRandom } from '../random.js';
-import { Leadership } from './leadership.js';
+import { Leadership, type LeadershipConfig } from './leadership.js';
 
 export interface Envelope {
   readonly from: string;
@@ -27,6 +27,7 @@ export interface LeadershipClusterOptions {
   readonly size?: number;
   /** If given, these nodes speak protocol 5, and the others can keep a list of voters. */
   readonly older?: readonly string[];
+  readonly config?: Pick<LeadershipConfig, 'sizeMin' | 'search'>;
   readonly voters?: readonly string[];
   /** Names of the observers (N8). */
   readonly observers?: readonly string[];
@@ -75,6 +76,7 @@ export class LeadershipCluster {
         ...(size === undefined ? {} : { size }),
         ...(info.protocol === 6 && { sizeMin: 2 }),
         ...(voters === undefined ? {} : { voters }),
+        ...this.options.config,
       },
       this.now,
     );

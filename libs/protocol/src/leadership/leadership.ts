@@ -63,6 +63,7 @@ export class Leadership {
   private ledAt: number;
   private hasLeft = false;
   private missedVoters = false;
+  private hasMetEnough = false;
   private disks: DiskStanding | undefined;
 
   constructor(
@@ -359,10 +360,23 @@ export class Leadership {
     return this.flush();
   }
 
+  private reviewSearch(now: Instant): void {
+    const { search, listed, members, disks, config } = this;
+    search?.review(members.view.upCount, now.mono, disks?.resumes);
+    const nodesMin = config.search?.nodesMin ?? 0;
+    if (!disks || !listed || nodesMin <= (config.sizeMin ?? 0)) return;
+    if (disks.resumes && !search?.awaited) listed.resume();
+    // A node that resumes counts only those that it has met, so hearing of it is not enough.
+    this.hasMetEnough ||=
+      listed.isResuming ||
+      listed.record !== undefined ||
+      this.leader !== null ||
+      members.up().filter(({ node, seen }) => seen && !isObserver(node)).length >= nodesMin;
+    this.candidate.mayMissVoter = !this.hasMetEnough;
+  }
+
   private settleVoters(now: Instant): void {
-    const resumes = this.disks?.resumes === true;
-    this.search?.review(this.members.view.upCount, now.mono, resumes);
-    if (resumes && !this.search?.awaited) this.listed?.resume();
+    this.reviewSearch(now);
     this.voter.isSearching = this.search?.awaited !== undefined;
     this.voters.abstaining.expire(now.mono);
     const self = this.self.incarnation;

@@ -125,11 +125,14 @@ export class ReplicaDriver extends LinkedMachine<
   }
 
   /** Reports the quorum size, the number of all voters, and the live members. */
-  counted(needed: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
+  counted(votes: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
     // A node that has left knows no voters. Without its last list, a quorum of one would be this node itself (S2).
     if (voting === undefined && this.listVersion !== undefined) return;
     const list = voting?.list;
     const up = list ? voting.votersUp : present.filter((node) => hasVote(this.config.voters, node)).length;
+    // Before the first list, the votes follow the number of nodes. Only a majority of the directories may acknowledge (R1).
+    const lacksDisks = this.writer !== undefined && !list && (voting?.missing.length ?? 0) > 0;
+    const needed = lacksDisks ? Math.max(votes, up + 1) : votes;
     const { quorum } = this;
     if (
       needed === quorum.needed &&

@@ -6,6 +6,7 @@
  *   is ready, or has a ready peer   accept              stay                                       stay
  *   otherwise                       yield               yield                                      stay
  */
+import { isObserver } from '../../node.js';
 import type { Core } from '../core.js';
 import type { Epoch } from '../message.js';
 import type { ClockMessage } from './clock-exchange.js';
@@ -18,13 +19,15 @@ const ESTABLISHED_MS = 600_000;
 export function admits(core: Core, { node }: Peer, { epoch: theirs, phase, disk }: ClockMessage): boolean {
   const own = core.epoch;
   if (theirs === undefined || !areForeign(own, theirs, core.now.wall)) return true;
+  // An observer has no disk, but may have copied one.
+  if (!core.disk && !disk && !isObserver(node) && !isObserver(core.config.self)) return true;
   const runs =
     core.hasStore || core.peers.all().some((peer) => isLinked(peer) && peer.report.phase === 'ready');
   if (runs && phase !== 'joining') return true;
   const stays =
     runs || (phase === 'joining' && (own.readyAt - theirs.readyAt || own.oldest - theirs.oldest) > 0);
-  if (stays && disk?.loaded !== 'whole') return false;
-  const outcome = stays ? 'peerRefused' : core.isHolder ? 'refused' : 'wrongCopy';
+  if (stays && (disk?.loaded ?? 'nothing') === 'nothing') return false;
+  const outcome = stays ? 'peerRefused' : core.loaded === 'nothing' ? 'wrongCopy' : 'refused';
   core.effects.push({ type: 'otherCluster', outcome, node, own: own.oldest, theirs: theirs.oldest });
   return false;
 }

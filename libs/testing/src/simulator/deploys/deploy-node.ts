@@ -228,6 +228,7 @@ export class DeployNode {
       voting?.kept,
       voting?.recoveries,
       voting?.tokenMax,
+      this.disk && voting?.missing.length,
       !voting?.awaited,
     ];
     if (this.events.length === 0 && view.every((part, at) => part === this.lastView[at])) return;

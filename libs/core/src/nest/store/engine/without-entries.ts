@@ -18,6 +18,7 @@ export function withoutEntries(listener: StoreProviderListener): StoreProviderLi
     disconnected: (node) => listener.disconnected(node),
     rejected: (reason, detail, count) => listener.rejected(reason, detail, count),
     unreachable: (node, address, failure) => listener.unreachable(node, address, failure),
+    otherCluster: (meeting) => listener.otherCluster?.(meeting),
     failed: (error) => listener.failed(error),
   };
 }
