@@ -75,6 +75,26 @@ it.concurrent('R2: a size of 3 with a sizeMin of 1 restarts with its last node',
   }),
 );
 
+it.concurrent(
+  'R2, R6: after a stop of all on one volume, a single process gets the files of the last voter',
+  () =>
+    DiskCluster.using(2, async (cluster) => {
+      const start = () => cluster.start(0, { CLUSTER_SIZE_MIN: '1' });
+      const [slow, other] = [start(), start()];
+      for (const node of [slow, other]) await node.reaches({ ready: true, state: 'green' });
+      // This one begins its shutdown first, and keeps its seat until its lock is free.
+      await slow.ask('holdLock');
+      const { directory } = (await slow.state()).disk;
+      const stopped = slow.stop();
+      await until('it shuts down', () => readdirSync(directory).includes('closing'));
+      await other.ask('store', 'set', 'a', 'a');
+      await other.stop();
+      await stopped;
+      const next = await start().reaches({ ready: true });
+      expect(await next.ask('missing', ['a'])).toEqual([]);
+    }),
+);
+
 it.concurrent('R6: a single node that starts before the last one has ended gets its data', () =>
   DiskCluster.using(1, async (cluster) => {
     const [former] = await cluster.startAll(0);

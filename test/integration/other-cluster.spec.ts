@@ -41,7 +41,7 @@ beforeEach(async () => {
   cluster = await ClusterTestingModule.start({
     seed: 1,
     disks: true,
-    nodes: [...'abcd'],
+    nodes: ['a', 'b', 'c', 'd'],
     module: (own) => ({ imports: [own] }),
     options: { size: 3 },
   });

@@ -253,7 +253,7 @@ it.each([
   [5, 1, 2],
   [5, 2, 2],
 ])('R2: a size of %i with a sizeMin of %i restarts with its last %i', async (size, sizeMin, left) => {
-  await start([...'abcde'.slice(0, size)], { sizeMin });
+  await start(['a', 'b', 'c', 'd', 'e'].slice(0, size), { sizeMin });
   for (const each of cluster.nodes.slice(left)) await each.stop();
   await claim('a', 'kept');
   await stopInOrder();

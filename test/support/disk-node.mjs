@@ -66,6 +66,8 @@ const acts = {
   store: (call, ...args) => store[call](...args),
   crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
   cluster: (call) => cluster[call](),
+  holdLock: () =>
+    new Promise((held) => void locks.run('held', () => (held(), pause(3_000))).catch(() => undefined)),
   endControlThread: () => controlThread.terminate(),
   missing: (keys) => keys.filter((key) => store.peek(key) !== key),
   load(prefix) {

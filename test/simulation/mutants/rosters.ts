@@ -140,7 +140,7 @@ const MUTANTS: readonly Mutant[] = [
     file: 'registers/seating.js',
     find: '!this.owesRoster',
     replace: 'true',
-    scenarios: ['directoryOfAnotherCluster'],
+    scenarios: ['surveyDuringChange'],
   },
   {
     fault: 'a restarted voter forgets its tokens',

@@ -3,6 +3,6 @@ export * from './machine.js';
 export * from './placement.js';
 export * from './requests.js';
 export * from './scheduler.js';
-export { emptyRecord, failuresOf, historyOf, timingOf } from './job-record.js';
+export { emptyRecord, failuresOf, historyOf, MISSED_COUNT_MAX, timingOf } from './job-record.js';
 export type * from './job-record.js';
 export { Schedule, type LocalTimes } from './schedule.js';

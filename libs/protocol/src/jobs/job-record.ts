@@ -193,7 +193,7 @@ const LATE_MAX_MS = 86_400_000;
 /** With `skip`, later ticks do not run, in milliseconds. */
 const ON_TIME_MS = 1_000;
 /** More missed ticks are not counted, because it takes time to find each. */
-const MISSED_COUNT_MAX = 100;
+export const MISSED_COUNT_MAX = 100;
 
 /** How many runs a record keeps, and how much of their errors. There may be thousands of schedules. */
 const KEPT = { job: { runs: 20, chars: 500 }, schedule: { runs: 3, chars: 200 } };

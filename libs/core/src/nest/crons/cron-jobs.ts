@@ -1,6 +1,6 @@
 /** The jobs and handlers of this application. Starts and stops them with the node, and reports what happens to them. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError } from '@nest-cluster/protocol';
+import { ClusterError, MISSED_COUNT_MAX } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
@@ -137,7 +137,7 @@ export class CronJobs {
           const first = new Date(since).toISOString();
           const isReplaced = runs && claim.missed > 0;
           logger.warn(
-            `the job ${job} missed ${count} runs since ${first}${isReplaced ? '; it runs now' : ''}`,
+            `the job ${job} missed ${count}${count === MISSED_COUNT_MAX ? ' or more' : ''} runs since ${first}${isReplaced ? '; it runs now' : ''}`,
           );
           events.emit(new CronMissedEvent(job, count, since, isReplaced, this.runtime.wall()));
         }

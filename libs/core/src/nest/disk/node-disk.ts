@@ -1,6 +1,6 @@
 /** Opens the disk of this node, loads it before each incarnation, reports its failures (R5), and closes it. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError } from '@nest-cluster/protocol';
+import { ClusterError, hasSeat } from '@nest-cluster/protocol';
 import { directoryIn, DiskDriver, onlyPnp, votersIn, type DiskHandle } from '../../planes/index.js';
 import type { DiskDone, DiskLoad, LaterData } from '../../ports/disk.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
@@ -63,7 +63,7 @@ export class NodeDisk {
     node.register('disk', {
       reload: () => this.flush().then(() => this.load()),
       enter: () => this.watch(),
-      release: () => this.stopWatch?.(),
+      release: () => this.release(),
       closed: () => this.stopWatch?.(),
       closing: () => this.driver?.disk.announceClose?.(),
       obstacles: { diskFailed: () => this.driver?.failure !== undefined },
@@ -124,6 +124,8 @@ export class NodeDisk {
       return void this.reload();
     }
     const message = `this node leaves, and keeps its files: ${this.driver?.disk.location} ${otherFounding(own, theirs)}`;
+    // Each attempt to join logs the reason.
+    warnings.clearAll('CLUSTER_DISK_REFUSED');
     warnings.raise('CLUSTER_DISK_REFUSED', message, { holds: () => !this.isReady });
     this.refuse?.(new ClusterError('CLUSTER_DISK_FAILED', message));
     void attempt('leave the cluster', () => node.leave());
@@ -153,6 +155,14 @@ export class NodeDisk {
   async close(): Promise<void> {
     const { driver } = this;
     if (driver !== undefined) await ended((done) => driver.close(done));
+  }
+
+  /** Of processes that shut down together, the one that ends as the only voter has the files that the next start needs (R2). */
+  private release(): void {
+    this.stopWatch?.();
+    const { self, voting } = this.node.started().plane.view();
+    const voters = voting?.list?.voters ?? [];
+    if (voters.length === 1 && hasSeat(voters, self.incarnation)) this.ready(this.isReady);
   }
 
   /** A process that this one replaces may end before the copy. Its files may then have the only data (R6). */

@@ -19,7 +19,11 @@ export class VoterWarnings {
   /** `nodesMin`: the number of nodes that a founding needs. `isReady`: this node has joined a cluster. */
   review(view: ClusterView | undefined, nodesMin: number, isReady: boolean): void {
     const { awaited, missing = [] } = view?.voting ?? {};
-    this.set('CLUSTER_FOUNDING_WAITS', awaited && !isReady ? waitsFor(awaited, nodesMin) : undefined);
+    const hasDisk = view !== undefined && directoryOf(view.self.incarnation) !== undefined;
+    this.set(
+      'CLUSTER_FOUNDING_WAITS',
+      awaited && !isReady ? waitsFor(awaited, nodesMin, hasDisk) : undefined,
+    );
     this.set(
       'CLUSTER_MAJORITY_LOST',
       missing.length > 0 ? remedyFor([...new Set(missing)].sort(), view?.members ?? []) : undefined,
@@ -40,10 +44,13 @@ export class VoterWarnings {
   }
 }
 
-function waitsFor(silent: readonly string[], nodesMin: number): string {
+function waitsFor(silent: readonly string[], nodesMin: number, hasDisk: boolean): string {
   const start = 'this node founds no cluster yet, because one may be running: it waits';
+  const advice = hasDisk
+    ? '. After a stop, start the directories of the last voters instead of empty ones'
+    : '';
   if (silent.length === 0)
-    return `${start} until discovery has answered${nodesMin > 1 ? ` and ${nodesMin} nodes are up` : ''}`;
+    return `${start} until discovery has answered${nodesMin > 1 ? ` and ${nodesMin} nodes are up${advice}` : ''}`;
   const more = silent.length > ADDRESSES_MAX ? ' and more' : '';
   return `${start} up to 30 s for a response from ${silent.toSorted().slice(0, ADDRESSES_MAX).join(', ')}${more}`;
 }

@@ -49,6 +49,8 @@ export class DeployNode {
   isStopping = false;
   /** Its disk is of another cluster, or it may copy such a disk. */
   isForeign = false;
+  /** Its next change of the list meets a second survey, as after a late lease or the state of another branch. */
+  surveysAgain = false;
   readonly machine: RegisterMachine;
   readonly store: StoreMachine;
   readonly lease: EngineLease | undefined;
@@ -286,6 +288,8 @@ export class DeployNode {
         return void this.calls.delete(news.id);
       case 'keepList':
         this.note(`lists ${news.list.voters.map(({ name }) => name).join(' ')}`);
+        if (this.surveysAgain) this.leaderKnown(this.process.info.incarnation, news.token);
+        this.surveysAgain = false;
         return this.lease
           ? this.lease.feed(news)
           : world.scheduler.in(HOP_MS, () => this.process.handle(news));

@@ -191,6 +191,15 @@ export const DISK_ACTS: readonly Act[] = [
     },
   },
   {
+    name: 'surveyDuringChange',
+    harm: 'none',
+    applies: isListed,
+    *run(platform) {
+      for (const node of platform.nodes) node.surveysAgain = node.leads();
+      yield* resize(platform, platform.nodes.length + (platform.nodes.length > 3 ? -1 : 1));
+    },
+  },
+  {
     name: 'majorityRestarts',
     harm: 'none',
     *run(platform) {
