@@ -1,7 +1,7 @@
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import type { Transport, TransportListener } from '../../ports/transport.js';
-import { CHANNELS } from '../../wire/index.js';
+import { CHANNELS, LINK_FRAMES } from '../../wire/index.js';
 import { Links, type ChannelListener } from './links.js';
 import { MachineChannel } from './machine-channel.js';
 
@@ -87,6 +87,17 @@ describe('Links', () => {
     links.end();
   });
 
+  it('closes a link that has opened after its end, when the peer asks for an answer', () => {
+    const { links, transportListener, sent } = setUp();
+    links.end();
+    transportListener.closed(incarnation);
+    transportListener.opened(peer);
+    transportListener.frame(incarnation, frame(CHANNELS.store, 9));
+    expect(sent).toEqual(['closed']);
+    transportListener.frame(incarnation, frame(LINK_FRAMES.ask, 1));
+    expect(sent).toEqual(['closed', 'closed']);
+  });
+
   it('closes the link when the queue of a peer is full', () => {
     const { links, store, sent, rejected, state } = setUp();
     state.backlog = 1e9;
@@ -120,4 +131,5 @@ it('gives a codec the highest version that both ends of each link speak', () => 
   );
   expect(read).toEqual([6, 5, 6]);
   expect(sent).toEqual(['0:6', '0:5', '0:6']);
+  links.end();
 });

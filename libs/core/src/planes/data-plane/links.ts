@@ -164,6 +164,7 @@ export class Links {
   private transportListener(self: NodeInfo): TransportListener {
     return {
       opened: (node) => {
+        if (this.listeners.size === 0) return;
         const { incarnation } = node;
         const watched = this.watch.opened(incarnation);
         this.linked.set(incarnation, {
@@ -189,8 +190,11 @@ export class Links {
   }
 
   private receive(from: Incarnation, frame: Uint8Array): void {
-    // This node leaves, and the peer does not know it yet.
-    if (this.listeners.size === 0) return;
+    // This node leaves, and the peer must not wait for it. If the link closed at once, the peer would dial again without a pause.
+    if (this.listeners.size === 0) {
+      if (frame[0] === LINK_FRAMES.ask) this.transport.closeLink(from);
+      return;
+    }
     const peer = this.linked.get(from);
     if (peer !== undefined) this.watch.received(peer.watched);
     if (frame.length === 1 && this.isAboutLink(from, frame)) return;

@@ -82,6 +82,12 @@ export class LinkServer {
     if (first) for (const { socket } of this.pending.values()) this.admit(socket, linkContext);
   }
 
+  /** A handshake that goes on would give the next incarnation a link under the name of this one. */
+  abortHandshakes(): void {
+    for (const connection of this.pending.values())
+      if (connection.inHandshake && this.forget(connection)) connection.socket.destroy();
+  }
+
   /** Closes the listener and all pending connections. Resolves when every accepted connection has closed. */
   async close(): Promise<void> {
     this.linkContext = undefined;

@@ -3,6 +3,8 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { getDefaultHighWaterMark, pipeline, setDefaultHighWaterMark } from 'node:stream';
 import type { Address, Incarnation } from '@nest-cluster/protocol';
 import { link, linked, TestPeer, TestPeers } from './peer.fixture.js';
+import { encodeHandshake } from './hello.js';
+import { Link } from './link.js';
 import { TcpProxy } from './tcp-proxy.fixture.js';
 import type { LinkSecurity } from './security.js';
 import { createTcpTransport } from './tcp-transport.js';
@@ -402,6 +404,31 @@ describe('listening and closing', () => {
     b.dial(a);
     await until(() => b.linked.has(reborn.incarnation), 'b knows the new one');
     expect(b.log).toEqual(['up a', 'down a', 'up a']);
+  });
+
+  it('completes no handshake of its former incarnation', async () => {
+    const a = await peers.start({ name: 'a', incarnation: 'a' });
+    const b = await peers.listen({ name: 'b', incarnation: 'b' });
+    const socket = connect(a.port, '127.0.0.1').on('error', () => undefined);
+    const limits = { frameBytesMax: 1_000, backlogBytesMax: 1_000 };
+    const raw = new Link(socket, limits, { bytesIn: 0, bytesOut: 0 });
+    let frames = 0;
+    raw.serve({ frame: () => void frames++, closed: () => undefined });
+    raw.send(
+      encodeHandshake({
+        type: 'hello',
+        versions: { min: 5, max: 5 },
+        cluster: 'shop',
+        features: [],
+        node: b.self,
+      }),
+    );
+    await until(() => frames === 1, 'a has introduced itself');
+    a.transport.start({ ...a.self, incarnation: 'c'.repeat(32) as Incarnation }, a);
+    raw.send(encodeHandshake({ type: 'ready', link: 0 }));
+    await until(() => socket.destroyed || frames > 1, 'a has decided');
+    socket.destroy();
+    expect([a.log, a.rejections]).toEqual([[], []]);
   });
 
   it('leaves no handle open, whatever was in progress', async () => {

@@ -212,6 +212,7 @@ class TcpTransport implements Transport {
     this.linkContext = undefined;
     for (const dial of this.dials.values()) dial.abandon();
     this.dials.clear();
+    this.server.abortHandshakes();
     this.aliases.clear();
     this.table.closeAll();
   }
