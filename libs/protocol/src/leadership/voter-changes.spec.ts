@@ -57,6 +57,20 @@ describe('a list of voters and a node of protocol 5', () => {
     expect(cluster.leaders()).toEqual([]);
   });
 
+  it('ends also on voters that have not seen that node', () => {
+    found('abc');
+    cluster.join('x');
+    cluster.crash('x', 'left');
+    settle();
+    keep('abc');
+    cluster.rumour('x', 'a', true);
+    cluster.rumour('x', 'a', false);
+    settle();
+    expect(['a', 'b', 'c'].map(listAt)).toEqual([undefined, undefined, undefined]);
+    keep('abc');
+    expect(['a', 'b', 'c'].map(listAt)).toEqual(['abc', 'abc', 'abc']);
+  });
+
   it('never returns to the ended list, and begins a new one', () => {
     found('abc');
     const records: VoterRecord[] = [];

@@ -55,9 +55,10 @@ function isImplausibleConfiguration({ token: term, step, nodes }: VoterConfigura
 }
 
 function isImplausibleRecord(
-  { founding, generation, ballot, step, list }: VoterRecord,
+  { founding, generation, ballot, step, isFirst, list }: VoterRecord,
   wall: number,
 ): boolean {
-  if (list.voters.length === 0 || list.version > plausibleMax(wall)) return true;
+  // Only the record that ends a list has no voters.
+  if ((list.voters.length === 0 && !isFirst) || list.version > plausibleMax(wall)) return true;
   return ![founding, generation, ballot.counter, step].every((count) => isPlausible(count, wall));
 }
