@@ -187,7 +187,7 @@ export type LeadershipMessage =
   | { readonly type: 'release'; readonly ballot: Ballot }
   /** Hint for all nodes: the sender leads for about this time. */
   | { readonly type: 'leading'; readonly token: number; readonly leaseMs: number }
-  /** Hint for all nodes: the sender no longer leads. */
+  /** Hint for all nodes: the term with this token has ended. After a merge, it may be that of another node (V5). */
   | { readonly type: 'resigned'; readonly token: number }
   /** The receiver may have an older record, or none. */
   | { readonly type: 'voters'; readonly record: VoterRecord }

@@ -129,6 +129,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['surgeInCut'],
   },
   {
+    fault: 'a leader keeps a token below that of the cluster that it has merged',
+    breaks: ['convergence'],
+    file: 'leadership/leadership.js',
+    find: 'this.outbid(message.token, now)',
+    replace: '',
+    scenarios: ['secondFounding'],
+  },
+  {
     fault: 'the younger founding wins',
     breaks: ['V5'],
     file: 'registers/lineage.js',

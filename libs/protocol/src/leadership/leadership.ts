@@ -61,6 +61,8 @@ export class Leadership {
   private last: Instant;
   /** Last time at which there was a leader, or the start of this node. */
   private ledAt: number;
+  /** The highest token of any leader that this node has known. */
+  private ledToken = 0;
   private hasLeft = false;
   private missedVoters = false;
   private hasMetEnough = false;
@@ -311,6 +313,9 @@ export class Leadership {
         if (!this.changes.compare(from, message.record, now.mono)) return;
         if (message.type === 'accept' && message.leading && member) {
           this.hint.receive(member.node, message.token, message.leaseMs, now.mono);
+          // Two clusters have met. A system that has seen the token of the other one would refuse this leader (V5).
+          if (message.record && message.token < this.ledToken && !this.candidate.term)
+            this.effects.sendToAll({ type: 'resigned', token: this.ledToken });
         }
         return this.reply(from, this.voter.answer(message, this.electorate, now));
       case 'promise':
@@ -329,10 +334,17 @@ export class Leadership {
         if (member) this.hint.receive(member.node, message.token, message.leaseMs, now.mono);
         return;
       case 'resigned':
+        if (this.listed?.record) this.outbid(message.token, now);
         if (this.hint.current?.node.incarnation !== from) return;
         this.hint.resign(message.token);
         this.electionTimer.setResigned(this.voters.get(from));
     }
+  }
+
+  /** A term with this token has existed, so the cluster needs a leader with a higher one. */
+  private outbid(token: number, now: Instant): void {
+    this.voter.acceptor.learnToken(token);
+    if (token > (this.candidate.term?.token ?? Infinity)) this.candidate.stepDown('steppedDown', now);
   }
 
   private rejected(theirs: VoterConfiguration | undefined, by: Incarnation, now: Instant): void {
@@ -349,6 +361,7 @@ export class Leadership {
     if (this.leader) this.electionTimer.setResigned(undefined);
     if (this.leader) {
       this.ledAt = now.mono;
+      this.ledToken = Math.max(this.ledToken, this.leader.token);
       this.lostMajority.led(now.mono);
     }
     this.reviewMajority(now);

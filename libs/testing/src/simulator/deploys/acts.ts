@@ -245,6 +245,11 @@ export const ACTS: readonly Act[] = [
       yield between(world, 500, 4_000);
       platform.hidden = [];
       ledger.metAt = world.scheduler.now;
+      const highest = Math.max(...platform.nodes.map(({ process }) => process.lease.token));
+      platform.isolate([]);
+      yield* platform.until('led with a token above those of both clusters', () =>
+        platform.nodes.find(({ process }) => (process.view().leader?.token ?? 0) < highest),
+      );
     },
   },
   {
