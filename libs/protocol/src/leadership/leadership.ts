@@ -150,7 +150,7 @@ export class Leadership {
       missing: [...missing, ...(this.disks?.missing ?? [])],
       ...(directoryOf(this.self.incarnation) && { tokenMax: this.voter.acceptor.tokenMax }),
       recoveries: this.changes.recoveries,
-      awaited: this.search?.awaited,
+      awaited: this.search?.awaited ?? (this.candidate.mayMissVoter ? [] : undefined),
     };
   }
 

@@ -34,6 +34,7 @@ describe('R2, L1: with disks, a size of 5 and a sizeMin of 1', () => {
     for (const id of 'bcde') start(id);
     for (const id of 'bcde') cluster.rumour('a', id, true);
     expect(leadersLater()).toEqual([]);
+    expect(cluster.node('b').machine.voting.awaited).toEqual([]);
     start('f');
     expect(leadersLater()).toHaveLength(1);
   });

@@ -1,5 +1,6 @@
 import type { VoterRecord } from '../message.js';
 import { LEADERSHIP_DEFAULTS } from '../options.js';
+import { endOf } from './electorate/voter-record.js';
 import { LeadershipCluster } from './leadership-cluster.fixture.js';
 
 const { leaseMs } = LEADERSHIP_DEFAULTS;
@@ -69,6 +70,21 @@ describe('a list of voters and a node of protocol 5', () => {
     expect(['a', 'b', 'c'].map(listAt)).toEqual([undefined, undefined, undefined]);
     keep('abc');
     expect(['a', 'b', 'c'].map(listAt)).toEqual(['abc', 'abc', 'abc']);
+  });
+
+  it('stays on a minority that hears of its end', () => {
+    found('abcde');
+    let record: VoterRecord | undefined;
+    cluster.loses = ({ message }) => {
+      if (message.type === 'accept') record = message.record;
+      return false;
+    };
+    settle();
+    for (const id of 'cde') cluster.crash(id);
+    const message = { type: 'voters', record: endOf(record as VoterRecord) } as const;
+    cluster.input('a', { type: 'message', from: cluster.node('c').info.incarnation, message });
+    settle();
+    expect([listAt('a'), cluster.leaders()]).toEqual(['abcde', []]);
   });
 
   it('never returns to the ended list, and begins a new one', () => {

@@ -49,8 +49,9 @@ export class VoterChanges {
       return false;
     }
     if (theirs && isEnd(theirs)) {
-      if (theirs.generation > (listed.record?.generation ?? 0)) this.endList(listed, theirs, now);
-      else if (listed.record) this.inform(from);
+      const isLater = theirs.generation > (listed.record?.generation ?? 0);
+      if (isLater && listed.mayEnd) this.endList(listed, theirs, now);
+      else if (!isLater && listed.record) this.inform(from);
       return false;
     }
     if (theirs && supersedes(theirs, listed.record)) this.adopt(listed, theirs, now);

@@ -49,6 +49,8 @@ export class NodeDisk {
   /** By the settings, other nodes have the data too. */
   private hasReplicas = false;
   private isReady = false;
+  /** By the last list with voters. In an engine, the last node leaves an empty one. */
+  private isLastVoter = false;
   private hasWrongCopy = false;
   private refuse: ((error: ClusterError) => void) | undefined;
   private stopWatch: Cancel | undefined;
@@ -63,6 +65,10 @@ export class NodeDisk {
     node.register('disk', {
       reload: () => this.flush().then(() => this.load()),
       enter: () => this.watch(),
+      viewed: ({ self, voting }) => {
+        const voters = voting?.list?.voters;
+        if (voters) this.isLastVoter = voters.length === 1 && hasSeat(voters, self.incarnation);
+      },
       release: () => this.release(),
       closed: () => this.stopWatch?.(),
       closing: () => this.driver?.disk.announceClose?.(),
@@ -160,9 +166,7 @@ export class NodeDisk {
   /** Of processes that shut down together, the one that ends as the only voter has the files that the next start needs (R2). */
   private release(): void {
     this.stopWatch?.();
-    const { self, voting } = this.node.started().plane.view();
-    const voters = voting?.list?.voters ?? [];
-    if (voters.length === 1 && hasSeat(voters, self.incarnation)) this.ready(this.isReady);
+    if (this.isLastVoter) this.ready(this.isReady);
   }
 
   /** A process that this one replaces may end before the copy. Its files may then have the only data (R6). */

@@ -64,6 +64,7 @@ export class ReplicaDriver extends LinkedMachine<
   private quorum = { needed: 0, voters: 0, up: 0 };
   private readonly writer: DiskWriter | undefined;
   private listVersion: number | undefined;
+  private lacksDisks = false;
 
   constructor(
     private readonly config: ReplicaDriverConfig,
@@ -127,12 +128,12 @@ export class ReplicaDriver extends LinkedMachine<
   /** Reports the quorum size, the number of all voters, and the live members. */
   counted(votes: number, voters: number, present: readonly NodeInfo[], voting?: Voting): void {
     // A node that has left knows no voters. Without its last list, a quorum of one would be this node itself (S2).
-    if (voting === undefined && this.listVersion !== undefined) return;
+    if (voting === undefined && (this.listVersion !== undefined || this.lacksDisks)) return;
     const list = voting?.list;
     const up = list ? voting.votersUp : present.filter((node) => hasVote(this.config.voters, node)).length;
     // Before the first list, the votes follow the number of nodes. Only a majority of the directories may acknowledge (R1).
-    const lacksDisks = this.writer !== undefined && !list && (voting?.missing.length ?? 0) > 0;
-    const needed = lacksDisks ? Math.max(votes, up + 1) : votes;
+    this.lacksDisks = this.writer !== undefined && !list && (voting?.missing.length ?? 0) > 0;
+    const needed = this.lacksDisks ? Math.max(votes, up + 1) : votes;
     const { quorum } = this;
     if (
       needed === quorum.needed &&

@@ -75,9 +75,14 @@ export class ListedElectorate implements Electorate {
     return this.list && Math.max(up + unseated, Math.min(this.members.view.upCount, this.sizeMin));
   }
 
-  /** A live member cannot use the list. Only a majority of the list may end it, or both sides of a partition could elect. */
+  /** A live member cannot use the list. */
   get mustEnd(): boolean {
-    if (this.record === undefined || this.older.size === 0) return false;
+    return this.record !== undefined && this.older.size > 0 && this.mayEnd;
+  }
+
+  /** Only a majority of the list may end it, or both sides of a partition could elect. */
+  get mayEnd(): boolean {
+    if (this.record === undefined) return true;
     const { voters } = this.record.list;
     return this.upAmong(voters).length >= majority(voters.length);
   }
