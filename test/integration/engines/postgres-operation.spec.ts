@@ -1,7 +1,4 @@
 /** PostgreSQL as people run it: few rights, standbys, locks, limits and passwords that change. */
-import { chownSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { FakeKubernetes } from '@nest-cluster/testing';
 import { Client, Pool } from 'pg';
 import postgresJs from 'postgres';
 import { postgresStore, type PostgresOptions } from '@nest-cluster/postgres';
@@ -134,14 +131,7 @@ describePostgres('PostgreSQL in operation', () => {
   });
 
   it('keeps the TLS of each client, also after a restart', async () => {
-    const { cert, key } = new FakeKubernetes().certificate;
-    const { uid, gid } = statSync(server.folder);
-    for (const [name, text] of Object.entries({ 'server.crt': cert, 'server.key': key })) {
-      writeFileSync(join(server.folder, 'data', name), text, { mode: 0o600 });
-      chownSync(join(server.folder, 'data', name), uid, gid);
-    }
-    await admin('alter system set ssl = on', 'select pg_reload_conf()');
-    const ssl = { ca: cert };
+    const ssl = await server.offerTls();
     const clients = [new Pool({ connectionString: url, ssl }), postgresJs(url, { ssl })];
     const nodes = await Promise.all(clients.map((client, index) => start({ client }, index)));
     await Promise.all(nodes.map(works));

@@ -9,6 +9,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { FakeKubernetes } from '@nest-cluster/testing';
 import { Client } from 'pg';
 import { until } from '../../support/until.js';
 import { describeWith, installedProgram, ServerProcess } from './server-process.js';
@@ -136,6 +137,20 @@ export class PostgresServer {
         // It has ended meanwhile.
       }
     }
+  }
+
+  /** Returns the option `ssl` of a client that trusts the certificate. */
+  async offerTls(): Promise<{ ca: string }> {
+    const { cert, key } = new FakeKubernetes().certificate;
+    for (const [name, text] of Object.entries({ 'server.crt': cert, 'server.key': key })) {
+      const file = join(this.folder, 'data', name);
+      writeFileSync(file, text, { mode: 0o600 });
+      if (user.uid !== undefined) await chown(file, user.uid, user.uid);
+    }
+    await execute(this.port, 'alter system set ssl = on');
+    await execute(this.port, 'select pg_reload_conf()');
+    await until('TLS is on', async () => (await execute(this.port, 'show ssl'))[0]?.['ssl'] === 'on');
+    return { ca: cert };
   }
 
   /** A standby that replicates from this server. */

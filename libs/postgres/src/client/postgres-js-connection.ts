@@ -10,6 +10,7 @@ interface Options {
   readonly host: readonly string[];
   readonly port: readonly number[];
   readonly path?: string | false;
+  readonly pass: string | (() => Promise<string> | string);
   readonly socket?: (options: Options) => Promise<Socket> | Socket;
 }
 
@@ -31,6 +32,7 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       socket.on('error', (error) => listener.lost(error)),
     );
     let isUsed = false;
+    let password = '';
     const own: object = {
       ...target,
       max: 1,
@@ -40,6 +42,7 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       fetch_types: false,
       parameters: {},
       shared: { retries: 0, typeArrayMap: {} },
+      pass: () => password,
       onclose: lose,
       onnotice: () => undefined,
       onnotify: (_channel: string, payload: string) => listener.notified(payload),
@@ -47,6 +50,8 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       socket: async () => {
         const socket = await opened;
         if (socket.connecting) await once(socket, 'connect');
+        // Within the login, the client would end the process if this fails, or if the socket closes meanwhile.
+        if (!isUsed) password = typeof target.pass === 'function' ? await target.pass() : target.pass;
         if (isUsed || socket.destroyed) {
           lose();
           throw new Error('the connection was closed');
@@ -59,9 +64,17 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
     return {
       connect: async () => (await Promise.all([sql.unsafe('select'), opened]))[0].state.pid,
       query: (text, values) => sql.unsafe(text, [...values]),
-      destroy: () => void opened.then((socket) => socket.destroy()).catch(() => undefined),
+      destroy: () => void opened.then(destroy).catch(() => undefined),
     };
   };
+}
+
+/**
+ * A TLS socket on top of this one ends at `close`, which Node emits later. A write that fails until then raises its error after the
+ * client has removed its listeners, and that ends the process.
+ */
+function destroy(socket: Socket): void {
+  if (!socket.destroyed) socket.destroy().emit('close', false);
 }
 
 /** The client takes the name for TLS from `host`. */
