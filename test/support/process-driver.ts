@@ -8,6 +8,8 @@ interface Answer {
   readonly acked?: string;
 }
 
+const ENDED = { code: 'ENDED', message: 'the process has ended' };
+
 export class ProcessDriver {
   /** Keys of acknowledged writes. */
   readonly acked: string[] = [];
@@ -16,8 +18,7 @@ export class ProcessDriver {
 
   constructor(readonly process: ChildProcess) {
     process.once('exit', () => {
-      const error = { code: 'ENDED', message: 'the process has ended' };
-      for (const answer of this.waiting.values()) answer({ error });
+      for (const answer of this.waiting.values()) answer({ error: ENDED });
     });
     process.on('message', (message: Answer) => {
       if (message.acked !== undefined) this.acked.push(message.acked);
@@ -34,7 +35,7 @@ export class ProcessDriver {
         // The caller knows the type of the result.
         else resolve(result as Result);
       });
-      this.process.send({ id, act, args });
+      this.process.send({ id, act, args }, (error) => error && this.waiting.get(id)?.({ error: ENDED }));
     });
   }
 
