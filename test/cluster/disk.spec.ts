@@ -1,8 +1,10 @@
 /** Nodes with real disks. test/long/disk.spec.ts repeats more often. The tests mostly wait, so they run at the same time. */
 import { cpSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
+import { describeRedis } from '../integration/engines/redis-server.js';
 import { DiskCluster } from '../support/disk-cluster.js';
 import { expectNoLossInKills } from '../support/disk-kills.js';
+import { withRedisLease } from '../support/disk-redis.js';
 import { until } from '../support/until.js';
 
 it.concurrent.each([1, 3])('R1-R3: a kill of all %i nodes under load loses nothing', (size) =>
@@ -75,25 +77,31 @@ it.concurrent('R2: a size of 3 with a sizeMin of 1 restarts with its last node',
   }),
 );
 
+async function expectFilesOfLastVoter(cluster: DiskCluster, settings = {}) {
+  const start = () => cluster.start(0, { CLUSTER_SIZE_MIN: '1', ...settings });
+  const [slow, other] = [start(), start()];
+  for (const node of [slow, other]) await node.reaches({ ready: true, state: 'green' });
+  // This one begins its shutdown first, and keeps its seat until its lock is free.
+  await slow.ask('holdLock');
+  const { directory } = (await slow.state()).disk;
+  const stopped = slow.stop();
+  await until('it shuts down', () => readdirSync(directory).includes('closing'));
+  await other.ask('store', 'set', 'a', 'a');
+  await other.stop();
+  await stopped;
+  const next = await start().reaches({ ready: true });
+  expect(await next.ask('missing', ['a'])).toEqual([]);
+}
+
 it.concurrent(
   'R2, R6: after a stop of all on one volume, a single process gets the files of the last voter',
-  () =>
-    DiskCluster.using(2, async (cluster) => {
-      const start = () => cluster.start(0, { CLUSTER_SIZE_MIN: '1' });
-      const [slow, other] = [start(), start()];
-      for (const node of [slow, other]) await node.reaches({ ready: true, state: 'green' });
-      // This one begins its shutdown first, and keeps its seat until its lock is free.
-      await slow.ask('holdLock');
-      const { directory } = (await slow.state()).disk;
-      const stopped = slow.stop();
-      await until('it shuts down', () => readdirSync(directory).includes('closing'));
-      await other.ask('store', 'set', 'a', 'a');
-      await other.stop();
-      await stopped;
-      const next = await start().reaches({ ready: true });
-      expect(await next.ask('missing', ['a'])).toEqual([]);
-    }),
+  () => DiskCluster.using(2, expectFilesOfLastVoter),
 );
+
+describeRedis('with a lease in Redis, where the last node leaves an empty list', () => {
+  it('R2, R6: a single process gets the files of the last voter', () =>
+    DiskCluster.using(2, (cluster) => withRedisLease(cluster, expectFilesOfLastVoter)));
+});
 
 it.concurrent('R6: a single node that starts before the last one has ended gets its data', () =>
   DiskCluster.using(1, async (cluster) => {

@@ -36,8 +36,8 @@ const tokenAt = (name: string): Promise<number> =>
 const discover = async (): Promise<string[]> => [1, 2, 3, 4].map((host) => `127.0.0.${host}:20001`);
 const LISTING = { name: 'list', listsAll: true, discover };
 
-function engine(): ClusterOptions {
-  const register = new MemoryLeaseServer().register();
+function engine(server = new MemoryLeaseServer()): ClusterOptions {
+  const register = server.register();
   return {
     leadership: { provider: registerLease('memory', () => ({ leaseMs: 2_000, register: () => register })) },
   };
@@ -246,37 +246,70 @@ it.each([1, 2])('R5: one failed disk of three does not prevent a start; sizeMin 
   expect(await read('c', 'after')).toBe('b');
 });
 
-it.each([
-  [2, 1, 1],
-  [3, 1, 1],
-  [3, 1, 2],
-  [5, 1, 2],
-  [5, 2, 2],
-])('R2: a size of %i with a sizeMin of %i restarts with its last %i', async (size, sizeMin, left) => {
-  await start(['a', 'b', 'c', 'd', 'e'].slice(0, size), { sizeMin });
-  for (const each of cluster.nodes.slice(left)) await each.stop();
-  await claim('a', 'kept');
-  await stopInOrder();
-  for (const each of cluster.nodes.slice(0, left)) await each.start();
-  await joined('a');
-  await claim('a', 'after');
-  for (const each of cluster.nodes.slice(left)) await each.start();
-  for (const { name } of cluster.nodes) await joined(name);
-  expect([await read('b', 'kept'), await read('b', 'after')]).toEqual(['a', 'a']);
-  expect(node('a').cluster.losses).toEqual([]);
-});
+describe.each(['own votes', 'an engine', 'an engine that loses its lease in the stop'])('with %s', (kind) => {
+  let forget: () => void;
+  const lease = (): ClusterOptions => {
+    const server = new MemoryLeaseServer();
+    forget = server.cutReplica();
+    return kind === 'own votes' ? {} : engine(server);
+  };
+  const stopAll = async (): Promise<void> => {
+    await stopInOrder();
+    if (kind.includes('loses')) forget();
+  };
 
-it('R2, V8: one node of a size of 3 with a sizeMin of 1 continues after a recovery', async () => {
-  await start(['a', 'b', 'c'], { sizeMin: 1 });
-  await claim('a', 'kept');
-  await stopInOrder();
-  await node('a').start();
-  await cluster.advance(40_000);
-  expect([node('a').isLeader, node('a').cluster.voters.missing]).toEqual([false, ['b', 'c']]);
-  await cluster.finish(node('a').cluster.recover({ ended: ['b', 'c'] }));
-  await joined('a');
-  expect(await read('a', 'kept')).toBe('a');
-  expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
+  it.each([
+    [2, 1, 1],
+    [3, 1, 1],
+    [3, 1, 2],
+    [5, 1, 2],
+    [5, 2, 2],
+  ])('R2: a size of %i with a sizeMin of %i restarts with its last %i', async (size, sizeMin, left) => {
+    await start(['a', 'b', 'c', 'd', 'e'].slice(0, size), { sizeMin, ...lease() });
+    for (const each of cluster.nodes.slice(left)) await each.stop();
+    await claim('a', 'kept');
+    await stopAll();
+    for (const each of cluster.nodes.slice(0, left)) await each.start();
+    await joined('a');
+    await claim('a', 'after');
+    for (const each of cluster.nodes.slice(left)) await each.start();
+    for (const { name } of cluster.nodes) await joined(name);
+    expect([await read('b', 'kept'), await read('b', 'after')]).toEqual(['a', 'a']);
+    expect(node('a').cluster.losses).toEqual([]);
+  });
+
+  it('R2, V8: one node of a size of 3 with a sizeMin of 1 continues after a recovery', async () => {
+    await start(['a', 'b', 'c'], { sizeMin: 1, ...lease() });
+    await claim('a', 'kept');
+    await stopAll();
+    await node('a').start();
+    await cluster.advance(40_000);
+    expect([node('a').store.ready, node('a').cluster.voters.missing]).toEqual([false, ['b', 'c']]);
+    // An engine gives its lease to any node.
+    expect(node('a').isLeader).toBe(kind !== 'own votes');
+    await cluster.finish(node('a').cluster.recover({ ended: ['b', 'c'] }));
+    await joined('a');
+    expect(await read('a', 'kept')).toBe('a');
+    expect(node('a').cluster.losses.map(({ cause }) => cause)).toEqual(['votersLost']);
+  });
+
+  it.each([
+    ['works', undefined, 'fulfilled'],
+    ['fails', new Error('no space left'), 'rejected'],
+  ])('R1: the first writes after a stop need the last voter, whose disk %s', async (_, failure, status) => {
+    await start(['a', 'b', 'c'], { sizeMin: 1, ...lease() });
+    await stopAll();
+    const writes: Promise<PromiseSettledResult<unknown>[]>[] = [];
+    for (const each of cluster.nodes) await each.start();
+    for (const each of cluster.nodes)
+      each.cluster.events$.subscribe(({ type }) => {
+        if (type !== 'storeReady') return;
+        node('c').disk.failure = failure;
+        if (each.name !== 'c') writes.push(Promise.allSettled([each.store.set(each.name, 1)]));
+      });
+    await cluster.eventually('the former voters write', () => writes.length === 2);
+    expect((await cluster.finish(Promise.all(writes))).flat()).toMatchObject([{ status }, { status }]);
+  });
 });
 
 it.each([1, 3])(

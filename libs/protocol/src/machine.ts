@@ -22,6 +22,17 @@ export interface DiskStanding {
   readonly missing: readonly NodeName[];
 }
 
+/** What the disks mean for the store of a node. */
+export interface Holders {
+  readonly type: 'holders';
+  /** Without a ready peer, the store begins when it has merged these nodes; undefined: not yet (R2). */
+  readonly nodes: readonly Incarnation[] | undefined;
+  /** A leader has found the last voters among them, so they need not be a quorum by their number. */
+  readonly areEnough: boolean;
+  /** Until the first list, each of these nodes must store a write; undefined: too many directories are missing (R1). */
+  readonly needed: readonly Incarnation[] | undefined;
+}
+
 /** What the main thread sends to the control plane about the voters. */
 export type VoterCommand =
   /** The leader of this term wants the voters to accept this list (V1). */

@@ -95,6 +95,22 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['lastVotersReturn'],
   },
   {
+    fault: 'with an engine, the store of the last voter waits for a majority of the size',
+    breaks: ['convergence'],
+    file: 'store/replication/readiness.js',
+    find: 'lastVoters?.length ?? Infinity',
+    replace: 'Infinity',
+    scenarios: ['lastVoterShutsDown'],
+  },
+  {
+    fault: 'after a stop, any nodes acknowledge a plain write before the first list',
+    breaks: ['R1'],
+    file: 'store/replication/acknowledgements.js',
+    find: 'this.hadList ||',
+    replace: 'true ||',
+    scenarios: ['lastVoterFailsInStart'],
+  },
+  {
     fault: 'former voters resume although one of them knows a later roster',
     breaks: ['L1'],
     file: 'registers/roster.js',

@@ -164,7 +164,7 @@ export const STORE_MUTANTS = [
     fault: 'a single node starts a store although the size is configured',
     breaks: ['S7', 'S2'],
     file: 'store/replication/readiness.js',
-    find: 'group.length + 1 >= core.acks.needed',
+    find: 'group.length + 1 >= needed',
     replace: 'true',
     scenarios: ['lateStarters', 'rollingCut', 'oneByOne'],
     options: ['--strict'],

@@ -1,13 +1,14 @@
 /** Reports to the election and the store of this node what the disks allow: one effect for each change (R2, R3). */
 import { directoryOf } from '../directory.js';
-import type { DiskStanding } from '../machine.js';
-import type { Incarnation } from '../node.js';
+import type { DiskStanding, Holders } from '../machine.js';
 import type { RegisterContext } from './context.js';
 
 export class DiskReports {
   private causes: readonly unknown[] = [];
   private standing = '';
   private holders: string | undefined;
+  /** Stays set when a recovery drops the roster. */
+  private hadRoster = false;
 
   constructor(private readonly context: RegisterContext) {}
 
@@ -41,22 +42,30 @@ export class DiskReports {
     const text = JSON.stringify(standing);
     if (text !== this.standing) context.emit({ type: 'disks', standing });
     this.standing = text;
-    if (disk === undefined || config.list === undefined) return;
-    const nodes = this.holdersNow(isLed);
-    if (nodes?.join() !== this.holders) context.emit({ type: 'holders', nodes });
-    this.holders = nodes?.join();
+    if (config.list === undefined) return;
+    this.hadRoster ||= roster.isBinding;
+    const disks = roster.present.filter((node) => directoryOf(node) !== undefined);
+    const needed = roster.isBinding ? disks : [];
+    const isMet = roster.missing.length === 0;
+    const holders: Holders = {
+      type: 'holders',
+      nodes: disk && isMet && !this.awaitsLeader(isLed) ? disks : undefined,
+      areEnough: isLed && this.hadRoster,
+      needed: isMet ? needed : undefined,
+    };
+    const before = this.holders;
+    this.holders = JSON.stringify(holders);
+    if (this.holders !== before) context.emit(holders);
   }
 
   /** Only a leader's roster is certain to be the last one. A cluster without any candidate has neither. */
-  private holdersNow(isLed: boolean): readonly Incarnation[] | undefined {
+  private awaitsLeader(isLed: boolean): boolean {
     const { roster, config, peers, disk } = this.context;
     const mayBeLed =
       roster.isBinding ||
       config.list?.engineLeaseMs !== undefined ||
       [config.self, ...peers.values()].some(({ priority }) => priority > Number.MIN_SAFE_INTEGER);
     // Failed disks elect no leader, and must still serve reads (R5).
-    const awaitsLeader = mayBeLed && !isLed && !(disk?.isFailed && roster.isBinding);
-    if (awaitsLeader || roster.missing.length > 0) return undefined;
-    return roster.present.filter((node) => directoryOf(node) !== undefined);
+    return mayBeLed && !isLed && !(disk?.isFailed && roster.isBinding);
   }
 }

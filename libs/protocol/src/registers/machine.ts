@@ -6,7 +6,7 @@
  * messages are pending. The driver should then step a `flush` at the end of the current turn.
  */
 import type { Instant } from '../instant.js';
-import type { DiskStanding } from '../machine.js';
+import type { DiskStanding, Holders } from '../machine.js';
 import type { Incarnation, NodeInfo, NodeName } from '../node.js';
 import type {
   Lineage,
@@ -202,8 +202,8 @@ export type RegisterEffect =
   | { readonly type: 'persist'; readonly head: StoredHead; readonly registers: readonly StoredRegister[] }
   /** Pass this to the control plane. */
   | { readonly type: 'disks'; readonly standing: DiskStanding }
-  /** Pass this to the store. It may begin when it has merged these nodes; undefined: not yet (R2). */
-  | { readonly type: 'holders'; readonly nodes: readonly Incarnation[] | undefined }
+  /** Pass this to the store. */
+  | Holders
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: RegisterMessage }
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
   | ({ readonly type: 'compared'; readonly id: number } & Comparison)

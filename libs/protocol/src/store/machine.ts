@@ -8,6 +8,7 @@
  */
 import type { ClusterErrorCode } from '../error.js';
 import type { Instant } from '../instant.js';
+import type { Holders } from '../machine.js';
 import type { Incarnation, NodeInfo } from '../node.js';
 import type { Random } from '../random.js';
 import type { EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
@@ -69,8 +70,7 @@ export type StoreInput =
   | { readonly type: 'persisted' }
   /** The disk has failed; it has begun an empty file; that file has replaced the old one (R5). */
   | { readonly type: 'diskFailed' | 'diskRewrite' | 'diskRecovered' }
-  /** Without a ready peer, the store begins with the stores of these nodes. Undefined: it must not begin. */
-  | { readonly type: 'holders'; readonly nodes: readonly Incarnation[] | undefined }
+  | Holders
   /** Discovery has completed. Nodes that are not up by now are absent (S7). */
   | { readonly type: 'discoveryCompleted' }
   /** There are nodes that may have a store, and that this one cannot link with. */

@@ -213,7 +213,9 @@ class StoreReplica implements StoreMachine {
       case 'diskRecovered':
         return this.persistence?.recovered();
       case 'holders':
-        this.readiness.holders = input.nodes;
+        this.readiness.holders = input;
+        core.acks.holders = input.needed;
+        core.acks.review();
         return this.review();
       case 'start':
         if (core.recovery.mode !== core.options.recovery)
@@ -243,6 +245,7 @@ class StoreReplica implements StoreMachine {
       case 'quorum':
         core.acks.needed = input.needed;
         core.acks.listed = input.listed ?? [];
+        core.acks.hadList ||= core.acks.listed.length > 0;
         this.nextVoters.listed(input.listVersion ?? 0);
         core.voterCount = input.voters;
         this.writing.up = input.up;

@@ -87,7 +87,7 @@ export class DataPlaneIncarnation {
         plainCount: (node) => this.machine.counterOf(node),
         runtime,
         prepareStore,
-        awaitHolders: (nodes) => this.replica.feed({ type: 'holders', nodes }),
+        awaitHolders: (holders) => this.replica.feed(holders),
         isUncounted: !this.config.isCounted,
         failed,
       });

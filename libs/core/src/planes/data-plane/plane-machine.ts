@@ -1,5 +1,13 @@
 /** How a feature runs its state machine over the links of the data plane. */
-import type { Incarnation, ListOptions, NodeEvent, NodeInfo, Proposal, Voting } from '@nest-cluster/protocol';
+import type {
+  Holders,
+  Incarnation,
+  ListOptions,
+  NodeEvent,
+  NodeInfo,
+  Proposal,
+  Voting,
+} from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import type { DiskHandle } from '../disk/disk-handle.js';
 import type { Links } from './links.js';
@@ -21,8 +29,8 @@ export interface MachineLife {
   readonly runtime: Runtime;
   /** Prepares the store for the next voters. Ends with `storePrepared` (V1). */
   readonly prepareStore: (proposal: Proposal) => void;
-  /** The store may begin when it has merged these nodes; undefined: not yet (R2). */
-  readonly awaitHolders?: (nodes: readonly Incarnation[] | undefined) => void;
+  /** Reports whose disks the store needs (R2). */
+  readonly awaitHolders?: (holders: Holders) => void;
   /** Neither names nor a `size` say how many voters there are. */
   readonly isUncounted?: boolean;
   readonly failed: (error: Error) => void;

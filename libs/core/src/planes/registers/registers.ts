@@ -68,7 +68,7 @@ export class Registers implements PlaneMachine {
       {
         carryOut: (news) => {
           if (news.type === 'prepare') prepareStore(news.proposal);
-          else if (news.type === 'holders') life.awaitHolders?.(news.nodes);
+          else if (news.type === 'holders') life.awaitHolders?.(news);
           else this.carryOut(news);
         },
         failed,

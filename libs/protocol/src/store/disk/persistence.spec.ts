@@ -36,6 +36,20 @@ const has = ({ effects }: Site, type: Site['effects'][number]['type']): boolean 
   effects.some((effect) => effect.type === type);
 
 describe('R1: what waits for a sync', () => {
+  it.each(['quorum', 'all'] as const)(
+    'before the first list, level %s waits for missing directories',
+    (ack) => {
+      const { fleet } = withDisks();
+      const holders = { type: 'holders', nodes: undefined, areEnough: false } as const;
+      fleet.give(fleet.at(0), { ...holders, needed: undefined });
+      const id = fleet.set(fleet.at(0), 'k', 'v', ack);
+      fleet.run(1_000);
+      expect(fleet.at(0).results.get(id)).toBeUndefined();
+      fleet.give(fleet.at(0), { ...holders, needed: fleet.alive.map(({ info }) => info.incarnation) });
+      expect(fleet.at(0).results.get(id)).toBe('acked');
+    },
+  );
+
   it.each([
     ['local', ['n0']],
     ['quorum', ['n0']],

@@ -32,6 +32,9 @@ export class Acknowledgements {
   listed: readonly Seat[] = [];
   /** While the list changes, also a majority of these. */
   proposed: readonly Seat[] = [];
+  /** See `Holders.needed`. */
+  holders: readonly Incarnation[] | undefined = [];
+  hadList = false;
 
   constructor(
     private readonly peers: Peers,
@@ -121,20 +124,32 @@ export class Acknowledgements {
   }
 
   private ackedByListed(): number {
-    return Math.min(this.ackedByMajority(this.listed), this.ackedByMajority(this.proposed));
+    return Math.min(
+      this.ackedByMajority(this.listed),
+      this.ackedByMajority(this.proposed),
+      this.ackedByHolders(),
+    );
+  }
+
+  /** A number of nodes need not include the last voters or the first of the next list, and those can start alone (R1). */
+  private ackedByHolders(): number {
+    if (this.hadList || this.holders?.length === 0) return Infinity;
+    return this.holders ? Math.min(...this.holders.map((node) => this.ackedBy(node))) : NO_ACK;
   }
 
   private ackedByMajority(voters: readonly Seat[]): number {
     if (voters.length === 0) return Infinity;
-    return reachedByMajority(voters, (voter) => {
-      if (voter === this.self) return Infinity;
-      const peer = this.peers.get(voter);
-      return peer && isPresent(peer) ? peer.acks.counter : NO_ACK;
-    });
+    return reachedByMajority(voters, (voter) => this.ackedBy(voter));
+  }
+
+  private ackedBy(node: Incarnation): number {
+    if (node === this.self) return Infinity;
+    const peer = this.peers.get(node);
+    return peer && isPresent(peer) ? peer.acks.counter : NO_ACK;
   }
 
   private ackedByAll(): number {
-    let lowest = Infinity;
+    let lowest = this.ackedByHolders();
     for (const peer of this.peers.all()) {
       if (!isObserver(peer.node) && isPresent(peer) && peer.state !== 'apart')
         lowest = Math.min(lowest, Math.max(peer.acks.counter, peer.acks.since));

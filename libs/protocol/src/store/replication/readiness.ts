@@ -13,6 +13,7 @@
  */
 import { homeOf } from '../../directory.js';
 import { invariant } from '../../error.js';
+import type { Holders } from '../../machine.js';
 import type { Incarnation } from '../../node.js';
 import type { Core } from '../core.js';
 import type { SideMarks } from '../partitions/side-marks.js';
@@ -50,7 +51,7 @@ export class Readiness {
   private mayBeginSince: number | undefined;
   private isReviewing = false;
   /** See `ReplicaConfig.awaitsHolders`. */
-  holders: readonly Incarnation[] | undefined;
+  holders: Holders | undefined;
 
   constructor(
     private readonly core: Core,
@@ -252,7 +253,7 @@ export class Readiness {
       const peer = peers.get(node);
       return node === self.incarnation || (peer !== undefined && !cannotBeMergedYet(peer));
     };
-    return config.awaitsHolders !== true || this.holders?.every(isMet) === true;
+    return config.awaitsHolders !== true || this.holders?.nodes?.every(isMet) === true;
   }
 
   /** Whether this node and other joining voters form a quorum in which all nodes are linked to each other. */
@@ -264,7 +265,11 @@ export class Readiness {
     );
     // If links are missing, the size of the group depends on its first member.
     const groups = [[], ...voters.map((first) => groupAround(first, voters))];
-    return groups.some((group) => group.length + 1 >= core.acks.needed);
+    // Without a list, the quorum follows `size`. The last voters may be fewer, and get their list only when they are ready (R2).
+    const lastVoters =
+      this.holders?.areEnough && core.acks.listed.length === 0 ? this.holders.nodes : undefined;
+    const needed = Math.min(core.acks.needed, lastVoters?.length ?? Infinity);
+    return groups.some((group) => group.length + 1 >= needed);
   }
 }
 

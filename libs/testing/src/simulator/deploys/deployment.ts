@@ -45,6 +45,7 @@ export function deploymentOf(seed: number, hasDisks = false): Deployment {
     hasDisks,
     votersMax: pick([3, 7, 7], random),
     lostMajority: pick(['operator', 'discovery'] as const, random),
+    ...(kind.hasEngine && kind.size && { sizeMin: pick([1, 2], random) }),
   };
 }
 

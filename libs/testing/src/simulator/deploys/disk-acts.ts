@@ -200,6 +200,40 @@ export const DISK_ACTS: readonly Act[] = [
     },
   },
   {
+    name: 'lastVoterShutsDown',
+    harm: 'none',
+    applies: ({ fewest }) => fewest === 1,
+    *run(platform) {
+      yield* resize(platform, 1);
+      const disks = disksOf(platform.nodes);
+      yield* platform.stop(platform.nodes);
+      yield* restart(platform, disks);
+      yield* serve(platform);
+      platform.ledger.survived(platform.nodes);
+    },
+  },
+  {
+    name: 'lastVoterFailsInStart',
+    harm: 'none',
+    applies: ({ fewest }) => fewest === 1,
+    *run(platform) {
+      yield* threeVoters(platform);
+      const disks = disksOf(platform.nodes);
+      yield* resize(platform, 1);
+      const [last] = yield* cutPower(platform);
+      if (!last) return;
+      // It cannot store the next roster, so it stays the one directory that a start needs.
+      last.fillsAt = 'roster:';
+      for (const disk of disks) platform.startOn(disk);
+      yield 15_000;
+      yield* cutPower(platform);
+      last.mend();
+      platform.startOn(last);
+      yield* serve(platform);
+      platform.ledger.survived(platform.nodes);
+    },
+  },
+  {
     name: 'majorityRestarts',
     harm: 'none',
     *run(platform) {
