@@ -137,6 +137,14 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['secondFounding'],
   },
   {
+    fault: 'a survivor repeats the tokens of the voters that it has given up',
+    breaks: ['X2'],
+    file: 'leadership/voter-changes.js',
+    find: 'Math.floor(wall)',
+    replace: '0',
+    scenarios: ['survivorMissesTerms'],
+  },
+  {
     fault: 'the younger founding wins',
     breaks: ['V5'],
     file: 'registers/lineage.js',

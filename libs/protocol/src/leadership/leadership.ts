@@ -202,7 +202,7 @@ export class Leadership {
       case 'recover': {
         const { missing } = this;
         if (missing.length > 0 && missing.every((name) => input.ended.includes(name)))
-          this.changes.recover(missing, now.mono);
+          this.changes.recover(missing, now);
         break;
       }
       case 'dialFailed':
@@ -281,7 +281,7 @@ export class Leadership {
     const hasDisks = this.disks?.hasRoster === true && !mayBeOutvoted;
     const rule = this.lostMajority.review(now.mono, this.leader !== null, hasDisks);
     if (rule && members.up().every(({ node }) => isObserver(node) || bySeniority(self, node) <= 0))
-      this.changes.recover(missing, now.mono, rule === 'sized');
+      this.changes.recover(missing, now, rule === 'sized');
   }
 
   /** Time from which there has been no leader for long. */
@@ -297,9 +297,9 @@ export class Leadership {
     if (member && (message.type !== 'abstention' || message.leftMs === 0)) this.search?.end();
     switch (message.type) {
       case 'voters':
-        return void this.changes.compare(from, message.record, now.mono);
+        return void this.changes.compare(from, message.record, now);
       case 'ended':
-        return this.changes.ended(message.names, now.mono);
+        return this.changes.ended(message.names, now);
       case 'abstention':
         // It often arrives before this node knows the sender as a member (L3).
         this.voter.acceptor.learnToken(message.tokenMax);
@@ -310,7 +310,7 @@ export class Leadership {
       case 'accept':
         if (message.ballot.proposer !== from) return;
         this.candidate.proposer.learnBallot(message.ballot);
-        if (!this.changes.compare(from, message.record, now.mono)) return;
+        if (!this.changes.compare(from, message.record, now)) return;
         if (message.type === 'accept' && message.leading && member) {
           this.hint.receive(member.node, message.token, message.leaseMs, now.mono);
           // Two clusters have met. A system that has seen the token of the other one would refuse this leader (V5).

@@ -1,4 +1,5 @@
 /** Spreads the list of voters between the nodes (V1), ends a lost majority (V8), and ends the list for a node of protocol 5. */
+import type { Instant } from '../instant.js';
 import type { LeadershipMessage, VoterRecord } from '../message.js';
 import { speaks, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
 import { SEATS_MAX, VOTERS_PROTOCOL } from '../voter-list.js';
@@ -41,7 +42,7 @@ export class VoterChanges {
   }
 
   /** Handles the record of another node. Returns false if it is outdated, so its request gets no vote. */
-  compare(from: Incarnation, theirs: VoterRecord | undefined, now: number): boolean {
+  compare(from: Incarnation, theirs: VoterRecord | undefined, now: Instant): boolean {
     const { listed } = this.parts;
     if (listed === undefined) return true;
     if (theirs && theirs.generation < (listed.end?.generation ?? 0)) {
@@ -50,7 +51,7 @@ export class VoterChanges {
     }
     if (theirs && isEnd(theirs)) {
       const isLater = theirs.generation > (listed.record?.generation ?? 0);
-      if (isLater && listed.mayEnd) this.endList(listed, theirs, now);
+      if (isLater && listed.mayEnd) this.endList(listed, theirs, now.mono);
       else if (!isLater && listed.record) this.inform(from);
       return false;
     }
@@ -70,7 +71,7 @@ export class VoterChanges {
   }
 
   /** Continues without these voters, on all nodes in contact. `mayRun`: some of them may only be cut off. */
-  recover(names: readonly NodeName[], now: number, mayRun = false): void {
+  recover(names: readonly NodeName[], now: Instant, mayRun = false): void {
     const { listed, self, members } = this.parts;
     const record = listed?.record && listed.recovered(listed.record, self, mayRun);
     if (listed && record) this.adopt(listed, record, now);
@@ -82,13 +83,19 @@ export class VoterChanges {
       );
   }
 
-  ended(names: readonly NodeName[], now: number): void {
+  ended(names: readonly NodeName[], now: Instant): void {
     const { members, electorate } = this.parts;
     const ended = new Set(names);
     this.recoveries++;
+    this.skipLostTokens(now);
     for (const { node, status } of members.view.members())
-      if (status === 'down' && ended.has(node.name)) electorate.processEnded(node, now);
+      if (status === 'down' && ended.has(node.name)) electorate.processEnded(node, now.mono);
     electorate.restartSteps?.();
+  }
+
+  /** The lost voters may have elected leaders that no survivor has heard of. So tokens continue as after a restart (L3). */
+  private skipLostTokens({ wall }: Instant): void {
+    this.parts.voter.acceptor.learnToken(Math.floor(wall));
   }
 
   private endList(listed: ListedElectorate, end: VoterRecord, now: number): void {
@@ -107,13 +114,15 @@ export class VoterChanges {
     if (voter.voterId !== undefined) effects.sendToAll(voter.statement(now));
   }
 
-  private adopt(listed: ListedElectorate, record: VoterRecord, now: number): void {
+  private adopt(listed: ListedElectorate, record: VoterRecord, at: Instant): void {
     const { candidate, voter, voters, members, effects } = this.parts;
+    const now = at.mono;
     const { record: before, list } = listed;
     listed.record = record;
     // Also ends a poll, whose votes were given for the previous record.
     candidate.endTerm('leaseTaken');
     candidate.proposer.learnBallot(record.ballot);
+    if (before && record.generation > before.generation) this.skipLostTokens(at);
     if (record.isFirst) return;
     if (before && !isSameGeneration(before, record)) voter.pause(now);
     if (list !== undefined) return;

@@ -201,6 +201,23 @@ export const ACTS: readonly Act[] = [
     },
   },
   {
+    name: 'survivorMissesTerms',
+    harm: 'loss',
+    needsOperator: true,
+    applies: ({ deployment }) => !deployment.hasEngine && deployment.sizeMin === 1,
+    *run(platform) {
+      yield* resize(platform, 3);
+      const survivor = platform.some(1);
+      const others = platform.nodes.filter((node) => !survivor.includes(node));
+      platform.isolate(survivor);
+      for (let term = 0; term < 3; term++) {
+        others.find((node) => node.leads())?.stepDown();
+        yield 3_000;
+      }
+      platform.kill(others);
+    },
+  },
+  {
     name: 'laggardStays',
     harm: 'loss',
     applies: ({ deployment }) => deployment.hasEngine && deployment.sizeMin === 1,
