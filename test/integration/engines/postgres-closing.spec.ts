@@ -1,4 +1,6 @@
 /** A node closes a connection at any moment. An uncaught error would end its application, and fails these tests. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Pool } from 'pg';
 import postgresJs from 'postgres';
@@ -12,8 +14,10 @@ describePostgres('a connection to PostgreSQL', () => {
 
   beforeAll(async () => {
     server = await PostgresServer.start();
+    const rules = join(server.folder, 'data/pg_hba.conf');
+    writeFileSync(rules, `host all trusted 127.0.0.1/32 trust\n${readFileSync(rules, 'utf8')}`);
     tls = await server.offerTls();
-    await execute(server.port, `create role shop login password 'shop'`);
+    await execute(server.port, `create role shop login password 'shop'; create role trusted login`);
   });
   afterAll(() => server.close());
 
@@ -29,12 +33,16 @@ describePostgres('a connection to PostgreSQL', () => {
     ['postgres', false],
     ['postgres', true],
   ])('by %s, TLS %s', (client, hasTls) => {
-    const open = async (password = async () => 'shop') => {
+    const open = async (password = async () => 'shop', user = 'shop') => {
       const address = { host: '127.0.0.1', port: server.port, ssl: hasTls && tls };
-      const login = { ...address, user: 'shop', database: 'postgres', password };
+      const login = { ...address, user, database: 'postgres', password };
       const opener =
         client === 'pg' ? pgOpener(new Pool(login) as never) : await postgresJsOpener(postgresJs(login));
-      return opener!({ lost: () => undefined, notified: () => undefined }, 0);
+      let lost!: (error: unknown) => void;
+      const ended = new Promise((_, reject) => (lost = reject));
+      const connection = opener!({ lost, notified: () => undefined }, 0);
+      // As in a session, the loss of the connection ends the login.
+      return { ...connection, connect: () => Promise.race([connection.connect(), ended]) };
     };
 
     it.each([
@@ -62,6 +70,14 @@ describePostgres('a connection to PostgreSQL', () => {
       answer!('shop');
       await allAreClosed();
       expect(connected).not.toHaveBeenCalled();
+    });
+
+    it('fetches no password for a server that asks for none', async () => {
+      const password = jest.fn(async () => 'shop');
+      const connection = await open(password, 'trusted');
+      await connection.connect();
+      connection.destroy();
+      expect(password).not.toHaveBeenCalled();
     });
 
     it('reports that the password cannot be fetched', async () => {

@@ -32,7 +32,6 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       socket.on('error', (error) => listener.lost(error)),
     );
     let isUsed = false;
-    let password = '';
     const own: object = {
       ...target,
       max: 1,
@@ -42,7 +41,16 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       fetch_types: false,
       parameters: {},
       shared: { retries: 0, typeArrayMap: {} },
-      pass: () => password,
+      pass: async () => {
+        try {
+          const password = typeof target.pass === 'function' ? await target.pass() : target.pass;
+          if (!(await opened).destroyed) return password;
+        } catch (error) {
+          listener.lost(error);
+        }
+        // The login must not continue: the client would end the process on a rejection, or on a closed socket.
+        return new Promise<never>(() => undefined);
+      },
       onclose: lose,
       onnotice: () => undefined,
       onnotify: (_channel: string, payload: string) => listener.notified(payload),
@@ -50,8 +58,6 @@ export async function postgresJsOpener(client: PostgresJsClient): Promise<OpenCo
       socket: async () => {
         const socket = await opened;
         if (socket.connecting) await once(socket, 'connect');
-        // Within the login, the client would end the process if this fails, or if the socket closes meanwhile.
-        if (!isUsed) password = typeof target.pass === 'function' ? await target.pass() : target.pass;
         if (isUsed || socket.destroyed) {
           lose();
           throw new Error('the connection was closed');
