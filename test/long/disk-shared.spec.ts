@@ -52,9 +52,10 @@ async function expectNoLossInRestarts(cluster: DiskCluster, settings: Record<str
       const warnings = (await node.state()).warnings.filter((code) => /DECISIONS|DISK|INCOMPLETE/.test(code));
       expect({ after, missing, warnings }).toEqual({ after, missing: [], warnings: [] });
     }
-    const steps = cluster.noted('count').length;
+    const before = (['key', 'count'] as const).map((kind) => [kind, cluster.noted(kind).length] as const);
     for (const [at, node] of nodes.entries()) await node.ask('load', `${started.length}-${at}`);
-    await until(`they count after ${after}`, () => cluster.noted('count').length > steps + 10);
+    for (const [kind, length] of before)
+      await until(`more of ${kind} after ${after}`, () => cluster.noted(kind).length > length + 10);
     const counts = cluster.noted('count');
     expect([after, new Set(counts).size]).toEqual([after, counts.length]);
   };
