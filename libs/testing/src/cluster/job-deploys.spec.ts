@@ -1,5 +1,11 @@
 /** Jobs while two versions of an application run side by side, and while a node fails. */
-import { ClusterCron, ClusterCrons, LeaderOnly, type ClusterCronOptions } from '@nest-cluster/core';
+import {
+  ClusterCron,
+  ClusterCrons,
+  LeaderOnly,
+  OnClusterSchedule,
+  type ClusterCronOptions,
+} from '@nest-cluster/core';
 import { IS_ENGINE } from './backend.fixture.js';
 import { aborted, JobStage } from './jobs.fixture.js';
 import type { TestNode } from './index.js';
@@ -131,6 +137,104 @@ describe('a tick that is due during a deploy (C4, C12)', () => {
     await stage.cluster.node('c').start();
     await stage.until(() => stage.ticks.length > 0);
     expect(stage.ticks).toMatchObject([{ scheduledAt: hour }]);
+  });
+});
+
+describe('a job of workers, beside API nodes that have it disabled (C12)', () => {
+  const { argv } = process;
+  afterEach(() => void (process.argv = argv));
+
+  /** Starts the node `next` with the job, and stops the node `old`. */
+  async function replace(old: string, next: string, disabled: boolean): Promise<void> {
+    stage.methods = () => job(HOURLY, { disabled });
+    await stage.cluster.node(next).start();
+    await stage.cluster.advance(3_000);
+    await stage.cluster.node(old).stop();
+    await stage.cluster.advance(7_000);
+  }
+
+  /** The node `next` is not up afterwards. The worker gets the argument, if there is one. */
+  async function start(api: string, worker: string, next: string, argument?: string): Promise<void> {
+    stage.nodes = [api, worker, next];
+    await stage.start((name) => (name === api ? job(HOURLY, { disabled: true }) : []));
+    await stage.cluster.node(next).stop();
+    if (argument !== undefined) process.argv = [...argv.slice(0, 2), argument];
+    await deploy(job(HOURLY), [stage.cluster.node(worker)]);
+  }
+
+  it.each([
+    [
+      'pod names',
+      'shop@shop-6d4b7-x2k9p',
+      'shop@shop-worker-7d9f8-bcdfg',
+      'shop@shop-worker-b5c66-q7wzt',
+      undefined,
+    ],
+    ['base names (long)', 'api@3fa2b1', 'worker@9c07de', 'worker@e41b5a', undefined],
+    ['commands (long)', 'a', 'b', 'c', 'worker'],
+  ])(
+    'does not catch up after a new worker had it disabled, by their %s',
+    async (_by, api, worker, next, argument) => {
+      await start(api, worker, next, argument);
+      await replace(worker, next, true);
+      await passHour();
+      expect(status()?.problem).toBeNull();
+      await replace(next, worker, false);
+      expect(stage.ticks).toEqual([]);
+    },
+  );
+
+  it.each([
+    ['nothing', 'shop@ip-10-0-1-7', 'shop@ip-10-0-2-8', 'shop@ip-10-0-2-9', undefined],
+    ['the command (long)', 'a', 'b', 'c', 'worker'],
+  ])(
+    'warns and runs late after an API node took the place of the worker, and differs by %s',
+    async (_by, api, worker, next, argument) => {
+      await start(api, worker, next, argument);
+      process.argv = argv;
+      await replace(worker, next, true);
+      const hour = await passHour();
+      await stage.until(() => stage.warnings('CLUSTER_JOB_BLOCKED')[0]?.includes('had it enabled are down'));
+      await replace(next, worker, false);
+      expect(stage.ticks).toMatchObject([{ scheduledAt: hour }]);
+    },
+  );
+});
+
+describe('a run on a stand-in, after an old worker has become the leader (C14)', () => {
+  const handler = [[OnClusterSchedule('job')]];
+
+  it.each([
+    ['a job that stops at its signal', job(RARELY), aborted],
+    ['a job that outlasts the shutdown (long)', job(RARELY), never],
+    ['a job that is open until the end (long)', job(RARELY, { missed: 'skip' }), aborted],
+    ['a schedule that stops at its signal (long)', handler, aborted],
+    ['a schedule that outlasts the shutdown (long)', handler, never],
+  ])('restarts once for %s', async (_what, methods, work) => {
+    stage.nodes = ['a', 'b', 'c', 'd'];
+    stage.work = work;
+    await stage.start(() => [], { shutdownTimeoutMs: 2_000 });
+    await stage.giveFollowers(methods);
+    const api = stage.leader;
+    await stage.call(async (crons) =>
+      methods !== handler ? crons.run('job') : crons.schedule('job', { name: 'x', at: stage.cluster.now }),
+    );
+    await stage.until(() => stage.ticks.length > 0);
+    const standIn = runner();
+    const [old, updated] = stage.cluster.nodes.filter((node) => node !== api && node !== standIn) as [
+      TestNode,
+      TestNode,
+    ];
+    const replace = async (node: TestNode): Promise<void> => {
+      await stage.restart(node);
+      await stage.cluster.advance(4_000);
+    };
+    // As the youngest node, it follows the leader.
+    await replace(old);
+    await replace(api);
+    expect(stage.leader.name).toBe(old.name);
+    for (const node of [updated, standIn, old]) await replace(node);
+    expect(stage.ticks.map(({ node }) => node)).toEqual([standIn.name, expect.any(String)]);
   });
 });
 

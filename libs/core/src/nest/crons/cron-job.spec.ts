@@ -51,7 +51,7 @@ class Node {
           return { type, register: decoded(register) };
         },
       },
-      placement: { offer: () => undefined, runnerOf: () => undefined },
+      placement: { offer: () => undefined, runnerOf: () => undefined, findHeirOfStandIn: () => undefined },
       leadership: {
         holds: () => false,
         isLeader: () => this.isUp && this.isLeader,

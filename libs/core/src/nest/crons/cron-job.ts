@@ -68,7 +68,10 @@ export interface JobParts extends OwnerParts {
     | 'receiveWrites'
     | 'passWrites'
   > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
-  readonly placement: Pick<JobPlacement, 'offer' | 'runnerOf' | 'findHeir' | 'offersOf' | 'findLookalike'>;
+  readonly placement: Pick<
+    JobPlacement,
+    'offer' | 'runnerOf' | 'findHeir' | 'findHeirOfStandIn' | 'offersOf' | 'findLookalike'
+  >;
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;
@@ -128,6 +131,8 @@ export class CronJob {
   private self: Claimant = { node: '', owner: '' };
   private readonly awaitingIdle: (() => void)[] = [];
   private readonly runs = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
+  /** Number of those that began without the lease, because the leader did not run the method. */
+  private standInRuns = 0;
   private readonly owners: RunOwners;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token = 0;
@@ -272,7 +277,7 @@ export class CronJob {
     this.isOpen = isOpen;
     this.runsForHook = false;
     const otherwise = isDisabled ? 'disabled' : 'closed';
-    const handsOver = !isOpen && this.runs.size > 0 && { hasRuns: true };
+    const handsOver = !isOpen && this.runs.size > 0 && { hasRuns: true, stoodIn: this.standInRuns > 0 };
     const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
     this.attempt(key, () => {
       const { placement } = this.parts;
@@ -324,9 +329,15 @@ export class CronJob {
     // While a renewal of the lease is overdue, no work may begin.
     const isRunner =
       leadership.isLeader() && !this.method.runsOnAny
-        ? !leadership.isSuspended && mayStartTicks(cluster)
+        ? !leadership.isSuspended && mayStartTicks(cluster) && !this.leavesToHeir()
         : this.standsIn();
     return isRunner && clock.isSure(() => cluster.nodes.filter(isUp).length - 1);
+  }
+
+  private leavesToHeir(): boolean {
+    const { owner } = this.self;
+    if (this.method.isLeaderOnly) return false;
+    return (this.parts.placement.findHeirOfStandIn(this.recordKey, owner) ?? owner) !== owner;
   }
 
   /** This node runs the method without a lease, because the leader lacks it, or because any node may. */
@@ -531,7 +542,12 @@ export class CronJob {
     const stopReviews = runtime.every(REVIEW_MS, review);
     // A method that never ends must not keep the process running.
     run.signal.addEventListener('abort', stopReviews);
-    return perform(0, review).finally(stopReviews);
+    const count = Number(!this.method.runsOnAny);
+    this.standInRuns += count;
+    return perform(0, review).finally(() => {
+      this.standInRuns -= count;
+      stopReviews();
+    });
   }
 
   /** The pause of a handler and a former record are no part of the claimed record, so the claim may have missed them. */

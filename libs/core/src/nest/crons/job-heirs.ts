@@ -14,6 +14,7 @@ interface Handover {
   readonly until: number;
   /** The incarnations that have seen it. */
   readonly witnesses: ReadonlySet<string>;
+  readonly isFromStandIn: boolean;
 }
 
 export class JobHeirs {
@@ -23,23 +24,34 @@ export class JobHeirs {
   constructor(private readonly runtime: Pick<Runtime, 'mono'>) {}
 
   /** A node that had runs of this method has gone, and these offers are left. */
-  noteGone(method: string, offers: readonly NodeOffer[]): void {
+  noteGone(method: string, offers: readonly NodeOffer[], isFromStandIn: boolean): void {
     const now = this.runtime.mono();
     for (const [key, { until }] of this.ended) if (until <= now) this.ended.delete(key);
     const witnesses = new Set(offers.map(({ node }): string => node.incarnation));
-    this.ended.set(method, { until: now + CLAIM_MS, witnesses });
+    this.ended.set(method, { until: now + CLAIM_MS, witnesses, isFromStandIn });
+  }
+
+  /** Whether the runs that are being handed over come from a node that ran them without the lease. */
+  isFromStandIn(method: string, offers: readonly NodeOffer[]): boolean {
+    if (offers.some(({ stoodIn }) => stoodIn)) return true;
+    return this.findHandover(method)?.isFromStandIn === true;
   }
 
   /** Undefined unless runs are being handed over. `usual`: the incarnation that runs the method otherwise. */
   findHeir(method: string, offers: readonly NodeOffer[], usual?: string): string | undefined {
     let ready = offers.filter(({ state }) => state === 'open').map(({ node }): NodeInfo => node);
     if (!offers.some(({ hasRuns }) => hasRuns)) {
-      const handover = this.ended.get(method);
-      if (handover === undefined || handover.until <= this.runtime.mono()) return undefined;
+      const handover = this.findHandover(method);
+      if (handover === undefined) return undefined;
       // A node that has joined since knows of no handover. All nodes must choose the same one as it does.
       if (usual !== undefined && !handover.witnesses.has(usual)) return undefined;
       ready = ready.filter(({ incarnation }) => handover.witnesses.has(incarnation));
     }
     return ready.sort(bySeniority).at(-1)?.incarnation;
+  }
+
+  private findHandover(method: string): Handover | undefined {
+    const handover = this.ended.get(method);
+    return handover !== undefined && handover.until > this.runtime.mono() ? handover : undefined;
   }
 }

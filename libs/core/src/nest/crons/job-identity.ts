@@ -18,6 +18,10 @@ export interface Offer {
   readonly isFormer?: boolean | undefined;
   /** The node had runs of the method when it closed this offer. */
   readonly hasRuns?: boolean | undefined;
+  /** It ran one of those as a stand-in, so that run needs no lease. */
+  readonly stoodIn?: boolean | undefined;
+  /** A hash of how its process was started. Only the offer of a job has one. */
+  readonly launch?: number | undefined;
 }
 
 export interface NodeOffer extends Offer {

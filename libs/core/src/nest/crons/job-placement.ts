@@ -1,5 +1,6 @@
 /** Which nodes have which jobs and handlers, and which of them runs each (C6). Each node announces its own in ephemeral entries. */
 import { Inject, Injectable } from '@nestjs/common';
+import { HttpAdapterHost } from '@nestjs/core';
 import { isObserver, runnerOf, type NodeInfo } from '@nest-cluster/protocol';
 import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -18,6 +19,7 @@ import {
   type Offer,
 } from './job-identity.js';
 import { JobRecords } from './job-records.js';
+import { hashLaunch } from './node-kinds.js';
 import { idOf, isScheduleKey } from './records.js';
 
 /**
@@ -41,6 +43,7 @@ export class JobPlacement {
   private readonly own = new Set<string>();
   private isComplete = false;
   private peerLeftAt = 0;
+  private launch: number | undefined;
   private readonly space: EphemeralSpace;
   private readonly heirs: JobHeirs;
 
@@ -49,6 +52,7 @@ export class JobPlacement {
     @Inject(JobRecords) private readonly records: JobRecords,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(HttpAdapterHost) private readonly http: HttpAdapterHost,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.heirs = new JobHeirs(runtime);
@@ -67,8 +71,11 @@ export class JobPlacement {
   }
 
   offer(method: string, offer: Offer): void {
-    if (!isScheduleKey(method)) this.own.add(method);
-    this.space.write(method, offer);
+    if (isScheduleKey(method)) return void this.space.write(method, offer);
+    this.own.add(method);
+    // A testing module gets its adapter after its providers were made.
+    this.launch ??= hashLaunch(process.argv, Boolean(this.http.httpAdapter));
+    this.space.write(method, { ...offer, launch: this.launch });
   }
 
   completeOffers(): void {
@@ -148,7 +155,21 @@ export class JobPlacement {
       led,
       ready.map(({ node }) => node.incarnation),
     );
-    return led?.hasJob === false ? (this.findHeir(method, usual) ?? usual) : usual;
+    if (led === null) return usual;
+    return (
+      (led.hasJob ? this.findHeirOfStandIn(method, led.incarnation) : this.findHeir(method, usual)) ?? usual
+    );
+  }
+
+  /**
+   * The incarnation that takes the runs of a stand-in although the leader has the method, because a deploy may stop that leader next
+   * (C14). Other runs stay with the lease, because their code may need it.
+   */
+  findHeirOfStandIn(method: string, leader: string): string | undefined {
+    const isOpen = this.offers.get(method)?.get(leader)?.state === 'open';
+    return isOpen && this.heirs.isFromStandIn(method, this.offersOf(method))
+      ? this.findHeir(method, leader)
+      : undefined;
   }
 
   /** The incarnation that takes the runs which a shutdown hands over now. Nodes of version 0.2 would not leave them to it. */
@@ -204,7 +225,8 @@ export class JobPlacement {
       const before = offers.get(node.incarnation);
       if (isOffer(value)) offers.set(node.incarnation, { ...value, node });
       else offers.delete(node.incarnation);
-      if (value === undefined && before?.hasRuns) this.heirs.noteGone(key, [...offers.values()]);
+      if (value === undefined && before?.hasRuns)
+        this.heirs.noteGone(key, [...offers.values()], before.stoodIn === true);
       if (offers.size > 0) this.offers.set(key, offers);
       else this.offers.delete(key);
     }

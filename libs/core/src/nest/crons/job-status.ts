@@ -179,6 +179,8 @@ export class JobStatus {
     const { run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
     const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
     const waitingSince = record && !isDisabled ? this.sinceDue(method, this.dueAtOf(method, record)) : null;
+    // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
+    const isSwitchedOff = isDisabled && (record?.enabledOn === undefined || record.disabledAt !== undefined);
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
     return {
       id: idOf(key),
@@ -198,7 +200,7 @@ export class JobStatus {
       history: record ? historyOf(record).map((past) => ({ ...past })) : [],
       failures: record ? failuresOf(record) : 0,
       problem:
-        isDisabled && key === method ? null : this.problemOf(key, record, nodes.length > 0, waitingSince),
+        isSwitchedOff && key === method ? null : this.problemOf(key, record, nodes.length > 0, waitingSince),
       succeededAt,
       missed,
     };

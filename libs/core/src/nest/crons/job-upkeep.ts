@@ -3,13 +3,12 @@
  * disabled everywhere (C12). The oldest node that has a job does it.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { bySeniority, hashText, type CronRecord } from '@nest-cluster/protocol';
+import { bySeniority, type CronRecord } from '@nest-cluster/protocol';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { LocalNode } from '../node/local-node.js';
-import { baseOf } from '../options/node-address.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
 import type { JobMethod } from './cron-job.js';
@@ -18,6 +17,7 @@ import { mayReplace, type NodeOffer } from './job-identity.js';
 import { JobPlacement } from './job-placement.js';
 import { JobRecords } from './job-records.js';
 import { JobWarnings } from './job-warnings.js';
+import { listMarks } from './node-kinds.js';
 import { idOf } from './records.js';
 
 const REVIEW_MS = 2_000;
@@ -107,16 +107,19 @@ export class JobUpkeep {
     }
     // A deploy may be disabling it on the other nodes too.
     if (switchedOff.length > 0 && mayReplace(switchedOff, enabled, this.runtime.wall())) return undefined;
-    const marks = new Set(enabled.flatMap((offer) => this.listMarks(key, offer)));
+    // A node of an older version does not say how it was started, which may be just like the others.
+    const isComparable = disabled.every(({ launch }) => launch !== undefined);
+    const marks = new Set(
+      enabled.flatMap((offer) => this.listMarks(key, isComparable ? offer : { ...offer, launch: undefined })),
+    );
     for (const mark of disabled.flatMap((offer) => this.listMarks(key, offer))) marks.delete(mark);
     const kept = [...marks].slice(0, MARKS_MAX).sort((one, other) => one - other);
     return kept.join() === enabledOn?.join() ? undefined : { ...record, enabledOn: kept };
   }
 
-  /** What a node keeps when a deploy disables this job on it: its application with its other jobs, or its name. */
-  private listMarks(key: string, { node }: NodeOffer): readonly number[] {
-    const others = this.placement.listEnabled(node.incarnation).filter((method) => method !== key);
-    return [hashText(JSON.stringify([baseOf(node.name), others.sort()])), hashText(node.name)];
+  private listMarks(key: string, offer: NodeOffer): readonly number[] {
+    const others = this.placement.listEnabled(offer.node.incarnation).filter((method) => method !== key);
+    return listMarks(offer, others);
   }
 
   private isInCharge(key: string): boolean {

@@ -67,7 +67,9 @@ export class JobWarnings {
     this.blocked = blocked;
   }
 
-  private explainBlock({ name, nodes, running }: CronStatus): string {
+  private explainBlock({ name, nodes, running, isDisabled }: CronStatus): string {
+    if (isDisabled)
+      return 'the nodes that had it enabled are down, so its tick waits. Start one of them. If you have disabled it there too, call pause(), and give them a CLUSTER_NODE_BASENAME of their own';
     if (running?.owner && nodes.length > 0)
       return `its run is on ${running.node}, which does not respond and may be blocked`;
     const other = this.placement.findLookalike(keyOf(name));
