@@ -3,12 +3,12 @@
  * real bugs.
  */
 import { CHOICE_MUTANTS } from '../simulation/mutants/choices.js';
-import { LEADERSHIP_MUTANTS } from '../simulation/mutants/leadership.js';
 import type { Mutant } from '../simulation/mutants/mutant.js';
 import { STORE_MUTANTS } from '../simulation/mutants/store.js';
+import { VOTER_MUTANTS } from '../simulation/mutants/voters.js';
 import type { PlanSettings } from './nemesis/plan.js';
 
-const MUTANTS = [...LEADERSHIP_MUTANTS, ...STORE_MUTANTS, ...CHOICE_MUTANTS] as const;
+const MUTANTS = [...STORE_MUTANTS, ...CHOICE_MUTANTS, ...VOTER_MUTANTS] as const;
 
 export interface ChaosMutant {
   /** Description of the bug, as in the simulator's list of mutants. */
@@ -23,15 +23,17 @@ export interface ChaosMutant {
 
 export const CHAOS_MUTANTS: Readonly<Record<string, ChaosMutant>> = {
   'quorum-of-visible-nodes': {
-    fault: 'a majority of the visible nodes is a quorum',
+    fault: 'a majority of the visible voters of a list is a quorum',
     rules: ['L1'],
     plan: {
       hosts: 3,
       phases: 1,
       faults: ['isolatedLeader'],
+      // The fault shows only after the isolated node has counted the others as down.
+      lastsMs: 30_000,
       profile: { recovery: 'automatic', voters: 'size' },
     },
-    seedsMax: 3,
+    seedsMax: 2,
   },
   'acknowledged-early': {
     fault: 'a write is acknowledged before another node has it',

@@ -26,6 +26,8 @@ export interface PlanSettings {
   /** Allowed faults; all if empty. */
   readonly faults: readonly FaultName[];
   readonly profile: Partial<Profile>;
+  /** The duration of each fault. Default: drawn. */
+  readonly lastsMs?: number;
 }
 
 const HOSTS = [3, 5] as const;
@@ -58,7 +60,7 @@ export function draw(seed: number, settings: PlanSettings): Plan {
   const names =
     settings.faults.length > 0 ? settings.faults : FAULT_NAMES.filter((name) => isPossible(name, profile));
   const count = settings.phases ?? random.pick(PHASES);
-  const phases = Array.from({ length: count }, () => drawPhase(random, names));
+  const phases = Array.from({ length: count }, () => drawPhase(random, names, settings.lastsMs));
   return { seed, profile, phases, clients: 3 };
 }
 
@@ -68,12 +70,12 @@ function isPossible(name: FaultName, { disk, engine, hosts }: Profile): boolean 
   return !(name in DISK_FAULTS) || (disk !== undefined && (name === 'killAll' || hosts >= 3));
 }
 
-function drawPhase(random: Random, names: readonly FaultName[]): PlannedFault[] {
+function drawPhase(random: Random, names: readonly FaultName[], fixedMs: number | undefined): PlannedFault[] {
   const acts = Array.from({ length: 1 + random.below(FAULTS_MAX) }, (_, at): PlannedFault => {
     const fault = drawFault(random, names);
     const [least, most] = faultOf(fault).lastsMs;
     // Prefers short durations.
-    const lastsMs = Math.round(least + (most - least) * random.next() ** 2);
+    const lastsMs = fixedMs ?? Math.round(least + (most - least) * random.next() ** 2);
     return {
       fault,
       atMs: at === 0 ? 0 : Math.round(random.between(0, APART_MS)),

@@ -24,6 +24,19 @@ const MUTANTS: readonly Mutant[] = [
     scenarios: ['surge'],
   },
   {
+    fault: 'a majority of the visible voters of a list is a quorum',
+    breaks: SPLIT,
+    file: 'leadership/electorate/listed-electorate.js',
+    find: 'Math.max(majority(this.list.voters.length), this.sizeMin)',
+    replace: 'majority(this.upAmong(this.list.voters).length)',
+    also: {
+      file: 'leadership/electorate/listed-electorate.js',
+      find: 'voterIds.has(incarnation)).length, voters.length)',
+      replace: 'voterIds.has(incarnation)).length, this.upAmong(voters).length)',
+    },
+    scenarios: ['changeInCut'],
+  },
+  {
     fault: 'the vote of a node without a seat counts',
     breaks: SPLIT,
     file: 'leadership/lease/proposer.js',
