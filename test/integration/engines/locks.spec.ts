@@ -15,7 +15,6 @@ const SPIES: Readonly<Record<string, () => jest.SpyInstance>> = {
   PostgreSQL: () => jest.spyOn(Client.prototype, 'query'),
 };
 const TTL_MS = 1_000;
-const TIMER_MS = 12_000;
 
 const scope = Scope.ofEachTest();
 afterEach(() => jest.restoreAllMocks());
@@ -62,7 +61,7 @@ describeEngines(({ name, start, urlAt, engineOf }) => {
     address.leadTo(port);
   });
 
-  it('gives the lock of a dead holder to the second process that does not wait (long)', async () => {
+  it('gives the lock of a dead holder to the first process that does not wait (long)', async () => {
     const { port } = scope.own(await start());
     const [connection, signal] = [scope.own(await engineAt(port).connect('shop')), signalOf(scope)];
     const owner = {
@@ -79,18 +78,8 @@ describeEngines(({ name, start, urlAt, engineOf }) => {
     await until('the lock is stored', () =>
       connection.space('locks').write({ key: 'lock:report', bytes, expected: 'absent' }, signal),
     );
-    const run = async (): Promise<unknown> => {
-      const [node] = await scope.replicas([engineAt(port)]);
-      const work = node?.get(ClusterLocks).run('report', () => 'done', { waitMs: 0 });
-      const outcome = await work?.catch(({ code }: { code: string }) => code);
-      await node?.stop();
-      return outcome;
-    };
-    expect(await run()).toBe('CLUSTER_LOCK_TAKEN');
-    const isRunning = (entry: string): boolean =>
-      entry.startsWith('running-') || Date.now() < Number(entry.split(' ')[1]) + TIMER_MS;
-    await until('the timers are over', async () => !(await connection.sessions.list(signal)).some(isRunning));
-    expect(await run()).toBe('done');
+    const [node] = await scope.replicas([engineAt(port)]);
+    expect(await node?.get(ClusterLocks).run('report', () => 'done', { waitMs: 0 })).toBe('done');
   });
 
   const spy = SPIES[name];

@@ -2,6 +2,7 @@
 import type { Mutant } from './mutant.js';
 
 const options = ['--engine', '--nodes', '3', '--minutes', '1'];
+const short = { scenarios: ['shortProcess'], options: [...options, '--minutes', '0.3'], seedsMax: 60 };
 const busy = { scenarios: ['busyDay'], options: [...options, '--minutes', '0.3'], seedsMax: 10 };
 
 export const ENGINE_MUTANTS: readonly Mutant[] = [
@@ -16,14 +17,28 @@ export const ENGINE_MUTANTS: readonly Mutant[] = [
     seedsMax: 60,
   },
   {
-    fault: 'a timer in the engine is over when it starts',
+    fault: 'a new node takes a lock that is old by its wall clock',
     breaks: ['G2'],
-    file: 'engine/locks/timer.js',
-    find: 'isOver && mark',
-    replace: 'mark',
-    scenarios: ['dataLoss'],
-    options,
-    seedsMax: 60,
+    file: 'engine/locks/key-lock.js',
+    find: 'now.mono >= (this.blocker?.until ?? Infinity)',
+    replace: '(this.isInDoubt || now.mono >= (this.blocker?.until ?? Infinity))',
+    ...short,
+  },
+  {
+    fault: 'a new node refuses the lock of a dead holder',
+    breaks: ['G1'],
+    file: 'engine/locks/key-lock.js',
+    find: 'waiter !== watcher',
+    replace: 'true',
+    ...short,
+  },
+  {
+    fault: 'a new node goes on watching a lock that is renewed',
+    breaks: ['G1'],
+    file: 'engine/locks/key-lock.js',
+    find: '!this.blocker?.isWitnessed',
+    replace: 'true',
+    ...short,
   },
   {
     fault: 'a grant of another era counts',

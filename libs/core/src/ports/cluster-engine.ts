@@ -58,7 +58,7 @@ export interface EngineSpace extends StoreEngine {
 export interface EngineConnection {
   /** The leases of the leader and of elections by name. They are the same records that a mesh keeps in this engine. */
   readonly lease: LeaseServer;
-  /** Entries that expire: one for each running node, and a few that last up to 400 days. Their writes do not notify. */
+  /** Entries that expire, one for each running node. Their writes do not notify. */
   readonly sessions: ContactRegistry;
   /** Carries the messages. An engine without publish and subscribe uses `EntryPubSub` of `@nest-cluster/core/engine`. */
   readonly pubSub: PubSub;

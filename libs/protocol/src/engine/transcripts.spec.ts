@@ -4,7 +4,7 @@ import type { Incarnation } from '../node.js';
 import type { RegisterOperation, RegisterOutcome } from '../registers/index.js';
 import { durationOf, replaysTranscripts } from '../transcript.fixture.js';
 import type { EntryAnswer, EntryWrite, Versioned } from './entry.js';
-import { LOCK_TRUST_MS, type LockRecord } from './locks/lock-record.js';
+import type { LockRecord } from './locks/lock-record.js';
 import { EngineLocks } from './locks/locks.js';
 import type { EngineLocksEffect, EngineLocksInput } from './locks/machine.js';
 
@@ -18,8 +18,6 @@ class Player {
   private readonly tokens = new Map<string, number>();
   private readonly inbox: [node: string, input: EngineLocksInput][] = [];
   private readonly lines: string[] = [];
-  /** When each timer was started. */
-  private readonly timers = new Map<string, number>();
   private entry: Versioned<LockRecord> | undefined;
   private revision = 0;
   private ms = 0;
@@ -96,12 +94,6 @@ class Player {
         wish ? `${name} asks ${node} for places: ${wish.calls.length}` : `${name} wakes ${node}`,
       );
       this.inbox.push([node, { type: 'woken', key, from: name as Incarnation, wish }]);
-    } else if (effect.type === 'askTimer') {
-      const since = this.timers.get(effect.mark) ?? this.ms;
-      const isOver = this.ms > since + LOCK_TRUST_MS;
-      this.timers.set(effect.mark, since);
-      this.lines.push(`${name} asks the timer: ${isOver ? 'over' : 'running'}`);
-      this.inbox.push([name, { ...effect, type: 'timed', isOver }]);
     } else if (effect.type === 'settle') this.settle(name, effect.id, effect.outcome);
   }
 

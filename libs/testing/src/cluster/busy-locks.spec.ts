@@ -12,7 +12,7 @@ const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => nodeAt(0).get<Runtime>(RUNTIME).after(ms, resolve));
 
 async function start(backend: 'mesh' | 'engine', nodes = 3, providers: Provider[] = []): Promise<void> {
-  const options = { cluster: 'shop', shutdownTimeoutMs: 10_000 };
+  const options = { shutdownTimeoutMs: 10_000 };
   cluster = await ClusterTestingModule.start({
     seed: 1,
     backend,
@@ -109,71 +109,84 @@ describe('on an engine', () => {
   });
 
   describe('a short process (G1)', () => {
-    const listTimers = async (): Promise<readonly string[]> => {
-      const { sessions } = cluster.engine.connect('shop');
-      const entries = await cluster.finish(sessions.list(new AbortController().signal));
-      return entries.filter((entry) => entry.startsWith('started-'));
-    };
+    const HOUR_MS = 3_600_000;
 
-    async function abandonLock(event: string, permits = 1): Promise<void> {
+    async function restartAfter(event: string, options: LockOptions = {}, pauseMs = HOUR_MS): Promise<void> {
       await start('engine', 1);
-      for (let slot = 0; slot < permits; slot++)
-        await cluster.finish(locksOf(0).acquire('report', { permits }));
+      for (let slot = 0; slot < (options.permits ?? 1); slot++)
+        await cluster.finish(locksOf(0).acquire('report', { ...options, waitMs: 30_000 }));
       if (event.includes('waiter'))
         void locksOf(0)
           .acquire('report')
           .catch(() => undefined);
       await cluster.advance(10);
-      cluster.engine.isAvailable = !event.includes('crash');
+      if (event.includes('crash')) cluster.engine.isAvailable = false;
       await nodeAt(0).stop();
       cluster.engine.isAvailable = true;
       if (event.includes('restart')) cluster.engine.restart('kept');
-    }
-
-    async function runAfter(ms: number, options: LockOptions): Promise<{ hasLock: boolean; ms: number }> {
-      await cluster.skip(ms);
+      await cluster.skip(pauseMs);
       await nodeAt(0).start();
-      const since = cluster.now;
-      const lock = await cluster.finish(locksOf(0).acquire('report', options));
-      const outcome = { hasLock: lock !== null, ms: cluster.now - since };
-      await cluster.finish(Promise.resolve(lock?.release()));
-      await nodeAt(0).stop();
-      return outcome;
     }
 
-    it.each([
-      ['crash', 1, 0],
-      ['crash', 1, 1_000],
-      ['crash', 2, 0],
-      ['crash with a waiter', 1, 0],
-      ['restart', 1, 0],
-      ['crash and a restart', 1, 0],
-    ])(
-      'gets the lock in its second run after a %s, with %i permits, and waits only for %i ms',
-      async (event, permits, waitMs) => {
-        await abandonLock(event, permits);
-        for (const hasLock of [false, true]) {
-          const run = await runAfter(40 * 86_400_000, { permits, waitMs });
-          expect(run.hasLock).toBe(hasLock);
-          expect(run.ms).toBeLessThan(waitMs + 100);
-        }
-        expect(await listTimers()).toEqual([]);
-      },
-    );
+    async function tryLock(options: LockOptions = {}): Promise<{ outcome: unknown; ms: number }> {
+      const since = cluster.now;
+      const outcome = await locksOf(0)
+        .acquire('report', { waitMs: 0, ...options })
+        .then(
+          (lock) => (lock ? 'granted' : 'refused'),
+          (error: { code?: string }) => error.code ?? error,
+        );
+      return { outcome, ms: cluster.now - since };
+    }
 
-    it('gets the lock in its first run if it waits', async () => {
-      await abandonLock('crash and a restart');
-      expect(await runAfter(3_600_000, {})).toMatchObject({ hasLock: true });
+    it.each<[string, LockOptions, number]>([
+      ['crash', {}, 10_500],
+      ['crash', { waitMs: 1_000 }, 10_500],
+      ['crash', { ttlMs: 1_000 }, 1_500],
+      ['crash', { ttlMs: 600_000 }, 10_500],
+      ['crash', { permits: 2 }, 10_500],
+      ['crash', { permits: 2, waitMs: 1_000 }, 11_500],
+      ['crash with a waiter', {}, 13_500],
+      ['restart', {}, 10_500],
+      ['restart', { permits: 2 }, 10_500],
+      ['crash and a restart', {}, 10_500],
+    ])('gets the lock in its first run after a %s, with %j', async (event, options, longestMs) => {
+      await restartAfter(event, options);
+      const { outcome, ms } = await cluster.finish(tryLock(options));
+      expect(outcome).toBe('granted');
+      expect(ms).toBeLessThan(longestMs);
     });
 
-    it('is refused while the timer runs, and a process that stays deletes the timer (G2)', async () => {
-      await abandonLock('restart');
-      for (const ms of [0, 5_000])
-        expect(await runAfter(ms, { waitMs: 0 })).toMatchObject({ hasLock: false });
-      expect(await listTimers()).toHaveLength(1);
-      await nodeAt(0).start();
-      await cluster.advance(40_000);
-      expect(await listTimers()).toEqual([]);
+    it.each([9_000, 19_000, 31_000])('gets the lock if it first asks after %i ms', async (ms) => {
+      await restartAfter('crash with a waiter and a restart');
+      await cluster.advance(ms);
+      expect(await cluster.finish(tryLock())).toMatchObject({ outcome: 'granted' });
+    });
+
+    it('is refused at once while the time to live of the dead holder runs', async () => {
+      await restartAfter('crash', { ttlMs: HOUR_MS }, HOUR_MS / 2);
+      const { outcome, ms } = await cluster.finish(tryLock());
+      expect([outcome, ms < 100]).toEqual(['refused', true]);
+    });
+
+    it('holds back only one call, and its signal ends that one', async () => {
+      await restartAfter('crash');
+      const controller = new AbortController();
+      const first = tryLock({ signal: controller.signal });
+      const { outcome, ms } = await cluster.finish(tryLock());
+      expect([outcome, ms < 100]).toEqual(['refused', true]);
+      await cluster.advance(2_000);
+      controller.abort('enough');
+      expect(await cluster.finish(first)).toMatchObject({ outcome: 'enough' });
+    });
+
+    it('learns of an outage that begins while it watches the lock', async () => {
+      await restartAfter('crash');
+      const watched = tryLock();
+      await cluster.advance(2_000);
+      cluster.engine.isAvailable = false;
+      const { outcome, ms } = await cluster.finish(watched);
+      expect([outcome, ms < 9_000]).toEqual(['CLUSTER_QUORUM_UNAVAILABLE', true]);
     });
   });
 

@@ -7,7 +7,10 @@ import { checkedMs, invalidOption, noteUnknown } from '../options/call-options.j
 
 /** Options for locks. */
 export interface LockOptions {
-  /** Maximum time to wait for the lock, in milliseconds. 0: do not wait. Default 30,000. */
+  /**
+   * Maximum time to wait for the lock, in milliseconds. 0: do not wait. Default 30,000. On an engine, a node that has just started takes
+   * longer if it must make sure that the holder is dead.
+   */
   readonly waitMs?: number;
   /**
    * Time after which the lock is free if this node fails, in milliseconds. The node renews the lock while it holds it. Default

@@ -18,7 +18,6 @@ import { flushed } from '../data-plane/flush.js';
 import type { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
 import { AbsentNodes } from './absent-nodes.js';
 import { EngineAccess, type AccessListener, type EngineMachines } from './engine-access.js';
-import { EngineTimers } from './engine-timers.js';
 import { FenceDriver } from './fence-driver.js';
 import type { EngineLockTable, LockLife } from './lock-table.js';
 import { LocksDriver } from './locks-driver.js';
@@ -67,10 +66,7 @@ export class EngineIncarnation implements LockLife {
     const access = new EngineAccess(engine, connection, runtime, listener, config.machines);
     this.access = access;
     this.fence = new FenceDriver(access, () => this.reviewStatus());
-    const timers = new EngineTimers(access);
-    this.members = new MembersDriver({ self, sessionMs, rememberMs }, access, timers, (news) =>
-      this.takeNews(news),
-    );
+    this.members = new MembersDriver({ self, sessionMs, rememberMs }, access, (news) => this.takeNews(news));
     const members = this.members.machine;
     this.packets = new PacketLinks(
       { self: self.incarnation, silenceMs: 1.5 * sessionMs, version: () => members.version },
@@ -93,7 +89,6 @@ export class EngineIncarnation implements LockLife {
           !members.listMembers().some((member) => isUp(member) && bySeniority(member.node, self) < 0),
       },
       access,
-      timers,
       (news) =>
         news.type === 'wake' ? this.packets.wakeNode(news.node, news.key, news.wish) : table.takeNews(news),
     );

@@ -107,7 +107,7 @@ export class EngineLockTable implements RegisterTable {
     const open = [...slots.keys()].filter((slot) => !claimed.has(slot));
     // The claims then wait for the engine, and say why they fail.
     if (life === undefined || records === undefined || life.locks.machine.isGateClosed)
-      return { free: [], doubtful: [...slots.keys()], ahead: [] };
+      return { free: [], doubtful: open.length > 0 ? open : [...slots.keys()], ahead: [] };
     const [waiting, ...held] = records;
     const free = open.filter((slot) => held[slot] === undefined);
     const doubtful = open.filter((slot) => {

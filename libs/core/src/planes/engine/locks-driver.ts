@@ -13,7 +13,6 @@ import {
 import type { StoreEngineEntry, StoreEngineHead } from '../../ports/store-engine.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
-import type { EngineTimers } from './engine-timers.js';
 import { ERA_KEY, EraSpace } from './era-space.js';
 import { decodeGate, decodeLock, storedKeyOf } from './format.js';
 
@@ -33,7 +32,6 @@ export class LocksDriver {
   constructor(
     config: EngineLocksConfig,
     private readonly access: EngineAccess,
-    private readonly timers: EngineTimers,
     private readonly report: (news: LocksNews) => void,
   ) {
     this.machine = new access.machines.EngineLocks(config);
@@ -97,10 +95,6 @@ export class LocksDriver {
         return void this.listForSweeper().then((listing) => driver.feed({ type: 'listed', listing }));
       case 'surveyGate':
         return void this.surveyGate(effect).then((survey) => driver.feed({ type: 'surveyed', survey }));
-      case 'askTimer':
-        return void this.timers
-          .askTimer(effect.mark)
-          .then((isOver) => driver.feed({ ...effect, type: 'timed', isOver }));
       default:
         this.report(effect);
     }

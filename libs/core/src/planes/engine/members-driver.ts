@@ -11,7 +11,6 @@ import type {
 import type { EngineSpace } from '../../ports/cluster-engine.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
-import type { EngineTimers } from './engine-timers.js';
 import { decodeMembers } from './format.js';
 
 export type MembersNews = Extract<
@@ -27,7 +26,6 @@ export class MembersDriver {
   constructor(
     private readonly config: EngineMembersConfig,
     private readonly access: EngineAccess,
-    private readonly timers: EngineTimers,
     private readonly report: (news: MembersNews) => void,
   ) {
     this.machine = new access.machines.EngineMembers(config);
@@ -89,10 +87,7 @@ export class MembersDriver {
       case 'listSessions':
         return void access
           .attempt('list the sessions', (signal) => sessions.list(signal))
-          .then((nodes) => {
-            this.timers.takeSessions(nodes ?? []);
-            driver.feed({ type: 'sessions', nodes });
-          });
+          .then((nodes) => driver.feed({ type: 'sessions', nodes }));
       default:
         this.report(effect);
     }

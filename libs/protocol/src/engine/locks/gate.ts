@@ -2,15 +2,14 @@
  * An engine that begins a new era may have lost locks that nodes still hold. A grant therefore counts only in an era for which the
  * gate is open (G2). The first node that has known the era for `LOCK_TRUST_MS` opens it, and stores that for all others.
  *
- *   state      the stored gate is of this era   it is not   an answer has another era   the timer is over
+ *   state      the stored gate is of this era   it is not   an answer has another era
  *   checking   open                             closed
- *   closed     open                             closed                                 checking
+ *   closed     open                             closed
  *   open                                                    checking
  */
 import { outlasting, type Instant } from '../../instant.js';
 import { ENGINE_RETRY_MS, type EntryWrite, type Era, type Versioned } from '../entry.js';
 import { LOCK_TRUST_MS, POLL_MS } from './lock-record.js';
-import { EngineTimer, type TimerAnswer, type TimerRequest } from './timer.js';
 
 /** The content of the entry of the gate. */
 export interface GateRecord {
@@ -45,30 +44,16 @@ export class Gate {
     type: 'checking',
   };
   surveyAt = 0;
-  private readonly timer: EngineTimer;
+  private wasOpen = false;
   private known: { readonly era: Era; readonly opensAt: number } | undefined;
   /** Wall clock before the last survey. */
   private askedAt = 0;
 
-  constructor(private readonly send: (request: GateRequest | TimerRequest) => void) {
-    this.timer = new EngineTimer(GATE_KEY, send);
-  }
+  constructor(private readonly send: (request: GateRequest) => void) {}
 
-  private get closedMark(): string | undefined {
-    return this.state.type === 'closed' ? `era ${this.known?.era}` : undefined;
-  }
-
-  /** True while this node asks whether an earlier process has known the era, which may have begun days ago. */
-  awaitTimer(): boolean {
-    const mark = this.closedMark;
-    return mark !== undefined && this.timer.awaitAnswer(mark);
-  }
-
-  takeTimer(answer: TimerAnswer, now: Instant): void {
-    if (!this.timer.takeAnswer(answer, this.closedMark)) return;
-    this.known = { era: this.known?.era, opensAt: now.mono };
-    this.state = { type: 'checking' };
-    if (this.surveyAt < Infinity) this.beginSurvey(undefined, now);
+  /** A node that has not seen the last era end cannot know how old this one is. It may have begun days ago. */
+  get isClosedInDoubt(): boolean {
+    return this.state.type === 'closed' && !this.wasOpen;
   }
 
   tick(now: Instant): void {
@@ -77,6 +62,7 @@ export class Gate {
 
   observeEra(era: Era, now: Instant): void {
     if (this.state.type !== 'open' || this.state.era === era) return;
+    this.wasOpen = true;
     this.state = { type: 'checking' };
     this.beginSurvey(undefined, now);
   }

@@ -28,7 +28,6 @@ import {
 } from './lock-record.js';
 import type { LockContext, QueueWish } from './machine.js';
 import { callsOf, Tickets } from './tickets.js';
-import { EngineTimer, type TimerAnswer } from './timer.js';
 
 /** Longest pause of a waiter after a conflict, in milliseconds. Holders never pause, so they win against waiters. */
 const BACKOFF_MAX_MS = 200;
@@ -49,7 +48,11 @@ interface Waiter {
   readonly value: string;
   readonly ttlMs: number;
   readonly waitsUntil: number;
+  /** Time that it grants the engine after its wait, in milliseconds. */
+  readonly answerMs: number;
   timeoutAt: number;
+  /** It has outlasted its wait, because this node could not tell whether the lock was taken. */
+  isWatching: boolean;
   /** Number of its claims that the engine may have executed. */
   claims: number;
 }
@@ -76,7 +79,6 @@ export class KeyLock {
     { readonly plan: Plan | undefined; readonly lastId: number; readonly sent: Instant } | undefined;
   private readonly tickets: Tickets;
   private blocker: Blocker | undefined;
-  private timer: EngineTimer | undefined;
   /** The value of a claim that may be in the entry, although no call has got the lock by it. */
   private claimed: string | undefined;
   private lastId = 0;
@@ -122,11 +124,15 @@ export class KeyLock {
     return this.hold !== undefined || this.isWoken;
   }
 
-  private get abandonedMark(): string | undefined {
-    const { entry, context } = this;
-    return entry && seemsAbandoned(entry.content, context.isUp, context.now.wall)
-      ? `${this.key} ${this.blocker?.mark}`
-      : undefined;
+  /**
+   * A node that has just started cannot know for how long a lock or a closed gate has been unchanged. If it refused the call, processes
+   * that each run for a few seconds would never get the lock (G1).
+   */
+  private get isInDoubt(): boolean {
+    const { gate, isUp, now, newUntil } = this.context;
+    if (now.mono >= newUntil) return false;
+    if (this.entry === undefined) return gate.isClosedInDoubt;
+    return !this.blocker?.isWitnessed && seemsAbandoned(this.entry.content, isUp, now.wall);
   }
 
   addCall(id: number, operation: RegisterOperation, timeoutMs: number): void {
@@ -136,8 +142,18 @@ export class KeyLock {
     this.timeoutAt = Math.min(this.timeoutAt, timeoutAt);
     if (operation.type === 'write' && operation.condition.type === 'absent') {
       const { value, ttlMs, waitMs } = operation;
-      this.waiters.set(id, { id, value, ttlMs, waitsUntil: mono + waitMs, timeoutAt, claims: 0 });
-      this.denyAt = Math.min(this.denyAt, mono + waitMs);
+      const [waitsUntil, answerMs] = [mono + waitMs, timeoutMs - waitMs];
+      this.waiters.set(id, {
+        id,
+        value,
+        ttlMs,
+        waitsUntil,
+        answerMs,
+        timeoutAt,
+        isWatching: false,
+        claims: 0,
+      });
+      this.denyAt = Math.min(this.denyAt, waitsUntil);
     } else this.commands.set(id, { id, operation, timeoutAt });
   }
 
@@ -175,12 +191,6 @@ export class KeyLock {
       this.answerCommands();
       if (this.conflicts >= CONFLICTS_MAX) this.askForPlace();
     }
-  }
-
-  takeTimer(answer: TimerAnswer): void {
-    const { blocker, context } = this;
-    if (blocker && this.timer?.takeAnswer(answer, this.abandonedMark))
-      this.blocker = { mark: blocker.mark, until: context.now.mono, isAbandoned: true };
   }
 
   /** Ends the calls whose time is over, and sends the next request. */
@@ -233,9 +243,7 @@ export class KeyLock {
     const token = lockRegisterOf(this.entry)?.revision ?? 0;
     const command = stored.owner ? this.findCommand(token) : undefined;
     const isOver = command === undefined && now.mono >= (this.blocker?.until ?? Infinity);
-    const base = isOver
-      ? removeBlocker(stored, (node) => isUp(node) === true, this.blocker?.isAbandoned)
-      : stored;
+    const base = isOver ? removeBlocker(stored, (node) => isUp(node) === true) : stored;
     let { owner } = base;
     let queue = this.tickets.updateQueue(base);
     let waiter: Waiter | undefined;
@@ -400,19 +408,19 @@ export class KeyLock {
     const next = this.planWrite()?.grant?.waiter;
     this.denyAt = Infinity;
     if (this.entry) this.forgetAt = now.mono + REMEMBER_MS;
-    for (const waiter of this.waiters.values())
-      if (now.mono >= waiter.waitsUntil && waiter.id <= this.seenId && waiter !== next && !this.awaitTimers())
+    // Only one call can get the lock, so the others need not outlast their wait.
+    const [watcher] = this.isInDoubt ? this.waiters.values() : [];
+    for (const waiter of this.waiters.values()) {
+      const isDue = now.mono >= waiter.waitsUntil && waiter.id <= this.seenId && waiter !== next;
+      if (isDue && waiter !== watcher) {
         this.settleCall(waiter.id, outcomeOf('conflict', lockRegisterOf(this.entry)));
-      else this.denyAt = Math.min(this.denyAt, waiter.waitsUntil);
-  }
-
-  /** The timers of the lock and of the gate start together, so that the next process finds both over. */
-  private awaitTimers(): boolean {
-    const { gate, effects } = this.context;
-    const [isGateAsking, mark] = [gate.awaitTimer(), this.abandonedMark];
-    if (mark === undefined) return isGateAsking;
-    this.timer ??= new EngineTimer(this.key, (request) => effects.push(request));
-    return this.timer.awaitAnswer(mark) || isGateAsking;
+        continue;
+      }
+      this.denyAt = Math.min(this.denyAt, waiter.waitsUntil);
+      if (!isDue) continue;
+      waiter.isWatching = true;
+      waiter.timeoutAt = this.pollAt + waiter.answerMs;
+    }
   }
 
   private timeOutCalls(): void {

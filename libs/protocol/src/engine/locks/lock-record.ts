@@ -76,15 +76,18 @@ export function countEdit(stored: LockRecord, next: LockRecord, writer: Incarnat
   return edits === 0 ? next : { ...next, edits };
 }
 
-/** Only a wall clock says that the time of an absent node is over. That frees no lock, but it is a reason to ask the timer (G2). */
+/**
+ * Only a wall clock says that the time is over. That frees no lock, but a refusal would be a guess too (G2). A dead node is up until its
+ * session ends, so that says nothing about a lock with a short time to live.
+ */
 export function seemsAbandoned(
   { owner, queue }: LockRecord,
   isUp: (node: Incarnation) => boolean | undefined,
   wall: number,
 ): boolean {
-  const node = owner?.node ?? queue[0]?.[0];
-  if (node === undefined || isUp(node) === true) return false;
-  return owner === null || wall >= owner.renewedAt + owner.ttlMs + CLOCKS_APART_MS;
+  if (owner === null) return queue[0] !== undefined && isUp(queue[0][0]) !== true;
+  if (owner.ttlMs >= LOCK_TRUST_MS && isUp(owner.node) === true) return false;
+  return wall >= owner.renewedAt + owner.ttlMs + CLOCKS_APART_MS;
 }
 
 /** The lock as features see it. Its revision is the fencing token. */
@@ -98,8 +101,8 @@ export function lockRegisterOf(entry: Versioned<LockRecord> | undefined): Regist
 export interface Blocker {
   readonly mark: string;
   readonly until: number;
-  /** The timer in the engine has shown that. */
-  readonly isAbandoned?: boolean;
+  /** This node has seen a grant or a renewal happen, so it knows the age of the lock without a wall clock. */
+  readonly isWitnessed: boolean;
 }
 
 /** The time counts from when this node first saw the last renewal. */
@@ -110,7 +113,8 @@ export function observeBlocker(
 ): Blocker {
   const mark = owner ? `${owner.node} ${owner.stamp}` : String(queue[0]);
   if (mark === before?.mark) return before;
-  return { mark, until: mono + (owner ? outlasting(remainingMs(owner, wall)) : PATIENCE_MS) };
+  const until = mono + (owner ? outlasting(remainingMs(owner, wall)) : PATIENCE_MS);
+  return { mark, until, isWitnessed: owner !== null && before !== undefined };
 }
 
 /**
@@ -124,14 +128,10 @@ function remainingMs({ ttlMs, renewedAt, isReleased }: LockOwner, wall: number):
   );
 }
 
-/** A first waiter or an abandoned lock takes all tickets of absent nodes with it. After a crash of many nodes, each would delay the lock. */
-export function removeBlocker(
-  record: LockRecord,
-  isUp: (node: Incarnation) => boolean,
-  isAbandoned = false,
-): LockRecord {
+/** A first waiter takes all tickets of absent nodes with it. After a crash of many nodes, each would delay the lock. */
+export function removeBlocker(record: LockRecord, isUp: (node: Incarnation) => boolean): LockRecord {
   const { name, owner, queue } = record;
-  if (owner) return { name, owner: null, queue: queue.filter(([node]) => !isAbandoned || isUp(node)) };
+  if (owner) return { name, owner: null, queue };
   return { name, owner, queue: queue.filter(([node]) => node !== queue[0]?.[0] && isUp(node)) };
 }
 

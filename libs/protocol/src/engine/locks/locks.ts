@@ -4,7 +4,7 @@ import type { Instant } from '../../instant.js';
 import { TransientMap } from '../../transient-map.js';
 import type { RegisterOperation } from '../../registers/index.js';
 import type { Versioned } from '../entry.js';
-import { Gate, GATE_KEY } from './gate.js';
+import { Gate } from './gate.js';
 import { KeyLock } from './key-lock.js';
 import type { LockRecord } from './lock-record.js';
 import type { EngineLocksConfig, EngineLocksEffect, EngineLocksInput, LockContext } from './machine.js';
@@ -13,6 +13,8 @@ import { Sweeper } from './sweeper.js';
 
 /** A tick visits all locks, so ticks are one millisecond apart for each so many of them. */
 const LOCKS_PER_MS = 100;
+/** So long after a node has joined, the sweeper has removed the locks that were abandoned before, and the gate is open. In milliseconds. */
+const NEW_MS = 30_000;
 
 /** The locks of one incarnation. The ids of its calls must grow. */
 export class EngineLocks {
@@ -32,6 +34,7 @@ export class EngineLocks {
       effects,
       now: { mono: 0, wall: 0 },
       isAdmitted: false,
+      newUntil: Infinity,
       stamps: 0,
       lastId: 0,
       known: 0,
@@ -97,15 +100,9 @@ export class EngineLocks {
         context.known = input.survey?.head.revision ?? context.known;
         context.gate.takeSurvey(input.survey, now);
         return this.advanceAll();
-      case 'timed':
-        if (input.key === GATE_KEY) {
-          context.gate.takeTimer(input, now);
-          return this.advanceAll();
-        }
-        locks.get(input.key)?.takeTimer(input);
-        return this.advanceLock(input.key);
       case 'admit':
         context.isAdmitted = input.isAdmitted;
+        if (input.isAdmitted) context.newUntil = Math.min(context.newUntil, now.mono + NEW_MS);
         return this.advanceAll();
       case 'flush':
       case 'tick':

@@ -7,7 +7,6 @@ import type { EngineTurn, EntryAnswer, EntryRequest, EntryWrite, Era, Versioned 
 import type { Gate, GateRequest, GateSurvey } from './gate.js';
 import type { LockRecord } from './lock-record.js';
 import type { RequestWindow } from './request-window.js';
-import type { TimerAnswer, TimerRequest } from './timer.js';
 
 /** What the locks need to know about the cluster. */
 export interface EngineLocksConfig {
@@ -33,6 +32,8 @@ export interface LockContext extends EngineLocksConfig {
   now: Instant;
   /** This node has joined. */
   isAdmitted: boolean;
+  /** Monotonic time until which a call may watch a lock beyond its wait. */
+  newUntil: number;
   /** Number of grants and renewals that this node has planned. */
   stamps: number;
   /** The id of the last call. */
@@ -60,7 +61,6 @@ export interface LockListing {
 /** Inputs of the locks. An undefined result means that its request failed. */
 export type EngineLocksInput =
   | EngineTurn
-  | TimerAnswer
   | {
       readonly type: 'call';
       readonly id: number;
@@ -84,7 +84,6 @@ export type EngineLocksInput =
 export type EngineLocksEffect =
   | EntryRequest<LockRecord>
   | GateRequest
-  | TimerRequest
   | { readonly type: 'list' }
   /** This write needs no answer. */
   | { readonly type: 'sweep'; readonly write: EntryWrite<LockRecord> }

@@ -9,7 +9,7 @@ import type { LockContext, QueueWish } from './machine.js';
 /** In a longer queue, each node has one place, and its further calls wait behind that. */
 const QUEUE_MAX = 64;
 
-type Waiters = ReadonlyMap<number, { readonly waitsUntil: number }>;
+type Waiters = ReadonlyMap<number, { readonly waitsUntil: number; readonly isWatching: boolean }>;
 
 export class Tickets {
   /** The wishes of other nodes that no write has fulfilled yet. Each change makes a new map, so a write knows which it contains. */
@@ -51,10 +51,10 @@ export class Tickets {
         if (id > last && (last === 0 || queue.length < QUEUE_MAX)) queue.push([node, (last = id)]);
     }
     let last = lastCallOf(queue, self);
-    for (const [id, { waitsUntil }] of this.waiters) {
+    for (const [id, { waitsUntil, isWatching }] of this.waiters) {
       if (last > 0 && queue.length >= QUEUE_MAX) break;
       // A call that does not wait needs a ticket only to take a free lock.
-      const needsTicket = now.mono < waitsUntil || (owner === null && queue.length === 0);
+      const needsTicket = now.mono < waitsUntil || isWatching || (owner === null && queue.length === 0);
       if (id > last && needsTicket) queue.push([self, (last = id)]);
     }
     return queue;

@@ -134,6 +134,35 @@ async function wrongClock({ stage, running }: EngineFleet): Promise<void> {
   clock.wallOffset -= 3_600_000;
 }
 
+/** A new process does not wait for a lock. Its clock may be far ahead, so that only a renewal shows that the holder lives. */
+async function shortProcess(fleet: EngineFleet): Promise<void> {
+  const { stage, locks } = fleet;
+  const running = [...fleet.running];
+  const wish = {
+    key: `lock:report ${stage.lastId}`,
+    ttlMs: stage.pick([3_000, 10_000]),
+    waitMs: 0,
+    workMs: 1,
+  };
+  void locks.takeLock(stage.pick(running), { ...wish, workMs: 30_000 });
+  await stage.sleep(1_000);
+  const isDead = stage.random() < 0.5;
+  if (isDead) {
+    for (const process of running) fleet.kill(process);
+    await stage.sleep(wish.ttlMs + stage.pick([5_000, 60_000]));
+  }
+  const script = fleet.start();
+  script.host.clock.wallOffset += stage.pick([0, 3_600_000]);
+  await stage.sleep(1_000);
+  const since = stage.now;
+  const hasLock = await locks.takeLock(script, wish);
+  if (isDead && !hasLock) stage.violate('G1', `${script.name} does not get the lock of a dead holder`);
+  if (!isDead && stage.now > since + (wish.ttlMs < 10_000 ? 2_500 : 500))
+    stage.violate('G1', `${script.name} waits ${Math.round(stage.now - since)} ms for a holder that lives`);
+  await fleet.stop(script);
+  if (isDead) for (const { name } of running) fleet.start(name);
+}
+
 async function lostAnswers(fleet: EngineFleet): Promise<void> {
   const { stage } = fleet;
   const share = stage.pick([0.02, 0.2]);
@@ -189,6 +218,7 @@ export const ENGINE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   dataLoss,
   lossDuringFreeze,
   wrongClock,
+  shortProcess,
   lostAnswers,
   deafness,
   turmoil,
