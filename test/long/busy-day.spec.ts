@@ -1,4 +1,7 @@
-/** All features at once, with more demand than the cluster can serve. `BUSY_DAY_SECONDS` sets the duration of each day. */
+/**
+ * All features at once, with more demand than the cluster can serve. `BUSY_DAY_SECONDS` sets the duration of each day, and
+ * `BUSY_DAY_LATENCIES_MS` the latencies of its rounds.
+ */
 import { ENGINES } from '../integration/engines/engines.js';
 import { checkBusyDay } from '../support/busy-day/checks.js';
 

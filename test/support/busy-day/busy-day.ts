@@ -20,7 +20,7 @@ import {
 
 const PROGRAM = join(__dirname, 'busy-node.mjs');
 /** The rounds take turns in these latencies of the engine. Each has a rush on one node. A backlog only grows while a latency lasts. */
-const LATENCIES_MS = [2, 30, 30, 30, 30, 30, 2, 2];
+const LATENCIES_MS = (process.env['BUSY_DAY_LATENCIES_MS'] ?? '2,30,30,30,30,30,2,2').split(',').map(Number);
 export const ROUND_MS = 7_500;
 /** The idle requests of a node repeat within this time. */
 const IDLE_MS = 5_000;

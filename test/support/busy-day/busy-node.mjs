@@ -2,6 +2,7 @@
 // or not the earlier ones have ended, as the requests of an application do.
 import 'reflect-metadata';
 import { randomBytes } from 'node:crypto';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Module } from '@nestjs/common';
@@ -20,13 +21,22 @@ const SLOW_MS = 1_000;
 const PAGE = randomBytes(37_500).toString('base64');
 const LARGE = randomBytes(150_000).toString('base64');
 
-const emptyRound = () => ({ calls: {}, faults: [], holds: [], ticks: [], scheduled: [], reminded: [] });
+const emptyRound = () => ({
+  calls: {},
+  faults: [],
+  holds: [],
+  ticks: [],
+  delays: [],
+  scheduled: [],
+  reminded: [],
+});
 let round = emptyRound();
 const fault = (text) => round.faults.push(`${self}: ${text}`);
 
 class Jobs {
   tick({ scheduledAt }) {
     round.ticks.push(Number(new Date(scheduledAt)));
+    round.delays.push(Date.now() - round.ticks.at(-1));
   }
 
   remind({ data }) {
@@ -175,6 +185,9 @@ async function count(kind, call) {
   tally.longestMs = Math.max(tally.longestMs, Math.round(now() - since));
 }
 
+const loop = monitorEventLoopDelay();
+loop.enable();
+
 let report;
 let timers = [];
 const acts = {
@@ -211,10 +224,12 @@ const acts = {
   endRound() {
     const ended = round;
     round = emptyRound();
+    const stallMs = Math.round(loop.max / 1e6);
     globalThis.gc();
+    loop.reset();
     const [{ heapUsed, external }, { user, system }] = [process.memoryUsage(), process.cpuUsage()];
     const warnings = cluster.warnings.map(({ code, message }) => ({ code, message }));
-    return { ...ended, warnings, memory: heapUsed + external, processorMs: (user + system) / 1_000 };
+    return { ...ended, warnings, stallMs, memory: heapUsed + external, processorMs: (user + system) / 1_000 };
   },
 };
 

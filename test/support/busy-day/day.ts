@@ -20,6 +20,10 @@ export interface NodeRound {
   readonly faults: readonly string[];
   readonly holds: readonly Hold[];
   readonly ticks: readonly number[];
+  /** How late each tick began, in milliseconds. */
+  readonly delays: readonly number[];
+  /** The longest pause of the event loop, which tells a starved machine from a slow cluster. */
+  readonly stallMs: number;
   readonly scheduled: readonly string[];
   readonly reminded: readonly string[];
   readonly warnings: readonly { readonly code: string; readonly message: string }[];
@@ -78,7 +82,8 @@ export function figuresOf({ from, to, rounds, evening, idle, log }: Day): string
   const processorMs = (round: Round = []): number => sumOf(round.map((node) => node.processorMs));
   const laterMs = ((to - from) * (rounds.length - 1)) / rounds.length;
   const cores = (processorMs(rounds.at(-1)) - processorMs(rounds[0])) / laterMs;
-  const megabytes = rounds.map((round) => Math.round(Math.max(...round.map(({ memory }) => memory)) / 1e6));
+  const findLargest = (measure: (node: NodeRound) => number): string =>
+    rounds.map((round) => Math.round(Math.max(...round.map(measure)))).join(' ');
   const calls = [...callsIn([...rounds, evening].flat())];
   return [
     ...calls
@@ -88,7 +93,9 @@ export function figuresOf({ from, to, rounds, evening, idle, log }: Day): string
       )
       .sort(),
     `ticks: ${sumOf(rounds.flat().map(({ ticks }) => ticks.length))} in ${Math.round((to - from) / 1_000)} s`,
-    `MB of the largest node in each round: ${megabytes.join(' ')}`,
+    `ms by which the latest tick of each round was late: ${findLargest(({ delays }) => Math.max(0, ...delays))}`,
+    `ms of the longest pause of an event loop in each round: ${findLargest(({ stallMs }) => stallMs)}`,
+    `MB of the largest node in each round: ${findLargest(({ memory }) => memory / 1e6)}`,
     `processor time of the nodes: ${cores.toFixed(2)} cores`,
     `idle bytes in a second: ${idle.before} before, ${idle.after} after`,
     `${log.length} lines of log`,
