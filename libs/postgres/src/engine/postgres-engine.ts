@@ -18,8 +18,6 @@ import { PostgresPubSub } from './postgres-pub-sub.js';
 const INTACT_MS = `select (case when pg_last_wal_replay_lsn() is null
   then extract(epoch from now() - pg_postmaster_start_time()) * 1000 else 0 end)::text as intact`;
 
-const NEVER = new AbortController().signal;
-
 /**
  * Runs the whole cluster on PostgreSQL. Pass it as the option `engine` if a URL or a client is not enough. The tables are created
  * on first use. Missing options come from `CLUSTER_POSTGRES_*`.
@@ -69,11 +67,11 @@ function laneOf(database: Database): Database {
   return {
     ...database,
     // The callers of a batch have deadlines of their own.
-    lane: { direct: database, run: (act) => limit.run(act, NEVER) },
+    lane: { direct: database, run: (act) => limit.run(act) },
     query(sql, values, isPrepared) {
-      const run = (signal: AbortSignal) => limit.run(() => database.query(sql, values, isPrepared), signal);
+      const run = (signal?: AbortSignal) => limit.run(() => database.query(sql, values, isPrepared), signal);
       // The database has the same deadline, so only a statement that waits needs another one.
-      return limit.hasRoom ? run(NEVER) : inTime(run);
+      return limit.hasRoom ? run() : inTime(run);
     },
   };
 }

@@ -11,12 +11,12 @@ export class ConcurrencyLimit {
   }
 
   /** Rejects without sending the request if the signal aborts before its turn. A request keeps its place until it settles. */
-  async run<Result>(request: () => PromiseLike<Result>, signal: AbortSignal): Promise<Result> {
-    signal.throwIfAborted();
+  async run<Result>(request: () => PromiseLike<Result>, signal?: AbortSignal): Promise<Result> {
+    signal?.throwIfAborted();
     if (this.free > 0) this.free--;
     else await this.turn(signal);
     try {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       return await request();
     } finally {
       const [next] = this.waiting;
@@ -25,19 +25,19 @@ export class ConcurrencyLimit {
     }
   }
 
-  private turn(signal: AbortSignal): Promise<void> {
+  private turn(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const abort = (): void => {
         this.waiting.delete(start);
-        reject(signal.reason);
+        reject(signal?.reason);
       };
       const start = (): void => {
         this.waiting.delete(start);
-        signal.removeEventListener('abort', abort);
+        signal?.removeEventListener('abort', abort);
         resolve();
       };
       this.waiting.add(start);
-      signal.addEventListener('abort', abort, { once: true });
+      signal?.addEventListener('abort', abort, { once: true });
     });
   }
 }
