@@ -221,6 +221,16 @@ export const ENGINE_MUTANTS: readonly Mutant[] = [
     seedsMax: 60,
   },
   {
+    fault: 'a sender denies that its lost broadcasts had messages for a node',
+    breaks: ['B1'],
+    file: 'engine/packets/publisher.js',
+    find: 'part > after && part <= last',
+    replace: 'false',
+    scenarios: ['cut'],
+    options,
+    seedsMax: 60,
+  },
+  {
     fault: 'a gap between packets is taken to have had no messages',
     breaks: ['B1'],
     file: 'engine/packets/sender-stream.js',

@@ -73,6 +73,8 @@ export class Outbox {
   down(incarnation: Incarnation): void {
     const recipient = this.recipients.get(incarnation);
     if (recipient === undefined) return;
+    // Only a message that was sent can be found missing if the node returns.
+    this.flush();
     recipient.isUp = false;
     this.forget(recipient);
   }

@@ -40,7 +40,7 @@ export class PacketLinks {
   private readonly peers = new Map<Incarnation, NodeInfo>();
   private listener: ChannelListener | undefined;
   /** The bus passes a frame once for each receiver. A frame for several is published once, to all (G4). */
-  private gathered: { readonly frame: Uint8Array; channel: PacketChannel } | undefined;
+  private gathered: { readonly frame: Uint8Array; readonly to: [Incarnation, ...Incarnation[]] } | undefined;
   private readonly sentToAll = new WeakSet<Uint8Array>();
   private giveUp: ((error: Error) => void) | undefined;
 
@@ -94,25 +94,24 @@ export class PacketLinks {
   }
 
   private gatherFrame(to: Incarnation, frame: Uint8Array): void {
-    if (this.sentToAll.has(frame)) return;
     if (this.gathered?.frame === frame) {
-      this.gathered.channel = ALL_NODES;
+      this.gathered.to.push(to);
       this.sentToAll.add(frame);
-      return;
     }
+    if (this.sentToAll.has(frame)) return;
     if (this.gathered === undefined) this.access.runtime.turnEnd(() => this.sendGathered());
     else this.sendGathered();
-    this.gathered = { frame, channel: to };
+    this.gathered = { frame, to: [to] };
   }
 
   private sendGathered(): void {
     if (this.gathered === undefined) return;
-    const { channel, frame } = this.gathered;
+    const { to, frame } = this.gathered;
     this.gathered = undefined;
     this.driver.feed({
       type: 'send',
-      channel,
-      hasMessages: hasBusMessage(frame, isNews),
+      channel: to.length > 1 ? ALL_NODES : to[0],
+      addressees: hasBusMessage(frame, isNews) ? to : [],
       frame: Buffer.from(frame.buffer, frame.byteOffset, frame.length).toString('base64'),
     });
   }

@@ -13,7 +13,7 @@ export const FRAME_PARTS = ['whole', 'first', 'middle', 'last'] as const;
 
 /**
  * `counts` has only its header, and `poll` asks for such a packet. `reset`: the sender has given up its requests with the receiver.
- * `bye` is the last packet of a node. `wake` names a lock, and `probe` goes to the sender itself; these two have no order.
+ * `bye` is the last packet of a node. `wake` names a lock. `probe` goes to the sender itself, or is an `Inquiry`. These two have no order.
  */
 export const PACKET_KINDS = [...FRAME_PARTS, 'counts', 'poll', 'reset', 'bye', 'wake', 'probe'] as const;
 
@@ -38,7 +38,7 @@ export interface Packet {
    * and answers, whose callers learn of it by themselves. Nodes of 0.2 do not send this.
    */
   readonly news?: readonly number[] | undefined;
-  /** A part of a frame, or the key of a lock with an optional wish. Other kinds leave it empty. */
+  /** A part of a frame, the key of a lock with an optional wish, or an `Inquiry`. Other kinds leave it empty. */
   readonly body: string;
 }
 
@@ -69,7 +69,8 @@ export type EnginePacketsInput =
       readonly type: 'send';
       readonly channel: PacketChannel;
       readonly frame: string;
-      readonly hasMessages: boolean;
+      /** The nodes for which the frame has messages. Other nodes may get it too, and ignore it. */
+      readonly addressees: readonly Incarnation[];
     }
   | { readonly type: 'wake'; readonly node: Incarnation; readonly body: string }
   | { readonly type: 'leave' }

@@ -1,11 +1,11 @@
 import type { Incarnation } from '../../node.js';
-import type { EnginePacketsEffect, EnginePacketsInput } from './machine.js';
+import { ALL_NODES, type EnginePacketsEffect, type EnginePacketsInput } from './machine.js';
 import { EnginePackets } from './packets.js';
 
-const [A, B] = ['a', 'b'] as [Incarnation, Incarnation];
+const [A, B, C] = ['a', 'b', 'c'] as [Incarnation, Incarnation, Incarnation];
 
 function connect() {
-  const line = { isCut: false };
+  const line = { isCut: false, losesProbes: false };
   const create = (self: Incarnation) =>
     new EnginePackets({ self, bodyMax: 100, silenceMs: 15_000, version: () => 0 });
   const [a, b] = [create(A), create(B)];
@@ -17,7 +17,9 @@ function connect() {
       if (effect.type !== 'publish') continue;
       feed(machine, { type: 'published', isDone: true }, mono);
       if (line.isCut) continue;
-      for (const packet of effect.packets) feed(machine === a ? b : a, { type: 'heard', ...packet }, mono);
+      for (const packet of effect.packets)
+        if (!line.losesProbes || packet.packet.kind !== 'probe')
+          feed(machine === a ? b : a, { type: 'heard', ...packet }, mono);
     }
   };
   return { a, b, line, reports, feed };
@@ -27,7 +29,7 @@ it('reports a message that it dropped before it knew the sender, although no oth
   const { a, b, reports, feed } = connect();
   feed(a, { type: 'up', node: B }, 0);
   feed(a, { type: 'reached', node: B, version: 0 }, 0);
-  feed(a, { type: 'send', channel: B, frame: 'news', hasMessages: true }, 0);
+  feed(a, { type: 'send', channel: B, frame: 'news', addressees: [B] }, 0);
   feed(b, { type: 'tick' }, 6_000);
   feed(b, { type: 'up', node: A }, 6_000);
   feed(b, { type: 'reached', node: A, version: 0 }, 6_000);
@@ -43,7 +45,7 @@ it.each([true, false])(
     feed(b, { type: 'reached', node: A, version: 0 }, 0);
     feed(a, { type: 'up', node: B }, 0);
     line.isCut = true;
-    feed(a, { type: 'send', channel: B, frame: 'news', hasMessages }, 0);
+    feed(a, { type: 'send', channel: B, frame: 'news', addressees: hasMessages ? [B] : [] }, 0);
     feed(a, { type: 'down', node: B }, 15_000);
     line.isCut = false;
     feed(a, { type: 'up', node: B }, 20_000);
@@ -51,3 +53,23 @@ it.each([true, false])(
     expect(reports[0]).toEqual({ type: 'broken', node: A, missed: Number(hasMessages) });
   },
 );
+
+it.each([
+  ['for this node', [B, C], false, 1],
+  ['for other nodes', [C], false, 0],
+  ['about which the sender does not answer', [C], true, 1],
+])('judges a lost broadcast %s (B1)', (_, addressees, losesProbes, missed) => {
+  const { a, b, line, reports, feed } = connect();
+  feed(b, { type: 'up', node: A }, 0);
+  feed(b, { type: 'reached', node: A, version: 0 }, 0);
+  feed(a, { type: 'up', node: B }, 0);
+  const broadcast = (to: Incarnation[]): void =>
+    feed(a, { type: 'send', channel: ALL_NODES, frame: 'news', addressees: to }, 0);
+  broadcast([B, C]);
+  line.isCut = true;
+  broadcast(addressees);
+  Object.assign(line, { isCut: false, losesProbes });
+  broadcast([B, C]);
+  feed(b, { type: 'tick' }, 2_000);
+  expect(reports).toEqual([{ type: 'broken', node: A, missed }]);
+});

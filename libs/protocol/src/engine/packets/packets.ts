@@ -6,6 +6,7 @@
  */
 import type { Instant } from '../../instant.js';
 import type { Incarnation } from '../../node.js';
+import { decodeInquiry, encodeInquiry } from './inquiry.js';
 import {
   ALL_NODES,
   type AddressedPacket,
@@ -39,6 +40,7 @@ export class EnginePackets {
   private readonly listener: StreamListener = {
     frame: (from, frame) => this.effects.push({ type: 'frame', from, frame }),
     control: (packet) => this.takeControl(packet),
+    ask: (node, inquiry) => this.publisher.addPacket(node, 'probe', encodeInquiry(inquiry)),
     gap: (node, missed) => {
       this.effects.push({ type: 'broken', node, missed });
       this.publisher.addPacket(node, 'reset');
@@ -71,7 +73,7 @@ export class EnginePackets {
     const { publisher } = this;
     switch (input.type) {
       case 'send':
-        return publisher.addFrame(input.channel, input.frame, input.hasMessages);
+        return publisher.addFrame(input.channel, input.frame, input.addressees);
       case 'wake':
         return publisher.addPacket(input.node, 'wake', input.body);
       case 'leave':
@@ -87,7 +89,7 @@ export class EnginePackets {
         return this.forgetPeer(input.node);
       case 'reached':
         this.streamOf(input.node).version = input.version;
-        return this.deliverFrom(input.node, -Infinity);
+        return this.deliverFrom(input.node, mono);
       case 'subscribed':
         return this.sendProbe();
       case 'unsubscribed':
@@ -124,7 +126,7 @@ export class EnginePackets {
   }
 
   private checkDeadlines(mono: number): void {
-    for (const node of this.waiting.keys()) this.deliverFrom(node, mono);
+    for (const node of this.waiting.keys()) this.deliverFrom(node, mono, true);
     if (mono < this.probe.at) return;
     if (this.probe.type === 'due') return this.sendProbe();
     this.stopHearing();
@@ -167,9 +169,17 @@ export class EnginePackets {
     const { kind, from, body } = addressed.packet;
     if (addressed.channel !== ALL_NODES && this.probe.type !== 'off') this.confirmHearing(mono);
     if (kind === 'wake') return void this.effects.push({ type: 'woken', from, body });
+    if (kind === 'probe') return this.takeInquiry(from, body, mono);
     if (from === this.config.self || (!this.streams.has(from) && this.waiting.size >= WAITING_MAX)) return;
     this.streamOf(from).addPacket(addressed, mono);
-    this.deliverFrom(from, -Infinity);
+    this.deliverFrom(from, mono);
+  }
+
+  private takeInquiry(from: Incarnation, body: string, mono: number): void {
+    const inquiry = decodeInquiry(body);
+    if (inquiry === undefined) return;
+    if (inquiry.hadMessages === undefined) return this.publisher.answerInquiry(from, inquiry);
+    if (this.streams.get(from)?.takeAnswer(inquiry)) this.deliverFrom(from, mono);
   }
 
   private confirmHearing(mono: number): void {
@@ -187,9 +197,9 @@ export class EnginePackets {
     else if (kind === 'bye') this.effects.push({ type: 'parted', node });
   }
 
-  private deliverFrom(node: Incarnation, mono: number): void {
+  private deliverFrom(node: Incarnation, mono: number, isTick = false): void {
     const stream = this.streamOf(node);
-    stream.deliverPackets(mono);
+    stream.deliverPackets(mono, isTick);
     if (stream.nextDeadline < Infinity) return void this.waiting.set(node, stream);
     this.waiting.delete(node);
     // What was dropped of a stranger is remembered as long as there is room, so that it is reported if the node comes up.

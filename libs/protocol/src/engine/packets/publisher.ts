@@ -3,6 +3,7 @@ import { invariant } from '../../error.js';
 import { Fifo } from '../../fifo.js';
 import type { Incarnation } from '../../node.js';
 import { ENGINE_RETRY_MS } from '../entry.js';
+import { encodeInquiry, type Inquiry } from './inquiry.js';
 import {
   ALL_NODES,
   isFramePart,
@@ -19,6 +20,9 @@ const NAMED_MAX = 8;
 /** After failures for this time, the queue is dropped, so that no request runs long after its caller gave up, in milliseconds. */
 const GIVE_UP_MS = 10_000;
 
+/** For each node, at least so many of the last parts for all that had messages for it are remembered. */
+const ADDRESSED_MIN = 1_024;
+
 /** Maximum number of nodes that are down, and whose counts are kept. */
 export const PAST_MAX = 1_024;
 
@@ -27,6 +31,9 @@ interface Peer {
   count: number;
   /** The count after the last part with messages. */
   news: number;
+  /** The values of `shared` after the parts with messages for this node. Of those up to `forgotten`, any may have had some. */
+  readonly addressed: number[];
+  forgotten: number;
 }
 
 export class Publisher {
@@ -60,30 +67,42 @@ export class Publisher {
   /** A node that was forgotten may remember an earlier count, so a new one begins above all of them. */
   addPeer(node: Incarnation): void {
     const { shared, directTotal, past } = this;
-    this.peers.set(node, past.get(node) ?? { start: [shared, directTotal], count: directTotal, news: 0 });
+    const start = [shared, directTotal] as const;
+    this.peers.set(
+      node,
+      past.get(node) ?? { start, count: directTotal, news: 0, addressed: [], forgotten: shared },
+    );
     past.delete(node);
   }
 
   removePeer(node: Incarnation): void {
     const peer = this.peers.get(node);
-    if (peer !== undefined) this.past.set(node, peer);
+    if (peer !== undefined) {
+      forgetParts(peer, peer.addressed.length);
+      this.past.set(node, peer);
+    }
     const [oldest] = this.past.keys();
     if (oldest !== undefined && this.past.size > PAST_MAX) this.past.delete(oldest);
     this.peers.delete(node);
     this.unnamed.delete(node);
   }
 
-  addFrame(channel: PacketChannel, frame: string, hasMessages: boolean): void {
+  addFrame(channel: PacketChannel, frame: string, addressees: readonly Incarnation[]): void {
     const { bodyMax } = this.config;
     for (let at = 0; at < frame.length; at += bodyMax) {
       const isLast = at + bodyMax >= frame.length;
       const kind = at === 0 ? (isLast ? 'whole' : 'first') : isLast ? 'last' : 'middle';
       this.addPacket(channel, kind, frame.slice(at, at + bodyMax));
-      if (!hasMessages) continue;
-      const peer = this.peers.get(channel as Incarnation);
-      if (peer !== undefined) peer.news = peer.count;
-      else if (channel === ALL_NODES) this.news = this.shared;
+      for (const node of addressees) this.noteNews(channel, node);
     }
+  }
+
+  /** A node that is down gets an answer too. It is told by topic what was published meanwhile, when it is up again. */
+  answerInquiry(node: Incarnation, { after, last }: Inquiry): void {
+    const peer = this.peers.get(node) ?? this.past.get(node);
+    if (peer === undefined) return;
+    const hadMessages = peer.forgotten > after || peer.addressed.some((part) => part > after && part <= last);
+    this.addPacket(node, 'probe', encodeInquiry({ after, last, hadMessages }));
   }
 
   addPacket(channel: PacketChannel, kind: Packet['kind'], body = ''): void {
@@ -144,6 +163,14 @@ export class Publisher {
     return true;
   }
 
+  private noteNews(channel: PacketChannel, node: Incarnation): void {
+    if (channel === ALL_NODES) this.news = this.shared;
+    const peer = this.peers.get(node);
+    if (peer === undefined) return;
+    if (channel !== ALL_NODES) peer.news = peer.count;
+    else if (peer.addressed.push(this.shared) >= 2 * ADDRESSED_MIN) forgetParts(peer, ADDRESSED_MIN);
+  }
+
   private enqueue(
     channel: PacketChannel,
     { kind, body, direct, start }: Pick<Packet, 'kind' | 'body' | 'direct' | 'start'>,
@@ -163,4 +190,8 @@ export class Publisher {
     (kind === 'wake' ? this.urgent : this.queue).push({ channel, packet });
     this.bytes += packetBytes(packet);
   }
+}
+
+function forgetParts(peer: Peer, count: number): void {
+  peer.forgotten = peer.addressed.splice(0, count).at(-1) ?? peer.forgotten;
 }

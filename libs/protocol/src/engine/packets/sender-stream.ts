@@ -4,6 +4,7 @@
  */
 import { addTo, takeEarliest } from '../../heap.js';
 import type { Incarnation } from '../../node.js';
+import type { Inquiry } from './inquiry.js';
 import { ALL_NODES, isFramePart, packetBytes, type AddressedPacket, type Packet } from './machine.js';
 
 /** Longest wait of a packet, in milliseconds. */
@@ -24,6 +25,7 @@ interface Waiting extends AddressedPacket {
 export interface StreamListener {
   frame(from: Incarnation, frame: string): void;
   control(packet: AddressedPacket): void;
+  ask(from: Incarnation, inquiry: Inquiry): void;
   gap(from: Incarnation, missed: number): void;
 }
 
@@ -42,6 +44,10 @@ export class SenderStream {
   /** Where this node took the parts for all to begin, until the sender has said where they did. */
   private assumedStart: Pick<Packet, 'shared' | 'news'> | undefined;
   private partial: string | undefined;
+  /** The question about the parts that are missing before the next packet. That packet waits for the answer from the time `at`. */
+  private inquiry: (Inquiry & { readonly at: number }) | undefined;
+  /** The last question got no answer, so the next one extends no wait. */
+  private isSilent = false;
 
   constructor(
     private readonly self: Incarnation,
@@ -49,7 +55,8 @@ export class SenderStream {
   ) {}
 
   get nextDeadline(): number {
-    return (this.waiting[0]?.heardAt ?? Infinity) + (this.state === 'up' ? REORDER_MS : STRANGER_MS);
+    const since = Math.max(this.waiting[0]?.heardAt ?? Infinity, this.inquiry?.at ?? -Infinity);
+    return since + (this.state === 'up' ? REORDER_MS : STRANGER_MS);
   }
 
   addPacket({ channel, packet }: AddressedPacket, mono: number): void {
@@ -57,14 +64,26 @@ export class SenderStream {
     this.bytes += packetBytes(packet);
   }
 
-  /** `mono`: `-Infinity` unless the sockets have been read, because a missing packet may be there after a pause (T3). */
-  deliverPackets(mono: number): void {
+  /** Returns false if it is not the answer to the open question. */
+  takeAnswer(answer: Inquiry): boolean {
+    this.isSilent = false;
+    if (!isSameGap(answer, this.inquiry)) return false;
+    this.inquiry = { ...answer, at: -Infinity };
+    return true;
+  }
+
+  /** Only a tick ends a wait. The sockets have been read by then, and a missing packet may be there after a pause (T3). */
+  deliverPackets(mono: number, isTick: boolean): void {
     for (let [next] = this.waiting; next !== undefined; [next] = this.waiting) {
       const { packet } = next;
       const isRepeated = packet.serial <= this.serial;
       const missed = this.countMissing(next);
-      const isReady = this.state === 'up' && missed === 0 && packet.version <= this.version;
-      if (!isRepeated && !isReady && mono < this.nextDeadline && this.bytes <= WAITING_BYTES_MAX) return;
+      if (!isRepeated) this.inquire(packet, mono);
+      const isAsking = this.inquiry !== undefined && this.inquiry.hadMessages === undefined;
+      const isReady = this.state === 'up' && missed === 0 && !isAsking && packet.version <= this.version;
+      const isOverdue = (isTick && mono >= this.nextDeadline) || this.bytes > WAITING_BYTES_MAX;
+      if (!isRepeated && !isReady && !isOverdue) return;
+      this.isSilent ||= isAsking && !isRepeated;
       takeEarliest(this.waiting);
       this.bytes -= packetBytes(packet);
       if (isRepeated) {
@@ -88,13 +107,28 @@ export class SenderStream {
     return ofShared + direct - had;
   }
 
-  private lacksMessages({ shared, direct, start, news }: Packet): boolean {
+  private inquire(packet: Packet, mono: number): void {
+    const gap = this.state === 'up' ? this.findSharedGap(packet) : undefined;
+    if (gap !== undefined && isSameGap(gap, this.inquiry)) return;
+    this.inquiry = gap && { ...gap, at: this.isSilent ? -Infinity : mono };
+    if (gap !== undefined) this.listener.ask(packet.from, gap);
+  }
+
+  /** The parts for all that are missing before this packet, if any of them had messages. */
+  private findSharedGap({ shared, start, news: [ofShared = 0] = [] }: Packet): Inquiry | undefined {
+    const { assumedStart } = this;
+    const after = this.shared ?? start?.[0] ?? shared;
+    if (start !== null && assumedStart !== undefined && (assumedStart.news?.[0] ?? 0) > start[0])
+      return { after: start[0], last: ofShared > after ? shared : assumedStart.shared };
+    return ofShared > after ? { after, last: shared } : undefined;
+  }
+
+  private lacksMessages({ direct, news }: Packet): boolean {
     if (news === undefined) return true;
-    const [ofShared = 0] = news;
     const at = direct.findIndex(([node]) => node === this.self);
     const ofDirect = at < 0 ? 0 : (news[at + 1] ?? 0);
-    const wasEarly = start !== null && (this.assumedStart?.news?.[0] ?? 0) > start[0];
-    return wasEarly || ofShared > (this.shared ?? start?.[0] ?? shared) || ofDirect > (this.direct ?? 0);
+    const lacksShared = this.inquiry !== undefined && this.inquiry.hadMessages !== false;
+    return lacksShared || ofDirect > (this.direct ?? 0);
   }
 
   private acceptPacket(addressed: AddressedPacket, missing: number): void {
@@ -105,6 +139,7 @@ export class SenderStream {
     const count = direct.find(([node]) => node === this.self)?.[1];
     if (start) this.assumedStart = undefined;
     else if (this.shared === undefined) this.assumedStart = { shared, news };
+    this.inquiry = undefined;
     this.serial = serial;
     this.shared = shared;
     this.direct = count ?? this.direct;
@@ -120,4 +155,8 @@ export class SenderStream {
     this.partial = isComplete || (text?.length ?? 0) > FRAME_CHARS_MAX ? undefined : text;
     if (isComplete && text !== undefined) this.listener.frame(from, text);
   }
+}
+
+function isSameGap(one: Inquiry, other: Inquiry | undefined): boolean {
+  return one.after === other?.after && one.last === other.last;
 }
