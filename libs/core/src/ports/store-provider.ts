@@ -131,9 +131,15 @@ export interface ConditionalStore {
   /**
    * Waits for this node's turn to update the entry if `isNeeded`, or if another node has the turn. Resolves with a function that ends
    * it, or with undefined if this node can write without one. A turn makes updates fair. It excludes no other write. Undefined if no
-   * node is faster than the others. `attempt` counts from 1, for a store whose repeated attempts cost more than a turn.
+   * node is faster than the others. `attempt` counts from 1, for a store whose repeated attempts cost more than a turn. `leftMs` is
+   * the time after which the update gives up.
    */
-  takeTurn?(key: string, isNeeded: boolean, attempt?: number): Promise<(() => void) | undefined>;
+  takeTurn?(
+    key: string,
+    isNeeded: boolean,
+    attempt?: number,
+    leftMs?: number,
+  ): Promise<(() => void) | undefined>;
   /** @internal This node's copy at the start of its turn, if that is likely to be current. Other nodes then do not wait for a read. */
   readCopy?(key: string): CurrentEntry<unknown> | undefined;
 }

@@ -145,6 +145,81 @@ describe('a cluster on an engine', () => {
     expect(missed).toMatchObject([{ topic: '*', from: a.name }]);
   });
 
+  it.each([
+    ['a short cut', 1_000, 'news', ['*']],
+    ['a short cut', 1_000, 'sport', []],
+    ['a cut in which it counts as down', 30_000, 'news', ['*', 'news']],
+    ['a cut in which it counts as down', 30_000, 'sport', []],
+  ])(
+    'tells a node after %s of %i ms only of broadcasts that it handles: %s (B1)',
+    async (_, ms, topic, told) => {
+      const [a, b, c, far] = (await start({ nodes: 4 })) as TestNode[] as [
+        TestNode,
+        TestNode,
+        TestNode,
+        TestNode,
+      ];
+      const missed: string[] = [];
+      let heard = 0;
+      for (const node of [b, c]) busOf(node).handle('sport', () => undefined);
+      for (const node of [b, far]) busOf(node).handle('news', () => void (node === far && heard++));
+      far.cluster.events$.subscribe((event) => event.type === 'messagesMissed' && missed.push(event.topic));
+      const publish = async (each: string): Promise<void> => {
+        busOf(a).publish(each, 1);
+        await cluster.advance(100);
+      };
+      await cluster.advance(100);
+      await publish('news');
+      cluster.split([far.name], [a.name, b.name, c.name]);
+      await publish(topic);
+      await cluster.advance(ms);
+      await publish(topic);
+      cluster.heal();
+      await allGreen();
+      await cluster.advance(1_000);
+      // This one arrives, and must not count as a part of the gap.
+      await publish('news');
+      await cluster.advance(10_000);
+      expect([missed.sort(), heard]).toEqual([told, 2]);
+    },
+  );
+
+  it.each([
+    ['a fast engine', 0, 1_000],
+    ['a slow engine', 1_000, 66_000],
+  ])('ends updates that another writer always defeats, on %s (K1)', async (_, delayMs, withinMs) => {
+    const [a, b] = await start({ options: { cluster: 'shop' } });
+    const rival = cluster.engine.connect('shop').space('store');
+    const { signal } = new AbortController();
+    await b.store.set('hot', 0);
+    const entry = await rival.read('hot', signal);
+    if (entry === undefined) throw new Error('the entry is missing');
+    let { revision } = entry;
+    let isRival = false;
+    cluster.engine.fault = ({ type, key }) => {
+      if (type !== 'write' || key !== 'hot' || isRival) return undefined;
+      isRival = true;
+      void rival.write({ key, bytes: entry.bytes, expected: revision }, signal).then((result) => {
+        revision = result.revision ?? revision;
+      });
+      isRival = false;
+      return { delayMs: delayMs + 1 };
+    };
+    const since = cluster.now;
+    const increment = (): Promise<unknown> =>
+      a.store.update<number>('hot', (count = 0) => count + 1).catch((error: unknown) => error);
+    const [first, second] = [increment(), increment()];
+    const defeated = { code: 'CLUSTER_CONDITION_FAILED', message: expect.stringContaining('other writers') };
+    await cluster.advance(withinMs / 2);
+    const later = increment();
+    let ended: unknown;
+    void Promise.all([first, second]).then((errors) => (ended = errors));
+    await cluster.advance(since + withinMs - cluster.now);
+    expect(ended).toMatchObject([defeated, defeated]);
+    cluster.engine.fault = undefined;
+    if (delayMs > 0) expect(await cluster.finish(later)).toBe(1);
+  });
+
   it('frees a long lock that was lost in an outage when its work has ended (G6)', async () => {
     const [a, b] = await start();
     const lock = (await locksOf(a).acquire('a', { ttlMs: 3_600_000 })) as Lock;

@@ -59,7 +59,7 @@ export class ClusterStore extends ReadableStore {
   private readonly updates = new Updates(
     () => this.conditions,
     this.budget,
-    () => this.runtime.wall(),
+    { wall: () => this.runtime.wall(), mono: () => this.runtime.mono() },
     (key) => this.guessEntry(key),
   );
   private readonly durations = new MergedDurations();

@@ -5,6 +5,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { ClusterError, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
 import type { StoreValue } from '../../planes/index.js';
+import type { Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry } from '../../ports/store-provider.js';
 import { synchronous } from '../../ports/unknown-value.js';
 import { TextLogger } from '../text-logger.js';
@@ -14,6 +15,8 @@ import { remainingTtl, type Expiry } from './kept-ttl.js';
 
 /** Maximum number of attempts of a write. */
 const ATTEMPTS_MAX = 100;
+/** Time after which a call gives up at its next conflict, in milliseconds. It is long, because a queue of many nodes still moves. */
+const CONTENTION_MS = 60_000;
 /** Number of attempts before a node asks for a turn. The node of the leader would always be faster than the others. */
 const ATTEMPTS_WITHOUT_TURN = 3;
 
@@ -23,6 +26,8 @@ export const UNCHANGED = Symbol('unchanged');
 /** A call that waits for its write. */
 interface Update extends Expiry {
   readonly change: (value: unknown) => unknown;
+  /** Monotonic time of the call. */
+  readonly since: number;
   /** Replaces `ttlMs` if the time to live depends on the new value. */
   readonly ttlOf: ((value: unknown) => number) | undefined;
   /** The function runs in the asynchronous context of its caller. */
@@ -51,7 +56,7 @@ export class Updates {
   constructor(
     private readonly store: () => Pick<ConditionalStore, 'current' | 'write' | 'takeTurn' | 'readCopy'>,
     private readonly budget: Pick<StoreBudget, 'admit' | 'limits'>,
-    private readonly wall: () => number,
+    private readonly clocks: Pick<Runtime, 'wall' | 'mono'>,
     /** This node's copy of an entry whose functions can bear an outdated value. It saves the read of the first attempt. */
     private readonly guess?: (key: string) => CurrentEntry<unknown> | undefined,
   ) {}
@@ -75,6 +80,7 @@ export class Updates {
           keepsTtl,
           ttlOf,
           change,
+          since: this.clocks.mono(),
           context: new AsyncResource('ClusterUpdate'),
           resolve,
           reject,
@@ -106,9 +112,10 @@ export class Updates {
     const store = this.store();
     let endTurn: (() => void) | undefined;
     try {
-      for (let attempt = 1; ; attempt++) {
+      for (let attempt = 1; batch[0] !== undefined; attempt++) {
+        const leftMs = batch[0].since + CONTENTION_MS - this.clocks.mono();
         const hadTurn = endTurn !== undefined;
-        endTurn ??= await store.takeTurn?.(key, attempt > ATTEMPTS_WITHOUT_TURN, attempt);
+        endTurn ??= await store.takeTurn?.(key, attempt > ATTEMPTS_WITHOUT_TURN, attempt, leftMs);
         const isNewTurn = endTurn !== undefined && !hadTurn;
         // Calls that came during the wait would otherwise wait for another turn of each node.
         if (isNewTurn) batch.push(...(this.waiting.get(key)?.splice(0) ?? []));
@@ -125,12 +132,28 @@ export class Updates {
           this.shared += changes - 1;
           return settles;
         } catch (error) {
-          if (!isConditionFailure(error) || attempt >= ATTEMPTS_MAX) throw error;
+          if (!isConditionFailure(error)) throw error;
+          this.rejectDefeated(key, batch, attempt);
         }
       }
+      return [];
     } finally {
       endTurn?.();
     }
+  }
+
+  /** Removes the calls that give up from the batch, in which the oldest come first. */
+  private rejectDefeated(key: string, batch: Update[], attempts: number): void {
+    const now = this.clocks.mono();
+    const defeated = batch.filter(({ since }) => attempts >= ATTEMPTS_MAX || now - since >= CONTENTION_MS);
+    for (const { since, reject } of batch.splice(0, defeated.length))
+      reject(
+        new ClusterError(
+          'CLUSTER_CONDITION_FAILED',
+          `${key} was not updated, because other writers have changed it before each attempt for ${Math.round(now - since)} ms. ` +
+            'Try again later, or spread these writes over several keys',
+        ),
+      );
   }
 
   /** No error, because undefined is a valid value. */
@@ -145,7 +168,7 @@ export class Updates {
   /** Calls the functions one after the other. One that fails changes nothing. `last`: undefined if all failed. */
   private apply(key: string, batch: readonly Update[], entry: CurrentEntry<unknown>): Applied {
     let last: StoreValue | undefined;
-    let ttlMs = remainingTtl(entry, this.wall());
+    let ttlMs = remainingTtl(entry, this.clocks.wall());
     let changes = 0;
     const settles = batch.map((update) => {
       const { resolve, reject } = update;

@@ -249,8 +249,8 @@ export class MirrorStore implements StoreProvider {
       await this.change({ key, bytes: null, expected });
       return wasThere || typeof expected === 'number';
     },
-    takeTurn: (key, isNeeded, attempt = 1) =>
-      this.turns.takeTurn(key, this.running?.self.name ?? '', isNeeded || attempt > 1),
+    takeTurn: (key, isNeeded, attempt = 1, leftMs) =>
+      this.turns.takeTurn(key, this.running?.self.name ?? '', isNeeded || attempt > 1, leftMs),
     readCopy: (key) => {
       const entry = this.turns.hasTurn(key) && this.read(key) ? this.running?.mirror.get(key) : undefined;
       return (

@@ -64,7 +64,12 @@ export class UpdateTurns {
   }
 
   /** As `ConditionalStore.takeTurn`. */
-  async takeTurn(key: string, self: string, isNeeded: boolean): Promise<(() => void) | undefined> {
+  async takeTurn(
+    key: string,
+    self: string,
+    isNeeded: boolean,
+    leftMs = Infinity,
+  ): Promise<(() => void) | undefined> {
     if (!isNeeded && this.queues.size === 0) return undefined;
     this.deleteAbandoned();
     const name = nameOf(key);
@@ -75,7 +80,9 @@ export class UpdateTurns {
     const revision = await this.store.writeReserved(ticket, bytes, 'absent').catch(() => undefined);
     if (revision === undefined) return undefined;
     this.turnMs = Math.min(Math.max(TURN_MS.min, TURN_WRITES * (this.runtime.mono() - since)), TURN_MS.max);
-    await this.awaitTurn(name, revision).catch(() => undefined);
+    await this.awaitTurn(name, revision, Math.min(this.runtime.mono() + WAIT_MS, since + leftMs)).catch(
+      () => undefined,
+    );
     if (this.queues.get(name)?.tickets.has(ticket)) this.held.set(key, ticket);
     return () => {
       if (this.held.get(key) === ticket) this.held.delete(key);
@@ -98,9 +105,8 @@ export class UpdateTurns {
     this.noteMove(queue);
   }
 
-  private async awaitTurn(name: string, revision: number): Promise<void> {
+  private async awaitTurn(name: string, revision: number, until: number): Promise<void> {
     const { runtime } = this;
-    const until = runtime.mono() + WAIT_MS;
     // Doubles while the queue stands still, because many nodes may have ended at once.
     let abandoned = 1;
     for (let queue = this.queues.get(name); queue && runtime.mono() < until; queue = this.queues.get(name)) {

@@ -73,7 +73,7 @@ export class SessionRecords {
     this.updates = new Updates(
       () => conditions,
       { admit: (_key, value) => this.encode(value), limits: budget.limits },
-      () => runtime.wall(),
+      runtime,
       (key) => entryOf(this.access.table.peekRecord(key)),
     );
     node.register('session records', { closed: () => this.close() });
