@@ -6,7 +6,7 @@ import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 import { etcdStoreConformance } from './etcd-conformance.js';
 import { ask, base64, describeEtcd, startEtcd, startEtcdCluster, urlOf } from './etcd-server.js';
-import { reportsLoss } from './nodes.js';
+import { awaitWitness, listVerdicts, reportsLoss } from './nodes.js';
 import type { ServerProcess } from './server-process.js';
 
 describeEtcd('the store in etcd', () => {
@@ -93,8 +93,7 @@ describeEtcd('the store in etcd', () => {
     await until('it has the differences', () => events.length === 3);
     expect(events.sort()).toEqual(['storeDeleted deleted', 'storeWritten changed', 'storeWritten new']);
     expect([store.peek('same'), store.peek('changed')]).toEqual([1, 2]);
-    await store.access.catchUp();
-    expect(reportsLoss(store)).toBe(false);
+    expect(await listVerdicts(store)).toEqual([]);
   });
 
   it('notices that an operator deleted all keys, also while it was disconnected', async () => {
@@ -136,6 +135,46 @@ describeEtcd('the store in etcd', () => {
     expect(store.peek('kept')).toBe(1);
     await until('it reports the loss', () => reportsLoss(store));
   });
+
+  it.each([
+    ['reports a loss if its witness is gone (long)', true, true, ['CLUSTER_STORE_INCOMPLETE']],
+    ['reports nothing if its witness is there (long)', false, true, []],
+    [
+      'says that it cannot tell what became of its last write (long)',
+      true,
+      false,
+      ['CLUSTER_STORE_UNVERIFIED'],
+    ],
+  ])(
+    'after a compaction and other deletions, a node %s (S13)',
+    async (_, isRestored, isWitnessed, verdicts) => {
+      const own = options();
+      const [data, backup] = [`${server.folder}/data`, `${server.folder}/${randomUUID()}`];
+      if (isRestored) {
+        await server.kill();
+        await cp(data, backup, { recursive: true });
+        await server.start();
+      }
+      const { store, cut, mend } = await startCuttable(own);
+      await store.set('gone', 1);
+      if (isWitnessed) await awaitWitness(store);
+      cut();
+      if (isRestored) {
+        await server.kill();
+        await rm(data, { recursive: true });
+        await cp(backup, data, { recursive: true });
+        await server.start();
+      }
+      const other = await start(own);
+      if (!isRestored) await other.delete('gone');
+      // etcd passes the revisions that the node knew. This key shares the trace of its deletions with the other one.
+      for (let count = 0; count < 20; count++) await other.delete('key-257');
+      await compact();
+      mend();
+      await until('it has listed again', () => !store.has('gone'));
+      expect(await listVerdicts(store)).toEqual(verdicts);
+    },
+  );
 
   it('reports a key that is gone without a deletion, also after a compaction (S13)', async () => {
     const own = options();

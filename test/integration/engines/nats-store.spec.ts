@@ -12,7 +12,7 @@ import { until } from '../../support/until.js';
 import { natsStoreConformance } from './nats-conformance.js';
 import { connectCuttable } from './nats-proxy.js';
 import { addressOf, ask, describeNats, startNats } from './nats-server.js';
-import { reportsLoss } from './nodes.js';
+import { awaitWitness, listVerdicts, reportsLoss } from './nodes.js';
 import type { ServerProcess } from './server-process.js';
 
 describeNats('the store in NATS', () => {
@@ -159,8 +159,39 @@ describeNats('the store in NATS', () => {
     await other.delete('deleted');
     mend();
     await until('it has the deletion', () => !store.has('deleted'));
-    await store.access.catchUp();
-    expect(reportsLoss(store)).toBe(false);
+    expect(await listVerdicts(store)).toEqual([]);
+  });
+
+  it.each([
+    ['reports nothing if a later entry is there (long)', 'entry', false, []],
+    ['reports nothing if its witness is there (long)', 'witness', false, []],
+    ['reports a loss if its witness is gone (long)', 'witness', true, ['CLUSTER_STORE_INCOMPLETE']],
+    [
+      'says that it cannot tell what became of its last write (long)',
+      'none',
+      false,
+      ['CLUSTER_STORE_UNVERIFIED'],
+    ],
+  ])('after NATS has forgotten a deletion, a node %s (S13)', async (_, proof, isPurged, verdicts) => {
+    const cluster = randomUUID();
+    const { store, cut, mend } = await startCuttable(cluster, 1_000);
+    await store.set('gone', 1);
+    if (proof === 'entry') await store.set('later', 1);
+    if (proof === 'witness') await awaitWitness(store);
+    cut();
+    const other = await start(cluster, storeOf(operator, 1_000));
+    await other.delete('gone');
+    const subjects = `nest-cluster.store.${cluster}`;
+    await until('the deletion has expired', async () => {
+      const filter = { subjects_filter: `${subjects}.gone` };
+      return !('subjects' in ((await ask(operator, 'STREAM.INFO.nest-cluster-store', filter)).state ?? {}));
+    });
+    // With the real time for deletions, the consumer always ends first.
+    await until('it has noticed the cut', () => store.status.replicas.inSync === 0);
+    if (isPurged) await ask(operator, 'STREAM.PURGE.nest-cluster-store', { filter: `${subjects}.>` });
+    mend();
+    await until('it has listed again', () => !store.has('gone'));
+    expect(await listVerdicts(store)).toEqual(verdicts);
   });
 
   it('keeps the entries of two clusters apart, whatever their names contain', async () => {

@@ -11,7 +11,7 @@ import {
   type ClusterOptions,
   type ClusterStore,
 } from '@nest-cluster/core';
-import { MemoryNetwork } from '@nest-cluster/core/internal';
+import { MemoryNetwork, type MirrorStore } from '@nest-cluster/core/internal';
 import { isolatedCluster, TestNode } from '@nest-cluster/testing';
 import { until } from '../../support/until.js';
 
@@ -149,4 +149,18 @@ export async function useEverything(node: TestNode): Promise<void> {
 
 export function reportsLoss(store: ClusterStore): boolean {
   return store.providers.get(Cluster).warnings.some(({ code }) => code === 'CLUSTER_STORE_INCOMPLETE');
+}
+
+/** What the node says about entries that the engine lacks, once it has all changes. */
+export async function listVerdicts(store: ClusterStore): Promise<string[]> {
+  await until('it is current', () => store.access.catchUp().then(() => true));
+  const codes = store.providers.get(Cluster).warnings.map(({ code }) => code);
+  return codes.filter((code) => code === 'CLUSTER_STORE_INCOMPLETE' || code === 'CLUSTER_STORE_UNVERIFIED');
+}
+
+/** Resolves when the only node of a store has seen a witness that it wrote after this call. */
+export async function awaitWitness(store: ClusterStore): Promise<void> {
+  let isSeen = false;
+  (store.access.provider as MirrorStore).reserved.subscribe((key) => (isSeen ||= key.startsWith('witness:')));
+  await until('it has a witness', () => isSeen);
 }

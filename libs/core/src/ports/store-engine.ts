@@ -118,6 +118,15 @@ export interface StoreEngine {
     known: StoreEngineHead,
     signal: AbortSignal,
   ): Promise<readonly string[]>;
+  /**
+   * Optional, for a system that forgets deletions, and cannot tell whether it has lost writes. Gets the keys that `findDeleted` has left,
+   * and returns those whose deletion it may have forgotten. Each node then writes an entry of its own after changes, by which it judges them.
+   */
+  findUntraced?(
+    keys: readonly string[],
+    known: StoreEngineHead,
+    signal: AbortSignal,
+  ): Promise<readonly string[]>;
   /** Optional. Resolves with undefined if the system has no limit. Caches and rate limits give way before it is reached. */
   memory?(signal: AbortSignal): Promise<StoreEngineMemory | undefined>;
   /** Returns the current entry; undefined if there is none. */

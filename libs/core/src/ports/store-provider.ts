@@ -188,6 +188,8 @@ export interface StoreLoss {
   readonly keys: number;
   /** Keys of schedules and of the records of jobs. */
   readonly records: readonly string[];
+  /** False if a node may just as well have deleted them all. */
+  readonly isCertain: boolean;
 }
 
 /** The other nodes that copy the same engine. */

@@ -81,19 +81,24 @@ export class EtcdStoreEngine implements EngineSpace {
     return mark.revision;
   }
 
-  /**
-   * Several keys share the trace of their deletions, so one trace proves little. But if any key has none, etcd has lost changes, and the
-   * others count as lost as well.
-   */
+  /** Several keys share the trace of their deletions, so it proves only the last one. */
   async findDeleted(
     keys: readonly string[],
     known: StoreEngineHead,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    if (this.hasLost) return [];
-    const traces = storedIn(await this.gateway.call('/v3/kv/range', keysIn(this.deletions), signal));
-    const later = new Set(traces.filter(({ revision }) => revision > known.revision).map(({ key }) => key));
-    return keys.every((key) => later.has(this.deletionsOf(key))) ? keys : [];
+    const traces = await this.readTraces(known, signal);
+    return keys.filter((key) => traces.get(this.deletionsOf(key)) === toBase64(key));
+  }
+
+  /** If any key has no trace, etcd has lost changes, and the others count as lost as well. */
+  async findUntraced(
+    keys: readonly string[],
+    known: StoreEngineHead,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const traces = await this.readTraces(known, signal);
+    return keys.every((key) => traces.has(this.deletionsOf(key))) ? keys : [];
   }
 
   /**
@@ -169,7 +174,7 @@ export class EtcdStoreEngine implements EngineSpace {
           ? [
               { request_delete_range: { key: name } },
               { request_put: this.newMark() },
-              { request_put: { key: this.deletionsOf(key), value: '' } },
+              { request_put: { key: this.deletionsOf(key), value: toBase64(key) } },
             ]
           : [{ request_put: { key: name, value: encodeValue(bytes) } }],
       failure: [{ request_range: { key: name, keys_only: true } }],
@@ -183,6 +188,17 @@ export class EtcdStoreEngine implements EngineSpace {
 
   isRefusal(error: unknown): boolean {
     return error instanceof EtcdError && error.isRefusal && !error.isOverQuota;
+  }
+
+  /** The traces of later deletions, with the key that each one names. Those of 0.2 name none. */
+  private async readTraces(
+    known: StoreEngineHead,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, string | undefined>> {
+    if (this.hasLost) return new Map();
+    const traces = storedIn(await this.gateway.call('/v3/kv/range', keysIn(this.deletions), signal));
+    const later = traces.filter(({ revision }) => revision > known.revision);
+    return new Map(later.map(({ key, value }) => [key, value]));
   }
 
   private noteLoss(): 'incomplete' {

@@ -40,6 +40,8 @@ export class NatsStoreEngine implements EngineSpace {
   private readonly large = new Set<string>();
   /** Revisions of the deletions that the last list has read, until changes are followed. */
   private readonly deletions = new Map<string, number>();
+  /** The last message that was read before the interruption, until changes are followed again. */
+  private interrupted: StoredMessage | undefined;
   private resolveListed = (): void => undefined;
   /** Resolves when `large` is known. */
   private readonly listed = new Promise<void>((resolve) => (this.resolveListed = resolve));
@@ -81,6 +83,7 @@ export class NatsStoreEngine implements EngineSpace {
     const mark = await orAborted(this.stream.write(this.mark, null), signal);
     const end = `${this.mark}.end`;
     const consumer = await orAborted(this.consume(1), signal);
+    this.interrupted ??= this.last;
     this.last = undefined;
     this.deletions.clear();
     const read = await consumer.read((message) => {
@@ -109,6 +112,11 @@ export class NatsStoreEngine implements EngineSpace {
     return keys.filter((key) => (this.deletions.get(key) ?? 0) > known.revision);
   }
 
+  async findUntraced(keys: readonly string[]): Promise<readonly string[]> {
+    const { interrupted, last } = this;
+    return interrupted && last && this.areDeletionsKept(interrupted, last.time) ? [] : keys;
+  }
+
   async follow(
     after: number,
     changed: (change: StoreEngineChange, isBehind?: boolean) => void,
@@ -116,12 +124,11 @@ export class NatsStoreEngine implements EngineSpace {
   ): Promise<'incomplete' | void> {
     const { last } = this;
     this.deletions.clear();
+    this.interrupted = undefined;
     if (last?.sequence !== after) return 'incomplete';
     const consumer = await untilAborted(this.consume(after), signal);
     if (consumer === undefined) return;
-    // Half of the time, because some deletions expire before they are read.
-    const areDeletionsKept = consumer.created - last.time < this.stream.deletionsKeptMs / 2;
-    if (consumer.pending === 0 || !areDeletionsKept) return 'incomplete';
+    if (consumer.pending === 0 || !this.areDeletionsKept(last, consumer.created)) return 'incomplete';
     let isKnown = false;
     let markedAt = monotonicMs();
     // NATS skips a message that was replaced, and its replacement may be among the pending ones.
@@ -185,6 +192,11 @@ export class NatsStoreEngine implements EngineSpace {
       this.large.has(key) ? this.stream.readLarge(subject, signal) : this.stream.read(subject),
       signal,
     );
+  }
+
+  /** Half of the time, because some deletions expire before they are read. */
+  private areDeletionsKept(since: StoredMessage, time: number): boolean {
+    return time - since.time < this.stream.deletionsKeptMs / 2;
   }
 
   private noteSize(key: string, bytes: Uint8Array | null): void {

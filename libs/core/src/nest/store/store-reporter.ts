@@ -176,18 +176,27 @@ export class StoreReporter implements StoreProviderListener {
     this.nodes.reviewState();
   }
 
-  lost({ keys, records }: StoreLoss, system: string): void {
+  lost({ keys, records, isCertain }: StoreLoss, system: string): void {
     const names = records.slice(0, NAMED_MAX).join(', ') + (records.length > NAMED_MAX ? ', …' : '');
     const parts = [
       ...(keys > 0 ? [count(keys, 'key')] : []),
       ...(records.length > 0 ? [`${count(records.length, 'record')} of schedules and jobs (${names})`] : []),
     ];
-    this.warnings.raise(
-      'CLUSTER_STORE_INCOMPLETE',
-      `after an interruption, the store in ${system} lacks the last value of ${parts.join(' and of ')}. Unless other nodes deleted them ` +
-        `meanwhile, ${system} has lost data in a restart, a fail-over or a restore: check its persistence, and write them again`,
-      { about: `${keys} ${records.length}`, lastsMs: VANISHED_MS },
-    );
+    const options = { about: `${keys} ${records.length}`, lastsMs: VANISHED_MS };
+    if (isCertain)
+      this.warnings.raise(
+        'CLUSTER_STORE_INCOMPLETE',
+        `after an interruption, the store in ${system} lacks the last value of ${parts.join(' and of ')}. Unless other nodes deleted them ` +
+          `meanwhile, ${system} has lost data in a restart, a fail-over or a restore: check its persistence, and write them again`,
+        options,
+      );
+    else
+      this.warnings.raise(
+        'CLUSTER_STORE_UNVERIFIED',
+        `this node cannot tell whether ${parts.join(' and ')} from just before an interruption were deleted or lost, because ${system} ` +
+          `no longer has the history of that time. Nothing is lost unless ${system} crashed or was restored then; if so, write them again`,
+        options,
+      );
   }
 
   diskOutdated(keys: number): void {

@@ -50,7 +50,8 @@ export type WarningCode =
   | 'CLUSTER_STORE_FULL'
   | 'CLUSTER_STORE_NEARLY_FULL'
   | 'CLUSTER_STORE_INCOMPLETE'
-  | 'CLUSTER_STORE_LAGS';
+  | 'CLUSTER_STORE_LAGS'
+  | 'CLUSTER_STORE_UNVERIFIED';
 
 /** A current problem. */
 export interface ClusterWarning {

@@ -19,9 +19,10 @@ import { RequestLog } from '../../lease-register/request-log.js';
 import { entryOf, type MirroredEntry } from './entry-record.js';
 import type { Mirror } from './mirror.js';
 import { MirrorCleaner } from './mirror-cleaner.js';
-import { findLoss } from './mirror-losses.js';
+import { findLosses } from './mirror-losses.js';
 import { CombinedRequests } from './combined-requests.js';
 import { isReserved, RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
+import { Witness } from './witness.js';
 import { TextLogger } from '../../text-logger.js';
 import { inTurns } from '../../../ports/in-turns.js';
 
@@ -46,7 +47,7 @@ export interface FeedListener {
   ready(): void;
   /** The copy may be outdated, or is not any more. */
   outdated(isOutdated: boolean): void;
-  /** The system lacks changes that the copy had. */
+  /** The system lacks changes that the copy had, or may lack them. */
   lost(loss: StoreLoss): void;
   /** `memory` has changed. */
   measured(): void;
@@ -66,6 +67,8 @@ export class MirrorFeed {
   private readonly tasks: readonly Promise<void>[];
   private readonly timeouts: RequestTimeouts;
   private readonly cleaner: MirrorCleaner;
+  /** Only a system that forgets deletions needs one. */
+  private readonly witness: Witness | undefined;
   private isListed = false;
   /** The last `basis`, which stays while a list replaces it. */
   private complete: StoreEngineHead | undefined;
@@ -103,6 +106,7 @@ export class MirrorFeed {
     );
     this.limitLog = new LimitLog('ClusterStore', `the store in ${system}`);
     this.cleaner = new MirrorCleaner(engine, mirror, listener.peers, this.timeouts, runtime);
+    this.witness = engine.findUntraced && new Witness(engine, reserved, runtime);
     this.tasks = [this.follow(), this.probe(), this.cleaner.run(this.closing.signal)];
   }
 
@@ -208,12 +212,12 @@ export class MirrorFeed {
     if (signal.aborted) return;
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
-    const loss =
+    const losses =
       complete &&
       (await untilAborted(
-        findLoss(
+        findLosses(
           this.engine,
-          { mirror, reserved: this.reserved, complete },
+          { mirror, reserved: this.reserved, witness: this.witness, complete },
           { entries: listed, reserved },
           runtime,
           signal,
@@ -223,7 +227,8 @@ export class MirrorFeed {
     await inTurns(this.reserved.replace(reserved), runtime, () => signal.throwIfAborted());
     await inTurns(mirror.replace(listed, revision, runtime.wall()), runtime, () => signal.throwIfAborted());
     if (signal.aborted) return;
-    if (loss) this.listener.lost(loss);
+    for (const loss of losses ?? []) this.listener.lost(loss);
+    this.witness?.noteList();
     this.isListed = true;
     this.isBehind = false;
     this.basis = { list, era: head?.era, revision };
@@ -249,6 +254,7 @@ export class MirrorFeed {
         this.reserved.change(change);
         this.mirror.revision = Math.max(this.mirror.revision, change.revision);
       } else this.mirror.change(change, this.runtime.wall());
+      this.witness?.noteChange(change);
       this.isBehind = isBehind;
       if (this.basis && !isBehind) this.basis.revision = this.mirror.revision;
       this.advanced();
@@ -298,6 +304,9 @@ export class MirrorFeed {
           this.log.failed('probed', error, this.isListed ? 'so reads may be outdated' : undefined);
         this.fails('probed');
       }
+      const { witness } = this;
+      if (witness !== undefined && this.isListed && this.failing.size === 0)
+        await this.timeouts.within((each) => witness.renew(each)).catch(() => undefined);
       await pause(PROBE_MS, signal, inBackground(this.runtime));
     }
   }

@@ -4,9 +4,10 @@ import type { Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from '../../../ports/store-engine.js';
 import type { StoreLoss } from '../../../ports/store-provider.js';
 import { UnreadableValue, type MirroredEntry } from './entry-record.js';
-import { mayHaveExpired, type Mirror } from './mirror.js';
+import { isSame, mayHaveExpired, type Mirror } from './mirror.js';
 import { isReserved, RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
 import { isTicket } from './update-turns.js';
+import { isWitness, type Witness } from './witness.js';
 
 export interface Listed {
   readonly entries: ReadonlyMap<string, MirroredEntry>;
@@ -16,45 +17,76 @@ export interface Listed {
 interface Copy {
   readonly mirror: Mirror;
   readonly reserved: ReservedEntries;
+  readonly witness: Witness | undefined;
   /** The copy lacks no change up to here. */
   readonly complete: StoreEngineHead;
 }
 
-/** An entry that is older than in the copy, or is back after its deletion, was lost. One that is missing may have been deleted. */
-export async function findLoss(
+/**
+ * An entry that is older than in the copy, or is back after its deletion, was lost. One that is missing may have been deleted. If the
+ * engine has no trace of that any more, a later write that it still has shows that it has not lost the entry.
+ */
+export async function findLosses(
   engine: StoreEngine,
-  { mirror, reserved, complete }: Copy,
+  { mirror, reserved, witness, complete }: Copy,
   listed: Listed,
   runtime: Runtime,
   signal: AbortSignal,
-): Promise<StoreLoss | undefined> {
+): Promise<StoreLoss[]> {
   const now = runtime.wall();
   const lost = new Set<string>();
-  const missing: string[] = [];
+  /** The revisions that the missing entries have in the copy. */
+  const missing = new Map<string, number>();
   let latest = mirror.revision;
+  /** The engine has had all changes up to this revision. */
+  let proven = 0;
+  let lacksWitness = false;
+  const isOlder = (known: number | undefined, found: number): boolean =>
+    known === undefined ? found <= complete.revision : found < known;
   const compare = (key: string, known: number | undefined, found: number | undefined): void => {
     latest = Math.max(latest, known ?? 0);
-    if (found === undefined) missing.push(key);
-    else if (known === undefined ? found <= complete.revision : found < known) lost.add(key);
+    if (found === undefined) missing.set(key, known ?? 0);
+    else if (isOlder(known, found)) lost.add(key);
   };
   await inTurns(mirror.all(), runtime, ([key, entry]) => {
     const found = listed.entries.get(key);
     if (found !== undefined || !mayHaveExpired(entry, now)) compare(key, entry.revision, found?.revision);
+    if (found?.revision !== entry.revision || entry.value instanceof UnreadableValue) return;
+    // A restored engine may use a revision again.
+    if (isSame(entry.value, found.value)) proven = Math.max(proven, entry.revision);
+    else lost.add(key);
   });
   await inTurns(listed.entries, runtime, ([key, entry]) => {
     const isNew = mirror.get(key) === undefined && !(entry.value instanceof UnreadableValue);
     if (isNew && !mayHaveExpired(entry, runtime.wall())) compare(key, undefined, entry.revision);
   });
   await inTurns(new Set([...reserved.revisions.keys(), ...listed.reserved.keys()]), runtime, (key) => {
-    if (!isTicket(key)) compare(key, reserved.revisions.get(key), listed.reserved.get(key)?.revision);
+    const [known, found] = [reserved.revisions.get(key), listed.reserved.get(key)];
+    if (isTicket(key)) return;
+    if (!isWitness(key)) compare(key, known, found?.revision);
+    else if (found === undefined || isOlder(known, found.revision)) lacksWitness = true;
+    else if (witness?.isOwn(found)) proven = Math.max(proven, known ?? 0);
   });
-  if (missing.length > 0) {
-    const deleted = new Set(
-      await engine.findDeleted?.(missing, { revision: latest, era: complete.era }, signal),
-    );
-    for (const key of missing) if (!deleted.has(key)) lost.add(key);
-  }
-  if (lost.size === 0) return undefined;
-  const records = [...lost].filter(isReserved).map((key) => key.slice(RESERVED_PREFIX.length));
-  return { keys: lost.size - records.length, records };
+  const hasLost = lacksWitness || lost.size > 0;
+  const known = { revision: latest, era: complete.era };
+  if (missing.size > 0)
+    for (const key of (await engine.findDeleted?.([...missing.keys()], known, signal)) ?? [])
+      missing.delete(key);
+  const unsure: string[] = [];
+  if (missing.size > 0)
+    for (const key of (await engine.findUntraced?.([...missing.keys()], known, signal)) ?? []) {
+      if ((missing.get(key) ?? 0) > proven) {
+        if (hasLost) continue;
+        unsure.push(key);
+      }
+      missing.delete(key);
+    }
+  return [lossOf([...lost, ...missing.keys()], true), lossOf(unsure, false)].filter(
+    ({ keys, records }) => keys + records.length > 0,
+  );
+}
+
+function lossOf(keys: readonly string[], isCertain: boolean): StoreLoss {
+  const records = keys.filter(isReserved).map((key) => key.slice(RESERVED_PREFIX.length));
+  return { keys: keys.length - records.length, records, isCertain };
 }

@@ -162,7 +162,7 @@ export function mayHaveExpired({ expiresAt }: MirroredEntry, now: number): boole
   return expiresAt !== 0 && expiresAt <= now + AHEAD_MS;
 }
 
-function isSame(one: MirroredEntry['value'], other: MirroredEntry['value']): boolean {
+export function isSame(one: MirroredEntry['value'], other: MirroredEntry['value']): boolean {
   return !(one instanceof UnreadableValue) && !(other instanceof UnreadableValue) && one.equals(other);
 }
 
