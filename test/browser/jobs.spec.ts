@@ -102,7 +102,7 @@ describe('the jobs on the page', () => {
     expect(left.map(({ isPaused }) => isPaused)).toEqual(Array(51).fill(true));
   });
 
-  it('that have failed are found from the overview and repeated, also among more than can be counted', async () => {
+  it('that have failed are found from the overview and repeated, also among more than a search may scan', async () => {
     await node.ask('seats', 1_200, Date.now() + 900_000);
     for (let mail = 0; mail < 30; mail++)
       await node.ask('crons', 'schedule', 'seat', {
@@ -123,6 +123,9 @@ describe('the jobs on the page', () => {
     await opened.show('Overview');
     await findings.getByRole('link').click();
     await opened.says('#job-states [aria-pressed=true]', 'failed 31');
+    // The seats that the last test has paused stay paused. Two jobs are scheduled too, unless they run.
+    for (const count of [/^retrying 0$/, /^scheduled 1,1(49|50|51)$/, /^paused 51$/])
+      await opened.says('#job-states', count);
     await opened.says('#runs-text', /of which 156 failed/);
     await page.locator('#schedule-list li').nth(29).waitFor();
     await opened.screenshot('jobs-incident');

@@ -71,7 +71,11 @@ async function expectAllInSmallHeap(server: Server): Promise<void> {
   expect(metrics).toMatch(new RegExp(`^cluster_cron_schedules\\{.*name="mail/\\*".*\\} ${ALL}$`, 'm'));
   expect(metrics).toMatch(/^cluster_cron_failing\{.*name="mail\/\*".*\} 1$/m);
   // The requests of the dashboard's view of the jobs.
-  expect(await read('/schedules/counts')).toMatchObject({ total: ALL });
+  expect(await read('/schedules/counts')).toMatchObject({
+    total: ALL,
+    states: { scheduled: 10_000 },
+    isPartial: true,
+  });
   const { cursor } = await read('/schedules?limit=50');
   expect(await namesIn(`limit=1&cursor=${cursor}`)).toEqual([nameAt(50)]);
   expect(await namesIn(`prefix=${nameAt(COPIES)}`)).toEqual([nameAt(COPIES)]);

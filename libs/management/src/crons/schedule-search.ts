@@ -19,9 +19,9 @@ export interface FoundSchedules {
 }
 
 /** A condition looks at so many schedules in one turn of the event loop. */
-const SCANNED_AT_ONCE = 500;
+export const SCANNED_AT_ONCE = 500;
 /** A search ends once it has looked at more. Without the index, that is all of them. */
-const SCANNED_MAX = 10_000;
+export const SCANNED_MAX = 10_000;
 
 export async function findSchedules(
   crons: Pick<ClusterCrons, 'listSchedules'>,

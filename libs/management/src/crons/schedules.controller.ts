@@ -2,6 +2,7 @@
 import { inspect } from 'node:util';
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus, type ScheduleHandlerStatus } from '@nest-cluster/core';
+import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { nameOf, oneOf, pageOf, parameter } from '../http/input.js';
@@ -13,6 +14,7 @@ import { Operation } from '../openapi/operation.js';
 import { scheduleOperations } from '../openapi/operations.js';
 import { encodeCursor } from '../paging/key-page.js';
 import { actionOf, responseOf, stateOf, type CronResponse } from './crons.controller.js';
+import { ScheduleCensus } from './schedule-census.js';
 import { findSchedules, type ScheduleSearch } from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
 import { maySeeValues } from '../http/request-access.js';
@@ -30,27 +32,22 @@ export interface SchedulesResponse {
   readonly cursor: string | null;
 }
 
-/** Response to `GET /cluster/schedules/counts`. */
-export interface ScheduleCountsResponse {
-  /** Number of schedules. */
-  readonly total: number;
-  /** Their number in each state; null if there are too many to look at each. */
-  readonly states: Readonly<Record<CronResponse['state'], number>> | null;
-}
-
 const DATA_CHARS_MAX = 1_000;
 /** The body of a mail must leave room for the fields after it. */
 const STRING_CHARS_MAX = 200;
-/** An open page asks for the counts every few seconds. */
-const COUNTED_MAX = 1_000;
 
 @ManagementController('schedules')
 export class SchedulesController {
+  private readonly census: ScheduleCensus;
+
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterCrons) private readonly crons: ClusterCrons,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
-  ) {}
+    @Inject(RUNTIME) runtime: Runtime,
+  ) {
+    this.census = new ScheduleCensus(crons, runtime);
+  }
 
   @Get()
   @OpenTo('readers')
@@ -70,7 +67,7 @@ export class SchedulesController {
   @OpenTo('readers')
   @Operation(scheduleOperations.count)
   async count(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    answer(response, 200, await this.countSchedules(parameter(request, 'handler')));
+    answer(response, 200, await this.census.countSchedules(parameter(request, 'handler')));
   }
 
   @Post(':name/:action')
@@ -82,20 +79,6 @@ export class SchedulesController {
       this.changeSchedule(id, action),
     );
     answer(response, 202, { job: id, accepted: action });
-  }
-
-  private async countSchedules(handler: string | undefined): Promise<ScheduleCountsResponse> {
-    const total = this.crons
-      .handlers()
-      .filter(({ name }) => handler === undefined || name === handler)
-      .reduce((sum, { schedules }) => sum + schedules, 0);
-    if (total > COUNTED_MAX) return { total, states: null };
-    // The numbers of the handlers may be some seconds old.
-    const all = await this.crons.listSchedules({ handler, limit: COUNTED_MAX + 1 });
-    if (all.length > COUNTED_MAX) return { total: all.length, states: null };
-    const states = { scheduled: 0, running: 0, retrying: 0, failed: 0, blocked: 0, paused: 0, disabled: 0 };
-    for (const status of all) states[stateOf(status)]++;
-    return { total: all.length, states };
   }
 
   private async changeSchedule(id: string, action: ReturnType<typeof actionOf>): Promise<void> {

@@ -356,9 +356,8 @@ export const schedules: Schema = object({
 
 export const scheduleCounts: Schema = object({
   total: whole('number of schedules'),
-  states: orNull(
-    object(Object.fromEntries(JOB_STATES.map((name) => [name, whole()])), 'null above 1,000 schedules'),
-  ),
+  states: object(Object.fromEntries(JOB_STATES.map((name) => [name, whole()]))),
+  isPartial: flag('there are more than 10,000 schedules, so the numbers of the states are lower bounds'),
 });
 
 export const cronAction: Schema = object({

@@ -9,13 +9,28 @@ describe('the filters of the jobs view', () => {
     expect(queryOf({ state: '', search: 'mail/42', handler: '' }, true)).toBe('prefix=mail%2F42');
   });
 
-  it('count jobs and schedules, and show no number that is unknown', () => {
+  it.each([
+    ['all are counted', 5_000, false, '5002 31 7 0 1 4900 5 0'],
+    ['some are counted', 50_000, false, '50002 31 7+ 0 2 4900+ 5+ 0'],
+    ['some are counted, and their handler is paused', 50_000, true, '50002 31 7+ 0 2 4900+ 49969+ 0'],
+  ])('each have a number of jobs and schedules if %s', (_, total, isPaused, expected) => {
     const jobs = [{ state: 'failed' }, { state: 'paused' }] as CronResponse[];
-    const mail = { nodes: ['a'], schedules: 5_000, running: 2, failing: 30 };
+    const mail = { nodes: ['a'], schedules: total, running: 2, failing: 30, isPaused };
     const handlers = [mail] as unknown as SchedulesResponse['handlers'];
-    const counts = ['', 'failed', 'running', 'blocked', 'paused'].map((state) =>
-      countOf(state, jobs, handlers, { total: 5_000, states: null }),
+    const states = {
+      failed: 88,
+      retrying: 7,
+      blocked: 0,
+      running: 1,
+      scheduled: 4_900,
+      paused: 4,
+      disabled: 0,
+    };
+    const counts = ['', ...Object.keys(states)].map((state) =>
+      countOf(state, jobs, handlers, { total, states, isPartial: total > 10_000 }),
     );
-    expect(counts).toEqual([5_002, 31, 2, 0, undefined]);
+    expect(counts.map(({ count, isLowerBound }) => `${count}${isLowerBound ? '+' : ''}`).join(' ')).toBe(
+      expected,
+    );
   });
 });

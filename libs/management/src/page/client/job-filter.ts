@@ -9,32 +9,52 @@ export interface JobFilter {
   readonly handler: string;
 }
 
+export interface FilterCount {
+  readonly count: number;
+  readonly isLowerBound: boolean;
+}
+
+/** An open page repeats its query every few seconds, so it avoids a scan of more schedules. */
+const FEW_MAX = 1_000;
+
+export function areMany(counts: ScheduleCountsResponse | undefined): boolean {
+  return (counts?.total ?? 0) > FEW_MAX;
+}
+
 /** Among many schedules, the query uses what their index can answer: the start of the name, and those that keep failing. */
-export function queryOf({ state, search, handler }: JobFilter, areMany: boolean): string {
+export function queryOf({ state, search, handler }: JobFilter, usesIndex: boolean): string {
   const prefix = search && handler && !search.startsWith(`${handler}/`) ? `${handler}/${search}` : search;
-  const query = areMany
+  const query = usesIndex
     ? { handler, prefix, ...(state === 'failed' ? { failing: 'true' } : { state }) }
     : { handler, search, state };
   return String(new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')));
 }
 
-/** Undefined if nobody has counted the schedules in this state. An empty state stands for all. */
+/** An empty state stands for all. */
 export function countOf(
   state: string,
   jobs: readonly CronResponse[],
   handlers: Handlers,
-  { total, states }: ScheduleCountsResponse,
-): number | undefined {
+  counts: ScheduleCountsResponse,
+): FilterCount {
+  const { count, isLowerBound } = countSchedules(state, handlers, counts);
+  return { count: count + jobs.filter((job) => !state || job.state === state).length, isLowerBound };
+}
+
+function countSchedules(state: string, handlers: Handlers, counts: ScheduleCountsResponse): FilterCount {
   const sumOf = (count: (handler: Handlers[number]) => number): number =>
     handlers.reduce((sum, handler) => sum + count(handler), 0);
-  const known: Readonly<Record<string, number>> = states ?? {
-    failed: sumOf(({ failing }) => failing),
-    running: sumOf(({ running }) => running),
-    blocked: sumOf(({ nodes, schedules }) => (nodes.length === 0 ? schedules : 0)),
-    disabled: 0,
-  };
-  const schedules = state === '' ? total : known[state];
-  return schedules === undefined
-    ? undefined
-    : schedules + jobs.filter((job) => !state || job.state === state).length;
+  const exact: Record<string, number> = { '': counts.total };
+  const seen: Record<string, number> = { ...counts.states };
+  if (areMany(counts)) exact['failed'] = sumOf(({ failing }) => failing);
+  if (counts.isPartial) {
+    exact['running'] = sumOf(({ running }) => running);
+    exact['blocked'] = sumOf(({ nodes, schedules }) => (nodes.length === 0 ? schedules : 0));
+    exact['disabled'] = 0;
+    const held = sumOf(({ isPaused, nodes, schedules, running, failing }) =>
+      isPaused && nodes.length > 0 ? Math.max(0, schedules - running - failing) : 0,
+    );
+    seen['paused'] = Math.max(counts.states.paused, held);
+  }
+  return { count: exact[state] ?? seen[state] ?? 0, isLowerBound: counts.isPartial && !(state in exact) };
 }

@@ -5,7 +5,7 @@ import type { Finding } from './diagnosis.js';
 import { arrange, button, field, part, setText, show } from './dom.js';
 import { counted, named, quantity } from './format.js';
 import { HandlerList } from './handler-list.js';
-import { countOf, queryOf, type JobFilter } from './job-filter.js';
+import { areMany, countOf, queryOf, type JobFilter } from './job-filter.js';
 import { fillJobRow, jobRow, kindOf, type ShownJob } from './job-row.js';
 import { JobSelection } from './job-selection.js';
 import { bindField, currentView, parameterOf, setParameters } from './route.js';
@@ -105,10 +105,6 @@ export class JobList {
     return this.page.handlers.filter(({ isPaused }) => isPaused).map(({ name }) => name);
   }
 
-  private get areMany(): boolean {
-    return this.counts?.states === null;
-  }
-
   private readFilter(): string {
     if (currentView() !== 'jobs') return '';
     const filter: JobFilter = {
@@ -116,7 +112,7 @@ export class JobList {
       search: parameterOf('search'),
       handler: parameterOf('handler'),
     };
-    return queryOf(filter, this.areMany);
+    return queryOf(filter, areMany(this.counts));
   }
 
   /** A new filter ends the selection, so no action hits what the operator no longer sees. */
@@ -224,13 +220,15 @@ export class JobList {
       String,
       (state) => button(state || 'all', () => setParameters({ state })),
       (made, state) => {
-        const count = this.counts && countOf(state, jobs, handlers, this.counts);
-        setText(made, `${state || 'all'}${count === undefined ? '' : ` ${quantity(count)}`}`);
+        const { count, isLowerBound } = this.counts ? countOf(state, jobs, handlers, this.counts) : {};
+        const number = count === undefined ? '' : ` ${quantity(count)}${isLowerBound ? '+' : ''}`;
+        setText(made, `${state || 'all'}${number}`);
+        made.setAttribute('title', isLowerBound ? 'At least so many. Not all schedules were counted.' : '');
         made.setAttribute('aria-pressed', String(state === parameterOf('state')));
         made.classList.toggle('bad', Boolean(count) && ['failed', 'blocked'].includes(state));
       },
     );
-    field('job-search').placeholder = this.areMany ? 'handler/name…' : 'Filter by name';
+    field('job-search').placeholder = areMany(this.counts) ? 'handler/name…' : 'Filter by name';
   }
 
   private drawSchedules({ handlers, schedules, cursor }: SchedulesResponse): void {

@@ -1,0 +1,66 @@
+/** Counts the schedules in each state. No index knows these states, so the work has a bound, however many pages are open. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { ClusterCrons } from '@nest-cluster/core';
+import type { Runtime } from '@nest-cluster/core/internal';
+import { stateOf, type CronResponse } from './crons.controller.js';
+import { SCANNED_AT_ONCE, SCANNED_MAX } from './schedule-search.js';
+
+/** Response to `GET /cluster/schedules/counts`. */
+export interface ScheduleCountsResponse {
+  /** Number of schedules. */
+  readonly total: number;
+  /** Their number in each state. */
+  readonly states: Readonly<Record<CronResponse['state'], number>>;
+  /** There are too many to look at each, so the numbers in `states` are lower bounds. */
+  readonly isPartial: boolean;
+}
+
+/** The count of more schedules than this is used again, for one millisecond per schedule that it has read. */
+const FRESH_MAX = 1_000;
+
+export class ScheduleCensus {
+  /** By handler; undefined stands for all. */
+  private readonly recent = new Map<string | undefined, Promise<ScheduleCountsResponse>>();
+
+  constructor(
+    private readonly crons: Pick<ClusterCrons, 'handlers' | 'listSchedules'>,
+    private readonly runtime: Pick<Runtime, 'background'>,
+  ) {}
+
+  countSchedules(handler: string | undefined): Promise<ScheduleCountsResponse> {
+    const recent = this.recent.get(handler);
+    if (recent) return recent;
+    const counts = this.scanSchedules(handler);
+    const forget = (): void => void this.recent.delete(handler);
+    this.recent.set(handler, counts);
+    counts.then(
+      ({ total }) =>
+        total > FRESH_MAX ? this.runtime.background(Math.min(total, SCANNED_MAX), forget) : forget(),
+      forget,
+    );
+    return counts;
+  }
+
+  private async scanSchedules(wanted: string | undefined): Promise<ScheduleCountsResponse> {
+    const handlers = this.crons
+      .handlers()
+      .filter(({ name }) => wanted === undefined || name === wanted)
+      .sort((one, other) => one.schedules - other.schedules);
+    // The numbers of the handlers may be some seconds old.
+    const total = handlers.reduce((sum, { schedules }) => sum + schedules, 0);
+    const states = { scheduled: 0, running: 0, retrying: 0, failed: 0, blocked: 0, paused: 0, disabled: 0 };
+    let counted = 0;
+    // The small handlers come first, so that a large one does not hide them.
+    for (const handler of total > SCANNED_MAX ? handlers.map(({ name }) => name) : [wanted])
+      for (let after: string | undefined = ''; after !== undefined;) {
+        const page = await this.crons.listSchedules({ handler, after, limit: SCANNED_AT_ONCE });
+        for (const status of page) {
+          if (counted++ === SCANNED_MAX) return { total: Math.max(total, counted), states, isPartial: true };
+          states[stateOf(status)]++;
+        }
+        after = page[SCANNED_AT_ONCE - 1]?.id;
+        await nextTurn();
+      }
+    return { total: counted, states, isPartial: false };
+  }
+}
