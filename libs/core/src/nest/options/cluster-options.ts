@@ -234,7 +234,7 @@ export interface StoreSettings extends Partial<StoreLimits> {
   readonly disk?: DiskProvider;
   /**
    * Combines concurrent writes to one key. It must be the same on all nodes. Default: the latest write wins. An engine orders all
-   * writes, so it refuses a resolver.
+   * writes, so it never calls a resolver.
    */
   readonly resolver?: ResolverSource;
 }
