@@ -78,7 +78,7 @@ export type { SessionRecords } from './nest/store/records/session-records.js';
 export { RateCall } from './nest/rate-limiter/rate-call.js';
 export { checkedPause, checkRateKey, rateRequestOf } from './nest/rate-limiter/rate-options.js';
 export { bindRateLimiter } from './nest/rate-limiter/with-rate-limit.decorator.js';
-export { sessionCountsOf, type SessionCounts } from './nest/store/own-entries.js';
+export { sessionCountsOf, storesWithSessions, type SessionCounts } from './nest/store/own-entries.js';
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
 export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
 export { savedText, unicodeText } from './ports/saved-text.js';

@@ -15,6 +15,7 @@ import { GroupsController } from './groups/groups.controller.js';
 import { BodyReader } from './http/body-reader.js';
 import { RequestGuard } from './routing/request.guard.js';
 import { RequestHook } from './http/request-hook.js';
+import { SessionBypass } from './http/session-bypass.js';
 import { UnknownRouteController } from './routing/unknown-route.controller.js';
 import { CronsController } from './crons/crons.controller.js';
 import { HandlersController } from './crons/handlers.controller.js';
@@ -142,6 +143,7 @@ function managementModule(
       FailedLogins,
       BodyReader,
       RequestHook,
+      SessionBypass,
       PageAnnouncer,
       NodeRpc,
       OwnView,

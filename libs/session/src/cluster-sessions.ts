@@ -6,6 +6,7 @@ import {
   inBatches,
   noteUnknown,
   sessionCountsOf,
+  storesWithSessions,
   TextLogger,
   TTL_MS_MAX,
   type SessionCounts,
@@ -62,6 +63,7 @@ export class ClusterSessions extends Store {
     this.#store = store;
     this.#entries = new SessionEntries(store, checkedBytes(options.bytesMax));
     this.#counts = sessionCountsOf(store);
+    storesWithSessions.add(store);
   }
 
   /** Reads the session from the leader or the engine. Passes null if there is none. */

@@ -1,6 +1,6 @@
 /**
- * Runs before the application for every management call. Hides the body, and rejects calls that would not
- * reach a handler. Ignores other routes.
+ * Runs before the application for every management call. Hides the body, rejects calls that would not
+ * reach a handler, and leads the others past sessions that cannot be read. Ignores other routes.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Inject, Injectable } from '@nestjs/common';
@@ -9,6 +9,7 @@ import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-opti
 import { answer, type HttpResponse } from './http.js';
 import { badRequest, methodNotAllowed, problemOf, INTERNAL, type Problem } from './problem.js';
 import { deferBody } from './deferred-body.js';
+import { SessionBypass, type FastifySessionRequest } from './session-bypass.js';
 
 type Next = () => void;
 
@@ -18,10 +19,12 @@ const METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'PUT', 'POST', 'DEL
 /** The required part of Fastify. */
 interface FastifyLike {
   addHook(name: 'onRoute', hook: (route: { url: string }) => void): void;
-  addHook(name: 'onRequest', hook: (request: FastifyRequest, reply: HttpResponse, done: Next) => void): void;
+  addHook(
+    name: 'onRequest' | 'preValidation',
+    hook: (request: FastifyRequest, reply: HttpResponse, done: Next) => void,
+  ): void;
 }
-interface FastifyRequest {
-  readonly raw: IncomingMessage;
+interface FastifyRequest extends FastifySessionRequest {
   /** Undefined if there is no route. */
   readonly routeOptions: { readonly url?: string };
 }
@@ -32,6 +35,7 @@ export class RequestHook {
     @Inject(HttpAdapterHost) host: HttpAdapterHost,
     @Inject(ApplicationConfig) private readonly application: ApplicationConfig,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(SessionBypass) private readonly sessions: SessionBypass,
   ) {
     withAdapter(host, () => this.install(host));
   }
@@ -47,8 +51,9 @@ export class RequestHook {
     else
       httpAdapter.use((request: IncomingMessage, response: ServerResponse, next: Next) => {
         const path = pathIn(request);
-        const refusal = this.isOurs(path) ? admit(request, path) : undefined;
-        if (refusal === undefined) next();
+        if (!this.isOurs(path)) return next();
+        const refusal = admit(request, path);
+        if (refusal === undefined) this.sessions.passExpress(request, next);
         else refuse(response, refusal);
       });
   }
@@ -60,12 +65,17 @@ export class RequestHook {
       // In Fastify, the length of a parameter is limited, but not that of a wildcard. A wildcard has no name.
       if (this.isOurs(route.url)) route.url = route.url.replace(/(\/:\w+)+(\/\w+)?$|\/\*\w+$/, '/*');
     });
-    instance.addHook('onRequest', ({ raw, routeOptions }, reply, done) => {
-      const path = pathIn(raw);
-      const refusal = this.isOurs(routeOptions.url ?? path) ? admit(raw, path) : undefined;
-      if (refusal === undefined) return done();
+    instance.addHook('onRequest', (request, reply, done) => {
+      const path = pathIn(request.raw);
+      if (!this.isOurs(request.routeOptions.url ?? path)) return done();
+      const refusal = admit(request.raw, path);
+      if (refusal === undefined) return this.sessions.passFastify(request, done);
       for (const [name, value] of Object.entries(refusal.headers)) reply.header(name, value);
       answer(reply, refusal.getStatus(), refusal.getResponse());
+    });
+    instance.addHook('preValidation', (request, _reply, done) => {
+      this.sessions.finishFastify(request);
+      done();
     });
   }
 

@@ -24,3 +24,6 @@ export function sessionCountsOf(store: object): SessionCounts {
   counts.set(store, own);
   return own;
 }
+
+/** The stores for which a `ClusterSessions` was made. The dashboard must open without its sessions. */
+export const storesWithSessions = new WeakSet<object>();
