@@ -9,7 +9,6 @@ export class Alerts {
 
   @OnNodeDown()
   nodeDown({ node, reason }: NodeDownEvent): void {
-    const { current, expected } = this.cluster.size;
-    this.sent.push(`${node.name} ${reason}: ${current} of ${expected} nodes are up`);
+    this.sent.push(`${node.name} ${reason}: ${this.cluster.size.current} nodes are up`);
   }
 }

@@ -24,7 +24,7 @@ it('shows a handler that reports a node that left', async () => {
     await last.stop();
     const { sent } = first.get(Alerts);
     await cluster.eventually('the alert was sent', () => sent.length > 0);
-    expect(sent).toEqual(['node-3 left: 2 of 3 nodes are up']);
+    expect(sent).toEqual(['node-3 left: 2 nodes are up']);
   } finally {
     await cluster.close();
   }

@@ -1,12 +1,12 @@
 /**
- * The applications in `apps/examples` work on three nodes. The nodes share a network in memory, and answer over HTTP.
+ * The applications in `apps/examples` work on three nodes. The nodes share a network or an engine in memory, and answer over HTTP.
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { INestApplication, Type } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterCrons, ClusterStore } from '@nest-cluster/core';
-import { isolatedCluster } from '@nest-cluster/testing';
+import { isolatedCluster, MemoryEngine } from '@nest-cluster/testing';
 import { io } from 'socket.io-client';
 import { startIoApplication } from '../support/io-application.js';
 import { time, until } from '../support/virtual-nodes.js';
@@ -25,7 +25,8 @@ const HOSTS = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 type Three = [INestApplication, INestApplication, INestApplication];
 const running: INestApplication[] = [];
 
-async function start(application: Type): Promise<Three> {
+async function start(application: Type, backend: string): Promise<Three> {
+  const engine = backend === 'a mesh' ? undefined : new MemoryEngine({ runtime: time.runtime });
   const { transport, cluster } = isolatedCluster({ runtime: time.runtime });
   const startNode = async (bind: string): Promise<INestApplication> => {
     const strategy = { name: 'test', discover: () => Promise.resolve(HOSTS.map((host) => `${host}:20001`)) };
@@ -39,7 +40,10 @@ async function start(application: Type): Promise<Three> {
       size: 3,
       strategy,
     });
-    return startIoApplication(application, options);
+    return startIoApplication(
+      application,
+      engine ? { runtime: time.runtime, cluster, name: bind, engine } : options,
+    );
   };
   const apps = (await Promise.all(HOSTS.map(startNode))) as Three;
   running.push(...apps);
@@ -60,58 +64,60 @@ it.each(EXAMPLES)('%s compiles with its own settings', (name) => {
   expect(stdout.toString()).toBe('');
 });
 
-it('compose: counts the requests to all replicas', async () => {
-  const apps = await start(Compose);
-  for (const app of apps) await request(app, '/');
-  expect(await (await request(apps[0], '/')).json()).toMatchObject({ visits: 4, node: HOSTS[0] });
-});
+describe.each(['a mesh', 'an engine (long)'])('on %s', (backend) => {
+  it('compose: counts the requests to all replicas', async () => {
+    const apps = await start(Compose, backend);
+    for (const app of apps) await request(app, '/');
+    expect(await (await request(apps[0], '/')).json()).toMatchObject({ visits: 4, node: HOSTS[0] });
+  });
 
-it('cron: one node runs the jobs', async () => {
-  const apps = await start(Crons);
-  const crons = apps[0].get(ClusterCrons);
-  await crons.run('report');
-  await until('the leader has run the job', () => crons.list()[0]?.last?.result === 'done');
-  expect(crons.list()[0]?.last?.node).toBe(apps[0].get(Cluster).leader?.name);
-});
+  it('cron: one node runs the jobs', async () => {
+    const apps = await start(Crons, backend);
+    const crons = apps[0].get(ClusterCrons);
+    await crons.run('report');
+    await until('the leader has run the job', () => crons.list()[0]?.last?.result === 'done');
+    expect(crons.list()[0]?.last?.node).toBe(apps[0].get(Cluster).leader?.name);
+  });
 
-it('cache-invalidation: a new price replaces the old one on all nodes', async () => {
-  const apps = await start(CacheInvalidation);
-  const read = (app: INestApplication) => app.get(PriceCache).read('tea');
-  await request(apps[0], '/prices/tea/3', 'PUT');
-  expect(await Promise.all(apps.map(read))).toEqual([3, 3, 3]);
-  await request(apps[1], '/prices/tea/4', 'PUT');
-  await until('no node has the old price', async () =>
-    (await Promise.all(apps.map(read))).every((price) => price === 4),
-  );
-});
+  it('cache-invalidation: a new price replaces the old one on all nodes', async () => {
+    const apps = await start(CacheInvalidation, backend);
+    const read = (app: INestApplication) => app.get(PriceCache).read('tea');
+    await request(apps[0], '/prices/tea/3', 'PUT');
+    expect(await Promise.all(apps.map(read))).toEqual([3, 3, 3]);
+    await request(apps[1], '/prices/tea/4', 'PUT');
+    await until('no node has the old price', async () =>
+      (await Promise.all(apps.map(read))).every((price) => price === 4),
+    );
+  });
 
-it('rate-limit: a client has five attempts on all nodes together', async () => {
-  const [one, two, three] = await start(RateLimit);
-  const attempts = [one, two, three, one, two, three, one];
-  const statuses: number[] = [];
-  for (const app of attempts) statuses.push((await request(app, '/sessions', 'POST')).status);
-  expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429]);
-});
+  it('rate-limit: a client has five attempts on all nodes together', async () => {
+    const [one, two, three] = await start(RateLimit, backend);
+    const attempts = [one, two, three, one, two, three, one];
+    const statuses: number[] = [];
+    for (const app of attempts) statuses.push((await request(app, '/sessions', 'POST')).status);
+    expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429]);
+  });
 
-it('chat: a message reaches the clients of all nodes, and those that connect later', async () => {
-  const apps = await start(Chat);
-  await until('the gateways know each other', () =>
-    apps.every((app) => app.get(ClusterBus).handlersOf('socket.io').length === 3),
-  );
-  const connect = async (app: INestApplication) =>
-    io(await app.getUrl(), { transports: ['websocket'], forceNew: true });
-  const clients = await Promise.all(apps.map(connect));
-  const next = (client = clients[0], event = 'message') =>
-    new Promise((resolve) => client?.once(event, resolve));
-  try {
-    await Promise.all(clients.map((client) => next(client, 'last')));
-    const received = Promise.all(clients.map((client) => next(client)));
-    clients[1]?.emit('message', 'hello');
-    expect(await received).toEqual(['hello', 'hello', 'hello']);
-    await until('the message is kept', () => apps[2].get(ClusterStore).has('chat'));
-    clients.push(await connect(apps[2]));
-    expect(await next(clients[3], 'last')).toEqual(['hello']);
-  } finally {
-    for (const client of clients) client.disconnect();
-  }
+  it('chat: a message reaches the clients of all nodes, and those that connect later', async () => {
+    const apps = await start(Chat, backend);
+    await until('the gateways know each other', () =>
+      apps.every((app) => app.get(ClusterBus).handlersOf('socket.io').length === 3),
+    );
+    const connect = async (app: INestApplication) =>
+      io(await app.getUrl(), { transports: ['websocket'], forceNew: true });
+    const clients = await Promise.all(apps.map(connect));
+    const next = (client = clients[0], event = 'message') =>
+      new Promise((resolve) => client?.once(event, resolve));
+    try {
+      await Promise.all(clients.map((client) => next(client, 'last')));
+      const received = Promise.all(clients.map((client) => next(client)));
+      clients[1]?.emit('message', 'hello');
+      expect(await received).toEqual(['hello', 'hello', 'hello']);
+      await until('the message is kept', () => apps[2].get(ClusterStore).has('chat'));
+      clients.push(await connect(apps[2]));
+      expect(await next(clients[3], 'last')).toEqual(['hello']);
+    } finally {
+      for (const client of clients) client.disconnect();
+    }
+  });
 });

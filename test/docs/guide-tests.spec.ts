@@ -103,7 +103,7 @@ it('reports a node that is cut off', async () => {
   cluster.split(['node-1', 'node-2'], ['node-3']);
   const { sent } = cluster.node('node-1').get(Alerts);
   await cluster.eventually('the alert is sent', () => sent.length > 0);
-  expect(sent).toEqual(['node-3 failed: 2 of 3 nodes are up']);
+  expect(sent).toEqual(['node-3 failed: 2 nodes are up']);
 });
 
 it('passes the tenant to the other nodes', async () => {

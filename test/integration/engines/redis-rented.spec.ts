@@ -1,6 +1,7 @@
 /** Local servers with the restrictions that providers of Redis describe, and their URLs. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterLocks } from '@nest-cluster/core';
 import { redisEngine } from '@nest-cluster/redis';
 import { FakeKubernetes } from '@nest-cluster/testing';
@@ -76,6 +77,21 @@ describeRedis('a rented Redis', () => {
     await sessions.put('c', 'third', 60_000, signal);
     expect((await sessions.list(signal)).toSorted()).toEqual(['first', 'second', 'third']);
   });
+
+  it.each(['noeviction', 'volatile-lru'])(
+    'keeps a cache within the memory of a server with %s (S12)',
+    async (policy) => {
+      const { port } = scope.own(await startRedis('--maxmemory', '8mb', '--maxmemory-policy', policy));
+      const [node] = await scope.replicas([by(`redis://127.0.0.1:${port}`)]);
+      await node!.store.whenReady();
+      const cache = new ClusterKeyv(node!.store, { ack: 'quorum' });
+      const page = 'x'.repeat(50_000);
+      for (let index = 0; index < 240; index++) await cache.set(`page-${index}`, page, 3_600_000);
+      expect([await cache.get('page-0'), await cache.get('page-239')]).toEqual([undefined, page]);
+      await node!.store.set('entry', page);
+      expect(await ask(port, 'SET', 'queue', page)).toBe('OK');
+    },
+  );
 
   it('takes valkey://, a percent sign and a certificate of its own, and names TLS as a cause', async () => {
     const [{ cert, key }, secure] = [new FakeKubernetes().certificate, await freePort()];
