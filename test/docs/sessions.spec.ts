@@ -95,7 +95,10 @@ it.each(SETUPS)(
         const response = await visit(path, cookie);
         await response.text();
         expect([path, response.status]).toEqual([path, 200]);
-        await time.eventually('the node has noticed it', () => node.cluster.state === (engine ? 'yellow' : 'red'));
+        await time.eventually(
+          'the node has noticed it',
+          () => node.cluster.state === (engine ? 'yellow' : 'red'),
+        );
       }
       expect((await visit('/visits', cookie)).status).toBe(503);
       expect((await visit('/ops/nodes', cookie)).headers.getSetCookie()).toEqual([]);
