@@ -2,6 +2,7 @@
 import {
   ClusterCron,
   ClusterCrons,
+  ClusterError,
   ClusterModule,
   type ClusterOptions,
   type ClusterTick,
@@ -78,7 +79,7 @@ export class VirtualDay {
       const since = cluster.now;
       const end = await call.then(
         () => 'done',
-        (error: { code?: string }) => error.code ?? String(error),
+        (error: unknown) => (error instanceof ClusterError ? error.code : String(error)),
       );
       const { count: earlier = 0, longestMs = 0 } = outcomes.get(`${kind}: ${end}`) ?? {};
       outcomes.set(`${kind}: ${end}`, {
