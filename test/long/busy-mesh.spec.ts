@@ -170,11 +170,45 @@ describe.each([2, 30])('a busy day on a mesh with a round trip of %i ms', (round
     expect(rush.findLongestMs('import: CLUSTER_STORE_BUSY')).toBe(0);
   });
 
-  // A mesh limits the number of waiting writes, but not their bytes. Jobs and locks then wait behind writes that a link cannot carry.
-  it.failing.each([
-    ['plain', setLarge],
-    ['conditional', updateLarge],
-  ])('refuses large %s writes that are more than a link carries', async (_kind, write) => {
-    await runRush({ write: [20, write] });
+  it('runs each tick while a cache is filled faster than the links carry it, and serves no replaced value', async () => {
+    const { nodes } = day.cluster;
+    const latest = new Map<string, string>();
+    await runRush({
+      cache: [
+        100,
+        async ({ name, store }) => {
+          // The nodes take turns with each key, and replace values that are still on their way.
+          const round = Math.floor(day.cluster.now / 100);
+          const key = `page:${(round + Number(name.at(-1))) % nodes.length}:${Math.floor(round / 3)}:${++lastKey % 10}`;
+          const value = createKey(PAGE);
+          latest.set(key, value);
+          await new ClusterKeyv(store).set(key, value);
+        },
+      ],
+    });
+    for (const { store } of nodes) {
+      const served = [...latest].filter(([key]) => store.peek(`cache:${key}`) !== undefined);
+      expect(served.filter(([key, value]) => store.peek(`cache:${key}`) !== value).length).toBe(0);
+      // The links carry two fifths of the values.
+      expect(served.length).toBeGreaterThan(latest.size / 5);
+    }
+  });
+
+  it('keeps its locks and ticks, and refuses at once the large updates that are more than a link carries', async () => {
+    const rush = await runRush({ update: [20, updateLarge] });
+    expect(rush.countOf('update: done')).toBeGreaterThan(50);
+    expect(rush.countOf('update: CLUSTER_BUSY')).toBeGreaterThan(0);
+  });
+
+  it('keeps its locks, and acknowledges no large write that a link has not carried', async () => {
+    const { cluster } = day;
+    const holders = cluster.nodes.map((node) =>
+      hold(node, `report:${node.name}`, { ttlMs: 3_000 }, () => day.sleep(RUSH_MS + 2_000)),
+    );
+    await cluster.advance(200);
+    const outcomes = await day.offerLoad({ write: [20, setLarge] }, RUSH_MS);
+    await cluster.finish(Promise.all(holders));
+    expect(faults).toEqual([]);
+    expect([...outcomes.keys()].sort()).toEqual(['write: CLUSTER_QUORUM_UNAVAILABLE', 'write: done']);
   });
 });

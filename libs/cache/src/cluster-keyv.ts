@@ -114,7 +114,7 @@ export class ClusterKeyv {
         const mayExist =
           this.store.ready &&
           (codeOf(error) !== 'CLUSTER_STORE_BUSY' ||
-            this.store.has(entry) ||
+            this.store.peek(entry) !== undefined ||
             Patience.of(this.store).isUnconfirmed(entry));
         if (mayExist) await this.store.delete(entry, { ack: 'local' }).catch(() => undefined);
         throw error;

@@ -17,6 +17,8 @@ import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { Subject } from 'rxjs';
+import { SharedLimits } from '../warnings/shared-limits.js';
+import { EntryCalls } from './entry-calls.js';
 import { isOwnEntry } from './own-entries.js';
 
 const SPACE = 'store';
@@ -37,12 +39,15 @@ export class ConditionalEntries {
   readonly durations = new Samples();
   /** The changes that readers see. */
   readonly changes = new Subject<ConditionalChange>();
+  private readonly calls: EntryCalls;
 
   constructor(
     @Inject(Decisions) readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(SharedLimits) limits: SharedLimits,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    this.calls = new EntryCalls(decisions, limits, options.store.writeTimeoutMs);
     decisions.registers.listeners.set(SPACE, ({ change, previous }) => this.follow(change, previous));
   }
 
@@ -100,7 +105,12 @@ export class ConditionalEntries {
 
   /** The register at the leader. */
   async current(key: string): Promise<Register | undefined> {
-    return (await this.decisions.execute({ type: 'read', key: this.nameOf(key) })).register;
+    return (
+      await this.calls.execute(
+        { type: 'read', key: this.nameOf(key) },
+        this.values.get(key)?.text.length ?? 0,
+      )
+    ).register;
   }
 
   /** `plain`: the write of the value as a plain entry. */
@@ -124,18 +134,18 @@ export class ConditionalEntries {
     } as const;
     // A plain entry that moves into its register was counted when it was written.
     return plain === undefined
-      ? this.measureWrite(this.decisions.execute(write))
-      : this.decisions.execute({ ...write, writer: plain.node });
+      ? this.measureWrite(this.calls.execute(write, text.length))
+      : this.calls.execute({ ...write, writer: plain.node }, text.length);
   }
 
   delete(key: string, condition: Condition): Promise<Decided> {
-    return this.measureWrite(this.decisions.execute({ type: 'delete', key: this.nameOf(key), condition }));
+    return this.measureWrite(this.calls.execute({ type: 'delete', key: this.nameOf(key), condition }, 0));
   }
 
   /** Stops the moves of plain entries that are under way for this key, or for `ALL_KEYS`. Resolves with the register if there is one. */
   async fence(key: string): Promise<Register | undefined> {
     const condition: Condition = { type: 'absent' };
-    return (await this.decisions.execute({ type: 'delete', key: `${SPACE}:${key}`, condition })).register;
+    return (await this.calls.execute({ type: 'delete', key: `${SPACE}:${key}`, condition }, 0)).register;
   }
 
   async takeTurn(key: string, isNeeded: boolean): Promise<(() => void) | undefined> {

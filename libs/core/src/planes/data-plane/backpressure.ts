@@ -9,6 +9,8 @@ import type { Cancel, Runtime } from '../../ports/runtime.js';
 export const FULL_BYTES = 1024 * 1024;
 /** A peer that has not emptied its backlog for this long is ignored, in milliseconds. */
 export const STALLED_MS = 500;
+/** An overload is over if the backlogs have not been full for this long, in milliseconds. */
+const OVERLOAD_MS = 5_000;
 
 export class Backpressure {
   private readonly full = new Set<Incarnation>();
@@ -16,6 +18,7 @@ export class Backpressure {
   private readonly late = new Set<Incarnation>();
   private waiting: { readonly done: Promise<void>; readonly resolve: () => void } | undefined;
   private cancel: Cancel | undefined;
+  private overloadedAt = -Infinity;
 
   constructor(private readonly runtime: Runtime) {}
 
@@ -29,6 +32,15 @@ export class Backpressure {
       this.cancel = this.runtime.after(STALLED_MS, () => this.giveUp());
     }
     return this.waiting.done;
+  }
+
+  /** True if all peers have stalled. While that load lasts, a full backlog is enough, or the backlogs would grow back after each stall. */
+  detectOverload(peers: number): boolean {
+    const { late, full, runtime } = this;
+    if (late.size + full.size < Math.max(1, peers)) return false;
+    if (late.size < peers && runtime.mono() > this.overloadedAt + OVERLOAD_MS) return false;
+    this.overloadedAt = runtime.mono();
+    return true;
   }
 
   sent(to: Incarnation, backlog: number): void {

@@ -109,6 +109,11 @@ export class ReplicaDriver extends LinkedMachine<
     return this.backpressure.opens;
   }
 
+  /** True if no peer keeps up with the writes of this node. */
+  detectOverload(): boolean {
+    return this.backpressure.detectOverload(this.up.size);
+  }
+
   /** Starts the replica. */
   start(): void {
     this.feed({ type: 'start' });

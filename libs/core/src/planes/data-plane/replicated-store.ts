@@ -139,7 +139,16 @@ export class ReplicatedStore implements StoreProvider {
   }
 
   write(key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
-    return this.requests.write(this.writable(), key, value, ttlMs, ack);
+    const replica = this.writable();
+    if (!replica.detectOverload() || this.listener?.kindOf?.(key) !== 'cache')
+      return this.requests.write(replica, key, value, ttlMs, ack);
+    // Jobs and locks wait for earlier writes, so a cache gives way (S14). A delete would miss an older value that is still on its way.
+    return this.requests.write(replica, key, undefined, ttlMs, ack).then(() => {
+      throw new ClusterError(
+        'CLUSTER_STORE_BUSY',
+        'this node writes faster than the links to the other nodes carry, so the cache is left without this value',
+      );
+    });
   }
 
   async delete(key: string, ack: AckLevel): Promise<boolean> {

@@ -10,13 +10,23 @@ import { inBackground, type Runtime } from '../../../ports/runtime.js';
 import { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import { EngineWrite, type RequestedWrite, type WriteContext } from './engine-write.js';
 import { isReserved } from './reserved-entries.js';
-import { WriteWindow, type Place } from './write-window.js';
+import { WriteWindow, type Place } from '../write-window.js';
 
 /** Deletes free room, so they do not wait behind the writes that take it. Nor does a write in a turn, for which other nodes wait. */
 type LaneName = DataKind | 'delete' | 'turn' | 'reserved' | 'essential';
 
 /** The pending values of one lane may take this many bytes. Those of the application's entries may take the budget of the store. */
 const PENDING_BYTES_MAX = 16 * 1_024 * 1_024;
+
+/** Size of the window, in bytes. */
+const WINDOW_BYTES = 1_024 * 1_024;
+/**
+ * The same while the copy of this node is behind. Locks and jobs wait until it has the very latest change, and it would never get there
+ * while all nodes write at full speed.
+ */
+const BEHIND_BYTES = WINDOW_BYTES / 16;
+/** A smaller write counts with this number of bytes. */
+const WRITE_BYTES_MIN = 2_048;
 
 /** A write that had to wait is only sent if it has this many times the duration of the last one left. */
 const ROUNDS_LEFT = 2;
@@ -63,7 +73,11 @@ export class StoreEngineRequests {
     isBehind = (): boolean => false,
   ) {
     this.timeouts = new RequestTimeouts(settings.writeTimeoutMs, system, inBackground(runtime));
-    this.window = new WriteWindow(settings.writeTimeoutMs, isBehind, runtime);
+    this.window = new WriteWindow(
+      settings.writeTimeoutMs,
+      () => (isBehind() ? BEHIND_BYTES : WINDOW_BYTES),
+      runtime,
+    );
   }
 
   /**
@@ -148,7 +162,7 @@ export class StoreEngineRequests {
       const result = await this.timeouts.within(async (signal) => {
         if (previous !== undefined) await previous.catch(() => undefined);
         signal.throwIfAborted();
-        if (lane !== 'essential') place = this.window.enter(lane, write.length);
+        if (lane !== 'essential') place = this.window.enter(lane, Math.max(write.length, WRITE_BYTES_MIN));
         if (place?.granted) await place.granted;
         sentAt = this.runtime.mono();
         // A write that times out on its way leaves its caller in doubt, and fails its whole batch.

@@ -1,18 +1,9 @@
 /**
- * Limits the writes that are on their way to the engine, so that a job record, which needs no place here, never waits behind a long
- * queue. The other writes wait in a lane for each kind, and the lane with the least on its way goes next. So no kind starves another.
+ * Limits the writes that are on their way to the engine or the leader, so that a job record, which needs no place here, never waits behind
+ * a long queue. The other writes wait in a lane for each kind, and the lane with the least on its way goes next. So no kind starves another.
  */
-import type { Runtime } from '../../../ports/runtime.js';
+import type { Runtime } from '../../ports/runtime.js';
 
-/** Size of the window, in bytes. One more write may exceed it. */
-const WINDOW_BYTES = 1_024 * 1_024;
-/**
- * The same while the copy of this node is behind. Locks and jobs wait until it has the very latest change, and it would never get there
- * while all nodes write at full speed.
- */
-const BEHIND_BYTES = WINDOW_BYTES / 16;
-/** A smaller write counts with this number of bytes. */
-const WRITE_BYTES_MIN = 2_048;
 /** A lane refuses a write that would wait for more than this part of its timeout. */
 const WAIT_SHARE = 0.6;
 /** The pace of a lane counts once it was measured for this part of the timeout. */
@@ -59,7 +50,8 @@ export class WriteWindow<Kind> {
 
   constructor(
     private readonly timeoutMs: number,
-    private readonly isBehind: () => boolean,
+    /** The size of the window, in bytes. One more write may exceed it. */
+    private readonly measureSize: () => number,
     private readonly runtime: Pick<Runtime, 'mono'>,
   ) {}
 
@@ -72,10 +64,11 @@ export class WriteWindow<Kind> {
     return (lane.waitingBytes * measuredMs) / lane.pace.bytes > WAIT_SHARE * this.timeoutMs;
   }
 
-  enter(kind: Kind, length: number): Place {
+  /** `bytes` must not be 0. */
+  enter(kind: Kind, bytes: number): Place {
     const lane = this.lanes.get(kind) ?? new Lane();
     this.lanes.set(kind, lane);
-    const waiter: Waiter = { bytes: Math.max(length, WRITE_BYTES_MIN), state: 'waiting' };
+    const waiter: Waiter = { bytes, state: 'waiting' };
     lane.add(waiter);
     this.grant();
     return {
@@ -96,7 +89,7 @@ export class WriteWindow<Kind> {
   }
 
   private grant(): void {
-    while (this.sentBytes < (this.isBehind() ? BEHIND_BYTES : WINDOW_BYTES)) {
+    while (this.sentBytes < this.measureSize()) {
       let lane: Lane | undefined;
       for (const each of this.lanes.values())
         if (each.waitingBytes > 0 && (lane === undefined || each.sentBytes < lane.sentBytes)) lane = each;
