@@ -71,7 +71,7 @@ export class JobPlacement {
   }
 
   offer(method: string, offer: Offer): void {
-    if (isScheduleKey(method)) return void this.space.write(method, offer);
+    if (isScheduleKey(method)) return this.space.write(method, offer);
     this.own.add(method);
     // A testing module gets its adapter after its providers were made.
     this.launch ??= hashLaunch(process.argv, Boolean(this.http.httpAdapter));
