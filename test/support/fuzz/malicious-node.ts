@@ -110,6 +110,16 @@ async function hasRecovered(nodes: readonly DemoNode[]): Promise<boolean> {
   throw new Error(JSON.stringify(seen));
 }
 
+/** Makes the call that the log of a node asks for if voters are missing. Resolves with true if a node has accepted it. */
+async function recoverVoters(nodes: readonly DemoNode[]): Promise<boolean> {
+  for (const node of nodes) {
+    const body = node.log.findLast((line) => line.includes('(CLUSTER_MAJORITY_LOST)'))?.match(/{"ended":.*}/)?.[0];
+    const recovery = body && call(node, '/cluster/recover', { method: 'POST', body });
+    if (recovery && (await recovery.catch(() => undefined))) return true;
+  }
+  return false;
+}
+
 /** Starts a malicious node, and uses the cluster until the attack is over. */
 async function attack(
   cluster: DemoCluster,
@@ -172,11 +182,13 @@ export function testsMaliciousNode(defaultSeconds: number): void {
         for (let round = 0; Date.now() < end; round++) {
           const logged = nodes.map(({ log }) => log.length);
           await attack(cluster, nodes, round, frames);
-          await until(
-            'the others agree on one leader and on the members',
-            () => hasRecovered(nodes),
-            RECOVERY_MS,
-          );
+          const awaitAgreement = (): Promise<unknown> =>
+            until('the others agree on one leader and on the members', () => hasRecovered(nodes), RECOVERY_MS);
+          // A leader can falsify the list of voters. Only an operator knows that those voters have ended (docs/deploy/security.md).
+          await awaitAgreement().catch(async (error: unknown) => {
+            if (!(await recoverVoters(nodes))) throw error;
+            await awaitAgreement();
+          });
           for (const node of nodes) await write(node, `after-${node.name}`, 'all');
           await until('their stores are equal', () => areEqual(nodes), RECOVERY_MS);
           await testConditions(nodes, `seat:after-${round}`);
