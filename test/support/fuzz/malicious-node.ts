@@ -113,7 +113,9 @@ async function hasRecovered(nodes: readonly DemoNode[]): Promise<boolean> {
 /** Makes the call that the log of a node asks for if voters are missing. Resolves with true if a node has accepted it. */
 async function recoverVoters(nodes: readonly DemoNode[]): Promise<boolean> {
   for (const node of nodes) {
-    const body = node.log.findLast((line) => line.includes('(CLUSTER_MAJORITY_LOST)'))?.match(/{"ended":.*}/)?.[0];
+    const body = node.log
+      .findLast((line) => line.includes('(CLUSTER_MAJORITY_LOST)'))
+      ?.match(/{"ended":.*}/)?.[0];
     const recovery = body && call(node, '/cluster/recover', { method: 'POST', body });
     if (recovery && (await recovery.catch(() => undefined))) return true;
   }
@@ -183,7 +185,11 @@ export function testsMaliciousNode(defaultSeconds: number): void {
           const logged = nodes.map(({ log }) => log.length);
           await attack(cluster, nodes, round, frames);
           const awaitAgreement = (): Promise<unknown> =>
-            until('the others agree on one leader and on the members', () => hasRecovered(nodes), RECOVERY_MS);
+            until(
+              'the others agree on one leader and on the members',
+              () => hasRecovered(nodes),
+              RECOVERY_MS,
+            );
           // A leader can falsify the list of voters. Only an operator knows that those voters have ended (docs/deploy/security.md).
           await awaitAgreement().catch(async (error: unknown) => {
             if (!(await recoverVoters(nodes))) throw error;
