@@ -31,6 +31,10 @@ export const REPLICATED: Readonly<Record<string, (scope: Scope) => Promise<Repli
     const primary = scope.own(await redis.startRedis('--appendonly', 'yes', '--appendfsync', 'always'));
     const failOver = async (): Promise<number> => {
       const replica = scope.own(await redis.startRedis('--replicaof', '127.0.0.1', String(primary.port)));
+      // Redis aborts a fail-over to a replica that is still waiting for its copy.
+      await until('the replica has a copy', async () =>
+        (await redis.ask(replica.port, 'INFO', 'replication')).includes('master_link_status:up'),
+      );
       // Replication is asynchronous. This command waits for it, so no write may be lost.
       await until('it begins', async () => (await redis.ask(primary.port, 'FAILOVER')) === 'OK');
       await until('it has ended', async () => (await redis.ask(replica.port, 'ROLE')).startsWith('master'));
