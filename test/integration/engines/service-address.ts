@@ -26,7 +26,10 @@ export class ServiceAddress {
   /** Breaks all connections. New ones lead to this port, or are refused if there is none. */
   leadTo(target: number | undefined): void {
     this.target = target;
-    for (const socket of this.sockets) socket.resetAndDestroy();
+    // After a reset of a socket that is shutting down, the process could not end.
+    for (const socket of this.sockets)
+      if (socket.writable) socket.resetAndDestroy();
+      else socket.destroy();
   }
 
   /** New connections lead to this port. Existing ones stay open, but carry no data any more. */

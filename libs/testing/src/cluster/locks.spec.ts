@@ -139,7 +139,9 @@ describe('locks', () => {
     const app = await Test.createTestingModule({
       imports: [ClusterModule.forRoot(isolatedCluster())],
     }).compile();
-    await expect(app.get(ClusterLocks).acquire('a', { waitMs: 10 })).rejects.toThrow('onApplicationBootstrap');
+    await expect(app.get(ClusterLocks).acquire('a', { waitMs: 10 })).rejects.toThrow(
+      'onApplicationBootstrap',
+    );
     await app.close();
   });
 });

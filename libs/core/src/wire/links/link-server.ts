@@ -11,6 +11,7 @@ import { HANDSHAKES_PENDING_MAX } from '../limits.js';
 import type { Link } from './link.js';
 import { KEY_FOUND, type Securer } from './security.js';
 import type { LinkContext } from './link-context.js';
+import { resetSocket } from './reset-socket.js';
 
 /** An accepted connection whose handshake is not complete. */
 interface PendingConnection {
@@ -177,7 +178,7 @@ export class LinkServer {
       `evicted ${oldest.remote}: more than ${max} connections are in their handshake`,
     );
     this.forget(oldest);
-    oldest.socket.resetAndDestroy();
+    resetSocket(oldest.socket);
   }
 
   private timedOut(path: string): void {
@@ -189,7 +190,7 @@ export class LinkServer {
       `${remote} did not finish its handshake in ${this.options.handshakeTimeoutMs} ms`,
     );
     this.forget(connection);
-    connection.socket.resetAndDestroy();
+    resetSocket(connection.socket);
   }
 
   /** Returns true if the connection was still pending. */
