@@ -95,6 +95,8 @@ async function expectAllThroughUpdateAndCrash(server: EngineServer, url: string)
       () => old.process.exitCode !== null || old.process.signalCode !== null,
     );
   }
+  // The limit of 10,000 holds until the new nodes have noticed that the last old one is gone.
+  await until('they have switched', () => nodes[2]!.ask('isIndexed'));
   const owed = new Set([...numbered('stored', STORED), ...numbered('added', ADDED)]);
   const added = { prefix: 'added', count: ADDED, leadMs: 20_000, spreadMs: 10_000, cancels: true };
   const cancelled = await nodes[2]!.ask<number[]>('make', added);
