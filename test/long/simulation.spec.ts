@@ -1,4 +1,4 @@
-/** The campaigns and the written histories of `test/simulation`, with many seeds. */
+/** The campaigns of `test/simulation` with many seeds, and the seeds of its mutants without their faults. */
 import { CAMPAIGNS } from '../simulation/campaigns.js';
 import { firstViolation } from '../simulation/first-violation.js';
 import { MUTANTS } from '../simulation/mutants/index.js';
@@ -17,9 +17,4 @@ describe('the protocol passes the seed that kills the mutant in which', () => {
     const seed = ['--from', `${storedSeeds()[fault]}`, '--seeds', '1'];
     expect(await firstViolation(...argumentsFor(mutant), ...seed)).toBeNull();
   });
-});
-
-describe('histories', () => {
-  process.env['HISTORY_SEEDS'] ??= '25';
-  jest.requireActual('../simulation/histories.spec.js');
 });
