@@ -220,7 +220,7 @@ function startIn(prepare: (data: string) => Promise<void>): Promise<ServerProces
 /** PgBouncer. It accepts any password. */
 export function startPgBouncer(
   target: number,
-  mode: 'transaction' | 'statement' = 'transaction',
+  mode: 'session' | 'transaction' | 'statement' = 'transaction',
 ): Promise<ServerProcess> {
   const configuration = (port: number) => `[databases]
 postgres = host=127.0.0.1 port=${target} user=postgres password=${PASSWORD}

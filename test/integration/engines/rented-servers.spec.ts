@@ -12,6 +12,7 @@ import { natsEngine } from '@nest-cluster/nats';
 import { postgresEngine } from '@nest-cluster/postgres';
 import { redisEngine } from '@nest-cluster/redis';
 import { FakeKubernetes } from '@nest-cluster/testing';
+import { DistantServer } from '../../support/distant-server.js';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { documented } from './documented.js';
@@ -91,11 +92,13 @@ describePostgres('one URL of PostgreSQL', () => {
     const ssl = await server.offerTls();
     const url = urlOf(server.port, 'shop:a%2F%23');
     const pooled = urlOf(scope.own(await startPgBouncer(server.port)).port);
+    const inSessions = urlOf(scope.own(await startPgBouncer(server.port, 'session')).port);
     const direct = await scope.replicas([
       by({ url: `${url}?sslmode=verify-full&sslrootcert=${join(server.folder, 'data/server.crt')}` }),
       by({ client: new Pool({ connectionString: url, ssl }) }),
       by({ client: postgresJs(url, { ssl }) }),
       by({ url: pooled, listenUrl: url }),
+      by({ url: pooled, listenUrl: inSessions }),
     ]);
     await workTogether(direct);
     expect(scope.lines.filter((line) => /permission|listenUrl/.test(line))).toEqual([]);
@@ -111,8 +114,11 @@ describePostgres('one URL of PostgreSQL', () => {
     await expectNeverGreen(by({ url: urlOf(server.port, 'shop:hunter2') }), /check user and password/);
     scope.lines.length = 0;
     const url = urlOf(server.port);
-    const listenUrl = urlOf(scope.own(await startPgBouncer(server.port)).port);
-    await expectNeverGreen(by({ url, listenUrl }), /cannot receive messages/);
+    // The pooler delivers the notifications that arrive during a statement, so its statements are slow here.
+    const distant = scope.own(await DistantServer.start(server.port));
+    distant.latencyMs = 200;
+    const listenUrl = urlOf(scope.own(await startPgBouncer(distant.port)).port);
+    await expectNeverGreen(by({ url, listenUrl }), /cannot receive messages.*LISTEN_URL.*session mode/);
   });
 
   it('begins a new era when the rows of the locks are deleted', () =>

@@ -30,10 +30,11 @@ export class SharedListener {
     this.channels.set(name, subscribers.add(subscriber));
     let fail = (_reason: unknown): void => undefined;
     const lost = new Promise<never>((_, reject) => this.waiting.add((fail = reject)));
+    // The lock comes first, so that the session is idle when the subscriber learns that it listens.
+    if (subscribers.size === 1) this.changeLock('pg_try_advisory_lock_shared', name);
     this.execute(`listen ${name}`)
       .then(() => subscribers.has(subscriber) && heard(''))
       .catch(fail);
-    if (subscribers.size === 1) this.changeLock('pg_try_advisory_lock_shared', name);
     try {
       await untilAborted(lost, signal);
     } finally {

@@ -1,7 +1,6 @@
 /** A whole cluster in PostgreSQL. A node has up to two connections for statements, and one for notifications. */
 import type { ClusterEngine, EngineConnection, EngineSpace, EngineSpaceName } from '@nest-cluster/core';
 import { ConcurrencyLimit, orAborted } from '@nest-cluster/core/engine';
-import type { Channel } from '../client/channel.js';
 import { openDatabase, type Database } from '../client/database.js';
 import { ignoreRefusal, inTime } from '../client/errors.js';
 import { Schema } from '../client/schema.js';
@@ -13,6 +12,7 @@ import { PostgresRecords } from '../records/postgres-records.js';
 import { resolveEngine, type PostgresEngineOptions } from '../settings.js';
 import { EntryStore } from '../store/entry-store.js';
 import { PostgresPubSub } from './postgres-pub-sub.js';
+import { provenChannel } from './proven-channel.js';
 
 /** A server that has replayed its log may be a standby that took over a moment ago, long after its start. */
 const INTACT_MS = `select (case when pg_last_wal_replay_lsn() is null
@@ -33,7 +33,7 @@ async function connectCluster(options: PostgresEngineOptions, cluster: string): 
   const direct = listenUrl === undefined ? undefined : await openDatabase(listenUrl);
   const shared: Database = {
     query: (sql, values, isPrepared) => database.query(sql, values, isPrepared),
-    channel: direct?.channel ? trusted(direct.channel) : database.channel,
+    channel: direct?.channel ? provenChannel(direct.channel, database) : database.channel,
     reconnect: () => [database, direct].forEach((each) => each?.reconnect?.()),
   };
   const facts = new ServerFacts(shared);
@@ -73,13 +73,5 @@ function laneOf(database: Database): Database {
       // The database has the same deadline, so only a statement that waits needs another one.
       return limit.hasRoom ? run() : inTime(run);
     },
-  };
-}
-
-/** A pooler in session mode looks like any other, but delivers notifications. A node finds out by a packet to itself. */
-function trusted(channel: Channel): Channel {
-  return {
-    isPooled: async () => false,
-    listen: (name, heard, signal) => channel.listen(name, heard, signal),
   };
 }
