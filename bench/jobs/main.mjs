@@ -12,7 +12,7 @@ import { measureTimers } from './timers.mjs';
 export const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const SYSTEMS = [
   { title: 'mesh', system: 'cluster', rivals: ['BullMQ', 'pg-boss'] },
-  { title: 'Redis engine', system: 'cluster', engine: 'redis', rivals: ['BullMQ', 'BullMQ, `addBulk`'] },
+  { title: 'Redis engine', system: 'cluster', engine: 'redis', rivals: ['BullMQ'] },
   {
     title: 'PostgreSQL engine',
     system: 'cluster',
@@ -23,7 +23,7 @@ const SYSTEMS = [
   { title: 'pg-boss', system: 'pg-boss', engine: 'postgres' },
 ];
 const IN_BULK = [
-  { title: 'BullMQ, `addBulk`', system: 'bullmq', engine: 'redis', batch: 1_000 },
+  { title: 'BullMQ, `addBulk`', system: 'bullmq', engine: 'redis', batch: 1_000, isNoisy: true },
   { title: 'pg-boss, `insert`', system: 'pg-boss', engine: 'postgres', batch: 1_000 },
 ];
 const ON_ANY_NODE = SYSTEMS.filter(({ system, engine }) => system === 'cluster' && engine).map((each) => ({
@@ -39,16 +39,17 @@ export function benchTimers(options, row) {
   return withSystems([...SYSTEMS, ...IN_BULK, FLOOR], options, {}, async (systems) => {
     const results = await measureTimers(systems, options.quick ? 2_000 : 10_000, options);
     for (const [at, { costs, runMicros, lateMs }] of results.entries()) {
-      const { title, batch, rivals = [] } = systems[at];
+      const { title, batch, isNoisy, rivals = [] } = systems[at];
       const ratiosTo = (isBulk) =>
         systems
           .flatMap((other, index) =>
             rivals.includes(other.title) && 'batch' in other === isBulk
-              ? `${ratioOf(costs, results[index].costs).ratio.toPrecision(2)} of ${other.title.split(',')[0]}`
+              ? `${spreadOf(costs, results[index].costs)} of ${other.title.split(',')[0]}`
               : [],
           )
           .join(', ');
       row(title, {
+        isNoisy,
         columns: {
           'processor time for a timer': micros(median(costs)),
           ratio: ratiosTo(false),
@@ -60,6 +61,11 @@ export function benchTimers(options, row) {
       });
     }
   });
+}
+
+/** The rounds differ too much for one figure. */
+function spreadOf(costs, others) {
+  return [...new Set(ratioOf(costs, others).spread.map((ratio) => ratio.toFixed(1)))].join(' to ');
 }
 
 export function benchTicks(options, row) {

@@ -5,7 +5,7 @@ import { askAll, until } from '../processes.mjs';
 import { systemMicros } from '../processor-time.mjs';
 import { startProfiles } from '../profile.mjs';
 
-const ROUNDS = 3;
+const ROUNDS = 5;
 /** Questions to the nodes cost processor time, so they are rare. */
 const POLL_MS = 100;
 const RUN_MS = 300_000;
