@@ -27,7 +27,7 @@ const HEAVY = [
   'libs/protocol/src/(store/(history|partitions/.*|replication/(epochs|transfer))|registers/recovery)',
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'test/boundaries/api',
-  'test/docs/(docstrings|examples|guide-tests|on-an-engine)',
+  'test/docs/(docstrings|examples|guide-tests|on-an-engine|sessions|what-fits)',
   'test/integration/(backup|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
   'test/integration/management/(?!rest[.]).*',
 ];
