@@ -3,7 +3,7 @@
 set -euo pipefail
 
 declare -A package_of=(
-  [chromium]=chromium
+  [chromium-headless-shell]=chromium-headless-shell
   [promtool]=prometheus
   [epmd]=erlang-base
   [ip]=iproute2

@@ -38,7 +38,7 @@ const PROBES = {
  */
 const NEEDS = {
   'test/application/': ['Linux', 'initdb', 'redis-server', 'a package registry'],
-  'test/browser/': ['chromium'],
+  'test/browser/': ['chromium-headless-shell'],
   'test/browser/cuts': ['root', 'ip', 'nft'],
   'test/chaos/chaos': ['root', 'ip', 'nft', 'initdb', 'redis-server'],
   'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],

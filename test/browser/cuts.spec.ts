@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { OpenPage } from '../support/browser.js';
-import { openBrowser } from '../support/browser.js';
+import { CHROMIUM, openBrowser } from '../support/browser.js';
 import { Lan } from '../support/lan.js';
 import { PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { programAt } from '../support/program-at.js';
@@ -22,7 +22,7 @@ describe('the page during link failures', () => {
   beforeAll(() => {
     lan = new Lan(4);
   });
-  const stage = PageHarness.prepare(() => openBrowser(lan.launcher(DESK, '/usr/bin/chromium')));
+  const stage = PageHarness.prepare(() => openBrowser(lan.launcher(DESK, CHROMIUM ?? '')));
 
   beforeAll(async () => {
     const env = {
