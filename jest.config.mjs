@@ -14,8 +14,6 @@ const shared = {
   },
   transform: { '\\.(ts|cts|mjs|js)$': '<rootDir>/test/support/transform.cjs' },
   transformIgnorePatterns: [],
-  // Jest looks up each global through an interceptor. Simulations need half the time without it.
-  sandboxInjectedGlobals: ['Math', 'Infinity', 'Number', 'Map', 'Set', 'Object', 'Array'],
 };
 
 const SET_UP = {

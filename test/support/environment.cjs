@@ -28,7 +28,11 @@ function compileOnce(code, names, options) {
 
 module.exports = class extends TestEnvironment {
   constructor(config, context) {
+    // Jest puts an interceptor and a proxy in front of each global. Simulations need half the time without them.
+    const { createContext } = vm;
+    vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
     super(config, context);
+    vm.createContext = createContext;
     // Coverage counts by offsets in the file, which the wrapper of a script would shift.
     vm.compileFunction = config.globalConfig.collectCoverage ? compileFunction : compileOnce;
   }
