@@ -20,15 +20,20 @@ const SERVERS = [
   'test/integration/(conformance|dns|engines/.*|epmd|kubernetes.*|prometheus|strange-strategies)',
 ];
 
-/** These need only Node, but much of the processor. */
+/** These need only Node, but much of the processor, or they go into the details of a feature that a lighter spec passes through. */
 const HEAVY = [
   'test/simulation/.*',
   'libs/testing/src/simulator/.*',
   'libs/protocol/src/(store/(history|partitions/.*|replication/(epochs|transfer))|registers/recovery)',
+  'libs/protocol/src/(store/(malicious-messages|state/log)|leadership/malicious-node|membership/(chaos|members/partitions))',
+  'libs/core/src/(nest/(crons/cron-job|leadership/current-work|store/backup/record-splitter)|wire/links/link-server)',
+  'libs/testing/src/conformance/(optional-test|quorum-lease[.]conformance)',
+  'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts)',
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'test/boundaries/api',
   'test/docs/(docstrings|examples|guide-tests|on-an-engine|sessions|what-fits)',
   'test/integration/(backup|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
+  'test/integration/(application-code|clean-shutdown|engine-requests|http-errors|leader-only-transports|mocks|transports-shutdown)',
   'test/integration/management/(?!rest[.]).*',
 ];
 

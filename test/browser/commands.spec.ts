@@ -139,7 +139,7 @@ describe.each(INPUT_DEVICES)('commands on the page, by $name', (hand) => {
   });
 });
 
-describe.each(INPUT_DEVICES)('a partition on the page, by $name', (hand) => {
+describe.each(INPUT_DEVICES)('a partition on the page, by $name$mark', (hand) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 

@@ -8,7 +8,7 @@ import { until } from '../support/until.js';
 /** A key and value that would have an effect if they were interpreted as HTML. */
 const MARKUP = '<img src=x onerror=alert(1)>/%2F?#"\'';
 
-describe.each(INPUT_DEVICES)('the store on the page, by $name', (hand) => {
+describe.each(INPUT_DEVICES)('the store on the page, by $name$mark', (hand) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 

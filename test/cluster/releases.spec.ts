@@ -61,7 +61,7 @@ describe.each([
 
   it.each([
     { way: 'in place, and the old nodes lead as long as possible', isSurge: false },
-    { way: 'under new names, and the new nodes lead as soon as possible', isSurge: true },
+    { way: 'under new names, and the new nodes lead as soon as possible (long)', isSurge: true },
   ])(
     'rolls to the current build $way',
     async ({ isSurge }) => {

@@ -25,9 +25,12 @@ async function awaitWork(): Promise<void> {
   }
 }
 
-it.each([6, 5])(
-  'from %i to 3 nodes under load, no call fails on the nodes that stay',
-  async (count) => {
+it.each([
+  { count: 6, mark: '' },
+  { count: 5, mark: ' (long)' },
+])(
+  'from $count to 3 nodes under load, no call fails on the nodes that stay$mark',
+  async ({ count }) => {
     const runs = Array.from({ length: count }, (_, slot) => `${slot < count - 3 ? 'old' : 'new'}${slot}`);
     const startAll = (age: string) =>
       runs.flatMap((run, slot) =>

@@ -6,7 +6,7 @@ export interface Campaign {
   readonly seeds: number;
 }
 
-export const CAMPAIGNS: readonly Campaign[] = [
+export const FAULT_CAMPAIGNS: readonly Campaign[] = [
   { title: 'membership and leadership under all faults', options: '--minutes 3', seeds: 200 },
   { title: 'processes swap addresses', options: '--minutes 3 --scenarios changedAddresses', seeds: 30 },
   { title: 'all nodes start at once', options: '--minutes 3 --scenarios simultaneousStart', seeds: 15 },
@@ -104,6 +104,11 @@ export const CAMPAIGNS: readonly Campaign[] = [
     options: '--deploys --minutes 1 --scenarios processesKilled,processesPaused',
     seeds: 30,
   },
+  { title: 'G1 to G9: nodes that talk only to an engine', options: '--engine --minutes 2', seeds: 60 },
+];
+
+/** They take about as long as all others, so they have a long spec of their own. */
+export const DEPLOY_CAMPAIGNS: readonly Campaign[] = [
   { title: 'V1 to V8: deploys and scaling lose nothing in silence', options: '--deploys', seeds: 140 },
   {
     title: 'R1 to R5: deploys and stops of all nodes with disks',
@@ -115,5 +120,6 @@ export const CAMPAIGNS: readonly Campaign[] = [
     options: '--deploys --scenarios turmoil',
     seeds: 140,
   },
-  { title: 'G1 to G9: nodes that talk only to an engine', options: '--engine --minutes 2', seeds: 60 },
 ];
+
+export const CAMPAIGNS: readonly Campaign[] = [...FAULT_CAMPAIGNS, ...DEPLOY_CAMPAIGNS];

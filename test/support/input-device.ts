@@ -3,6 +3,8 @@ import type { Locator, Page } from 'playwright-core';
 
 export interface InputDevice {
   readonly name: string;
+  /** For the suites that CI runs with only one device. */
+  readonly mark: string;
   /** Activates a button, a link or a check box. */
   press(target: Locator): Promise<void>;
   /** Replaces the content of a field. */
@@ -16,6 +18,7 @@ const STEPS_MAX = 600;
 
 class Mouse implements InputDevice {
   readonly name = 'mouse';
+  readonly mark = '';
 
   press(target: Locator): Promise<void> {
     return target.click();
@@ -32,6 +35,7 @@ class Mouse implements InputDevice {
 
 class Keyboard implements InputDevice {
   readonly name = 'keyboard';
+  readonly mark = ' (long)';
 
   async press(target: Locator): Promise<void> {
     await this.reach(target);

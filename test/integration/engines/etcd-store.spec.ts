@@ -227,7 +227,7 @@ describeEtcd('the store in etcd', () => {
     for (const counter of counters) expect(await stores[0].read(counter)).toMatchObject({ value: 16 });
   });
 
-  it('lists 100,000 entries of 100 bytes', async () => {
+  it('lists 100,000 entries of 100 bytes (long)', async () => {
     const own = options();
     const put = (index: number) => ({
       request_put: { key: base64(`${own.prefix}/shop/store/${index}`), value: base64('x'.repeat(108)) },

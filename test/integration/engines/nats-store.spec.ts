@@ -218,7 +218,7 @@ describeNats('the store in NATS', () => {
     expect(await one.read('count')).toMatchObject({ value: 64 });
   });
 
-  it('lists 100,000 entries of 100 bytes, and leaves no consumer', async () => {
+  it('lists 100,000 entries of 100 bytes, and leaves no consumer (long)', async () => {
     const bytes = Buffer.alloc(100, 'x');
     for (let index = 0; index < 100_000; index++) operator.publish(`nest-cluster.store.many.${index}`, bytes);
     const engine = await natsStore(settings()).connectStore('many');
