@@ -60,9 +60,9 @@ function countSessions(sessions: ClusterSessions): Promise<number> {
 }
 
 /** The table rounds down, by less than a fifth. */
-function expectToFit(documented: number | undefined, found: number): void {
-  expect(found).toBeGreaterThanOrEqual(documented ?? NaN);
-  expect(0.8 * found).toBeLessThan(documented ?? NaN);
+function judgeFigure(documented: number | undefined, found: number): string {
+  const isRight = documented !== undefined && documented <= found && documented > 0.8 * found;
+  return isRight ? 'right' : `the table says ${documented}, but ${found} fit`;
 }
 
 describe.each(BUDGETS.map((budget, column) => ({ budget, column })))(
@@ -71,7 +71,7 @@ describe.each(BUDGETS.map((budget, column) => ({ budget, column })))(
     it.each(['mesh', 'engine'] as const)('entries fit on the backend "%s"', async (backend) => {
       const store = await startStore(backend, budget * SCALE);
       const count = await countWrites((id) => store.set(id, 'x'.repeat(100)), /the store takes \d+ of the/);
-      expectToFit(readRow('entries of 100 bytes', 'all')[column], count / SCALE);
+      expect(judgeFigure(readRow('entries of 100 bytes', 'all')[column], count / SCALE)).toBe('right');
     });
 
     it.each(['mesh', 'engine'] as const)('cached values fit on the backend "%s"', async (backend) => {
@@ -79,7 +79,7 @@ describe.each(BUDGETS.map((budget, column) => ({ budget, column })))(
       const cache = new ClusterKeyv(store);
       for (let count = 0; store.size === count; count++)
         await cluster.finish(cache.set(String(count).padStart(16, '0'), 'x'.repeat(1_000)));
-      expectToFit(readRow('cached values of 1 kB', 'all')[column], store.size / SCALE);
+      expect(judgeFigure(readRow('cached values of 1 kB', 'all')[column], store.size / SCALE)).toBe('right');
     });
 
     it('sessions fit in the store of an engine that has no records', async () => {
@@ -88,7 +88,7 @@ describe.each(BUDGETS.map((budget, column) => ({ budget, column })))(
         return Object.assign(connect.call(this, name), { records: undefined });
       });
       const count = await countSessions(new ClusterSessions(await startStore('engine', budget * SCALE)));
-      expectToFit(readRow('sessions of 1 kB', 'NATS, etcd')[column], count / SCALE);
+      expect(judgeFigure(readRow('sessions of 1 kB', 'NATS, etcd')[column], count / SCALE)).toBe('right');
     });
   },
 );
@@ -97,12 +97,13 @@ it('sessions fit in the records of an engine', async () => {
   const store = await startStore('engine', 4 * MIB);
   const count = await countSessions(new ClusterSessions(store, { bytesMax: (1_024 * MIB * SCALE) / 10 }));
   for (const documented of readRow('sessions of 1 kB', 'PostgreSQL, Redis'))
-    expectToFit(documented, (10 * count) / SCALE);
+    expect(judgeFigure(documented, (10 * count) / SCALE)).toBe('right');
 });
 
 it('sessions fit in the conditional entries of a mesh, whose limit does not grow with the budget', async () => {
   const count = await countSessions(new ClusterSessions(await startStore('mesh', Math.max(...BUDGETS))));
-  for (const documented of readRow('sessions of 1 kB', 'mesh')) expectToFit(documented, count);
+  for (const documented of readRow('sessions of 1 kB', 'mesh'))
+    expect(judgeFigure(documented, count)).toBe('right');
 });
 
 it('names the limit of schedules without the index', () => {
