@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listRuns, packShards, readSeconds, SHARD_SECONDS_MAX, tierOf } from '../../scripts/test-tiers.mjs';
@@ -15,6 +15,13 @@ it('each spec has a tier', () => {
   expect(SPECS.length).toBeGreaterThan(400);
   expect(SPECS.filter((path) => tierOf(path) === undefined)).toEqual([]);
   expect(tierOf('test/unknown/a.spec.ts')).toBeUndefined();
+});
+
+// A tier finds the marked tests by the text of their specs, so a test whose mark comes from another file would run in none.
+it('only specs contain the marks that move a test to another tier', () => {
+  const paths = ['test', 'libs', 'apps', ':!*.spec.ts', ':!test/seconds.json'];
+  const search = ['grep', '--untracked', '-lE', '[(](long|timed)[)]', '--', ...paths];
+  expect(spawnSync('git', search, { cwd: ROOT, encoding: 'utf8' })).toMatchObject({ stdout: '', status: 1 });
 });
 
 it('the table of seconds has each long run, and only runs that exist', () => {

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { DemoCluster } from '../support/demo-cluster.js';
 import type { DemoNode } from '../support/demo-node.js';
-import { INPUT_DEVICES, focused } from '../support/input-device.js';
+import { focused, KEYBOARD, MOUSE } from '../support/input-device.js';
 import { answer, call, fieldOf, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
-describe.each(INPUT_DEVICES)('commands on the page, by $name', (hand) => {
+describe.each([MOUSE, KEYBOARD])('commands on the page, by $name', (hand) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 
@@ -139,7 +139,10 @@ describe.each(INPUT_DEVICES)('commands on the page, by $name', (hand) => {
   });
 });
 
-describe.each(INPUT_DEVICES)('a partition on the page, by $name$mark', (hand) => {
+describe.each([
+  { hand: MOUSE, mark: '' },
+  { hand: KEYBOARD, mark: ' (long)' },
+])('a partition on the page, by $hand.name$mark', ({ hand }) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 

@@ -1,14 +1,17 @@
 /** The store on the page: browsing, reading, writing, watching and deleting, by mouse and by keyboard. */
 import { DemoCluster } from '../support/demo-cluster.js';
 import type { DemoNode } from '../support/demo-node.js';
-import { INPUT_DEVICES, focused } from '../support/input-device.js';
+import { focused, KEYBOARD, MOUSE } from '../support/input-device.js';
 import { answer, call, fieldOf, keyPath, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
 /** A key and value that would have an effect if they were interpreted as HTML. */
 const MARKUP = '<img src=x onerror=alert(1)>/%2F?#"\'';
 
-describe.each(INPUT_DEVICES)('the store on the page, by $name$mark', (hand) => {
+describe.each([
+  { hand: MOUSE, mark: '' },
+  { hand: KEYBOARD, mark: ' (long)' },
+])('the store on the page, by $hand.name$mark', ({ hand }) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 

@@ -3,8 +3,6 @@ import type { Locator, Page } from 'playwright-core';
 
 export interface InputDevice {
   readonly name: string;
-  /** For the suites that CI runs with only one device. */
-  readonly mark: string;
   /** Activates a button, a link or a check box. */
   press(target: Locator): Promise<void>;
   /** Replaces the content of a field. */
@@ -18,7 +16,6 @@ const STEPS_MAX = 600;
 
 class Mouse implements InputDevice {
   readonly name = 'mouse';
-  readonly mark = '';
 
   press(target: Locator): Promise<void> {
     return target.click();
@@ -35,7 +32,6 @@ class Mouse implements InputDevice {
 
 class Keyboard implements InputDevice {
   readonly name = 'keyboard';
-  readonly mark = ' (long)';
 
   async press(target: Locator): Promise<void> {
     await this.reach(target);
@@ -66,7 +62,8 @@ class Keyboard implements InputDevice {
   }
 }
 
-export const INPUT_DEVICES: readonly InputDevice[] = [new Mouse(), new Keyboard()];
+export const MOUSE: InputDevice = new Mouse();
+export const KEYBOARD: InputDevice = new Keyboard();
 
 export function hasFocus(target: Locator): Promise<boolean> {
   return target.evaluate((element) => element === element.ownerDocument.activeElement);
