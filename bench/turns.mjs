@@ -19,6 +19,11 @@ export function ratioOf(figures, others) {
   return { ratio: median(ratios), spread: [Math.min(...ratios), Math.max(...ratios)] };
 }
 
+/** The lowest and the highest ratio, so that the reader sees how much of a difference is noise. */
+export function spreadTextOf(figures, others) {
+  return [...new Set(ratioOf(figures, others).spread.map((ratio) => ratio.toFixed(1)))].join(' to ');
+}
+
 /** A load with one call in flight measures the latency, and other loads the throughput. */
 export function unitOf(lanes) {
   return lanes === 1

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { median, micros, perSecond } from '../figures.mjs';
 import { systemMicros } from '../processor-time.mjs';
 import { startProfiles } from '../profile.mjs';
+import { spreadTextOf } from '../turns.mjs';
 
 /** Rounds in which V8 still compiles the code. */
 const WARM_UP_ROUNDS = 10;
@@ -54,14 +55,7 @@ export const P99 = {
   show: (rounds) => micros(P99.costOf(rounds)),
 };
 
-/** The lowest and the highest ratio of the windows, so that the reader sees how much of a difference is noise. */
-export function ratioTextOf(ours, theirs) {
-  const baseline = windowsOf(theirs);
-  const ratios = windowsOf(ours).map((cost, at) => cost / baseline[at]);
-  return [...new Set([Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1)))].join(
-    ' to ',
-  );
-}
+export const ratioTextOf = (ours, theirs) => spreadTextOf(windowsOf(ours), windowsOf(theirs));
 
 /** The cells of a row, from the rounds of the other system and of each build. */
 export function cellsOf(title, [theirs, ...builds], { costOf, show } = CPU) {

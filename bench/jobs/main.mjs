@@ -4,7 +4,7 @@ import { startEngine } from '../../scripts/engines.mjs';
 import { canMeasure } from '../costs/systems.mjs';
 import { median, micros, ms } from '../figures.mjs';
 import { askAll, clusterEnv, engineEnv, IDLE_FLAGS, Processes, until } from '../processes.mjs';
-import { ratioOf } from '../turns.mjs';
+import { spreadTextOf } from '../turns.mjs';
 import { measureRepeat } from './repeat.mjs';
 import { measureTicks } from './ticks.mjs';
 import { measureTimers } from './timers.mjs';
@@ -44,7 +44,7 @@ export function benchTimers(options, row) {
         systems
           .flatMap((other, index) =>
             rivals.includes(other.title) && 'batch' in other === isBulk
-              ? `${spreadOf(costs, results[index].costs)} of ${other.title.split(',')[0]}`
+              ? `${spreadTextOf(costs, results[index].costs)} of ${other.title.split(',')[0]}`
               : [],
           )
           .join(', ');
@@ -61,11 +61,6 @@ export function benchTimers(options, row) {
       });
     }
   });
-}
-
-/** The rounds differ too much for one figure. */
-function spreadOf(costs, others) {
-  return [...new Set(ratioOf(costs, others).spread.map((ratio) => ratio.toFixed(1)))].join(' to ');
 }
 
 export function benchTicks(options, row) {
