@@ -4,8 +4,8 @@
 import { Fleet, type Site } from './fleet.fixture.js';
 import type { Incarnation } from '../node.js';
 import type { Core } from './core.js';
-import type { MessageOf, StoreMessage } from './message.js';
-import { choose, keep } from './partitions/partitions.fixture.js';
+import type { Epoch, MessageOf, StoreMessage } from './message.js';
+import { choose, keep, waitingAt } from './partitions/partitions.fixture.js';
 import type { Replica } from './state/entry.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
@@ -33,6 +33,11 @@ class Stage {
   saysToAll(message: StoreMessage): void {
     for (const site of this.honest) this.says(site, message);
     this.fleet.run(100);
+  }
+
+  claimsEpoch(to: Site, claim: Partial<Epoch>): void {
+    const epoch = { id: 0, next: 0, oldest: 0, youngest: 0, retired: 0, readyAt: 0, ...claim };
+    this.says(to, { ...clockOf(this.malicious, [replicaOf(this.malicious)]), clock: [], epoch });
   }
 
   /** Claims to have new writes, and answers requests for them. */
@@ -88,7 +93,7 @@ class Stage {
 }
 
 /** Claims to know seven writes of each replica. */
-const clockOf = (malicious: Site, replicas: readonly Replica[]): StoreMessage => ({
+const clockOf = (malicious: Site, replicas: readonly Replica[]): MessageOf<'clock'> => ({
   type: 'clock',
   isFull: true,
   replicas,
@@ -141,6 +146,50 @@ describe('after a node that sent false messages has left (W7)', () => {
     stage.fleet.run(1_000);
     for (const { machine } of stage.honest) expect(machine.status().recovery).toBe('automatic');
     expect(() => stage.expectWhole()).not.toThrow();
+  });
+
+  const OLDER_STORE = { oldest: 5, youngest: 5, retired: 5 };
+
+  it.each([
+    ['never began', { retired: 5 }],
+    ['began after its youngest part', { ...OLDER_STORE, youngest: 4 }],
+    ['retired nothing', { oldest: 5, youngest: 5 }],
+    ['retired writers before it began', { ...OLDER_STORE, retired: 4 }],
+  ])('nodes stay together, despite a different epoch for each from a store that %s', (_how, times) => {
+    const stage = new Stage();
+    for (const [at, site] of stage.honest.entries()) stage.claimsEpoch(site, { id: at + 1, ...times });
+    stage.leaves();
+    expect(stage.honest.flatMap(waitingAt)).toEqual([]);
+    stage.expectWhole();
+  });
+
+  it.each([
+    ['an impossible', {}],
+    ['a possible', OLDER_STORE],
+  ])('nodes stay together, despite its retirement in the first epoch, and %s later epoch', (_how, times) => {
+    const stage = new Stage();
+    stage.claimsEpoch(stage.fleet.at(1), { retired: MAX });
+    stage.fleet.run(1_000);
+    stage.claimsEpoch(stage.fleet.at(1), { id: 2 ** 52, ...times });
+    stage.leaves();
+    expect(stage.honest.flatMap(waitingAt)).toEqual([]);
+    stage.expectWhole();
+  });
+
+  it('nodes that it led into two possible epochs ask for a choice, and a merge keeps all writes', () => {
+    const stage = new Stage();
+    const { fleet, honest } = stage;
+    const [n0, n2] = [fleet.at(0), fleet.at(2)];
+    for (const site of honest) stage.claimsEpoch(site, { id: site === n2 ? 2 : 1, ...OLDER_STORE });
+    stage.leaves();
+    for (const site of honest) expect(waitingAt(site)).toHaveLength(1);
+    fleet.set(n0, 'majority', 'v');
+    fleet.set(n2, 'minority', 'v', 'local');
+    fleet.run(1_000);
+    choose(fleet, n0, n2, { kind: 'merge' });
+    fleet.run(10_000);
+    expect(fleet.content(n2)).toEqual({ base: 'b', majority: 'v', minority: 'v' });
+    stage.expectWhole();
   });
 
   it.each(['recent', 'chunk'] as const)('no node keeps the forged writes from its %s', (type) => {

@@ -178,6 +178,7 @@ class StoreReplica implements StoreMachine {
 
   check(): void {
     this.core.state.check();
+    this.epochs.checkEpoch();
   }
 
   dots(): ReturnType<StoreMachine['dots']> {

@@ -73,9 +73,10 @@ export class Epochs {
       this.setPlan(plan);
   }
 
-  /** Returns false if this clock is useless, because one of the two nodes changes its epoch. */
+  /** Returns false if this clock is useless, because it is forged, or one of the two nodes changes its epoch. */
   accepts(peer: Peer, { epoch: theirs, phase, reply }: ClockMessage, isIdle: boolean): boolean {
     const { core, plan } = this;
+    if (theirs !== undefined && !isPossible(theirs)) return false;
     if (theirs === undefined || theirs.id === core.epoch.id) this.inherit(theirs ?? PROTOCOL_5);
     // No plan is carried out while a node of protocol 5 is a member.
     if (theirs === undefined) return true;
@@ -102,6 +103,10 @@ export class Epochs {
     } else if (phase !== 'joining' && !canFollow(theirs, core.epoch)) return true;
     else if (reply) this.clocks.sendClock([peer], false);
     return false;
+  }
+
+  checkEpoch(): void {
+    invariant(isPossible(this.core.epoch), 'peers accept the epoch of this replica');
   }
 
   /** An operator has reunited this node with these peers. All continue in the latest of their epochs. */
@@ -203,13 +208,14 @@ export class Epochs {
   }
 
   /** This node may get dots of that store from now on. */
-  private inherit({ oldest, youngest, retired, readyAt }: Epoch): void {
+  private inherit({ id, oldest, youngest, retired, readyAt }: Epoch): void {
     const { epoch } = this.core;
     this.core.epoch = {
       ...epoch,
       oldest: Math.min(epoch.oldest || oldest, oldest || epoch.oldest),
       youngest: Math.max(epoch.youngest, youngest),
-      retired: Math.max(epoch.retired, retired),
+      // The first epoch has renamed no dot. A time from there would keep peers from following this node into a later one.
+      retired: id === 0 ? epoch.retired : Math.max(epoch.retired, retired),
       readyAt: Math.max(epoch.readyAt, readyAt),
     };
   }
@@ -235,6 +241,11 @@ export class Epochs {
       this.receiver.drop(peer);
     }
   }
+}
+
+/** Each later epoch comes from a retirement in a store that had begun. Any other claim could lead a node away from its peers (W7). */
+function isPossible({ id, oldest, youngest, retired }: Epoch): boolean {
+  return oldest <= youngest && (id === 0 || (oldest > 0 && oldest <= retired));
 }
 
 /** Stores with a common dot have a common beginning, so a wrong wall clock cannot make this true for them. */
