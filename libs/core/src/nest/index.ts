@@ -49,17 +49,22 @@ export type {
   ClusterScheduleOptions,
   ScheduleCallOptions,
   ScheduleTransactionOptions,
-} from './crons/job-options.js';
-export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/job-status.js';
+} from './crons/declaring/job-options.js';
+export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/reporting/job-status.js';
 export {
   ClusterCron,
   OnCronFailed,
   OnCronInterrupted,
   OnCronMissed,
   OnClusterSchedule,
-} from './crons/cron.decorators.js';
-export { UnrecoverableError } from './crons/unrecoverable-error.js';
-export { ClusterTick, CronFailedEvent, CronInterruptedEvent, CronMissedEvent } from './crons/cron-event.js';
+} from './crons/declaring/cron.decorators.js';
+export { UnrecoverableError } from './crons/declaring/unrecoverable-error.js';
+export {
+  ClusterTick,
+  CronFailedEvent,
+  CronInterruptedEvent,
+  CronMissedEvent,
+} from './crons/reporting/cron-event.js';
 export type { ClusterDiskStatus } from './store/store-disk.js';
 export type { DiskProvider } from '../ports/disk.js';
 export type { ClusterStoreStatus } from './store/store-status.js';

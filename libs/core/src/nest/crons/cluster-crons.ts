@@ -18,8 +18,8 @@ import { flagOption, noteUnknown } from '../options/call-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
-import type { CallingRun } from './cron-job.js';
-import { CronJobs } from './cron-jobs.js';
+import type { CallingRun } from './running/cron-job.js';
+import { CronJobs } from './running/cron-jobs.js';
 import {
   checkHandler,
   checkNames,
@@ -30,11 +30,11 @@ import {
   whole,
   type ClusterSchedule,
   type ScheduleCallOptions,
-} from './job-options.js';
-import { JobPlacement } from './job-placement.js';
-import { JobRecords } from './job-records.js';
-import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
-import { LeaderCrons } from './leader-crons.js';
+} from './declaring/job-options.js';
+import { JobPlacement } from './placing/job-placement.js';
+import { JobRecords } from './storing/job-records.js';
+import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
+import { LeaderCrons } from './reporting/leader-crons.js';
 import {
   DATA_BYTES_MAX,
   idOf,
@@ -45,8 +45,8 @@ import {
   handlerKeyOf,
   pauseKeyOf,
   UnreadableRecord,
-} from './records.js';
-import { continueInterval, readFormerInstants } from './recurrence.js';
+} from './storing/records.js';
+import { continueInterval, readFormerInstants } from './timing/recurrence.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import { LocalNode } from '../node/local-node.js';
 

@@ -9,7 +9,7 @@ import { LEADER } from '../bus/targets.js';
 import { Cluster } from '../cluster.js';
 import { ClusterModule } from '../cluster.module.js';
 import { ClusterCrons } from '../crons/cluster-crons.js';
-import { ClusterCron } from '../crons/cron.decorators.js';
+import { ClusterCron } from '../crons/declaring/cron.decorators.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { LeaderOnly } from '../leadership/leader-only.decorator.js';
 import { ClusterLocks } from '../locks/cluster-locks.js';

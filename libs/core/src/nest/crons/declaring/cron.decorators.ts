@@ -1,0 +1,64 @@
+/** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
+import { handles } from '../../events/handler.decorators.js';
+import {
+  handlerSettingsOf,
+  jobSettingsOf,
+  type ClusterCronOptions,
+  type ClusterScheduleOptions,
+  type JobSettings,
+} from './job-options.js';
+
+export interface CronSubscription {
+  readonly type: 'cron';
+  readonly settingsOf: (instance: object) => JobSettings;
+}
+
+declare module '../../events/handler.decorators.js' {
+  interface HandlerKinds {
+    readonly cron: CronSubscription;
+  }
+}
+
+/**
+ * Runs the method on one node, at each instant of a cron expression. It receives a `ClusterTick`. The node is the leader if the leader has
+ * the job, and with `@LeaderOnly(name)` the leader of that election. A tick runs exactly once, unless its node fails or is cut off
+ * meanwhile. A job never runs twice at the same time. Expression and options may be functions of the instance, which are called when the
+ * application starts. Throws `CLUSTER_OPTIONS_INVALID`.
+ */
+export function ClusterCron<Instance>(
+  expression: string | ((instance: Instance) => string),
+  options?: Partial<ClusterCronOptions> | ((instance: Instance) => Partial<ClusterCronOptions>),
+): MethodDecorator {
+  const read = (instance: object, defaultName: string): JobSettings =>
+    jobSettingsOf(
+      typeof expression === 'function' ? expression(instance as Instance) : expression,
+      (typeof options === 'function' ? options(instance as Instance) : options) ?? {},
+      defaultName,
+    );
+  // The stack of this error shows the line of the decorator.
+  if (typeof expression !== 'function' && typeof options !== 'function') read({}, 'without a name');
+  return (target, key, descriptor) => {
+    const settingsOf = (instance: object): JobSettings =>
+      read(instance, `${instance.constructor.name}.${String(key)}`);
+    handles({ type: 'cron', settingsOf })(target, key, descriptor);
+  };
+}
+
+/**
+ * Runs the schedules that `ClusterCrons.schedule()` makes for this handler, on one node as for `@ClusterCron()`. The method receives a
+ * `ClusterTick` with `name` and `data`. A run that throws is repeated. Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`.
+ */
+export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator {
+  const settings = handlerSettingsOf(handler, options ?? {});
+  return handles({ type: 'cron', settingsOf: () => settings });
+}
+
+/** Ticks of a job did not run in time: `CronMissedEvent`. `*` in the pattern matches any characters. Default: every job. */
+export const OnCronMissed = (job?: string): MethodDecorator => handles({ type: 'cronMissed', pattern: job });
+
+/** A node stopped while it ran a job: `CronInterruptedEvent`. Pattern as for `@OnCronMissed`. */
+export const OnCronInterrupted = (job?: string): MethodDecorator =>
+  handles({ type: 'cronInterrupted', pattern: job });
+
+/** A run on this node threw or timed out: `CronFailedEvent`. Pattern as for `@OnCronMissed`. */
+export const OnCronFailed = (job?: string): MethodDecorator => handles({ type: 'cronFailed', pattern: job });

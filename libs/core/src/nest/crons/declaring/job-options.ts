@@ -1,0 +1,418 @@
+/** The options of jobs, handlers and schedules, and how they are read. Invalid ones throw `CLUSTER_OPTIONS_INVALID`. */
+import {
+  ClusterError,
+  STORE_DEFAULTS,
+  type CronGuarantee,
+  type JobPlan,
+  type MissedTicks,
+  type Timing,
+} from '@nest-cluster/protocol';
+import { checkKey } from '../../../planes/index.js';
+import { choiceOf, flagOf, numberOf, unquoted } from '../../../ports/typed-value.js';
+import { invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
+import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
+import { handlerKeyOf, keyOf } from '../storing/records.js';
+import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
+
+/** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */
+export interface ClusterRunOptions {
+  /**
+   * What happens to ticks of an expression that could not run in time, because there was no leader, the node was blocked or the last run
+   * took too long. `once` (default): one run replaces them. `each`: all of them run, oldest first. `skip`: they do not run. Ticks that are
+   * older than a day never run.
+   */
+  readonly missed?: MissedTicks;
+  /**
+   * What happens to a tick whose node died. `atLeastOnce` (default): another node runs it again. `atMostOnce`: it does not run
+   * again, and `@OnCronInterrupted()` reports it.
+   */
+  readonly guarantee?: CronGuarantee;
+  /**
+   * One tick runs at most this many times. A run uses up an attempt if it throws, times out or loses its node, but not if its node
+   * shuts down. Default 5. `@ClusterCron()` repeats a run that throws only if you set `attempts` or `backoffMs`.
+   */
+  readonly attempts?: number;
+  /** Delay after the first run that throws, in milliseconds. It doubles with each further one, up to an hour. Default 1 s. */
+  readonly backoffMs?: number | string;
+  /** After this many milliseconds, the signal aborts and the run counts as failed. Default: no limit. */
+  readonly timeoutMs?: number | string;
+  /** This node does not run the method. Default false. */
+  readonly disabled?: boolean;
+}
+
+/** Options of `@ClusterCron()`. */
+export interface ClusterCronOptions extends ClusterRunOptions {
+  /** Identifies the job in the cluster. A new name is a new job, unless `formerNames` has the old one. Default: `Class.method`. */
+  readonly name: string;
+  /** Names that the job had before. It takes over their history, pause and due ticks, and runs once while a deploy renames it. Default: none. */
+  readonly formerNames?: readonly string[];
+  /**
+   * `leader` (default): the leader runs the job if it has it. `any`: another node takes a tick that the leader has not begun after
+   * 150 ms, so on an engine no tick waits for an election.
+   */
+  readonly runOn?: 'leader' | 'any';
+  /** Time zone of the expression, such as `Europe/Warsaw`. Default `UTC`. */
+  readonly timeZone?: string;
+  /** Instead of `timeZone`: minutes ahead of UTC. */
+  readonly utcOffset?: number;
+  /**
+   * This node starts no tick for this many milliseconds after its own start. Ticks that become due meanwhile count as `missed`.
+   * Default 0.
+   */
+  readonly initialDelay?: number | string;
+  /**
+   * A tick that is overdue by more than this many milliseconds is dropped. Default: a day, or a second with `missed: 'skip'`. If you
+   * set it, it also ends the repetitions of a tick.
+   */
+  readonly threshold?: number | string;
+  /**
+   * Exists for compatibility with `@Cron()`. The default is true, and false has no effect, because the runs of a job do not overlap.
+   */
+  readonly waitForCompletion?: true;
+  /**
+   * Exists for compatibility with `@Cron()`. The default is true, and false has no effect, because a job never keeps the process
+   * running.
+   */
+  readonly unrefTimeout?: true;
+}
+
+/** Options of `@OnClusterSchedule()`. */
+export interface ClusterScheduleOptions extends ClusterRunOptions {
+  /** At most this many schedules of the handler run at the same time. It may be up to 1,000. Default 10. */
+  readonly concurrency?: number;
+  /**
+   * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until new schedules
+   * need its room.
+   */
+  readonly keepFailedMs?: number | string;
+}
+
+/** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `cron` and `every`. */
+export interface ClusterSchedule<Data = unknown> {
+  /** Identifies it among those of its handler. At most 256 bytes. */
+  readonly name: string;
+  /**
+   * Runs the schedule once, at this time. Pass a `Date`, milliseconds since 1970, or an ISO string with an offset. A past time is
+   * due at once.
+   */
+  readonly at?: Date | number | string;
+  /** A cron expression. */
+  readonly cron?: string;
+  /** Time zone of the expression. Default `UTC`. */
+  readonly timeZone?: string;
+  /**
+   * An interval of at least a second, in milliseconds or as a text such as `90m`. The first tick is at `startAt`, or one interval after
+   * the first call. A call with the same interval keeps the times of the ticks.
+   */
+  readonly every?: number | string;
+  /** With `cron` or `every`: no tick is earlier. It takes the same values as `at`. */
+  readonly startAt?: Date | number | string;
+  /** With `cron` or `every`: no tick is later. The schedule is deleted after its last tick. */
+  readonly endAt?: Date | number | string;
+  /** What the handler receives: any value that the store accepts, up to 16 KiB. */
+  readonly data?: Data;
+}
+
+/** Options of `ClusterCrons.cancel()`. */
+export interface ScheduleTransactionOptions {
+  /**
+   * The call takes effect when this transaction commits. It is one of pg, postgres, TypeORM, MikroORM, Knex, Prisma, Kysely or Drizzle, or
+   * a function that runs a statement in it. Needs PostgreSQL as the engine, and `schedules: 'indexed'`. Default: none.
+   */
+  readonly transaction?: ((sql: string, values: string[]) => unknown) | object | undefined;
+}
+
+/** Options of `ClusterCrons.schedule()`. */
+export interface ScheduleCallOptions extends ScheduleTransactionOptions {
+  /** `absent`: a schedule with this name stays as it is, unless it has failed for good. Default: it is replaced. */
+  readonly if?: 'absent' | undefined;
+}
+
+/** When the ticks of a new schedule are. */
+export interface ScheduleTimes {
+  readonly timing: Timing;
+  /** Its only tick; null if it recurs. */
+  readonly at: number | null;
+  /** Its ticks follow this time. Default: that of the write. */
+  readonly after?: number | undefined;
+}
+
+/** What a decorator says about its method. */
+export interface JobSettings {
+  readonly key: string;
+  /** Undefined for a handler: each of its schedules has its own. */
+  readonly timing: Timing | undefined;
+  readonly rules: Omit<JobPlan, keyof Timing>;
+  readonly concurrency: number;
+  readonly timeoutMs: number;
+  readonly initialDelayMs: number;
+  readonly isDisabled: boolean;
+  /** It has the option `name`, or is a handler. */
+  readonly isNamed: boolean;
+  readonly formerKeys: readonly string[];
+  readonly runsOnAny: boolean;
+}
+
+const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
+const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
+const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'disabled'];
+/** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
+const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'];
+const CRON_OPTIONS = [
+  ...RUN_OPTIONS,
+  'name',
+  'timeZone',
+  'utcOffset',
+  'initialDelay',
+  'threshold',
+  'formerNames',
+  'runOn',
+];
+const SCHEDULE_FIELDS = ['name', 'at', 'cron', 'every', 'startAt', 'endAt', 'timeZone', 'data'];
+const BACKOFF_MS = 1_000;
+const EVERY_MIN_MS = 1_000;
+const EVERY_MAX_MS = 10 * 366 * 86_400_000;
+/** A `startAt` that is so recent was meant as now, and its tick still runs, in milliseconds. */
+const JUST_NOW_MS = 5_000;
+/** They must fit into one ephemeral entry. */
+const FORMER_BYTES_MAX = 1_024;
+const HANDLER_BYTES_MAX = 128;
+const NAME_BYTES_MAX = 256;
+/** A smaller `at` is seconds since 1970, or a delay. It would run at once. */
+const AT_MIN = 1e11;
+const AT_MAX = Date.UTC(9999, 11, 31);
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
+
+export function jobSettingsOf(
+  expression: unknown,
+  options: Partial<ClusterCronOptions>,
+  defaultName: string,
+): JobSettings {
+  const name = options.name ?? defaultName;
+  checkKey(name, STORE_DEFAULTS.keyBytesMax);
+  const whose = `the job ${name}`;
+  const holding = ALWAYS_TRUE.filter((option) => flagOf(Reflect.get(options, option)) !== false);
+  noteUnknown(whose, options, [...CRON_OPTIONS, ...holding]);
+  if (expression instanceof Date)
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      `${whose} has a Date, which each node computes at its own start; for a single run call crons.schedule(handler, { name, at })`,
+    );
+  if (typeof expression !== 'string')
+    throw invalidOption(
+      `the expression of ${whose}`,
+      expression,
+      'a text, or a function that reads it from the configuration',
+    );
+  const timeZone = zoneOf(whose, options);
+  const run = runSettingsOf(whose, options, isUnset(options.attempts) ? undefined : BACKOFF_MS);
+  return {
+    ...run,
+    key: keyOf(name),
+    timing: { expression, timeZone, schedule: scheduleOf(expression, timeZone, whose) },
+    rules: { ...run.rules, lateMs: duration(`threshold of ${whose}`, options.threshold, 1) },
+    concurrency: 1,
+    initialDelayMs: duration(`initialDelay of ${whose}`, options.initialDelay, 0) ?? 0,
+    isNamed: !isUnset(options.name),
+    formerKeys: readFormerNames(whose, name, options.formerNames).map(keyOf),
+    runsOnAny: choice(`runOn of ${whose}`, options.runOn ?? 'leader', ['leader', 'any']) === 'any',
+  };
+}
+
+export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
+  checkHandler(handler);
+  const whose = `the handler ${handler}`;
+  noteUnknown(whose, options, [...RUN_OPTIONS, 'concurrency', 'keepFailedMs']);
+  const run = runSettingsOf(whose, options, BACKOFF_MS);
+  return {
+    ...run,
+    rules: { ...run.rules, keepFailedMs: duration(`keepFailedMs of ${whose}`, options.keepFailedMs, 0) },
+    key: handlerKeyOf(handler),
+    timing: undefined,
+    concurrency: whole(`concurrency of ${whose}`, options.concurrency, 1, 1_000) ?? 10,
+    initialDelayMs: 0,
+    isNamed: true,
+    formerKeys: [],
+    runsOnAny: false,
+  };
+}
+
+export function timesOf(handler: string, schedule: ClusterSchedule, now: number): ScheduleTimes {
+  if (typeof schedule?.name !== 'string')
+    throw invalidOption(
+      `name of a schedule of ${handler}`,
+      schedule?.name,
+      'a text, as in { name, at } or { name, cron }',
+    );
+  checkNames(handler, schedule.name);
+  noteUnknown('crons.schedule()', schedule, SCHEDULE_FIELDS);
+  const { name, at, cron, every } = schedule;
+  const whose = `the schedule ${handler}/${name}`;
+  const refuse = (why: string): ClusterError =>
+    new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} ${why}`);
+  if ([at, cron, every].filter((each) => !isUnset(each)).length !== 1)
+    throw refuse('needs either at or cron or every');
+  const [startAt, endAt] = (['startAt', 'endAt'] as const).map((field) =>
+    isUnset(schedule[field]) ? undefined : instantOf(`${field} of ${whose}`, schedule[field]),
+  );
+  if (!isUnset(at)) {
+    if ((startAt ?? endAt) !== undefined) throw refuse('runs once, so it takes no startAt and no endAt');
+    const timing = { expression: '', timeZone: 'UTC', schedule: null };
+    return { timing, at: instantOf(`at of ${whose}`, at) };
+  }
+  const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });
+  const expression = describeRecurrence(readSeries(whose, schedule, timeZone), startAt, endAt);
+  const instants = readRecurrence(expression, timeZone, now);
+  if (startAt !== undefined && instants.next(startAt - 1) === Infinity)
+    throw refuse('has no tick from its startAt until its endAt; pass a later endAt');
+  const after =
+    startAt !== undefined && startAt <= now + JUST_NOW_MS && startAt > now - JUST_NOW_MS
+      ? Math.min(startAt - 1, now)
+      : undefined;
+  return { timing: { expression, timeZone, schedule: instants }, at: null, after };
+}
+
+/** Whether the call keeps a schedule that exists. */
+export function readCondition(options: ScheduleCallOptions | undefined): boolean {
+  noteUnknown('crons.schedule()', options, ['if', 'transaction']);
+  return !isUnset(options?.if) && choice('if of crons.schedule()', options?.if, ['absent']) === 'absent';
+}
+
+/** A transaction that is passed in place of the options would be left out in silence. */
+export function readTransaction(
+  call: string,
+  options: ScheduleTransactionOptions | undefined,
+): object | undefined {
+  // A call through `map()` gets an index here.
+  if (isUnset(options) || typeof options === 'number') return undefined;
+  const methods = ['query', 'unsafe', 'execute', 'executeQuery', '$queryRawUnsafe'];
+  if (typeof options !== 'object' || methods.some((name) => typeof Reflect.get(options, name) === 'function'))
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      `the last argument of ${call} must be options, such as { transaction }`,
+    );
+  const { transaction } = options;
+  if (isUnset(transaction)) return undefined;
+  if (typeof transaction === 'object' || typeof transaction === 'function') return transaction;
+  throw invalidOption(`transaction of ${call}`, transaction, 'a transaction of PostgreSQL');
+}
+
+/** Throws `CLUSTER_KEY_INVALID`. */
+export function checkNames(handler: string, name: string): void {
+  checkHandler(handler);
+  checkKey(name, NAME_BYTES_MAX);
+}
+
+/** Undefined if it is not set. */
+export function whole(name: string, value: unknown, min: number, max: number): number | undefined {
+  if (isUnset(value)) return undefined;
+  const number = numberOf(value) ?? NaN;
+  if (Number.isInteger(number) && number >= min && number <= max) return number;
+  throw invalidOption(name, value, `a whole number from ${min} to ${max}`);
+}
+
+function readFormerNames(whose: string, name: string, names: unknown): string[] {
+  if (isUnset(names)) return [];
+  const isValid =
+    Array.isArray(names) &&
+    names.every((each): each is string => typeof each === 'string' && each !== '' && each !== name) &&
+    Buffer.byteLength(JSON.stringify(names.map(keyOf))) <= FORMER_BYTES_MAX;
+  if (!isValid)
+    throw invalidOption(
+      `formerNames of ${whose}`,
+      names,
+      `a list of other names than its own, such as ['Billing.send'], with up to ${FORMER_BYTES_MAX} bytes`,
+    );
+  for (const each of names) checkKey(each, STORE_DEFAULTS.keyBytesMax);
+  return [...new Set(names)];
+}
+
+/** The cron expression, or the interval in milliseconds. */
+function readSeries(
+  whose: string,
+  { cron, every, timeZone: given }: ClusterSchedule,
+  timeZone: string,
+): string | number {
+  if (isUnset(every)) {
+    if (typeof cron !== 'string' || cron.length > 1_024)
+      throw invalidOption(`cron of ${whose}`, cron, 'a cron expression');
+    scheduleOf(cron, timeZone, whose);
+    return cron;
+  }
+  if (!isUnset(given))
+    throw invalidOption(`timeZone of ${whose}`, given, 'left out with every; use cron for local times');
+  const everyMs = duration(`every of ${whose}`, every, EVERY_MIN_MS) ?? NaN;
+  if (everyMs <= EVERY_MAX_MS) return everyMs;
+  throw invalidOption(`every of ${whose}`, every, 'at most ten years');
+}
+
+export function checkHandler(handler: string): void {
+  checkKey(handler, HANDLER_BYTES_MAX);
+  if (handler.includes('/'))
+    throw new ClusterError(
+      'CLUSTER_KEY_INVALID',
+      `the name of the handler ${handler} must not contain a slash`,
+    );
+}
+
+function runSettingsOf(
+  whose: string,
+  options: ClusterRunOptions,
+  backoffMs: number | undefined,
+): Pick<JobSettings, 'rules' | 'timeoutMs' | 'isDisabled'> {
+  const rules = {
+    missed: choice(`missed of ${whose}`, options.missed ?? 'once', MISSED),
+    guarantee: choice(`guarantee of ${whose}`, options.guarantee ?? 'atLeastOnce', GUARANTEES),
+    attempts: whole(`attempts of ${whose}`, options.attempts, 1, 10_000),
+    backoffMs: duration(`backoffMs of ${whose}`, options.backoffMs, 0) ?? backoffMs,
+  };
+  if (rules.guarantee === 'atMostOnce' && (rules.attempts ?? 1) > 1)
+    throw invalidOption(`attempts of ${whose}`, rules.attempts, '1 with the guarantee atMostOnce');
+  const isDisabled = isUnset(options.disabled) ? false : flagOf(options.disabled);
+  if (isDisabled === undefined)
+    throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
+  return {
+    rules,
+    isDisabled,
+    timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity,
+  };
+}
+
+function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptions>): string {
+  if (!isUnset(timeZone) && typeof timeZone !== 'string')
+    throw invalidOption(`timeZone of ${whose}`, timeZone, 'a name such as Europe/Warsaw');
+  const zone = unquoted(timeZone ?? '');
+  const minutes = whole(`utcOffset of ${whose}, in minutes,`, utcOffset, -720, 840);
+  if (minutes === undefined) return zone || 'UTC';
+  if (zone !== '') throw invalidOption(`utcOffset of ${whose}`, utcOffset, 'left out if timeZone is set');
+  return zoneOfOffset(minutes);
+}
+
+function instantOf(name: string, at: ClusterSchedule['at']): number {
+  const instant = typeof at === 'string' ? parsedTime(at) : Math.ceil(Number(at));
+  if (instant >= AT_MIN && instant <= AT_MAX) return instant;
+  throw invalidOption(
+    name,
+    at,
+    'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z',
+  );
+}
+
+/** `Date.parse` alone reads a time without an offset by the zone of this host, and 30 February as a day in March. */
+function parsedTime(text: string): number {
+  const [, day] = ISO_TIME.exec(text) ?? [];
+  return day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(text) : NaN;
+}
+
+function duration(name: string, value: unknown, min: number): number | undefined {
+  if (isUnset(value)) return undefined;
+  const ms = numberOf(value, 'milliseconds') ?? NaN;
+  if (Number.isFinite(ms) && ms >= min) return Math.ceil(ms);
+  throw invalidOption(name, value, `at least ${min} ms, as a number or a text such as 30s`);
+}
+
+function choice<Choice extends string>(name: string, value: unknown, choices: readonly Choice[]): Choice {
+  const chosen = choiceOf(value, choices);
+  if (chosen === undefined) throw invalidOption(name, value, `one of ${choices.join(', ')}`);
+  return chosen;
+}

@@ -1,0 +1,78 @@
+/**
+ * How long the runs of one method are left to an owner that is not up (C10). A process that blocks its event loop sends an engine no
+ * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. That proves no life, so the wait
+ * has a limit.
+ */
+import { isUp, type CronRun } from '@nest-cluster/protocol';
+import type { Runtime } from '../../../ports/runtime.js';
+import type { Cluster } from '../../cluster.js';
+import type { LocalNode } from '../../node/local-node.js';
+
+/** Longest wait for an owner that may be blocked, from when it is missed, in milliseconds. It outlasts a block of a minute. */
+export const BLOCK_MS = 70_000;
+/** Minimum interval of the questions about one owner, in milliseconds. */
+const ASK_MS = 2_000;
+const MISSING_MAX = 1_024;
+
+export interface OwnerParts {
+  readonly cluster: Cluster;
+  readonly node: Pick<LocalNode, 'running'>;
+  readonly runtime: Runtime;
+}
+
+export interface OwnerListener {
+  /** Called once when the wait for this node begins. */
+  awaited(node: string): void;
+  /** The process of an owner has ended. */
+  gone(): void;
+}
+
+interface Absence {
+  readonly since: number;
+  askAt: number;
+  state: 'unknown' | 'awaited' | 'gone';
+}
+
+export class RunOwners {
+  private readonly missing = new Map<string, Absence>();
+
+  constructor(
+    private readonly parts: OwnerParts,
+    private readonly listener: OwnerListener,
+  ) {}
+
+  /** `leastMs`: any owner gets this time. */
+  mayWork(owner: string, run: CronRun, leastMs: number): boolean {
+    const { nodes } = this.parts.cluster;
+    const known = nodes.find(({ incarnation }) => incarnation === owner);
+    if (known !== undefined && isUp(known)) {
+      this.missing.delete(owner);
+      return true;
+    }
+    const now = this.parts.runtime.mono();
+    if (this.missing.size > MISSING_MAX) this.missing.clear();
+    const absence = this.missing.get(owner) ?? { since: now, askAt: now, state: 'unknown' };
+    this.missing.set(owner, absence);
+    const hasStopped =
+      known?.status === 'left' ||
+      run.leavingOwner === owner ||
+      nodes.some((node) => node.name === run.node && isUp(node));
+    const isAwaited = !hasStopped && now < absence.since + BLOCK_MS && this.mayBeBlocked(owner, run, absence);
+    return isAwaited || now < absence.since + leastMs;
+  }
+
+  private mayBeBlocked(owner: string, run: CronRun, absence: Absence): boolean {
+    const { node, runtime } = this.parts;
+    const plane = node.running?.plane;
+    if (plane?.mayBeBlocked === undefined || absence.state === 'gone') return false;
+    if (runtime.mono() < absence.askAt) return true;
+    absence.askAt = runtime.mono() + ASK_MS;
+    void plane.mayBeBlocked(owner).then((mayBe) => {
+      if (absence.state === 'gone') return;
+      if (mayBe && absence.state === 'unknown') this.listener.awaited(run.node);
+      absence.state = mayBe ? 'awaited' : 'gone';
+      if (!mayBe) this.listener.gone();
+    });
+    return true;
+  }
+}

@@ -1,0 +1,276 @@
+/** What applications and operators see of jobs and schedules. It comes from records and offers, so all nodes show the same. */
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  failuresOf,
+  historyOf,
+  timingOf,
+  type CronEnd,
+  type CronPastRun,
+  type CronRecord,
+  type CronRun,
+} from '@nest-cluster/protocol';
+import type { Cluster } from '../../cluster.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { OWN_CLUSTER } from '../../tokens.js';
+import { CronJobs } from '../running/cron-jobs.js';
+import { JobPlacement } from '../placing/job-placement.js';
+import { JobRecords } from '../storing/job-records.js';
+import {
+  dataOf,
+  decoded,
+  type StoredRecord,
+  idOf,
+  isScheduleKey,
+  methodKeyOf,
+  handlerKeyOf,
+} from '../storing/records.js';
+import { dueAt, isFailing } from '../storing/schedule-counts.js';
+
+/**
+ * `failing`: three runs in a row have failed, or a tick was given up after its attempts. `blocked`: work waits, and no node runs it.
+ * `delayed`: a tick has waited for five minutes behind other runs.
+ */
+export type CronProblem = 'failing' | 'blocked' | 'delayed';
+
+/** A job or a schedule, as this node knows it. Times are milliseconds since 1970. */
+export interface CronStatus {
+  /** The name of a job, or `handler/name` for a schedule. */
+  readonly id: string;
+  /** Its name. */
+  readonly name: string;
+  /** The handler of a schedule; null for a job. */
+  readonly handler: string | null;
+  /** Its cron expression or interval, with its dates; empty for a schedule with `at`. */
+  readonly expression: string;
+  /** Time zone of the expression. */
+  readonly timeZone: string;
+  /** The only tick of a schedule with `at`; otherwise null. */
+  readonly at: number | null;
+  /** The data of a schedule. */
+  readonly data: unknown;
+  /** The next tick or attempt; null if there is none, as during a pause. */
+  readonly next: number | null;
+  /** True after `pause()`, or while its handler is paused. */
+  readonly isPaused: boolean;
+  /** It has `disabled: true` on all nodes that have it. */
+  readonly isDisabled: boolean;
+  /** Names of the nodes that can run it. */
+  readonly nodes: readonly string[];
+  /** The current run; null if there is none. Its `owner` is null while it waits for another attempt. */
+  readonly running: CronRun | null;
+  /** Since when a tick has been due without a start; null if none is. */
+  readonly waitingSince: number | null;
+  /** How the last tick has ended; null before the first one. */
+  readonly last: CronEnd | null;
+  /** The last 20 runs of a job, or 3 of a schedule, latest first. */
+  readonly history: readonly CronPastRun[];
+  /** Number of runs in a row that have failed. */
+  readonly failures: number;
+  /** What an operator should look at; null if nothing. */
+  readonly problem: CronProblem | null;
+  /** When the last successful run ended; null before that. */
+  readonly succeededAt: number | null;
+  /** Number of missed ticks since its record began. */
+  readonly missed: number;
+}
+
+/** The schedules of one handler. */
+export interface ScheduleHandlerStatus {
+  /** Name of the handler. */
+  readonly name: string;
+  /** Names of the nodes that can run it. */
+  readonly nodes: readonly string[];
+  /** Number of its schedules. */
+  readonly schedules: number;
+  /** Number of those that run now. */
+  readonly running: number;
+  /** Number of those that keep failing, or were given up. */
+  readonly failing: number;
+  /** Schedules wait, and no node runs them. */
+  readonly isBlocked: boolean;
+  /** True after `pauseHandler()`. */
+  readonly isPaused: boolean;
+  /** Since when the earliest of its schedules has been due without a start, in milliseconds since 1970; null if none is. */
+  readonly waitingSince: number | null;
+}
+
+/** A tick that has waited so long behind other runs is a problem, in milliseconds. */
+export const DELAYED_MS = 300_000;
+/** Work that is so late does not merely wait for an election, in milliseconds. */
+const OVERDUE_MS = 30_000;
+
+@Injectable()
+export class JobStatus {
+  constructor(
+    @Inject(CronJobs) private readonly local: CronJobs,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+  ) {}
+
+  /** A job that no node has is included once it is overdue. */
+  jobs(): CronStatus[] {
+    return this.methods().flatMap((key) => {
+      if (isScheduleKey(key)) return [];
+      const status = this.of(key);
+      const isLeft = status.problem === 'blocked' && this.placement.offersOf(key).length === 0;
+      return this.isOffered(key) || isLeft ? [status] : [];
+    });
+  }
+
+  handlers(): ScheduleHandlerStatus[] {
+    const now = this.clock.now();
+    return this.methods()
+      .filter(isScheduleKey)
+      .map((method) => {
+        const nodes = this.nodesOf(method);
+        const { dueAt: earliest, ...counts } = this.records.countsOf(method);
+        const isPaused = this.records.pauseOf(method)?.until === Infinity;
+        const waitingSince = this.sinceDue(method, earliest);
+        // Schedules may be overdue because they wait for a place.
+        const isStuck = counts.running === 0 && (waitingSince ?? Infinity) < now - OVERDUE_MS;
+        const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);
+        return { name: idOf(method), nodes, ...counts, isBlocked, isPaused, waitingSince };
+      });
+  }
+
+  /** A page of the schedules whose ids follow `after`. */
+  schedules(handler: string | undefined, onlyFailing: boolean, after: string, limit: number): CronStatus[] {
+    const prefix = handler === undefined ? '' : `${handler}/`;
+    const page: CronStatus[] = [];
+    for (const key of this.records.scheduleKeys.after(handlerKeyOf(after > prefix ? after : prefix))) {
+      if (page.length === limit || (handler !== undefined && idOf(methodKeyOf(key)) !== handler)) break;
+      const record = this.records.readable(key);
+      if (!onlyFailing || record === undefined || isFailing(record)) page.push(this.of(key));
+    }
+    return page;
+  }
+
+  /** Like `schedules`, wherever they are kept. */
+  async listSchedules(...query: Parameters<JobStatus['schedules']>): Promise<CronStatus[]> {
+    const { index } = this.records;
+    if (!index.isActive) return this.schedules(...query);
+    const page: CronStatus[] = [];
+    for await (const [key, stored] of index.list(...query)) page.push(this.describe(key, readable(stored)));
+    return page;
+  }
+
+  isOffered(method: string): boolean {
+    return this.local.all.has(method) || this.placement.isOffered(method);
+  }
+
+  of(key: string): CronStatus {
+    const method = methodKeyOf(key);
+    return this.describe(
+      key,
+      this.records.readable(key === method ? this.placement.findRecordKey(key) : key),
+    );
+  }
+
+  private describe(key: string, record: CronRecord | undefined): CronStatus {
+    const method = methodKeyOf(key);
+    const own = this.local.all.get(method)?.method;
+    const offers = this.placement.offersOf(method);
+    const { expression = '', timeZone = 'UTC' } =
+      own?.timing ?? (record ? timingOf(record) : offers[0]) ?? {};
+    const nodes = this.nodesOf(method);
+    const isDisabled = nodes.length === 0 && (offers.length > 0 || own?.isDisabled === true);
+    const { run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
+    const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
+    const waitingSince = record && !isDisabled ? this.sinceDue(method, this.dueAtOf(method, record)) : null;
+    // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
+    const isSwitchedOff = isDisabled && (record?.enabledOn === undefined || record.disabledAt !== undefined);
+    const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
+    return {
+      id: idOf(key),
+      name: key === method ? idOf(key) : key.slice(method.length + 1),
+      handler: key === method ? null : idOf(method),
+      expression,
+      timeZone,
+      at: record?.definition?.at ?? null,
+      data: record && dataOf(record),
+      next: isPaused || isDisabled || record?.isCancelled ? null : (run?.retryAt ?? tick),
+      isPaused,
+      isDisabled,
+      nodes,
+      running: run && { ...run },
+      waitingSince,
+      last: last && { ...last },
+      history: record ? historyOf(record).map((past) => ({ ...past })) : [],
+      failures: record ? failuresOf(record) : 0,
+      problem:
+        isSwitchedOff && key === method ? null : this.problemOf(key, record, nodes.length > 0, waitingSince),
+      succeededAt,
+      missed,
+    };
+  }
+
+  private problemOf(
+    key: string,
+    record: CronRecord | undefined,
+    hasNodes: boolean,
+    waitingSince: number | null,
+  ): CronProblem | null {
+    const isBlocked = isScheduleKey(key) ? !hasNodes : this.isOverdue(key, record);
+    if (isBlocked) return 'blocked';
+    // A schedule without a record is one that cannot be read.
+    if (record ? isFailing(record) : isScheduleKey(key)) return 'failing';
+    return (waitingSince ?? Infinity) < this.clock.now() - DELAYED_MS ? 'delayed' : null;
+  }
+
+  /** Null unless this time has come. The pause of a handler is no wait. */
+  private sinceDue(method: string, at: number): number | null {
+    const since = Math.max(at, this.records.pauseOf(method)?.until ?? 0);
+    return since <= this.clock.now() ? since : null;
+  }
+
+  private dueAtOf(method: string, record: CronRecord): number {
+    const { nextAt, upTo } = record;
+    if (isScheduleKey(method) || (nextAt ?? 0) > upTo) return dueAt(record);
+    // A node of version 0.1 does not update `nextAt`.
+    return dueAt({
+      ...record,
+      nextAt: this.local.all.get(method)?.method.timing?.schedule?.next(upTo) ?? null,
+    });
+  }
+
+  private isOverdue(key: string, record: CronRecord | undefined): boolean {
+    const { nodes } = this.cluster;
+    const before = this.clock.now() - OVERDUE_MS;
+    const own = this.local.all.get(key)?.method;
+    if (record === undefined)
+      return this.placement
+        .offersOf(key)
+        .some(({ state, node }) => state === 'open' && node.startedAt < before);
+    const { run } = record;
+    if (run?.owner)
+      return (
+        !record.isPaused &&
+        run.startedAt < before &&
+        !nodes.some(({ up, incarnation }) => up && incarnation === run.owner)
+      );
+    return this.dueAtOf(key, record) < before - (own?.initialDelayMs ?? 0);
+  }
+
+  private methods(): string[] {
+    return [
+      ...new Set([...this.local.all.keys(), ...this.placement.methods(), ...this.records.methods()]),
+    ].sort();
+  }
+
+  private nodesOf(method: string): string[] {
+    return this.placement
+      .offersOf(method)
+      .flatMap(({ state, node }): string[] => (state === 'disabled' ? [] : [node.name]))
+      .sort();
+  }
+}
+
+function readable(stored: StoredRecord): CronRecord | undefined {
+  try {
+    return decoded(stored)?.record;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,92 @@
+/** Warns on every node while jobs or schedules keep failing, cannot run, or wait long (Q5, Q7, C13). One warning names all of a kind. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
+import { JobPlacement } from '../placing/job-placement.js';
+import { DELAYED_MS, JobStatus, type CronStatus } from './job-status.js';
+import { handlerKeyOf, idOf, keyOf } from '../storing/records.js';
+
+const NAMED_MAX = 5;
+
+@Injectable()
+export class JobWarnings {
+  /** What was blocked at the last review. A node that restarts or takes over blocks work for a moment. */
+  private blocked: readonly string[] = [];
+
+  constructor(
+    @Inject(JobStatus) private readonly status: JobStatus,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+  ) {}
+
+  review(): void {
+    const failing: string[] = [];
+    const blocked: string[] = [];
+    const delayed: string[] = [];
+    const shared: string[] = [];
+    const isDelayed = (since: number | null): boolean =>
+      since !== null && since < this.clock.now() - DELAYED_MS;
+    for (const job of this.status.jobs()) {
+      const { name, problem, history, running, waitingSince } = job;
+      if (problem === 'failing')
+        failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
+      if (problem === 'blocked') blocked.push(`the job ${name} cannot run: ${this.explainBlock(job)}`);
+      else if (running !== null && isDelayed(waitingSince))
+        delayed.push(
+          `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
+        );
+      const namesakes = this.placement.findNamesakes(keyOf(name));
+      if (namesakes !== undefined)
+        shared.push(
+          `${namesakes.map(({ node }) => node.name).join(' and ')} have different jobs with the default name ${name}, so only one of them runs. Give each its own option name`,
+        );
+    }
+    for (const { name, nodes, failing: count, isBlocked, isPaused, waitingSince } of this.status.handlers()) {
+      if (count > 0) failing.push(`${count} of the schedules of ${name} failed`);
+      const line = `the schedules of the handler ${name} wait: ${causeOf(nodes)}`;
+      if (isBlocked) blocked.push(line);
+      if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
+        delayed.push(
+          `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang`,
+        );
+      const old = isPaused ? this.placement.findOldNode(handlerKeyOf(name)) : undefined;
+      if (old !== undefined)
+        blocked.push(
+          `the pause of the handler ${name} does not stop ${old}; update nest-cluster on that node`,
+        );
+    }
+    this.report('CLUSTER_JOB_FAILING', failing, 'no job keeps failing any more');
+    this.report(
+      'CLUSTER_JOB_BLOCKED',
+      blocked.filter((line) => this.blocked.includes(line)),
+      'all jobs can run again',
+    );
+    this.report('CLUSTER_JOB_DELAYED', delayed, 'no job waits long any more');
+    this.report('CLUSTER_JOB_NAME_SHARED', shared, 'all jobs have names of their own');
+    this.blocked = blocked;
+  }
+
+  private explainBlock({ name, nodes, running, isDisabled }: CronStatus): string {
+    if (isDisabled)
+      return 'the nodes that had it enabled are down, so its tick waits. Start one of them. If you have disabled it there too, call pause(), and give them a CLUSTER_NODE_BASENAME of their own';
+    if (running?.owner && nodes.length > 0)
+      return `its run is on ${running.node}, which does not respond and may be blocked`;
+    const other = this.placement.findLookalike(keyOf(name));
+    return other === undefined
+      ? causeOf(nodes)
+      : `a deploy seems to rename it to or from ${idOf(other)}, so it waits for up to ten minutes. State a rename with formerNames`;
+  }
+
+  private report(code: WarningCode, lines: readonly string[], endMessage: string): void {
+    if (lines.length === 0) return this.warnings.clear(code, undefined, endMessage);
+    const more = lines.length > NAMED_MAX ? `; and ${lines.length - NAMED_MAX} more` : '';
+    this.warnings.raise(code, lines.slice(0, NAMED_MAX).join('; ') + more);
+  }
+}
+
+function causeOf(nodes: readonly string[]): string {
+  return nodes.length === 0
+    ? 'no node has it. Start one that does, or call cancel() if it was removed'
+    : 'no node takes it. Check that there is a leader, and with @LeaderOnly() that the leader has the method';
+}

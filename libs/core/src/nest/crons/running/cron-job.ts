@@ -1,0 +1,589 @@
+/**
+ * One `@ClusterCron()` or `@OnClusterSchedule()` method on this node: executes what its scheduler decides. It outlives an incarnation of
+ * the node, because the method may still be running when the node enters the cluster again.
+ */
+import {
+  ClusterError,
+  createScheduler,
+  mayStandIn,
+  mayStartTicks,
+  isUp,
+  timingOf,
+  hasPlan,
+  leavingRecord,
+  type Claimant,
+  type CronRecord,
+  type JobChange,
+  type JobInput,
+  type JobOutcome,
+  type JobPlan,
+  type SchedulerEffect,
+  type SchedulerInput,
+  type SchedulerMachine,
+  definitionOfRun,
+  repeatsFailure,
+  type CronRun,
+} from '@nest-cluster/protocol';
+import { Samples } from '../../../planes/index.js';
+import { TIMER_MAX_MS, type Cancel } from '../../../ports/runtime.js';
+import { codeOf, describeError, stackOf } from '../../../ports/unknown-value.js';
+import type { ClusterClock } from '../../coordination/cluster-clock.js';
+import type { LeaderWork } from '../../leadership/leader-term.js';
+import type { Leadership } from '../../leadership/leadership.js';
+import { traced } from '../../tracing/traced.js';
+import { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
+import type { JobSettings } from '../declaring/job-options.js';
+import type { JobPlacement } from '../placing/job-placement.js';
+import type { JobRecords } from '../storing/job-records.js';
+import { JobRun, type RunOutcome } from './job-run.js';
+import { dataOf, idOf } from '../storing/records.js';
+import { readFormerInstants, readInstants } from '../timing/recurrence.js';
+import { RunOwners, type OwnerParts } from '../placing/run-owners.js';
+import { inCleanContext } from '../../../ports/clean-context.js';
+import { endOf } from '../../application-call.js';
+import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
+import { currentWork, runWork } from '../../leadership/current-work.js';
+
+export interface JobMethod extends JobSettings {
+  /** Class and method. */
+  readonly label: string;
+  /** With `@LeaderOnly()`: no other node than the leader of its election may run it. */
+  readonly isLeaderOnly: boolean;
+  /** A hash of its source, if it is a job without the option `name`. */
+  readonly source?: string | undefined;
+  handle(tick: ClusterTick): unknown;
+}
+
+export interface JobParts extends OwnerParts {
+  readonly records: Pick<
+    JobRecords,
+    | 'keysOf'
+    | 'countsOf'
+    | 'findKey'
+    | 'pauseOf'
+    | 'peek'
+    | 'readable'
+    | 'write'
+    | 'change'
+    | 'receiveWrites'
+    | 'passWrites'
+  > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
+  readonly placement: Pick<
+    JobPlacement,
+    'offer' | 'runnerOf' | 'findHeir' | 'findHeirOfStandIn' | 'offersOf' | 'findLookalike'
+  >;
+  /** The election of the method. */
+  readonly leadership: Leadership;
+  readonly clock: ClusterClock;
+}
+
+/** `id`: that of the job or schedule. */
+export interface JobListener {
+  decided(id: string, change: JobChange): void;
+  threw(event: CronFailedEvent): void;
+  /** The record could not be read or written. It is tried again. */
+  failed(id: string, error: unknown): void;
+  /** A run is left to this node, which is not up but may be blocked. */
+  awaited(id: string, node: string): void;
+  /** This process did not run for so many milliseconds, during a run. */
+  blocked(id: string, ms: number): void;
+}
+
+/** The run from which a call comes. */
+export interface CallingRun extends LeaderWork {
+  readonly key: string;
+  readonly claim: CronRun;
+  readonly run: JobRun;
+}
+
+type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
+
+const ABORT_REASONS = {
+  cancelled: 'was cancelled',
+  takenOver: 'runs on another node now',
+  done: 'has succeeded on another node',
+};
+/** Maximum length of a recorded error message. */
+const MESSAGE_CHARS_MAX = 1_000;
+/** The node is not in the cluster, so no write can succeed. */
+const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUSTER_STORE_NOT_READY'];
+/** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
+const REVIEW_MS = 100;
+/** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */
+const TAKEOVER_MS = 2_000;
+/** With `runOn: 'any'`, the other nodes claim so much later than the runner, in milliseconds: the first, each further one, and the last. */
+const STAGGER = { firstMs: 150, stepMs: 50, lastMs: 400 };
+/** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
+const BLOCKED_MS = 5_000;
+/** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
+const REPORT_MS = 1_000;
+
+export class CronJob {
+  private readonly machine: SchedulerMachine;
+  private timer: { readonly at: number; readonly cancel: Cancel } | undefined;
+  private opening: Cancel | undefined;
+  private isOpen = false;
+  /** The last answer to the scheduler. It reviews all records when the answer changes to true. */
+  private wasRunner = false;
+  /** A bootstrap hook has asked for a run, and may be waiting for it. Only manual runs start (N10). */
+  private runsForHook = false;
+  /** This node since its last start. */
+  private self: Claimant = { node: '', owner: '' };
+  private readonly awaitingIdle: (() => void)[] = [];
+  private readonly runs = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
+  /** Number of those that began without the lease, because the leader did not run the method. */
+  private standInRuns = 0;
+  private readonly owners: RunOwners;
+  /** The token of the last known leader. A job for any node also runs while there is none. */
+  private token = 0;
+  /** Monotonic time at which the event loop was last seen to turn. */
+  private awakeAt = 0;
+  private reportedAt = -Infinity;
+  /** Runs on this node by their result, and ticks that this node found missed. */
+  readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
+  /** Time between an instant and the start of its run. */
+  readonly delays = new Samples();
+
+  constructor(
+    readonly method: JobMethod,
+    private readonly parts: JobParts,
+    private readonly listener: JobListener,
+  ) {
+    const { records, leadership } = parts;
+    this.owners = new RunOwners(parts, {
+      awaited: (node) => listener.awaited(idOf(method.key), node),
+      gone: () => this.review(),
+    });
+    this.machine = createScheduler({
+      concurrency: method.concurrency,
+      names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
+      register: (key) => records.peek(key),
+      plan: (record, key) => this.planOf(record, key),
+      self: () => {
+        this.token = leadership.leader?.token ?? this.token;
+        return { node: this.self.node, owner: this.self.owner, token: this.token };
+      },
+      leads: () => this.reviewRunner(),
+      freesPlaceEarly: () => !method.timing && records.index?.isActive === true,
+      backlogSince: () => records.index?.backlogSince,
+      isUp: (owner, run) =>
+        this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
+      delayMs: method.runsOnAny ? (record) => this.measureDelay(record) : undefined,
+    });
+    this.setOpen(false);
+  }
+
+  /** Undefined unless the current call comes from a run of this method. */
+  get callingRun(): CallingRun | undefined {
+    return currentWork(this) as CallingRun | undefined;
+  }
+
+  /** A run is under way on any node, or waits to be repeated. */
+  get hasRun(): boolean {
+    const { records, clock } = this.parts;
+    if (this.runs.size > 0) return true;
+    if (this.method.timing) return Boolean(records.readable(this.recordKey)?.run);
+    const { running, dueAt } = records.countsOf(this.method.key);
+    return running > 0 || (dueAt <= clock.now() && records.pauseOf(this.method.key)?.until !== Infinity);
+  }
+
+  private get recordKey(): string {
+    return this.parts.records.findKey(this.method.key, this.method.formerKeys);
+  }
+
+  private get takesRuns(): boolean {
+    return this.isOpen || this.runsForHook;
+  }
+
+  startForHook(): void {
+    const { name, incarnation } = this.parts.cluster.self;
+    this.self = { node: name, owner: incarnation };
+    this.runsForHook = !this.method.isDisabled;
+    this.review();
+  }
+
+  start(): void {
+    const { name, incarnation } = this.parts.cluster.self;
+    const { isDisabled, initialDelayMs } = this.method;
+    this.close();
+    this.self = { node: name, owner: incarnation };
+    if (isDisabled) return;
+    if (initialDelayMs === 0) return this.setOpen(true);
+    this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () =>
+      this.setOpen(true),
+    );
+  }
+
+  /** Starts no more runs. */
+  close(): void {
+    this.opening?.();
+    if (this.takesRuns) this.setOpen(false);
+  }
+
+  /** Notes in the records that this node shuts down. A run that outlasts the shutdown then uses up no attempt (C7). Never rejects. */
+  async announceLeaving(): Promise<void> {
+    const { owner } = this.self;
+    await Promise.allSettled(
+      Array.from(this.runs.keys(), (key) =>
+        this.parts.records.change(key, (record) => leavingRecord(record, owner)),
+      ),
+    );
+  }
+
+  /** Also asks the current runs to stop, so that another node repeats them. */
+  stop(): void {
+    this.close();
+    for (const { run } of this.runs.values())
+      run.abort('moved', new ClusterError('CLUSTER_NOT_LEADER', 'this node leaves the cluster'));
+  }
+
+  /** The current runs do not count as completed, however they end. */
+  abandon(): void {
+    this.stop();
+    for (const { run } of this.runs.values()) run.abandon();
+  }
+
+  /** Called when this record has changed; without a key, when the nodes have. */
+  review(key?: string): void {
+    if (!this.takesRuns && this.machine.isIdle) return;
+    if (key === undefined) this.feed({ type: 'changed' });
+    else if (this.mayActOn(key)) this.tell(key, { type: 'changed' });
+  }
+
+  /** Called when the pause of the handler has changed, or the record of a former name. */
+  reviewRecords(): void {
+    if (this.takesRuns) this.feed({ type: 'replanned' });
+  }
+
+  /** Resolves when the methods that run now have ended. */
+  async worked(): Promise<void> {
+    await Promise.all(Array.from(this.runs.values(), ({ ended }) => ended));
+  }
+
+  /** Resolves when no run is under way, and the last result is recorded. */
+  async idle(): Promise<void> {
+    if (!this.machine.isIdle) await new Promise<void>((resolve) => this.awaitingIdle.push(resolve));
+  }
+
+  /** A node that does not run the method only has to give up a claim of its own (C4). */
+  private mayActOn(key: string): boolean {
+    if (this.wasRunner || !this.machine.isIdle) return true;
+    return this.parts.records.readable(key)?.run?.owner === this.self.owner || this.mayRun();
+  }
+
+  private setOpen(isOpen: boolean): void {
+    const { key, label, timing, isDisabled, source, formerKeys } = this.method;
+    const { expression = '', timeZone = '' } = timing ?? {};
+    this.isOpen = isOpen;
+    this.runsForHook = false;
+    const otherwise = isDisabled ? 'disabled' : 'closed';
+    const handsOver = !isOpen && this.runs.size > 0 && { hasRuns: true, stoodIn: this.standInRuns > 0 };
+    const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
+    this.attempt(key, () => {
+      const { placement } = this.parts;
+      for (const former of formerKeys) placement.offer(former, { ...offer, isFormer: true });
+      placement.offer(key, {
+        ...offer,
+        ...(source && { source }),
+        ...(formerKeys.length > 0 && { formerKeys }),
+      });
+    });
+    // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
+    this.feed({ type: isOpen ? 'changed' : 'tick' });
+  }
+
+  private planOf(record: CronRecord | undefined, key: string): JobPlan | undefined {
+    const { rules, timing } = this.method;
+    if (this.runsForHook && !record?.askedAt && !record?.run?.isManual) return undefined;
+    if (timing !== undefined) {
+      // A former record that has just moved must not be made again.
+      if (key !== this.recordKey || (key !== this.method.key && record === undefined)) return undefined;
+      const former = record && !hasPlan(record, timing) ? readFormerInstants(record) : undefined;
+      return { ...rules, ...timing, former };
+    }
+    if (record?.definition === undefined) return undefined;
+    const { expression, timeZone } = timingOf(record);
+    const pause = this.parts.records.pauseOf(this.method.key);
+    // V8 is slow to add properties after a leading spread.
+    return { expression, timeZone, schedule: readInstants(record), pause, ...rules };
+  }
+
+  /** Only the runner of a handler reads its indexed schedules. */
+  private reviewRunner(): boolean {
+    const { records } = this.parts;
+    const { key, timing, concurrency, rules } = this.method;
+    const isRunner = this.mayRun();
+    if (isRunner && !this.wasRunner && timing === undefined)
+      records.index?.follow(key, () => ({
+        isRunner: this.wasRunner,
+        isPaused: records.pauseOf(key)?.until === Infinity,
+        concurrency,
+        keepFailedMs: rules.keepFailedMs,
+      }));
+    return (this.wasRunner = isRunner);
+  }
+
+  private mayRun(): boolean {
+    const { leadership, clock, cluster } = this.parts;
+    if (!this.takesRuns) return false;
+    // While a renewal of the lease is overdue, no work may begin.
+    const isRunner =
+      leadership.isLeader() && !this.method.runsOnAny
+        ? !leadership.isSuspended && mayStartTicks(cluster) && !this.leavesToHeir()
+        : this.standsIn();
+    return isRunner && clock.isSure(() => cluster.nodes.filter(isUp).length - 1);
+  }
+
+  private leavesToHeir(): boolean {
+    const { owner } = this.self;
+    if (this.method.isLeaderOnly) return false;
+    return (this.parts.placement.findHeirOfStandIn(this.recordKey, owner) ?? owner) !== owner;
+  }
+
+  /** This node runs the method without a lease, because the leader lacks it, or because any node may. */
+  private standsIn(): boolean {
+    const { leadership, placement } = this.parts;
+    const { owner } = this.self;
+    const key = this.recordKey;
+    if (this.method.runsOnAny) return this.reachesQuorum() && placement.findLookalike(key) === undefined;
+    if (this.method.isLeaderOnly || leadership.leader?.incarnation === owner) return false;
+    const runner = placement.runnerOf(key);
+    // The node that would run it is in its hooks too, and may wait for a lock that the hook of this node holds.
+    const isLeftToHook =
+      this.runsForHook &&
+      leadership.leader !== null &&
+      !placement.offersOf(key).some(({ node, state }) => node.incarnation === runner && state === 'open');
+    return (runner === owner || isLeftToHook) && this.reachesQuorum();
+  }
+
+  private reachesQuorum(): boolean {
+    const { cluster } = this.parts;
+    const trusted = cluster.nodes.filter(
+      ({ up, role, status }) => up && role === 'member' && status !== 'suspect',
+    );
+    return mayStandIn(cluster, trusted.length);
+  }
+
+  /** The node that would run the job anyway claims on time, so the others rarely send a request. */
+  private measureDelay(record: CronRecord | undefined): number {
+    const { placement } = this.parts;
+    const { owner } = this.self;
+    const key = this.recordKey;
+    const heir = record?.run ? placement.findHeir(key) : undefined;
+    if (heir !== undefined) return heir === owner ? 0 : Infinity;
+    const runner = placement.runnerOf(key);
+    if (runner === owner) return 0;
+    const ahead = placement
+      .offersOf(key)
+      .filter(
+        ({ node, state }) => state === 'open' && node.incarnation < owner && node.incarnation !== runner,
+      );
+    return Math.min(STAGGER.firstMs + ahead.length * STAGGER.stepMs, STAGGER.lastMs);
+  }
+
+  private noteAwake(mono: number): void {
+    const ms = mono - this.awakeAt;
+    this.awakeAt = mono;
+    if (ms > BLOCKED_MS && this.runs.size > 0) this.listener.blocked(idOf(this.method.key), ms);
+  }
+
+  private tell(key: string, input: JobInput): void {
+    this.feed({ type: 'job', name: key, input });
+  }
+
+  private feed(input: SchedulerInput): void {
+    const clocks = this.parts.runtime.clocks();
+    this.noteAwake(clocks.mono);
+    const now = { mono: clocks.mono, wall: this.parts.clock.now(clocks) };
+    for (const effect of this.machine.step(input, now))
+      this.attempt(effect.name, () => this.carryOut(effect));
+    this.schedule();
+  }
+
+  /** An error must not end the process, or the job. */
+  private attempt(key: string, act: () => void): void {
+    try {
+      act();
+    } catch (error) {
+      this.failed(key, error);
+    }
+  }
+
+  private failed(key: string, error: unknown): void {
+    const now = this.parts.runtime.mono();
+    if (now < this.reportedAt + REPORT_MS || !this.mayRun()) return;
+    this.reportedAt = now;
+    this.listener.failed(idOf(key), error);
+  }
+
+  private schedule(): void {
+    const { machine, timer } = this;
+    const { runtime } = this.parts;
+    if (machine.isIdle) for (const resolve of this.awaitingIdle.splice(0)) resolve();
+    const at = machine.isIdle && !this.takesRuns ? Infinity : machine.nextDeadline();
+    if (timer !== undefined && timer.at <= at && at < Infinity) return;
+    timer?.cancel();
+    this.timer = undefined;
+    if (at === Infinity) return;
+    const cancel = runtime.background(Math.max(0, Math.ceil(at - runtime.mono())), () => {
+      this.timer = undefined;
+      this.feed({ type: 'tick' });
+    });
+    this.timer = { at, cancel };
+  }
+
+  private carryOut(effect: SchedulerEffect): void {
+    const { name: key } = effect;
+    switch (effect.type) {
+      case 'write':
+        return void this.write(effect).then((outcome) => this.tell(key, { type: 'answered', outcome }));
+      case 'decided':
+        this.counts.missed += effect.change.missed?.count ?? 0;
+        return this.listener.decided(this.nameRecord(key), effect.change);
+      case 'run':
+        return void this.run(effect);
+      case 'abort': {
+        const why = ABORT_REASONS[effect.reason];
+        return this.runs
+          .get(key)
+          ?.run.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+      }
+      case 'unreadable':
+        this.parts.records.index?.postpone(key);
+        return this.failed(key, effect.error);
+    }
+  }
+
+  private async write({ name: key, record, revision, isResult }: Effect<'write'>): Promise<JobOutcome> {
+    try {
+      return await this.parts.records.write(key, record, revision, isResult ? 'result' : 'claim');
+    } catch (error) {
+      if (!isResult) this.failed(key, error);
+      return { type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' };
+    }
+  }
+
+  private async run(effect: Effect<'run'>): Promise<void> {
+    const { name: key } = effect;
+    const run = new JobRun(this.parts.runtime);
+    const ended = inCleanContext(() => this.work(run, effect));
+    this.runs.set(key, { run, ended });
+    const outcome = await ended;
+    this.noteAwake(this.parts.runtime.mono());
+    await this.parts.records.passWrites();
+    this.runs.delete(key);
+    const { result, error } = outcome;
+    if (result !== 'notStarted') this.counts[result === 'moved' ? 'interrupted' : result]++;
+    const isFinal = isUnrecoverable(error);
+    if (result === 'failed') this.attempt(key, () => this.reportFailure(effect, error, isFinal));
+    const message = error === undefined ? null : describeError(error).slice(0, MESSAGE_CHARS_MAX);
+    const stack = result === 'failed' ? stackOf(error)?.replace(/^.*\n/, '') : undefined;
+    this.tell(key, { type: 'ended', result, error: message, stack, isFinal });
+  }
+
+  private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {
+    const { records, runtime } = this.parts;
+    const known = records.readable(key);
+    // The copy of this node may be older than the claim.
+    const current = known?.run?.startedAt === run.startedAt ? known : record;
+    const plan = this.planOf(current, key);
+    const isRepeated =
+      !isFinal && plan !== undefined && repeatsFailure(plan, current, this.parts.clock.now());
+    const data = dataOf({ definition: definitionOfRun(record) });
+    this.listener.threw(
+      new CronFailedEvent(
+        this.nameRecord(key),
+        error,
+        run.scheduledAt,
+        run.attempt,
+        isRepeated,
+        data,
+        runtime.wall(),
+      ),
+    );
+  }
+
+  private async work(run: JobRun, effect: Effect<'run'>): Promise<RunOutcome> {
+    const { leadership, runtime } = this.parts;
+    try {
+      await run.unlessAborted(this.parts.records.receiveWrites(effect.name));
+    } catch (error) {
+      if (!run.signal.aborted) this.failed(effect.name, error);
+      return { result: 'notStarted' };
+    }
+    if (!this.takesRuns || effect.run.owner !== this.self.owner || this.isOvertaken(effect))
+      return { result: 'notStarted' };
+    const perform = (token: number, review: () => void): Promise<RunOutcome> =>
+      run.perform(
+        (signal) => {
+          const calling: CallingRun = { token, signal, key: effect.name, claim: effect.run, run };
+          return runWork(this, calling, () => this.call(effect, token, signal));
+        },
+        this.method.timeoutMs,
+        review,
+      );
+    const led = this.method.runsOnAny
+      ? undefined
+      : leadership.attempt((lease, token) => {
+          const review = (): void => {
+            if (!lease.aborted) return;
+            const stepsDown = !leadership.isSuspended && leadership.holds(token);
+            run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
+          };
+          lease.addEventListener('abort', review);
+          return perform(token, review);
+        });
+    if (led?.isDone) return led.result;
+    if (!this.standsIn()) return { result: 'notStarted' };
+    const review = (): void => {
+      if (!this.reachesQuorum())
+        run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
+    };
+    const stopReviews = runtime.every(REVIEW_MS, review);
+    // A method that never ends must not keep the process running.
+    run.signal.addEventListener('abort', stopReviews);
+    const count = Number(!this.method.runsOnAny);
+    this.standInRuns += count;
+    return perform(0, review).finally(() => {
+      this.standInRuns -= count;
+      stopReviews();
+    });
+  }
+
+  /** The pause of a handler and a former record are no part of the claimed record, so the claim may have missed them. */
+  private isOvertaken({ name: key, run }: Effect<'run'>): boolean {
+    const { timing, key: method } = this.method;
+    if (timing !== undefined) return key !== this.recordKey;
+    return !run.isManual && run.attempt === 1 && this.parts.records.pauseOf(method)?.until === Infinity;
+  }
+
+  /** A job has its present name, also while its record has a former one. */
+  private nameRecord(key: string): string {
+    return idOf(this.method.timing ? this.method.key : key);
+  }
+
+  private call({ name: key, run, record }: Effect<'run'>, leaderToken: number, signal: AbortSignal): unknown {
+    const { scheduledAt, missed, attempt, isManual } = run;
+    const token = Math.max(leaderToken, record.token ?? 0);
+    const schedule = record.definition && {
+      name: key.slice(this.method.key.length + 1),
+      data: dataOf({ definition: definitionOfRun(record) }),
+    };
+    const job = idOf(this.method.key);
+    const tick = new ClusterTick(
+      job,
+      scheduledAt,
+      missed,
+      attempt,
+      isManual,
+      token,
+      signal,
+      schedule,
+      idOf(key),
+    );
+    if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
+    // The name of a schedule is data of the application.
+    const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
+    return traced(`cron ${job}`, { attributes, parent: '' }, () => endOf(this.method.handle(tick), tick));
+  }
+}

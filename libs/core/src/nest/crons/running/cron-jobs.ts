@@ -1,0 +1,193 @@
+/** The jobs and handlers of this application. Starts and stops them with the node, and reports what happens to them. */
+import { hash } from 'node:crypto';
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError, MISSED_COUNT_MAX } from '@nest-cluster/protocol';
+import type { Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import type { Cluster } from '../../cluster.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import type { ClusterEvents } from '../../events/cluster-events.js';
+import { HandlerExplorer } from '../../events/handler.explorer.js';
+import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
+import { electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js';
+import type { Leadership } from '../../leadership/leadership.js';
+import { LocalNode } from '../../node/local-node.js';
+import { TextLogger } from '../../text-logger.js';
+import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../../tokens.js';
+import { settlesWithin } from '../../with-timeout.js';
+import { CronInterruptedEvent, CronMissedEvent } from '../reporting/cron-event.js';
+import { CronJob, type JobListener, type JobMethod } from './cron-job.js';
+import { JobPlacement } from '../placing/job-placement.js';
+import { JobRecords } from '../storing/job-records.js';
+import { idOf, methodKeyOf, pauseKeyOf } from '../storing/records.js';
+import { BLOCK_MS } from '../placing/run-owners.js';
+
+/** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
+const RECORD_MS = 1_000;
+const SOURCE_CHARS = 12;
+
+@Injectable()
+export class CronJobs {
+  private readonly logger = new TextLogger('ClusterCrons');
+  private readonly jobs = new Map<string, CronJob>();
+  /** By the keys of their former names. */
+  readonly renamed = new Map<string, CronJob>();
+  /** The handlers, by the key of the record of their pause. */
+  private readonly byPause = new Map<string, CronJob>();
+  private isStarted = false;
+
+  constructor(
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
+      const settings = settingsOf(instance);
+      const source = settings.isNamed
+        ? undefined
+        : hash('sha1', Function.prototype.toString.call(method)).slice(0, SOURCE_CHARS);
+      return this.add(
+        { ...settings, label, source, handle, isLeaderOnly: isLeaderOnly(method) },
+        electionOf(method, leadership) ?? leadership,
+      );
+    });
+    node.register('jobs', {
+      enter: () => (node.isOpen ? this.start() : placement.completeOffers()),
+      opened: () => {
+        if (node.state === 'member') this.start();
+      },
+      // A new leader joins after it has won, and its due ticks should not wait for the next poll.
+      review: () => this.reviewAll(),
+      drain: (timeoutMs) => this.drain(timeoutMs),
+      handOver: (timeoutMs) => this.handOver(timeoutMs),
+      release: () => this.stop(),
+    });
+    records.subscribe((key) => {
+      (this.jobs.get(methodKeyOf(key)) ?? this.renamed.get(key))?.review(key);
+      (this.byPause.get(key) ?? this.renamed.get(key))?.reviewRecords();
+    });
+    placement.subscribe((method) =>
+      method === undefined ? this.reviewAll() : (this.jobs.get(method) ?? this.renamed.get(method))?.review(),
+    );
+    for (const type of ['leadershipAcquired', 'leaderChanged', 'electionAcquired', 'nodeDown'] as const)
+      events.subscribe(type, () => this.reviewAll(), 'scheduled jobs');
+  }
+
+  /** By the key of their method. */
+  get all(): ReadonlyMap<string, CronJob> {
+    return this.jobs;
+  }
+
+  /** Returns a function that ends the job with its module. Throws `CLUSTER_HANDLER_INVALID` if its name is taken. */
+  private add(method: JobMethod, leadership: Leadership): () => void {
+    const { key, label, timing, formerKeys } = method;
+    for (const each of [key, ...formerKeys]) {
+      const other = this.jobs.get(each) ?? this.renamed.get(each);
+      if (other !== undefined)
+        throw new ClusterError(
+          'CLUSTER_HANDLER_INVALID',
+          `${label} and ${other.method.label} are both the ${timing ? 'job' : 'handler'} ${idOf(each)}; each needs a name of its own, and its class one instance`,
+        );
+    }
+    if (method.runsOnAny && method.isLeaderOnly)
+      throw new ClusterError(
+        'CLUSTER_HANDLER_INVALID',
+        `${label} has both runOn: 'any' and @LeaderOnly(); remove one of them`,
+      );
+    const { records, placement, cluster, clock, node, runtime } = this;
+    const job = new CronJob(
+      method,
+      { records, placement, leadership, cluster, clock, node, runtime },
+      this.listener(),
+    );
+    this.jobs.set(key, job);
+    leadership.jobs.add(job);
+    for (const former of formerKeys) this.renamed.set(former, job);
+    if (timing === undefined) this.byPause.set(pauseKeyOf(key), job);
+    if (this.isStarted) job.start();
+    return () => job.abandon();
+  }
+
+  private start(): void {
+    if (this.isStarted) return;
+    this.isStarted = true;
+    for (const job of this.jobs.values()) job.start();
+    this.placement.completeOffers();
+  }
+
+  /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish. */
+  private async drain(timeoutMs: number): Promise<void> {
+    this.isStarted = false;
+    const finishing: Promise<unknown>[] = [];
+    for (const job of this.jobs.values()) {
+      const { missed, lateMs, guarantee } = job.method.rules;
+      if (missed !== 'skip' && lateMs === undefined) job.close();
+      if (guarantee === 'atMostOnce') finishing.push(job.worked());
+      // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
+      else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(), this.runtime));
+    }
+    await settlesWithin(timeoutMs, Promise.all(finishing), this.runtime);
+  }
+
+  /** Aborts the runs. Waits until their methods have ended, and until the results are recorded. */
+  private async handOver(timeoutMs: number): Promise<void> {
+    this.stop();
+    const jobs = [...this.jobs.values()];
+    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.worked())), this.runtime);
+    await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.idle())), this.runtime);
+    for (const job of jobs) job.abandon();
+  }
+
+  private stop(): void {
+    this.isStarted = false;
+    for (const job of this.jobs.values()) job.stop();
+  }
+
+  private reviewAll(): void {
+    for (const job of this.jobs.values()) job.review();
+  }
+
+  private listener(): JobListener {
+    const { events, logger } = this;
+    return {
+      decided: (job, { missed, interrupted, claim }) => {
+        const runs = claim !== undefined;
+        if (missed !== undefined) {
+          const { count, since } = missed;
+          const first = new Date(since).toISOString();
+          const isReplaced = runs && claim.missed > 0;
+          logger.warn(
+            `the job ${job} missed ${count}${count === MISSED_COUNT_MAX ? ' or more' : ''} ${count === 1 ? 'run' : 'runs'} since ${first}${isReplaced ? '; it runs now' : ''}`,
+          );
+          events.emit(new CronMissedEvent(job, count, since, isReplaced, this.runtime.wall()));
+        }
+        if (interrupted !== undefined) {
+          const { scheduledAt, node, attempt } = interrupted;
+          const then = runs ? '; it runs again' : `; it is given up after attempt ${attempt}`;
+          logger.warn(`the job ${job} was interrupted on ${node}${then}`);
+          events.emit(new CronInterruptedEvent(job, scheduledAt, node, runs, this.runtime.wall()));
+        }
+      },
+      threw: (event) => {
+        logger.reportFailure(`the job ${event.job} failed`, event.error);
+        events.emit(event);
+      },
+      awaited: (job, node) =>
+        logger.warn(
+          `the job ${job} waits up to ${BLOCK_MS / 1_000} s for its run on ${node}, which sends no heartbeat but may only have a blocked event loop; restart that node if it hangs`,
+        ),
+      blocked: (job, ms) =>
+        logger.warn(
+          `the event loop was blocked for ${Math.round(ms / 1_000)} s during the job ${job}; move synchronous work to a worker thread or a child process`,
+        ),
+      failed: (job, error) =>
+        logger.warn(`the job ${job} waits, because its record cannot be written: ${messageOf(error)}`),
+    };
+  }
+}

@@ -1,0 +1,160 @@
+/** The numbers of the indexed schedules. The leader counts them and deletes what is over its limit (Q6). All nodes see its numbers. */
+import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../../../planes/index.js';
+import { answerWithin } from '../../../../ports/abort.js';
+import type { DueQuery, ScheduleCounts } from '../../../../ports/schedule-index.js';
+import { TextLogger } from '../../../text-logger.js';
+import { decoded } from '../records.js';
+import { dueAt, type HandlerCounts } from '../schedule-counts.js';
+import { BATCH_MAX, type IndexRequests } from './index-requests.js';
+import { NEVER, storedOf } from './rows.js';
+import { WITNESSES } from './write-witness.js';
+
+/** The regular count stops here, because PostgreSQL reads each row that it counts. */
+const QUICK_MAX = 1_000;
+/** The time between two full counts: at least `min`, and `row` for each schedule. `max` is the deadline of one. In milliseconds. */
+const FULL_MS = { min: 10_000, row: 0.1, max: 600_000 };
+/** A handler keeps so many schedules that have failed for good. */
+const GIVEN_UP_MAX = 10_000;
+/** A node that has not written its witness for this time has ended, in milliseconds. */
+const WITNESS_MS = 86_400_000;
+/** The entry which says that a node has shared all its numbers. */
+const COMPLETE = '';
+
+export class IndexCounts {
+  private readonly space: EphemeralSpace;
+  /** By incarnation, and by handler. */
+  private readonly shared = new Map<string, Map<string, HandlerCounts | undefined>>();
+  private shown: ReadonlyMap<string, HandlerCounts | undefined> = new Map();
+  /** What this node shares, as text. */
+  private readonly own = new Map<string, string>();
+  private full: readonly ScheduleCounts[] = [];
+  private fullAt = 0;
+
+  constructor(
+    entries: EphemeralEntries,
+    private readonly leader: () => string | undefined,
+  ) {
+    this.space = entries.space('counts', {
+      written: (entry) => this.learn(entry),
+      deleted: ({ node, key }) => {
+        const counts = this.shared.get(node.incarnation);
+        if (counts?.delete(key) && counts.size === 0) this.shared.delete(node.incarnation);
+      },
+    });
+  }
+
+  /** By handler. The numbers of a leader stay until the next one has shared its own. */
+  read(): ReadonlyMap<string, HandlerCounts | undefined> {
+    const counts = this.shared.get(this.leader() ?? '');
+    if (counts?.has(COMPLETE)) this.shown = new Map([...counts].filter(([handler]) => handler !== COMPLETE));
+    return this.shown;
+  }
+
+  async count(requests: IndexRequests, now: () => number, ending: AbortSignal): Promise<void> {
+    const { runtime, engine } = requests.settings;
+    let all = await requests.ask((index, signal) => index.counts(QUICK_MAX, signal));
+    const isCut = ({ handler, schedules }: ScheduleCounts): boolean =>
+      schedules === QUICK_MAX && handler !== WITNESSES;
+    if (all.some(isCut) && runtime.mono() >= this.fullAt) {
+      this.fullAt = runtime.mono() + FULL_MS.min;
+      all = await answerWithin(
+        FULL_MS.max,
+        engine,
+        (signal) => requests.index.counts(Infinity, signal),
+        [ending],
+        runtime,
+      );
+      this.full = all;
+      this.fullAt += FULL_MS.row * all.reduce((sum, { schedules }) => sum + schedules, 0);
+    }
+    const handlers = all.filter(({ handler }) => handler !== WITNESSES);
+    const since = await readWaits(requests, handlers, now());
+    const numbers = handlers.map((counts) => {
+      const { handler, running } = counts;
+      const full = this.full.find((each) => each.handler === handler);
+      const [schedules, failing] = (['schedules', 'failing'] as const).map((name) =>
+        counts[name] === QUICK_MAX ? Math.max(QUICK_MAX, full?.[name] ?? 0) : counts[name],
+      );
+      return [handler, [schedules, running, failing, since.get(handler) ?? null]] as const;
+    });
+    this.share(new Map<string, unknown>([...numbers, [COMPLETE, true]]));
+    for (const counts of all) await trim(requests, counts);
+  }
+
+  /** This node does not lead. */
+  withdraw(): void {
+    this.share(new Map());
+  }
+
+  private share(values: ReadonlyMap<string, unknown>): void {
+    for (const key of this.own.keys()) if (!values.has(key) && this.own.delete(key)) this.space.delete(key);
+    for (const [key, value] of values) {
+      const text = JSON.stringify(value);
+      if (this.own.get(key) !== text) this.space.write(key, value);
+      this.own.set(key, text);
+    }
+  }
+
+  private learn({ node, key, value }: SeenEntry): void {
+    const content = value.peek();
+    const [schedules = 0, running = 0, failing = 0, due = Infinity] = Array.isArray(content)
+      ? content.map((each: unknown) => (typeof each === 'number' ? each : undefined))
+      : [];
+    const counts = this.shared.get(node.incarnation) ?? new Map<string, HandlerCounts>();
+    this.shared.set(node.incarnation, counts.set(key, { schedules, running, failing, dueAt: due }));
+  }
+}
+
+/** Since when the first schedule of each handler has waited. Its row says only when it was due, which may be before it was made. */
+async function readWaits(
+  requests: IndexRequests,
+  all: readonly ScheduleCounts[],
+  now: number,
+): Promise<ReadonlyMap<string, number>> {
+  const late = all.filter(({ firstDueAt = NEVER }) => firstDueAt <= now);
+  if (late.length === 0) return new Map();
+  const queries = late.map(({ handler }): DueQuery => ({ handler, state: 'waiting', until: now, limit: 1 }));
+  const answers = await requests.inTurn(() => requests.ask((index, signal) => index.due(queries, signal)));
+  return new Map(
+    late.flatMap(({ handler }, at) => {
+      try {
+        const record = decoded(storedOf(answers[at]?.[0]))?.record;
+        return record ? [[handler, dueAt(record)] as const] : [];
+      } catch {
+        // It counts as failing.
+        return [];
+      }
+    }),
+  );
+}
+
+async function trim(
+  requests: IndexRequests,
+  { handler, givenUp, firstDueAt = NEVER }: ScheduleCounts,
+): Promise<void> {
+  const ended = requests.settings.runtime.wall() - WITNESS_MS;
+  if (handler === WITNESSES && firstDueAt <= ended)
+    await deleteFirst(requests, { handler, state: 'waiting', until: ended, limit: BATCH_MAX });
+  let deleted = 0;
+  for (let left = givenUp - GIVEN_UP_MAX; left > 0; left -= BATCH_MAX)
+    deleted += await deleteFirst(requests, {
+      handler,
+      state: 'givenUp',
+      until: NEVER,
+      limit: Math.min(left, BATCH_MAX),
+    });
+  if (deleted > 0)
+    new TextLogger('ClusterCrons').warn(
+      `the ${deleted} oldest failed schedules of ${handler} were deleted, because a handler keeps at most ${GIVEN_UP_MAX}; set keepFailedMs to delete them earlier`,
+    );
+}
+
+async function deleteFirst(requests: IndexRequests, query: DueQuery): Promise<number> {
+  const [rows = []] = await requests.inTurn(() =>
+    requests.ask((index, signal) => index.due([query], signal)),
+  );
+  const outcomes = await Promise.all(
+    rows.map(({ id, revision }) => requests.write({ id, expected: revision, row: null }, false)),
+  );
+  return outcomes.filter(({ type }) => type === 'done').length;
+}

@@ -1,0 +1,230 @@
+/**
+ * The requests of this node to the index: batches, deadlines and errors. Revisions have no order, so writes and the reads of the window
+ * take turns, and their answers are applied in that order. A write is never sent twice: its schedule may have run and be gone.
+ */
+import { createHash } from 'node:crypto';
+import { ClusterError } from '@nest-cluster/protocol';
+import { RequestTimeouts } from '../../../../planes/request-timeouts.js';
+import { nextTurn } from '../../../../ports/in-turns.js';
+import { inBackground, type Runtime } from '../../../../ports/runtime.js';
+import type {
+  IndexedSchedule,
+  ScheduleIndex,
+  ScheduleMove,
+  ScheduleWrite,
+} from '../../../../ports/schedule-index.js';
+import { messageOf } from '../../../../ports/unknown-value.js';
+import { CombinedRequests } from '../../../store/engine/combined-requests.js';
+import type { StoredRecord } from '../records.js';
+import { WriteWitness } from './write-witness.js';
+
+/** Most schedules in one request. */
+export const BATCH_MAX = 256;
+
+/** `held`: an open transaction has written the schedule, or another node does so in this moment. */
+export type WriteOutcome =
+  | { readonly type: 'done'; readonly stored: StoredRecord | undefined }
+  | { readonly type: 'held' }
+  | { readonly type: 'conflict'; readonly current: IndexedSchedule | undefined };
+
+export interface IndexSettings {
+  /** Name of the engine. */
+  readonly engine: string;
+  readonly timeoutMs: number;
+  readonly runtime: Runtime;
+  /** Throws unless this node may write now. */
+  readonly checkWriter: () => void;
+  readonly reportLoss: () => void;
+}
+
+interface Waiting {
+  readonly write: ScheduleWrite;
+  readonly isCall: boolean;
+  readonly stored: StoredRecord | undefined;
+  readonly deadline: number;
+  readonly resolve: (outcome: WriteOutcome) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class IndexRequests {
+  /** Called for each write, in the order of the answers. */
+  observe: (write: ScheduleWrite, outcome: WriteOutcome) => void = () => undefined;
+  /** From the last batch of writes. */
+  storeRevision: number | undefined;
+  private readonly timeouts: RequestTimeouts;
+  private readonly witness: WriteWitness;
+  private readonly stopped = new ClusterError(
+    'CLUSTER_STOPPED',
+    'the application has stopped; a schedule may have been written',
+  );
+  private readonly reads = new CombinedRequests<string, ReadonlyMap<string, IndexedSchedule>>(
+    (ids) => this.readAll(ids),
+    BATCH_MAX,
+  );
+  private readonly moves = new CombinedRequests<ScheduleMove, ReadonlySet<ScheduleMove>>(async (moves) => {
+    const results = await this.ask(
+      (index, signal) => index.adopt(moves, signal),
+      'schedules may not have moved',
+    );
+    return new Set(moves.filter((_, at) => results[at]));
+  }, BATCH_MAX);
+  private readonly waiting: Waiting[] = [];
+  private isSending = false;
+  private lastTurn: Promise<unknown> = Promise.resolve();
+  private revision: number;
+
+  constructor(
+    readonly index: ScheduleIndex,
+    readonly settings: IndexSettings,
+  ) {
+    const { engine, timeoutMs, runtime, reportLoss } = settings;
+    this.timeouts = new RequestTimeouts(timeoutMs, engine, inBackground(runtime));
+    this.witness = new WriteWitness(runtime.id(), reportLoss);
+    this.revision = Number(createHash('sha256').update(runtime.id()).digest().readBigUInt64BE() >> 12n);
+  }
+
+  /** Nodes count on from random numbers, so no revision is used twice, and a write needs no counter that all would have to lock. */
+  nextRevision(): number {
+    return ++this.revision;
+  }
+
+  /** Rejects with `CLUSTER_STORE_UNAVAILABLE` if the engine fails, or does not answer in time. */
+  async ask<Answer>(
+    request: (index: ScheduleIndex, signal: AbortSignal) => Promise<Answer>,
+    consequence = 'nothing was read',
+  ): Promise<Answer> {
+    try {
+      return await this.timeouts.within((signal) => request(this.index, signal));
+    } catch (error) {
+      throw error === this.stopped ? error : this.unavailable(consequence, error);
+    }
+  }
+
+  /** No batch of writes is under way while `act` runs. */
+  inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
+    const result = this.lastTurn.then(act);
+    this.lastTurn = result.catch(() => undefined);
+    return result;
+  }
+
+  async read(id: string): Promise<IndexedSchedule | undefined> {
+    return (await this.reads.request(id)).get(id);
+  }
+
+  /** `isCall`: the application waits for it. `stored`: the record in its row, for `observe`. */
+  write(write: ScheduleWrite, isCall: boolean, stored?: StoredRecord): Promise<WriteOutcome> {
+    const { runtime, timeoutMs, checkWriter } = this.settings;
+    return new Promise((resolve, reject) => {
+      checkWriter();
+      this.waiting.push({ write, isCall, stored, deadline: runtime.mono() + timeoutMs, resolve, reject });
+      if (!this.isSending) void this.sendAll();
+    });
+  }
+
+  async move(move: ScheduleMove): Promise<boolean> {
+    this.settings.checkWriter();
+    return (await this.moves.request(move)).has(move);
+  }
+
+  /** Reports a loss even if this node writes no schedule. `hasSchedules`: the index has some, so its loss would matter. */
+  async checkWitness(hasSchedules: boolean): Promise<void> {
+    if (hasSchedules && !this.witness.isInUse) this.witness.noteSchedules();
+    if (this.witness.isInUse) await this.inTurn(() => this.send([]));
+  }
+
+  close(): void {
+    this.timeouts.close(this.stopped);
+  }
+
+  private async sendAll(): Promise<void> {
+    this.isSending = true;
+    while (this.waiting.length > 0) {
+      // Those that got an answer can take part in the next batch.
+      await nextTurn(this.settings.runtime);
+      await this.inTurn(async () => {
+        const batch = this.takeBatch();
+        try {
+          if (batch.length > 0) await this.send(batch);
+        } catch (error) {
+          for (const { reject } of batch) reject(error);
+        }
+      });
+    }
+    this.isSending = false;
+  }
+
+  /** Takes the first write of each id. */
+  private takeBatch(): readonly Waiting[] {
+    const { runtime, timeoutMs } = this.settings;
+    const now = runtime.mono();
+    const late = this.waiting.findLastIndex(({ deadline }) => deadline < now);
+    for (const { write, reject } of this.waiting.splice(0, late + 1))
+      reject(this.unavailable(`${write.id} was not written`, `earlier requests took over ${timeoutMs} ms`));
+    const batch = new Map<string, Waiting>();
+    const later: Waiting[] = [];
+    for (const each of this.waiting.splice(0, BATCH_MAX))
+      if (batch.has(each.write.id)) later.push(each);
+      else batch.set(each.write.id, each);
+    this.waiting.unshift(...later);
+    return [...batch.values()];
+  }
+
+  private async send(batch: readonly Waiting[]): Promise<void> {
+    const { witness } = this;
+    const hasCalls = batch.some(({ isCall }) => isCall);
+    if (hasCalls) witness.noteSchedules();
+    const own = hasCalls || batch.length === 0 ? witness.nextWrite(this.settings.runtime.wall()) : undefined;
+    const writes = [...batch.map(({ write }) => write), ...(own ? [own] : [])];
+    const { results, storeRevision } = await this.ask(
+      (index, signal) => index.write(writes, signal),
+      'a schedule may have been written',
+    );
+    this.storeRevision = storeRevision;
+    if (own && results.at(-1) === true) witness.noteWritten();
+    else if (own && results.at(-1) === false) await this.repeatWitness(own.id);
+    for (const [at, each] of batch.entries()) {
+      const result = results[at];
+      if (result === true) this.settle(each, { type: 'done', stored: each.stored });
+      else if (result !== false) each.reject(this.unavailable(`${each.write.id} was not written`, result));
+    }
+    const refused = batch.filter((_, at) => results[at] === false);
+    if (refused.length === 0) return;
+    const found = await this.readAll(refused.map(({ write }) => write.id));
+    for (const each of refused) {
+      const current = found.get(each.write.id);
+      this.settle(
+        each,
+        current?.revision === each.write.expected ? { type: 'held' } : { type: 'conflict', current },
+      );
+    }
+  }
+
+  /** A lost answer or a fail-over has changed the witness. It must be written before the calls of its batch are acknowledged. */
+  private async repeatWitness(id: string): Promise<void> {
+    const { witness } = this;
+    const repeat = async (index: ScheduleIndex, signal: AbortSignal): Promise<boolean> => {
+      witness.noteConflict((await index.read([id], signal))[0]?.revision);
+      const { results } = await index.write([witness.nextWrite(this.settings.runtime.wall())], signal);
+      return results[0] === true;
+    };
+    if (await this.ask(repeat, 'a schedule may have been written')) witness.noteWritten();
+  }
+
+  private settle({ write, resolve }: Waiting, outcome: WriteOutcome): void {
+    resolve(outcome);
+    this.observe(write, outcome);
+  }
+
+  private async readAll(ids: readonly string[]): Promise<ReadonlyMap<string, IndexedSchedule>> {
+    const found = await this.ask((index, signal) => index.read(ids, signal));
+    return new Map(found.map((schedule) => [schedule.id, schedule]));
+  }
+
+  private unavailable(consequence: string, cause: unknown): ClusterError {
+    return new ClusterError(
+      'CLUSTER_STORE_UNAVAILABLE',
+      `the schedules in ${this.settings.engine} failed, and ${consequence}: ${messageOf(cause)}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,361 @@
+/** Connects the index of the schedules with the life of this node: when it switches, what it reads regularly, and what it reports. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError } from '@nest-cluster/protocol';
+import { EphemeralEntries } from '../../../../planes/index.js';
+import { inBackground, onGrid, type Cancel, type Runtime } from '../../../../ports/runtime.js';
+import type { ScheduleIndex, ScheduleWrite } from '../../../../ports/schedule-index.js';
+import { messageOf } from '../../../../ports/unknown-value.js';
+import type { ClusterBus } from '../../../bus/cluster-bus.js';
+import type { Cluster } from '../../../cluster.js';
+import { ClusterClock } from '../../../coordination/cluster-clock.js';
+import { LocalNode } from '../../../node/local-node.js';
+import type { ReservedStore } from '../../../node/node-part.js';
+import { signOfProduction } from '../../../options/production.js';
+import type { ResolvedOptions } from '../../../options/resolve-options.js';
+import { TextLogger } from '../../../text-logger.js';
+import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../../tokens.js';
+import { ClusterWarnings } from '../../../warnings/warnings.js';
+import { holdsWithin } from '../../../with-timeout.js';
+import type { RecordListener, RecordStore } from '../record-store.js';
+import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../records.js';
+import { CallOrder } from './call-order.js';
+import { IndexCounts } from './index-counts.js';
+import { BATCH_MAX, IndexRequests } from './index-requests.js';
+import { IndexRollout } from './index-rollout.js';
+import { IndexedRecords, noTransactions } from './indexed-records.js';
+import { storedOf } from './rows.js';
+import { HORIZON_MS, ScheduleWindow, type Demand } from './schedule-window.js';
+import { SwitchedRecords } from './switched-records.js';
+
+/** The regular tasks, each with its words in a warning and its interval in seconds. */
+const TASKS = {
+  switch: ['move the schedules to the index', 1],
+  read: ['read the due schedules', 1],
+  count: ['count the schedules', 2],
+  check: ['check that no schedule was lost', 5],
+} as const;
+/** Longest wait for a switch that only lacks a leader, in milliseconds. */
+const SWITCH_MS = 30_000;
+/** Time for which messages about near schedules are gathered, in milliseconds. */
+const GATHER_MS = 10;
+/** Duration of the warning about a loss, in milliseconds. */
+const LOST_MS = 3_600_000;
+const NEAR_TOPIC = 'nest-cluster:schedules';
+const OPTION = "schedules: 'indexed' (CLUSTER_SCHEDULES)";
+
+interface Opened {
+  readonly engine: ReservedStore;
+  readonly requests: IndexRequests;
+  readonly window: ScheduleWindow;
+  readonly indexed: IndexedRecords;
+  readonly records: SwitchedRecords;
+}
+
+@Injectable()
+export class IndexedSchedules {
+  readonly counts: IndexCounts;
+  readonly order: CallOrder;
+  private readonly rollout: IndexRollout;
+  private opened: Opened | undefined;
+  /** Set while this node is in the cluster. */
+  private life: { readonly ending: AbortController; timer?: Cancel } | undefined;
+  private readonly busy = new Set<keyof typeof TASKS>();
+  /** Handlers whose runner will get a message. */
+  private readonly near = new Set<string>();
+  private seconds = 0;
+  /** The nodes that had not agreed at the last review. One that has just found the marker needs a moment. */
+  private lacking: readonly string[] = [];
+
+  constructor(
+    @Inject(EphemeralEntries) entries: EphemeralEntries,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    this.counts = new IndexCounts(entries, () => cluster.leader?.incarnation);
+    this.order = new CallOrder(options.store, runtime);
+    this.rollout = new IndexRollout(entries, cluster);
+    node.register('indexed schedules', {
+      connect: () => void (this.life = { ending: new AbortController() }),
+      enter: () => this.enter(),
+      review: () =>
+        void (this.opened && this.life?.timer && !this.isActive && this.reviewSwitch(this.opened)),
+      left: () => this.leave(),
+      closed: () => {
+        this.leave();
+        this.opened?.requests.close();
+      },
+    });
+  }
+
+  /** The schedules are in the index, or on their way there. */
+  get isActive(): boolean {
+    return this.opened?.records.isSwitched === true;
+  }
+
+  /** They are in the index, or this node waits for that. */
+  get isChosen(): boolean {
+    return this.isActive || (this.opened !== undefined && this.options.schedules === 'indexed');
+  }
+
+  /** See `ScheduleWindow`. */
+  get backlogSince(): number | undefined {
+    return this.opened?.window.backlogSince;
+  }
+
+  /** The store was at this node's copy when the last claims were written, so their runs need not catch up (C8). */
+  get hasEarlierWrites(): boolean {
+    const revision = this.opened?.requests.storeRevision;
+    return revision !== undefined && this.opened?.engine.isAt(revision) === true;
+  }
+
+  open(
+    engine: ReservedStore,
+    index: ScheduleIndex,
+    openEntries: (changed: RecordListener) => RecordStore,
+    changed: RecordListener,
+  ): RecordStore {
+    const now = (): number => this.clock.now();
+    const requests = new IndexRequests(index, {
+      engine: this.backend,
+      timeoutMs: this.options.store.writeTimeoutMs,
+      runtime: this.runtime,
+      checkWriter: () => engine.checkWriter(),
+      reportLoss: () => this.reportLoss(),
+    });
+    const window = new ScheduleWindow(requests, now, changed);
+    const indexed = new IndexedRecords(requests, (write) => this.announce(window, write));
+    const switched = (): void => this.noteSwitch(window);
+    const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
+    this.opened = { engine, requests, window, indexed, records };
+    if (this.isChosen || this.options.role !== 'member') this.rollout.agree();
+    return records;
+  }
+
+  /** This node has become the runner of a handler. */
+  follow(method: string, demand: () => Demand): void {
+    this.opened?.window.follow(idOf(method), demand);
+    if (this.isActive) this.opened?.window.wake(idOf(method));
+  }
+
+  /** This node cannot run the schedule. The scheduler asks again if the write fails. */
+  postpone(key: string): void {
+    const revision = this.opened?.window.revisionOf(idOf(key));
+    if (revision !== undefined && isScheduleKey(key))
+      this.opened?.indexed.postpone(key, revision, this.clock.now()).catch(() => undefined);
+  }
+
+  /** Waits for a switch that all nodes have agreed to. Resolves with true if the schedules are in the index. */
+  async awaitSwitch(): Promise<boolean> {
+    if (!(await this.opened?.records.readMarker()) && this.isChosen) {
+      const isHindered = (): boolean =>
+        !this.life || (this.cluster.hasJoined && this.rollout.findLacking().length > 0);
+      await holdsWithin(SWITCH_MS, () => this.isActive || isHindered(), this.runtime);
+    }
+    return this.isActive;
+  }
+
+  /** Makes a call for one schedule in a transaction of the application. */
+  async within<Result>(
+    transaction: object,
+    key: string,
+    call: (store: RecordStore) => Promise<Result>,
+  ): Promise<Result> {
+    const { opened } = this;
+    if (!opened?.requests.index.within) throw noTransactions(this.backend);
+    if (!this.isActive && !(await this.awaitSwitch())) throw this.explainNoSwitch();
+    await opened.records.moveEntry(key);
+    return opened.indexed.within(transaction, (rows) => call(opened.records.withMoves(rows)));
+  }
+
+  /** The schedules whose ids follow `after`, each with its key. It reads as many as the caller takes, up to `limit`. */
+  async *list(
+    handler: string | undefined,
+    onlyFailing: boolean,
+    after: string,
+    limit: number,
+  ): AsyncGenerator<readonly [key: string, stored: StoredRecord]> {
+    if (this.opened === undefined) return;
+    const { records, requests } = this.opened;
+    await records.awaitMoves(this.options.role !== 'observer');
+    const [prefix, before] = handler === undefined ? ['', undefined] : [`${handler}/`, `${handler}0`];
+    for (let from = after > prefix ? after : prefix, left = limit; left > 0;) {
+      const query = { after: from, before, onlyFailing, limit: Math.min(left, BATCH_MAX) };
+      const rows = await requests.ask((index, signal) => index.page(query, signal));
+      for (const row of rows) {
+        from = row.id;
+        // The witnesses have no handler.
+        if (row.id.startsWith('/')) continue;
+        left--;
+        yield [handlerKeyOf(row.id), storedOf(row)];
+      }
+      if (rows.length < query.limit) return;
+    }
+  }
+
+  async read(key: string): Promise<StoredRecord | undefined> {
+    return this.opened?.records.read(key);
+  }
+
+  /** Asks the engine whether the schedules are in the index. */
+  async readMarker(): Promise<boolean> {
+    return (await this.opened?.records.readMarker()) === true;
+  }
+
+  private get backend(): string {
+    return this.options.engine?.name ?? 'a mesh';
+  }
+
+  private enter(): void {
+    const { schedules, engine, env } = this.options;
+    // The recommended setup has the option in its code, and develops without an engine.
+    const isDevelopment = engine === undefined && signOfProduction(env) === undefined;
+    if (this.opened === undefined && schedules === 'indexed' && !isDevelopment)
+      this.warnings.raise(
+        'CLUSTER_OPTION_UNUSED',
+        `${OPTION} has no effect in ${this.backend}: it needs PostgreSQL or Redis as the engine`,
+        { about: 'schedules' },
+      );
+    this.startReviews();
+  }
+
+  private leave(): void {
+    this.life?.timer?.();
+    this.life?.ending.abort(new Error('this node has left the cluster'));
+    this.life = undefined;
+    this.opened?.window.stop();
+  }
+
+  private startReviews(): void {
+    const { opened, life } = this;
+    if (opened && life && this.isChosen)
+      life.timer ??= onGrid(
+        HORIZON_MS / 2,
+        () => this.review(opened, life.ending.signal),
+        inBackground(this.runtime),
+      );
+  }
+
+  private noteSwitch(window: ScheduleWindow): void {
+    new TextLogger('ClusterCrons').log(`the schedules are kept in the index in ${this.backend}`);
+    this.rollout.agree();
+    this.bus.handle(NEAR_TOPIC, ({ body }) => {
+      if (Array.isArray(body)) for (const handler of body) window.wake(String(handler));
+    });
+    this.startReviews();
+    window.refresh().catch(() => undefined);
+  }
+
+  private review(opened: Opened, ending: AbortSignal): void {
+    const { cluster, counts } = this;
+    this.seconds++;
+    this.reviewNodes();
+    this.reviewSwitch(opened);
+    if (!this.isActive) return;
+    this.run('read', () => opened.window.refresh());
+    if (cluster.self.leader)
+      this.run('count', () => counts.count(opened.requests, () => this.clock.now(), ending));
+    else counts.withdraw();
+    if (this.options.role !== 'observer')
+      this.run('check', () => opened.requests.checkWitness(counts.read().size > 0));
+  }
+
+  /** A leader has waited for a lease or got it from another one, so it knows the nodes that an outage has hidden. */
+  private reviewSwitch({ records, requests }: Opened): void {
+    const { cluster } = this;
+    const leads = cluster.self.leader && cluster.hasJoined && cluster.state !== 'red';
+    if (!this.isActive && (!leads || this.rollout.findLacking().length > 0)) return;
+    this.run('switch', async () => {
+      // A role that may not use the index must keep its entries.
+      if (!this.isActive) await requests.ask((index, signal) => index.counts(1, signal));
+      if (this.options.role === 'member') await records.writeMarker();
+      if (leads) await records.moveAll();
+    });
+  }
+
+  private reviewNodes(): void {
+    const lacking = this.rollout.findLacking();
+    const names = lacking.filter((name) => this.lacking.includes(name)).join(', ');
+    this.lacking = lacking;
+    const { warnings, isActive } = this;
+    const scope = { about: 'index' };
+    if (names === '' || isActive) warnings.clear('CLUSTER_OPTION_UNUSED', scope.about);
+    if (names === '') warnings.clear('CLUSTER_JOB_BLOCKED', scope.about);
+    else if (isActive)
+      warnings.raise(
+        'CLUSTER_JOB_BLOCKED',
+        `${names} cannot run or cancel the indexed schedules; update nest-cluster there`,
+        scope,
+      );
+    else
+      warnings.raise(
+        'CLUSTER_OPTION_UNUSED',
+        `${OPTION} has no effect until it is also set on ${names}`,
+        scope,
+      );
+  }
+
+  private run(task: keyof typeof TASKS, work: () => Promise<void>): void {
+    const [words, seconds] = TASKS[task];
+    if (this.busy.has(task) || this.seconds % seconds !== 0) return;
+    const { warnings, life } = this;
+    const code = 'CLUSTER_ENGINE_FAILED';
+    this.busy.add(task);
+    void work()
+      .then(
+        () => warnings.clear(code, words),
+        (error: unknown) => {
+          // An outage fails all tasks, and the first of them speaks for the others (N7).
+          if (this.life === life && !warnings.list().some((each) => each.code === code))
+            warnings.raise(code, `this node cannot ${words}: ${messageOf(error)}`, {
+              about: words,
+              lastsMs: 60_000,
+            });
+        },
+      )
+      .finally(() => this.busy.delete(task));
+  }
+
+  /** Without a message, the runner finds the schedule at its next read. */
+  private announce(window: ScheduleWindow, { id, row }: ScheduleWrite): void {
+    const handler = id.slice(0, id.indexOf('/'));
+    if (
+      row === null ||
+      (row.state !== 'running' && (row.dueAt > this.clock.now() + HORIZON_MS || window.isRunner(handler)))
+    )
+      return;
+    if (this.near.size === 0)
+      this.runtime.background(GATHER_MS, () => {
+        const handlers = [...this.near];
+        this.near.clear();
+        if (this.life && this.cluster.isMember) this.bus.publishGathered(NEAR_TOPIC, handlers);
+      });
+    this.near.add(handler);
+  }
+
+  private explainNoSwitch(): ClusterError {
+    const lacking = this.isChosen ? this.rollout.findLacking().join(', ') : 'all nodes';
+    return lacking === ''
+      ? new ClusterError(
+          'CLUSTER_NO_LEADER',
+          'no leader has moved the schedules to the index yet, so nothing was written; see the warnings of the cluster',
+        )
+      : new ClusterError(
+          'CLUSTER_OPTIONS_INVALID',
+          `a schedule can take part in a transaction only after ${OPTION} is set on ${lacking}`,
+        );
+  }
+
+  private reportLoss(): void {
+    const { backend } = this;
+    this.warnings.raise(
+      'CLUSTER_STORE_INCOMPLETE',
+      `${backend} has lost schedules or cancellations in a restart, a fail-over or a restore: check its persistence, and make them again`,
+      { about: 'schedules', lastsMs: LOST_MS },
+    );
+  }
+}

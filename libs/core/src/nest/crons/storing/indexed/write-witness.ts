@@ -1,0 +1,51 @@
+/**
+ * Finds out that the engine has lost schedules (Q11), although no node has a copy to compare with. Each node has a row whose revision
+ * counts its batches, and writes it last in each batch with a call of the application. An engine loses its latest writes first.
+ */
+import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
+
+/** The handler of these rows. That of a schedule is never empty. */
+export const WITNESSES = '';
+
+export class WriteWitness {
+  private readonly id: string;
+  private sent = 0;
+  private stored: number | undefined;
+  /** A smaller revision means that the engine has lost a write which matters. */
+  private needed = 0;
+  private isOwed = false;
+
+  constructor(
+    name: string,
+    private readonly reportLoss: () => void,
+  ) {
+    this.id = `${WITNESSES}/${name}`;
+  }
+
+  get isInUse(): boolean {
+    return this.isOwed || this.needed > 0;
+  }
+
+  /** Schedules were written, which the next revision stands for. */
+  noteSchedules(): void {
+    this.isOwed = true;
+  }
+
+  nextWrite(now: number): ScheduleWrite {
+    const row = { revision: ++this.sent, state: 'waiting', dueAt: now, isFailing: false } as const;
+    return { id: this.id, expected: this.stored, row: { ...row, bytes: Buffer.of() } };
+  }
+
+  noteWritten(): void {
+    this.stored = this.sent;
+    if (this.isOwed) this.needed = this.sent;
+    this.isOwed = false;
+  }
+
+  noteConflict(revision: number | undefined): void {
+    this.stored = revision;
+    if ((revision ?? 0) >= this.needed) return;
+    this.needed = revision ?? 0;
+    this.reportLoss();
+  }
+}

@@ -1,0 +1,353 @@
+/** The records of all jobs and schedules: this node's decoded copy, and conditional changes. */
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  ClusterError,
+  SCHEDULES_MAX,
+  type CronRecord,
+  type HandlerPause,
+  type JobOutcome,
+  type JobRegister,
+  givenUpAt,
+} from '@nest-cluster/protocol';
+import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
+import { asError, messageOf } from '../../../ports/unknown-value.js';
+import { Decisions } from '../../coordination/decisions.js';
+import type { Cluster } from '../../cluster.js';
+import { SharedLimits } from '../../warnings/shared-limits.js';
+import { LocalNode } from '../../node/local-node.js';
+import type { RunningNode } from '../../node/node-part.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { StoreAccess } from '../../store/store-access.js';
+import { TextLogger } from '../../text-logger.js';
+import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { IndexedSchedules } from './indexed/indexed-schedules.js';
+import { HashedRecords, LongNameRecords } from './long-name-records.js';
+import { MovingRecords } from './moving-records.js';
+import { RegisterRecords, type RecordListener, type RecordStore, type WritePurpose } from './record-store.js';
+import {
+  decoded,
+  handlerKeyOf,
+  idOf,
+  isScheduleKey,
+  methodKeyOf,
+  pauseKeyOf,
+  type StoredRecord,
+} from './records.js';
+import { ScheduleCounts, type HandlerCounts } from './schedule-counts.js';
+import { SortedKeys } from './sorted-keys.js';
+
+/** Names, expressions and data of all schedules together (Q6). What their runs add is bounded for each, and never refused here. */
+const SCHEDULE_BYTES_MAX = 8 * 1024 * 1024;
+const MORE_ROOM =
+  "set schedules: 'indexed' (CLUSTER_SCHEDULES) on all nodes, with PostgreSQL or Redis as the engine";
+/** Each conflict means that another write has succeeded. */
+const CONFLICTS_MAX = 1_000;
+/** Interval at which the leader moves records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
+const MOVE_MS = 330;
+
+type Change = (record: CronRecord | undefined) => CronRecord | null | undefined;
+
+@Injectable()
+export class JobRecords {
+  readonly scheduleKeys = new SortedKeys();
+  /** The schedules that have failed for good, and when. */
+  private readonly givenUp = new Map<string, number>();
+  private evicting: Promise<void> | undefined;
+  private readonly listeners: ((key: string) => void)[] = [];
+  /** By the key of their method, and by their own. An error stands for a record that cannot be read. */
+  private readonly known = new Map<string, Map<string, JobRegister | Error>>();
+  /** By the key of their handler. */
+  private readonly counts = new Map<string, ScheduleCounts>();
+  /** The size of each schedule in the copy, or that this node is writing. */
+  private readonly sizes = new Map<string, number>();
+  /** The last read of each key that is under way. */
+  private readonly reads = new Map<string, Promise<unknown>>();
+  private bytes = 0;
+  private store: RecordStore;
+  private isInEngine = false;
+  /** Set if the records move between the registers and an engine. */
+  private shared: MovingRecords | undefined;
+  private moving: AbortController | undefined;
+
+  constructor(
+    @Inject(Decisions) private readonly decisions: Decisions,
+    @Inject(StoreAccess) private readonly access: StoreAccess,
+    @Inject(IndexedSchedules) readonly index: IndexedSchedules,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(SharedLimits) private readonly limits: SharedLimits,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+  ) {
+    const learn: RecordListener = (key, stored) => this.learn(key, stored);
+    this.store = new RegisterRecords(decisions, learn);
+    node.register('job records', {
+      bound: ({ records, schedules }) => {
+        if (records === undefined) return;
+        const open = (changed: RecordListener): RecordStore => this.openEngine(records, changed);
+        this.store = schedules ? index.open(records.engine, schedules, open, learn) : open(learn);
+      },
+      enter: () => {
+        this.moving = new AbortController();
+        if (this.shared) void this.keepMoving(this.shared, this.moving.signal);
+      },
+      release: () => this.moving?.abort(),
+    });
+  }
+
+  /** They survive a stop of all nodes. */
+  get isDurable(): boolean {
+    return this.isInEngine || this.options.disk !== undefined;
+  }
+
+  /** A run reads what earlier runs have written (C8). Nodes that do not know their voters have no quorum to ask. */
+  async receiveWrites(key: string): Promise<void> {
+    if (isScheduleKey(key) && this.index.hasEarlierWrites) return;
+    if (this.decisions.hasGuarantee || this.isInEngine) await this.access.catchUp();
+  }
+
+  /** Returns undefined if the next run will find this node's writes anyway. */
+  passWrites(): Promise<void> | undefined {
+    return this.decisions.hasGuarantee ? this.access.spreadWrites() : undefined;
+  }
+
+  subscribe(changed: (key: string) => void): void {
+    this.listeners.push(changed);
+  }
+
+  /** The keys of the methods that have records. */
+  methods(): Iterable<string> {
+    const counted = this.index.isActive ? this.index.counts.read().keys() : [];
+    return new Set([...this.known.keys(), ...Array.from(counted, handlerKeyOf)]);
+  }
+
+  keysOf(method: string): Iterable<string> {
+    return this.known.get(method)?.keys() ?? [];
+  }
+
+  /** The key of a job's record. A record under a former name stays in use until it has moved, so all versions share it (C11). */
+  findKey(key: string, formerKeys: readonly string[] = []): string {
+    return formerKeys.find((former) => this.known.has(former)) ?? key;
+  }
+
+  countsOf(method: string): HandlerCounts {
+    if (this.index.isActive) return this.index.counts.read().get(idOf(method)) ?? new ScheduleCounts().read();
+    return (this.counts.get(method) ?? new ScheduleCounts()).read();
+  }
+
+  /** The last pause of a handler; undefined if there was none. */
+  pauseOf(method: string): HandlerPause | undefined {
+    const record = this.readable(pauseKeyOf(method));
+    return record && { since: record.pausedAt ?? 0, until: record.isPaused ? Infinity : record.upTo };
+  }
+
+  /** The record as this node knows it. Throws if it cannot be read. */
+  peek(key: string): JobRegister | undefined {
+    const known = this.known.get(methodKeyOf(key))?.get(key);
+    if (known instanceof Error) throw known;
+    return known;
+  }
+
+  /** Like `peek`, but undefined if it cannot be read. */
+  readable(key: string): CronRecord | undefined {
+    const known = this.known.get(methodKeyOf(key))?.get(key);
+    return known instanceof Error ? undefined : known?.record;
+  }
+
+  async write(
+    key: string,
+    record: CronRecord | null,
+    revision: number | undefined,
+    purpose?: WritePurpose,
+    store = this.store,
+  ): Promise<Extract<JobOutcome, { readonly register: unknown }>> {
+    const { type, register } = await store.write(key, record, revision, purpose);
+    if (type === 'done' && record && register)
+      return { type, register: { record, revision: register.revision } };
+    return { type, register: decoded(register) };
+  }
+
+  /**
+   * Changes the current record. `change` returns null to delete it, and undefined to leave it. Resolves with its last result.
+   * `creates`: `change` makes a record where there is none. An unknown key then needs no read, because a conflict returns the record.
+   */
+  change(key: string, change: Change, creates = false, transaction?: object): Promise<ReturnType<Change>> {
+    const { index } = this;
+    if (transaction)
+      return index.order.run(key, transaction, () =>
+        index.within(transaction, key, (store) => this.changeIn(store, key, change, false)),
+      );
+    const call = (): Promise<ReturnType<Change>> => this.changeIn(this.store, key, change, creates);
+    return index.isChosen && isScheduleKey(key) ? index.order.run(key, undefined, call) : call();
+  }
+
+  private async changeIn(
+    store: RecordStore,
+    key: string,
+    change: Change,
+    creates: boolean,
+  ): Promise<ReturnType<Change>> {
+    // The write must not overtake an earlier call that still reads, such as a `cancel()`.
+    const seemsNew = creates && !this.sizes.has(key) && !this.reads.has(key);
+    let current = seemsNew ? undefined : await this.readCurrent(key, store);
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+      const record = change(current?.record);
+      if (record === undefined) return undefined;
+      if (record !== null && this.index.isChosen && !this.hasRoom(key, record))
+        await this.index.awaitSwitch();
+      while (record !== null && !this.hasRoom(key, record) && (this.evicting || this.givenUp.size > 0))
+        await (this.evicting ??= this.evictOldest().finally(() => (this.evicting = undefined)));
+      if (record !== null) this.reserve(key, record);
+      try {
+        const { type, register } = await this.write(key, record, current?.revision, 'call', store);
+        if (type === 'done') return record;
+        current = register;
+      } finally {
+        this.count(key, this.readable(key));
+      }
+    }
+    throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
+  }
+
+  /** Gives the record of a job another key. It stays where it is if it has a run, or if it changes meanwhile. */
+  async move(from: string, to: string): Promise<void> {
+    // Read first: if another node completes the move meanwhile, the write fails.
+    const target = await this.readCurrent(to);
+    const source = await this.readCurrent(from);
+    if (source === undefined || source.record.run?.owner) return;
+    const token = Math.max(source.record.token ?? 0, target?.record.token ?? 0);
+    const { type } = await this.write(to, { ...source.record, token }, target?.revision);
+    if (type === 'done') await this.write(from, null, source.revision);
+  }
+
+  /** A function that adds up records without writing them, and throws when the schedules would exceed their limits. */
+  roomChecker(): (key: string, record: CronRecord) => void {
+    let { bytes } = this;
+    let count = this.sizes.size;
+    return (key, record) => {
+      if (!isScheduleKey(key) || this.index.isActive) return;
+      bytes += sizeOf(key, record) - (this.sizes.get(key) ?? 0);
+      if (!this.sizes.has(key)) count++;
+      if (count > SCHEDULES_MAX || bytes > SCHEDULE_BYTES_MAX)
+        throw new ClusterError(
+          'CLUSTER_BUSY',
+          `the schedules would exceed ${SCHEDULES_MAX} or 8 MiB; ${MORE_ROOM}, or cancel some`,
+        );
+    };
+  }
+
+  private openEngine(
+    { engine, isShared }: NonNullable<RunningNode['records']>,
+    learn: RecordListener,
+  ): RecordStore {
+    this.isInEngine = true;
+    if (isShared) {
+      this.shared = new MovingRecords(engine, this.decisions, () => this.cluster.protocol, learn);
+      return new LongNameRecords(this.shared, this.shared.registers, this.shared.engine);
+    }
+    return new HashedRecords(engine, learn);
+  }
+
+  private async readCurrent(key: string, store = this.store): Promise<JobRegister | undefined> {
+    const read = store.read(key);
+    this.reads.set(key, read);
+    try {
+      return decoded(await read);
+    } finally {
+      if (this.reads.get(key) === read) this.reads.delete(key);
+    }
+  }
+
+  private async keepMoving(store: MovingRecords, signal: AbortSignal): Promise<void> {
+    let hasFailed = false;
+    while (!signal.aborted) {
+      try {
+        if (this.cluster.self.leader) await store.move();
+        hasFailed = false;
+      } catch (error) {
+        if (!hasFailed && !signal.aborted)
+          new TextLogger('ClusterCrons').warn(
+            `the records of jobs cannot move to or from the engine yet: ${messageOf(error)}`,
+          );
+        hasFailed = true;
+      }
+      await pause(MOVE_MS, signal, inBackground(this.runtime));
+    }
+  }
+
+  /** Failed schedules are kept for operators, but never at the cost of work that is still to do (Q6). */
+  private async evictOldest(): Promise<void> {
+    const [key] = [...this.givenUp].reduce((one, other) => (other[1] < one[1] ? other : one));
+    const { type, register } = await this.write(key, null, this.peek(key)?.revision);
+    // The copy may follow later, or have a newer record already.
+    const known = this.readable(key);
+    this.givenUp.delete(key);
+    if (register === undefined && known && givenUpAt(known) !== undefined) this.count(key, undefined);
+    if (type === 'done')
+      new TextLogger('ClusterCrons').warn(
+        `the failed schedule ${idOf(key)} was deleted to make room for a new one`,
+      );
+  }
+
+  private hasRoom(key: string, record: CronRecord): boolean {
+    if (!isScheduleKey(key) || this.index.isActive) return true;
+    const growth = sizeOf(key, record) - (this.sizes.get(key) ?? 0);
+    const isOneTooMany = !this.sizes.has(key) && this.sizes.size >= SCHEDULES_MAX;
+    return !isOneTooMany && (growth <= 0 || this.bytes + growth <= SCHEDULE_BYTES_MAX);
+  }
+
+  private reserve(key: string, record: CronRecord): void {
+    if (!this.hasRoom(key, record)) {
+      this.limits.refused('schedules');
+      throw new ClusterError(
+        'CLUSTER_BUSY',
+        `${idOf(key)} was not scheduled: there are ${this.sizes.size} schedules with ${this.bytes} bytes, and the limit is ${SCHEDULES_MAX} ` +
+          `with 8 MiB. Cancel some, keep large data in a database, or ${MORE_ROOM}`,
+      );
+    }
+    this.count(key, record);
+  }
+
+  private count(key: string, record: CronRecord | undefined): void {
+    if (!isScheduleKey(key)) return;
+    const size = record ? sizeOf(key, record) : 0;
+    this.bytes += size - (this.sizes.get(key) ?? 0);
+    if (record) this.sizes.set(key, size);
+    else this.sizes.delete(key);
+  }
+
+  private learn(key: string, stored: StoredRecord | undefined): void {
+    const method = methodKeyOf(key);
+    const records = this.known.get(method) ?? new Map<string, JobRegister | Error>();
+    let record: CronRecord | undefined;
+    try {
+      const register = decoded(stored);
+      record = register?.record;
+      if (register) records.set(key, register);
+      else records.delete(key);
+    } catch (error) {
+      records.set(key, asError(error));
+    }
+    if (records.size > 0) this.known.set(method, records);
+    else this.known.delete(method);
+    const failedAt = record && givenUpAt(record);
+    if (failedAt === undefined) this.givenUp.delete(key);
+    else this.givenUp.set(key, failedAt);
+    if (isScheduleKey(key)) {
+      // The index lists and counts its own schedules.
+      const isCounted = records.has(key) && !this.index.isActive;
+      this.scheduleKeys.set(key, isCounted);
+      const counts = this.counts.get(method) ?? new ScheduleCounts();
+      if (isCounted) counts.set(key, record);
+      else counts.delete(key);
+      if (records.size > 0) this.counts.set(method, counts);
+      else this.counts.delete(method);
+    }
+    this.count(key, record);
+    for (const changed of this.listeners) changed(key);
+  }
+}
+
+function sizeOf(key: string, { plan, definition }: CronRecord): number {
+  return key.length + plan.length + (definition?.data.length ?? 0);
+}

@@ -1,0 +1,95 @@
+/**
+ * The records of a mesh that keeps its store in an engine. Nodes of version 0.1 look for those of jobs in the registers, so these are
+ * there while such a node is a member. Schedules are always in the engine.
+ *
+ * While a register exists, it is the record, and the engine has at most an outdated copy. Only revisions of registers are positive, so
+ * each write names the place that it has read.
+ */
+import type { CronRecord } from '@nest-cluster/protocol';
+import type { Decisions } from '../../coordination/decisions.js';
+import type { ReservedStore } from '../../node/node-part.js';
+import { EngineRecords, fitsInEngine } from './engine-records.js';
+import { RegisterRecords, type RecordListener, type RecordStore, type Written } from './record-store.js';
+import { decoded, isScheduleKey, type StoredRecord } from './records.js';
+
+const ENGINE_PROTOCOL = 6;
+
+export class MovingRecords implements RecordStore {
+  readonly registers: RecordStore;
+  readonly engine: RecordStore;
+  private readonly inRegisters = new Map<string, StoredRecord>();
+  /** Only those of jobs. */
+  private readonly inEngine = new Map<string, StoredRecord>();
+
+  /** `protocol`: the version that all live nodes speak; undefined while that of one is unknown. */
+  constructor(
+    engine: ReservedStore,
+    decisions: Decisions,
+    private readonly protocol: () => number | undefined,
+    changed: RecordListener,
+  ) {
+    const learn = (copy: Map<string, StoredRecord>, key: string, stored: StoredRecord | undefined): void => {
+      if (stored) copy.set(key, stored);
+      else copy.delete(key);
+      changed(key, this.inRegisters.get(key) ?? this.inEngine.get(key));
+    };
+    this.registers = new RegisterRecords(decisions, (key, stored) => learn(this.inRegisters, key, stored));
+    this.engine = new EngineRecords(engine, (key, stored) =>
+      isScheduleKey(key) ? changed(key, stored) : learn(this.inEngine, key, stored),
+    );
+  }
+
+  private get hasOldNodes(): boolean {
+    return (this.protocol() ?? Infinity) < ENGINE_PROTOCOL;
+  }
+
+  async read(key: string): Promise<StoredRecord | undefined> {
+    return (isScheduleKey(key) ? undefined : await this.registers.read(key)) ?? this.engine.read(key);
+  }
+
+  async write(key: string, record: CronRecord | null, revision: number | undefined): Promise<Written> {
+    if (isScheduleKey(key)) return this.engine.write(key, record, revision);
+    if (revision === undefined) {
+      const register = await this.read(key);
+      if (register) return { type: 'conflict', register };
+      return (this.belongsInEngine(key) ? this.engine : this.registers).write(key, record, undefined);
+    }
+    if (revision > 0) {
+      const { type, register } = await this.registers.write(key, record, revision);
+      return { type, register: register ?? (await this.engine.read(key)) };
+    }
+    if (this.hasOldNodes) await this.moveToRegisters(key);
+    // A claim must be sure that it has the record. A result must not need a leader: all nodes may be shutting down.
+    const mustAsk = Boolean(record?.run?.owner) || this.hasOldNodes || this.inRegisters.has(key);
+    const register = mustAsk ? await this.registers.read(key) : undefined;
+    return register ? { type: 'conflict', register } : this.engine.write(key, record, revision);
+  }
+
+  /** Moves the records of jobs to where they belong now. One that changes meanwhile stays until the next call. */
+  async move(): Promise<void> {
+    for (const key of this.inRegisters.keys()) if (this.belongsInEngine(key)) await this.moveToEngine(key);
+    for (const key of this.inEngine.keys())
+      if (this.hasOldNodes && !this.inRegisters.has(key)) await this.moveToRegisters(key);
+  }
+
+  private belongsInEngine(key: string): boolean {
+    return fitsInEngine(key) && (this.protocol() ?? 0) >= ENGINE_PROTOCOL;
+  }
+
+  private async moveToEngine(key: string): Promise<void> {
+    // Read first: if another node completes the move meanwhile, the write fails.
+    const copy = await this.engine.read(key);
+    const current = decoded(await this.registers.read(key));
+    if (current === undefined) return;
+    const { type } = await this.engine.write(key, current.record, copy?.revision);
+    if (type === 'done') await this.registers.write(key, null, current.revision);
+  }
+
+  private async moveToRegisters(key: string): Promise<void> {
+    const current = decoded(await this.engine.read(key));
+    if (current === undefined) return;
+    // The new revision stops the writes that are under way.
+    const { type } = await this.engine.write(key, current.record, current.revision);
+    if (type === 'done') await this.registers.write(key, current.record, undefined);
+  }
+}

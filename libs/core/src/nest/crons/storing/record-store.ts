@@ -1,0 +1,49 @@
+/** Where the records of jobs and schedules are kept. All that jobs need is a conditional write, and a copy that follows. */
+import type { CronRecord } from '@nest-cluster/protocol';
+import type { Decisions } from '../../coordination/decisions.js';
+import { RECORD_SPACES, writeOf, type StoredRecord } from './records.js';
+
+export interface Written {
+  readonly type: 'done' | 'conflict';
+  /** The record after the operation. */
+  readonly register: StoredRecord | undefined;
+}
+
+/** Called for each change of this node's copy. */
+export type RecordListener = (key: string, stored: StoredRecord | undefined) => void;
+
+/** Who waits for a write: the application, a run that has ended, or a tick. */
+export type WritePurpose = 'call' | 'result' | 'claim';
+
+export interface RecordStore {
+  /** The current record. */
+  read(key: string): Promise<StoredRecord | undefined>;
+  /** Writes the record if it still has this revision; undefined: if it is absent. Null deletes it. */
+  write(
+    key: string,
+    record: CronRecord | null,
+    revision: number | undefined,
+    purpose?: WritePurpose,
+  ): Promise<Written>;
+}
+
+/** Jobs also run in a cluster that does not know its size. */
+const ANY_GUARANTEE = { allowsBestEffort: true };
+
+export class RegisterRecords implements RecordStore {
+  constructor(
+    private readonly decisions: Decisions,
+    changed: RecordListener,
+  ) {
+    for (const space of RECORD_SPACES)
+      decisions.registers.listeners.set(space, ({ change: { key, register } }) => changed(key, register));
+  }
+
+  async read(key: string): Promise<StoredRecord | undefined> {
+    return (await this.decisions.execute({ type: 'read', key }, undefined, ANY_GUARANTEE)).register;
+  }
+
+  write(key: string, record: CronRecord | null, revision: number | undefined): Promise<Written> {
+    return this.decisions.execute(writeOf(key, record, revision), undefined, ANY_GUARANTEE);
+  }
+}

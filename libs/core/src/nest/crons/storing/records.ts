@@ -1,0 +1,112 @@
+/**
+ * Keys and encoding of the records. A method has the key `cron:<job>` or `schedule:<handler>`. The record of a job has the key of its
+ * method, and that of a schedule has `schedule:<handler>/<name>`.
+ */
+import {
+  ClusterError,
+  givenUpAt,
+  type CronRecord,
+  type JobRegister,
+  type Register,
+  type RegisterOperation,
+} from '@nest-cluster/protocol';
+import { StoreValue } from '../../../planes/index.js';
+import { isRecord } from '../../../ports/unknown-value.js';
+
+/** First parts of the keys. */
+export const RECORD_SPACES = ['cron', 'schedule'] as const;
+const RECORD_BYTES_MAX = 65_536;
+export const DATA_BYTES_MAX = 16 * 1024;
+
+/** An encoded record. The node that has just written it may keep `record`, which saves it the decoding. */
+export type StoredRecord = Pick<Register, 'value' | 'revision'> & { readonly record?: CronRecord };
+
+/** A later version or another program has written this revision of a record. */
+export class UnreadableRecord extends ClusterError {
+  constructor(readonly revision: number) {
+    super(
+      'CLUSTER_ENTRY_UNREADABLE',
+      'its format is unknown; update nest-cluster on this node, or delete it with cancel() outside a transaction',
+    );
+  }
+}
+
+export function keyOf(job: string): string {
+  return `cron:${job}`;
+}
+
+export function handlerKeyOf(handler: string): string {
+  return `schedule:${handler}`;
+}
+
+export function scheduleKeyOf(handler: string, name: string): string {
+  return `${handlerKeyOf(handler)}/${name}`;
+}
+
+/** The pause of a handler is kept like the record of a job that has no ticks, which released versions export but do not list. */
+export function pauseKeyOf(method: string): string {
+  return keyOf(`${method}/*`);
+}
+
+export function isScheduleKey(key: string): boolean {
+  return key.startsWith('schedule:');
+}
+
+/** The key of the method that runs a record. */
+export function methodKeyOf(key: string): string {
+  return isScheduleKey(key) ? key.slice(0, key.indexOf('/')) : key;
+}
+
+/** What users see of a key: `<job>`, `<handler>` or `<handler>/<name>`. */
+export function idOf(key: string): string {
+  return key.slice(key.indexOf(':') + 1);
+}
+
+export function encoded(record: CronRecord): string {
+  return StoreValue.of(record, RECORD_BYTES_MAX).text;
+}
+
+/** Throws if the value is no record. */
+export function decoded(stored: StoredRecord | undefined): JobRegister | undefined {
+  if (stored === undefined) return undefined;
+  const record = stored.record ?? new StoreValue(stored.value).copy();
+  if (!isCronRecord(record)) throw new UnreadableRecord(stored.revision);
+  return { record, revision: stored.revision };
+}
+
+/** Writes or deletes the record if the register still has this revision; undefined: if it is absent. */
+export function writeOf(
+  key: string,
+  record: CronRecord | null,
+  revision: number | undefined,
+): RegisterOperation {
+  const condition =
+    revision === undefined ? { type: 'absent' as const } : { type: 'revision' as const, revision };
+  if (record === null) return { type: 'delete', key, condition };
+  return { type: 'write', key, value: encoded(record), ttlMs: 0, condition, waitMs: 0, isUnique: true };
+}
+
+export function isCronRecord(value: unknown): value is CronRecord {
+  if (!isRecord(value)) return false;
+  const { plan, upTo, run, last, history = [], definition = { data: '' } } = value;
+  return (
+    typeof plan === 'string' &&
+    typeof upTo === 'number' &&
+    typeof run === 'object' &&
+    typeof last === 'object' &&
+    Array.isArray(history) &&
+    history.every(isRecord) &&
+    isRecord(definition) &&
+    typeof definition['data'] === 'string'
+  );
+}
+
+/** The schedule waits or runs. */
+export function isPending(record: CronRecord): boolean {
+  return !record.isCancelled && givenUpAt(record) === undefined;
+}
+
+/** A copy of the data of a schedule. */
+export function dataOf({ definition }: Pick<CronRecord, 'definition'>): unknown {
+  return definition?.data ? new StoreValue(definition.data).copy() : undefined;
+}
