@@ -1,5 +1,5 @@
 /** The guides print the code that is compiled and run here. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listPages, readPages } from './pages.js';
 
@@ -19,6 +19,15 @@ it.each([
 ])('%s prints %s', (page, file) => {
   const code = readCode(file).replace('./stubs/nestjs-graphql.js', '@nestjs/graphql');
   expect(readPages(page)).toContain(fence(code));
+});
+
+it('the manual prints each file of the folder "printed"', () => {
+  const manual = readPages(
+    '../README',
+    ...listPages('start', 'guides', 'patterns', 'deploy', 'operate', 'runbooks'),
+  );
+  const files = readdirSync(join(__dirname, 'printed'));
+  expect(files.filter((file) => !manual.includes(fence(readCode(`printed/${file}`))))).toEqual([]);
 });
 
 it('each test of the guides is printed as it runs', () => {

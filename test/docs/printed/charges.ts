@@ -1,0 +1,26 @@
+import { Injectable } from '@nestjs/common';
+import {
+  ClusterTick,
+  CronFailedEvent,
+  OnClusterSchedule,
+  OnCronFailed,
+  UnrecoverableError,
+} from '@nest-cluster/core';
+
+@Injectable()
+export class Charges {
+  readonly givenUp: string[] = [];
+
+  @OnClusterSchedule('charge', { attempts: 3, backoffMs: '2s', timeoutMs: '30s' })
+  async charge({ id, data, signal }: ClusterTick<{ order: string }>): Promise<void> {
+    const url = `https://payments.example/orders/${data.order}/charge`;
+    const response = await fetch(url, { method: 'POST', headers: { 'Idempotency-Key': id }, signal });
+    if (response.status === 402) throw new UnrecoverableError('the card was declined'); // not retried
+    if (!response.ok) throw new Error(`the provider answered ${response.status}`); // retried
+  }
+
+  @OnCronFailed('charge/*')
+  report({ job, attempt, isRepeated }: CronFailedEvent): void {
+    if (!isRepeated) this.givenUp.push(`${job} after attempt ${attempt}`);
+  }
+}

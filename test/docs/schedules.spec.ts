@@ -1,0 +1,81 @@
+/** The examples of the guide to schedules do what it says. */
+import { ClusterCrons } from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { requestCharge } from './printed/charge-once.js';
+import { Charges } from './printed/charges.js';
+import { Digests } from './printed/digests.js';
+import { followProvider } from './printed/pause-charges.js';
+import { retryFailedCharges } from './printed/retry-charges.js';
+
+const MINUTE = 60_000;
+let cluster: ClusterTestingModule;
+let crons: ClusterCrons;
+let digests: Digests;
+
+const answerWith = (status: number): jest.SpyInstance =>
+  jest.spyOn(globalThis, 'fetch').mockResolvedValue(new Response(null, { status }));
+
+beforeEach(async () => {
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    now: '2030-06-03T05:59:00Z',
+    nodes: ['a'],
+    module: (clusterModule) => ({ imports: [clusterModule], providers: [Charges, Digests] }),
+  });
+  crons = cluster.node('a').get(ClusterCrons);
+  digests = cluster.node('a').get(Digests);
+});
+
+afterEach(async () => {
+  await cluster.close();
+  jest.restoreAllMocks();
+});
+
+it('sends the digest each Monday in the zone of its user', async () => {
+  await digests.subscribe('ada', 'Europe/Warsaw');
+  for (const ms of [MINUTE, 7 * 24 * 60 * MINUTE]) {
+    await cluster.skip(ms);
+    await cluster.advance(5_000);
+  }
+  expect(digests.sent).toEqual(['ada 2030-06-03T06:00:00.000Z', 'ada 2030-06-10T06:00:00.000Z']);
+});
+
+it('repeats an interval until its end, and then deletes the schedule', async () => {
+  await digests.startTrial('ada', new Date(cluster.now + 200 * MINUTE));
+  for (let count = 0; count < 3; count++) {
+    await cluster.skip(90 * MINUTE);
+    await cluster.advance(5_000);
+  }
+  expect(digests.sent).toHaveLength(2);
+  expect(await crons.listSchedules()).toEqual([]);
+});
+
+it.each([
+  [402, 1],
+  [503, 3],
+])(
+  'gives up a charge with status %d after attempt %d, and runs it again on request',
+  async (status, attempts) => {
+    const provider = answerWith(status);
+    await requestCharge(crons, '7', new Date(cluster.now));
+    await cluster.advance(15_000);
+    expect(cluster.node('a').get(Charges).givenUp).toEqual([`charge/7 after attempt ${attempts}`]);
+    answerWith(200);
+    await retryFailedCharges(crons);
+    await cluster.advance(1_000);
+    expect(provider).toHaveBeenCalledTimes(attempts + 1);
+    expect(await crons.listSchedules()).toEqual([]);
+  },
+);
+
+it('keeps the first charge of an order waiting while the provider is down', async () => {
+  const provider = answerWith(200);
+  await followProvider(crons, 'down');
+  expect(await requestCharge(crons, '7', new Date(cluster.now))).toBe(true);
+  expect(await requestCharge(crons, '7', new Date(cluster.now + MINUTE))).toBe(false);
+  await cluster.advance(5_000);
+  expect(provider).not.toHaveBeenCalled();
+  await followProvider(crons, 'up');
+  await cluster.advance(2_000);
+  expect(provider).toHaveBeenCalledTimes(1);
+});
