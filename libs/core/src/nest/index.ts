@@ -127,3 +127,5 @@ export {
   OnStoreWritten,
 } from './events/handler.decorators.js';
 export { CLUSTER_OPTIONS } from './tokens.js';
+export type { HandlerOf, ScheduleDecorator, ScheduleOf } from './crons/declaring/typed-schedules.js';
+export type { MessageDecorator } from './bus/message.decorators.js';

@@ -38,6 +38,7 @@ const TIMES: Factors = [
   [/^(m|mins?|minutes?)$/, 60_000],
   [/^(h|hrs?|hours?)$/, 3_600_000],
   [/^(d|days?)$/, 86_400_000],
+  [/^(w|wks?|weeks?)$/, 604_800_000],
 ];
 
 const FACTORS: Readonly<Record<Unit, Factors>> = {
@@ -59,6 +60,13 @@ const FACTORS: Readonly<Record<Unit, Factors>> = {
 /** `1.500` and `1,500` are 1500 in some countries, and 1.5 in others. */
 export function isAmbiguousNumber(value: unknown): boolean {
   return typeof value === 'string' && /^[+-]?[1-9]\d{0,2}[.,]\d{3}\s*[a-z]*$/i.test(unquoted(value));
+}
+
+/** Months and years have no fixed length. `1M` is a month in libraries for dates, but a minute for `numberOf`. */
+export function namesMonths(value: unknown): boolean {
+  if (typeof value !== 'string') return false;
+  const text = unquoted(value);
+  return /\d\s*M$/.test(text) || /\d\s*(mos?|months?|y|yrs?|years?)$/i.test(text);
 }
 
 /** A number, or a text such as `60_000`, `1.5s` or `64Mi`. Helm writes large numbers as `1e+06`. */

@@ -1,7 +1,9 @@
 /** Decorators for methods that handle messages and group events. */
-import { handles } from '../events/handler.decorators.js';
+import { handles, type DecoratorFor } from '../events/handler.decorators.js';
 import { checkOptions, checkTopic, invalid, shown } from './arguments.js';
 import { numberOf } from '../../ports/typed-value.js';
+import type { ClusterMessage } from './cluster-message.js';
+import type { BodyOf, ReturnOf, TopicOf } from './topics.js';
 
 /** Options of `@OnClusterMessage()`. */
 export interface MessageHandlerOptions {
@@ -11,6 +13,12 @@ export interface MessageHandlerOptions {
    */
   readonly concurrency?: number;
 }
+
+/** Checks the topic, and the parameter and the answer of its method: `const OnMessage: MessageDecorator<Topics> = OnClusterMessage`. */
+export type MessageDecorator<Topics> = <Topic extends TopicOf<Topics>>(
+  topic: Topic,
+  options?: MessageHandlerOptions,
+) => DecoratorFor<(message: ClusterMessage<BodyOf<Topics, Topic>>) => ReturnOf<Topics, Topic>>;
 
 const CONCURRENCY_MAX = 10_000;
 

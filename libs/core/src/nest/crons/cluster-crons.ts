@@ -31,6 +31,8 @@ import {
   type ClusterSchedule,
   type ScheduleCallOptions,
 } from './declaring/job-options.js';
+import { notePastTicks } from './declaring/past-start.js';
+import type { HandlerOf, JobOrSchedule, ScheduleOf } from './declaring/typed-schedules.js';
 import { JobPlacement } from './placing/job-placement.js';
 import { JobRecords } from './storing/job-records.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
@@ -58,9 +60,9 @@ const RETRY_MS = 100;
 const NOT_YET: readonly unknown[] = ['CLUSTER_NO_LEADER', 'CLUSTER_STORE_NOT_READY'];
 
 /** A page of the schedules that were made at run time. */
-export interface ScheduleQuery {
+export interface ScheduleQuery<Handler extends string = string> {
   /** Default: all handlers. */
-  readonly handler?: string | undefined;
+  readonly handler?: Handler | undefined;
   /** Only schedules that keep failing, or were given up. */
   readonly failing?: boolean | undefined;
   /** The `id` of the last schedule of the page before. */
@@ -89,11 +91,13 @@ export interface CronCounters {
  * The jobs of `@ClusterCron()` methods, and the schedules that are made at run time. Inject it anywhere. All nodes see the same, and each
  * can change them, except observers. A job is named by its name, and a schedule by its handler and its name. Calls reject with
  * `CLUSTER_NO_HANDLER` if there is none, and with `CLUSTER_NO_LEADER` and `CLUSTER_QUORUM_UNAVAILABLE` like conditional writes.
+ * `Schedules` is an interface with the data of each handler, against which the compiler checks the calls.
  */
 @Injectable()
-export class ClusterCrons {
+export class ClusterCrons<Schedules = unknown> {
   private readonly turn: TurnBudget;
   private hasWarned = false;
+  private hasWarnedOfList = false;
   private hasExplainedWait = false;
 
   constructor(
@@ -109,7 +113,10 @@ export class ClusterCrons {
     this.turn = new TurnBudget(runtime);
   }
 
-  /** The jobs of all nodes; with a query, a page of the schedules instead. Sorted by `id`. */
+  /** The jobs of all nodes, sorted by `id`. */
+  list(): CronStatus[];
+  /** @deprecated Use `listSchedules(query)`. With a query, this call throws if the schedules are indexed. */
+  list(query?: ScheduleQuery): CronStatus[];
   list(query?: ScheduleQuery): CronStatus[] {
     if (!query) return this.status.jobs();
     if (this.records.index.isChosen)
@@ -117,11 +124,16 @@ export class ClusterCrons {
         'CLUSTER_OPTIONS_INVALID',
         'crons.list() cannot show indexed schedules, because only the engine has them; await crons.listSchedules(query) instead',
       );
+    if (!this.hasWarnedOfList)
+      new TextLogger('ClusterCrons').warn(
+        'crons.list(query) is deprecated, and throws once the schedules are indexed; await crons.listSchedules(query) instead',
+      );
+    this.hasWarnedOfList = true;
     return this.status.schedules(...readQuery('crons.list()', query));
   }
 
   /** A page of the schedules, sorted by `id`. For the next page, pass the last `id` as `after`. */
-  listSchedules(query: ScheduleQuery = {}): Promise<CronStatus[]> {
+  listSchedules(query: ScheduleQuery<HandlerOf<Schedules>> = {}): Promise<CronStatus[]> {
     return this.turn.run(async () => this.status.listSchedules(...readQuery('crons.listSchedules()', query)));
   }
 
@@ -145,9 +157,9 @@ export class ClusterCrons {
   }
 
   /** Makes the schedule unless one with its name waits or runs. Resolves with true if it was made. */
-  schedule<Data>(
-    handler: string,
-    schedule: ClusterSchedule<Data>,
+  schedule<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
+    handler: Handler,
+    schedule: ScheduleOf<Schedules, Handler, Data>,
     options: ScheduleCallOptions & { readonly if: 'absent' },
   ): Promise<boolean>;
   /**
@@ -155,9 +167,9 @@ export class ClusterCrons {
    * cluster has stored it. Rejects with `CLUSTER_OPTIONS_INVALID`, and with `CLUSTER_BUSY` beyond 10,000 schedules or 8 MiB unless they are indexed.
    * In a bootstrap hook it waits up to five minutes for a leader. A run that was cancelled gets `CLUSTER_STOPPED` for its own name.
    */
-  schedule<Data>(
-    handler: string,
-    schedule: ClusterSchedule<Data>,
+  schedule<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
+    handler: Handler,
+    schedule: ScheduleOf<Schedules, Handler, Data>,
     options?: ScheduleCallOptions,
   ): Promise<void>;
   schedule(
@@ -166,7 +178,8 @@ export class ClusterCrons {
     options?: ScheduleCallOptions,
   ): Promise<boolean | void> {
     return this.turn.run(async () => {
-      const { timing, at, after } = timesOf(handler, schedule, this.clock.now());
+      const times = timesOf(handler, schedule, this.clock.now());
+      const { timing, at, after } = times;
       const transaction = readTransaction('crons.schedule()', options);
       const keepsFirst = readCondition(options);
       const advice = 'keep large data in a database, and only its key in the schedule';
@@ -186,10 +199,12 @@ export class ClusterCrons {
         const now = after !== undefined && lastTickAt <= after ? after : this.clock.now();
         const continued = continueInterval(timing, record);
         // A run that does not await this call may have ended by now.
-        if (!calling?.run.ownsSchedule)
-          return scheduledRecord(record, continued, definition, now, readFormerInstants(record));
+        if (!calling?.run.ownsSchedule) {
+          const next = scheduledRecord(record, continued, definition, now, readFormerInstants(record));
+          return notePastTicks(next, record, times);
+        }
         const renewed = renewedRecord(record, calling.claim, continued, definition, now);
-        if (renewed) return renewed;
+        if (renewed) return notePastTicks(renewed, record, times);
         if (record?.run?.isReplaced && !record.isCancelled) {
           new TextLogger('ClusterCrons').log(
             `${idOf(key)} keeps the schedule that another call has made during its run`,
@@ -214,7 +229,11 @@ export class ClusterCrons {
   }
 
   /** Deletes a schedule. With one name, it deletes the record of a job that was removed from the code. */
-  cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
+  cancel(
+    name: HandlerOf<Schedules>,
+    schedule?: string,
+    options?: ScheduleTransactionOptions,
+  ): Promise<CancelResult> {
     return this.turn.run(async () => {
       const transaction = readTransaction('crons.cancel()', options);
       noteUnknown('crons.cancel()', options, ['transaction']);
@@ -261,6 +280,7 @@ export class ClusterCrons {
    * Runs a job or schedule now, even if it is paused. Resolves when the cluster has recorded the request, and does not wait for the
    * run. If a retry is waiting, or the schedule has an `at`, that run is brought forward instead.
    */
+  run(...names: JobOrSchedule<Schedules>): Promise<void>;
   async run(name: string, schedule?: string): Promise<void> {
     await this.change(name, schedule, (record) => {
       if (schedule === undefined && this.status.of(keyOf(name)).isDisabled)
@@ -272,16 +292,18 @@ export class ClusterCrons {
 
   /**
    * Starts no more runs. A current run continues. If it is interrupted, it is repeated after the pause. Ticks of an expression during the
-   * pause do not run later. With one name that no job has, it pauses the handler.
+   * pause do not run later. With one name that no job has, it pauses the handler; that is deprecated in favour of `pauseHandler()`.
    */
+  pause(...names: JobOrSchedule<Schedules>): Promise<void>;
   pause(name: string, schedule?: string): Promise<void> {
-    if (schedule === undefined && this.meansHandler(name)) return this.pauseHandler(name);
+    if (schedule === undefined && this.meansHandler(name)) return this.redirectToHandler('pause', name);
     return this.change(name, schedule, (record) => ({ ...record, isPaused: true }));
   }
 
   /** Ends the pause. */
+  resume(...names: JobOrSchedule<Schedules>): Promise<void>;
   resume(name: string, schedule?: string): Promise<void> {
-    if (schedule === undefined && this.meansHandler(name)) return this.resumeHandler(name);
+    if (schedule === undefined && this.meansHandler(name)) return this.redirectToHandler('resume', name);
     return this.change(name, schedule, (record) => this.endPause(record));
   }
 
@@ -289,7 +311,7 @@ export class ClusterCrons {
    * Starts no more schedules of this handler, including later ones. Current runs continue. Schedules with `at` run after the pause, and
    * ticks of recurring ones during the pause do not. Rejects with `CLUSTER_HANDLER_INVALID` while a node of version 0.2 has the handler.
    */
-  pauseHandler(handler: string): Promise<void> {
+  pauseHandler(handler: HandlerOf<Schedules>): Promise<void> {
     return this.changePause(handler, (record) => {
       const old = this.placement.findOldNode(handlerKeyOf(handler));
       if (old !== undefined)
@@ -305,8 +327,16 @@ export class ClusterCrons {
   }
 
   /** Ends the pause of a handler. Schedules that were paused by their own name stay paused. */
-  resumeHandler(handler: string): Promise<void> {
+  resumeHandler(handler: HandlerOf<Schedules>): Promise<void> {
     return this.changePause(handler, (record) => record && this.endPause(record));
+  }
+
+  /** Each call is logged, because a name that is undefined by mistake changes the schedules of all users. */
+  private redirectToHandler(action: 'pause' | 'resume', handler: string): Promise<void> {
+    new TextLogger('ClusterCrons').warn(
+      `crons.${action}() without the name of a schedule is deprecated, and ${action}s the whole handler ${handler}; pass the name, or call crons.${action}Handler()`,
+    );
+    return this[`${action}Handler`](handler as HandlerOf<Schedules>);
   }
 
   private endPause(record: CronRecord): CronRecord | undefined {

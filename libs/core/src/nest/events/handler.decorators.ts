@@ -25,6 +25,9 @@ export interface EventSubscription {
   readonly pattern?: string;
 }
 
+/** A decorator that compiles only on methods of this type. */
+export type DecoratorFor<Method> = (target: object, key: string | symbol, method: { value?: Method }) => void;
+
 /** @internal Connects the handlers of new instances. */
 export interface HandlerInstances {
   built(instance: object): void;

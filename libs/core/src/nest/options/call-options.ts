@@ -1,7 +1,7 @@
 /** Reads the options of calls, decorators and adapters in the same way as those of the module. */
 import { ClusterError } from '@nest-cluster/protocol';
 import { didYouMean } from '../../ports/nearest-name.js';
-import { flagOf, choiceOf, numberOf } from '../../ports/typed-value.js';
+import { flagOf, choiceOf, namesMonths, numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { TextLogger } from '../text-logger.js';
 
@@ -54,9 +54,19 @@ export function invalidOption(name: string, value: unknown, rule: string): Clust
   return new ClusterError('CLUSTER_OPTIONS_INVALID', `${name} is ${shown}; it must be ${rule}`);
 }
 
+/** NaN unless the option is a duration. `1M` stays a minute, as released programs expect, and is logged once. */
+export function readMs(name: string, value: unknown): number {
+  const ms = numberOf(value, 'milliseconds');
+  if (ms !== undefined && namesMonths(value) && isNew(name))
+    logger.warn(
+      `${name} is ${String(value)}, which is read as minutes; write m for minutes, or 30d for a month`,
+    );
+  return ms ?? NaN;
+}
+
 /** Throws unless the option is a duration within these bounds. */
-export function checkedMs(name: string, value: number, min: number, max: number): number {
-  const ms = numberOf(value, 'milliseconds') ?? NaN;
+export function checkedMs(name: string, value: unknown, min: number, max: number): number {
+  const ms = readMs(name, value);
   if (ms >= min && ms <= max) return ms;
   throw invalidOption(name, value, `a number of milliseconds from ${min} to ${max}`);
 }

@@ -1,6 +1,7 @@
 /** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
 import { handles } from '../../events/handler.decorators.js';
 import {
+  checkHandler,
   handlerSettingsOf,
   jobSettingsOf,
   type ClusterCronOptions,
@@ -46,14 +47,34 @@ export function ClusterCron<Instance>(
 
 /**
  * Runs the schedules that `ClusterCrons.schedule()` makes for this handler, on one node as for `@ClusterCron()`. The method receives a
- * `ClusterTick` with `name` and `data`. A run that throws is repeated. Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`.
+ * `ClusterTick` with `name` and `data`. A run that throws is repeated. The options may be a function of the instance, which is called
+ * when the application starts. Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`.
  */
-export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator {
+export function OnClusterSchedule<Instance>(
+  handler: string,
+  options?: ClusterScheduleOptions | ((instance: Instance) => ClusterScheduleOptions),
+): MethodDecorator;
+/** The same with fixed options. */
+export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator;
+export function OnClusterSchedule(
+  handler: string,
+  options?: ClusterScheduleOptions | ((instance: object) => ClusterScheduleOptions),
+): MethodDecorator {
+  if (typeof options === 'function') {
+    checkHandler(handler);
+    return handles({
+      type: 'cron',
+      settingsOf: (instance) => handlerSettingsOf(handler, options(instance) ?? {}),
+    });
+  }
   const settings = handlerSettingsOf(handler, options ?? {});
   return handles({ type: 'cron', settingsOf: () => settings });
 }
 
-/** Ticks of a job did not run in time: `CronMissedEvent`. `*` in the pattern matches any characters. Default: every job. */
+/**
+ * Ticks did not run in time: `CronMissedEvent`. The pattern names a job, a handler, or `handler/name` of a schedule. `*` in it matches any
+ * characters. Default: all of them.
+ */
 export const OnCronMissed = (job?: string): MethodDecorator => handles({ type: 'cronMissed', pattern: job });
 
 /** A node stopped while it ran a job: `CronInterruptedEvent`. Pattern as for `@OnCronMissed`. */

@@ -8,8 +8,8 @@ import {
   type Timing,
 } from '@nest-cluster/protocol';
 import { checkKey } from '../../../planes/index.js';
-import { choiceOf, flagOf, numberOf, unquoted } from '../../../ports/typed-value.js';
-import { invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
+import { choiceOf, flagOf, namesMonths, numberOf, unquoted } from '../../../ports/typed-value.js';
+import { invalidOption, isUnset, noteUnknown, readMs } from '../../options/call-options.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import { handlerKeyOf, keyOf } from '../storing/records.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
@@ -19,7 +19,7 @@ export interface ClusterRunOptions {
   /**
    * What happens to ticks of an expression that could not run in time, because there was no leader, the node was blocked or the last run
    * took too long. `once` (default): one run replaces them. `each`: all of them run, oldest first. `skip`: they do not run. Ticks that are
-   * older than a day never run.
+   * older than `threshold` never run.
    */
   readonly missed?: MissedTicks;
   /**
@@ -36,6 +36,11 @@ export interface ClusterRunOptions {
   readonly backoffMs?: number | string;
   /** After this many milliseconds, the signal aborts and the run counts as failed. Default: no limit. */
   readonly timeoutMs?: number | string;
+  /**
+   * A tick that is overdue by more than this many milliseconds is dropped. Default: a day, or a second with `missed: 'skip'`. If you
+   * set it, it also ends the repetitions of a tick.
+   */
+  readonly threshold?: number | string;
   /** This node does not run the method. Default false. */
   readonly disabled?: boolean;
 }
@@ -61,11 +66,6 @@ export interface ClusterCronOptions extends ClusterRunOptions {
    */
   readonly initialDelay?: number | string;
   /**
-   * A tick that is overdue by more than this many milliseconds is dropped. Default: a day, or a second with `missed: 'skip'`. If you
-   * set it, it also ends the repetitions of a tick.
-   */
-  readonly threshold?: number | string;
-  /**
    * Exists for compatibility with `@Cron()`. The default is true, and false has no effect, because the runs of a job do not overlap.
    */
   readonly waitForCompletion?: true;
@@ -87,7 +87,7 @@ export interface ClusterScheduleOptions extends ClusterRunOptions {
   readonly keepFailedMs?: number | string;
 }
 
-/** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `cron` and `every`. */
+/** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `delay`, `cron` and `every`. */
 export interface ClusterSchedule<Data = unknown> {
   /** Identifies it among those of its handler. At most 256 bytes. */
   readonly name: string;
@@ -96,6 +96,8 @@ export interface ClusterSchedule<Data = unknown> {
    * due at once.
    */
   readonly at?: Date | number | string;
+  /** Runs the schedule once, so long after the call by the clock of the cluster. Pass milliseconds, or a text such as `15m`. */
+  readonly delay?: number | string;
   /** A cron expression. */
   readonly cron?: string;
   /** Time zone of the expression. Default `UTC`. */
@@ -105,7 +107,10 @@ export interface ClusterSchedule<Data = unknown> {
    * the first call. A call with the same interval keeps the times of the ticks.
    */
   readonly every?: number | string;
-  /** With `cron` or `every`: no tick is earlier. It takes the same values as `at`. */
+  /**
+   * With `cron` or `every`: no tick is earlier. It takes the same values as `at`. If it was over five seconds ago, the ticks since then
+   * are reported as missed, and do not run.
+   */
   readonly startAt?: Date | number | string;
   /** With `cron` or `every`: no tick is later. The schedule is deleted after its last tick. */
   readonly endAt?: Date | number | string;
@@ -135,6 +140,7 @@ export interface ScheduleTimes {
   readonly at: number | null;
   /** Its ticks follow this time. Default: that of the write. */
   readonly after?: number | undefined;
+  readonly startAt?: number | undefined;
 }
 
 /** What a decorator says about its method. */
@@ -155,7 +161,7 @@ export interface JobSettings {
 
 const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
 const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
-const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'disabled'];
+const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'threshold', 'disabled'];
 /** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
 const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'];
 const CRON_OPTIONS = [
@@ -164,14 +170,13 @@ const CRON_OPTIONS = [
   'timeZone',
   'utcOffset',
   'initialDelay',
-  'threshold',
   'formerNames',
   'runOn',
 ];
-const SCHEDULE_FIELDS = ['name', 'at', 'cron', 'every', 'startAt', 'endAt', 'timeZone', 'data'];
+const SCHEDULE_FIELDS = ['name', 'at', 'delay', 'cron', 'every', 'startAt', 'endAt', 'timeZone', 'data'];
 const BACKOFF_MS = 1_000;
 const EVERY_MIN_MS = 1_000;
-const EVERY_MAX_MS = 10 * 366 * 86_400_000;
+const SPAN_MAX_MS = 10 * 366 * 86_400_000;
 /** A `startAt` that is so recent was meant as now, and its tick still runs, in milliseconds. */
 const JUST_NOW_MS = 5_000;
 /** They must fit into one ephemeral entry. */
@@ -210,7 +215,6 @@ export function jobSettingsOf(
     ...run,
     key: keyOf(name),
     timing: { expression, timeZone, schedule: scheduleOf(expression, timeZone, whose) },
-    rules: { ...run.rules, lateMs: duration(`threshold of ${whose}`, options.threshold, 1) },
     concurrency: 1,
     initialDelayMs: duration(`initialDelay of ${whose}`, options.initialDelay, 0) ?? 0,
     isNamed: !isUnset(options.name),
@@ -246,18 +250,22 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
     );
   checkNames(handler, schedule.name);
   noteUnknown('crons.schedule()', schedule, SCHEDULE_FIELDS);
-  const { name, at, cron, every } = schedule;
+  const { name, at, delay, cron, every } = schedule;
   const whose = `the schedule ${handler}/${name}`;
   const refuse = (why: string): ClusterError =>
     new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} ${why}`);
-  if ([at, cron, every].filter((each) => !isUnset(each)).length !== 1)
-    throw refuse('needs either at or cron or every');
+  const given = [at, cron, every].filter((each) => !isUnset(each)).length;
+  const isDelayed = given === 0 && !isUnset(delay);
+  if (given !== 1 && !isDelayed) throw refuse('needs either at or cron or every or delay');
+  // It is no error, because released programs may pass objects with such a field.
+  if (!isDelayed && !isUnset(delay)) noteUnknown('a schedule with at, cron or every', { delay }, []);
   const [startAt, endAt] = (['startAt', 'endAt'] as const).map((field) =>
     isUnset(schedule[field]) ? undefined : instantOf(`${field} of ${whose}`, schedule[field]),
   );
-  if (!isUnset(at)) {
+  if (isDelayed || !isUnset(at)) {
     if ((startAt ?? endAt) !== undefined) throw refuse('runs once, so it takes no startAt and no endAt');
     const timing = { expression: '', timeZone: 'UTC', schedule: null };
+    if (isDelayed) return { timing, at: Math.ceil(now) + readSpan(`delay of ${whose}`, delay, 0, 'at') };
     return { timing, at: instantOf(`at of ${whose}`, at) };
   }
   const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });
@@ -269,7 +277,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
     startAt !== undefined && startAt <= now + JUST_NOW_MS && startAt > now - JUST_NOW_MS
       ? Math.min(startAt - 1, now)
       : undefined;
-  return { timing: { expression, timeZone, schedule: instants }, at: null, after };
+  return { timing: { expression, timeZone, schedule: instants }, at: null, after, startAt };
 }
 
 /** Whether the call keeps a schedule that exists. */
@@ -341,9 +349,20 @@ function readSeries(
   }
   if (!isUnset(given))
     throw invalidOption(`timeZone of ${whose}`, given, 'left out with every; use cron for local times');
-  const everyMs = duration(`every of ${whose}`, every, EVERY_MIN_MS) ?? NaN;
-  if (everyMs <= EVERY_MAX_MS) return everyMs;
-  throw invalidOption(`every of ${whose}`, every, 'at most ten years');
+  return readSpan(`every of ${whose}`, every, EVERY_MIN_MS, "cron, such as '0 0 1 * *'");
+}
+
+/** `calendar`: the field that can express months. */
+function readSpan(name: string, value: unknown, min: number, calendar: string): number {
+  if (namesMonths(value))
+    throw invalidOption(
+      name,
+      value,
+      `a fixed time, such as 1m for a minute or 30d; for months and years use ${calendar}`,
+    );
+  const ms = duration(name, value, min) ?? NaN;
+  if (ms <= SPAN_MAX_MS) return ms;
+  throw invalidOption(name, value, 'at most ten years');
 }
 
 export function checkHandler(handler: string): void {
@@ -365,6 +384,7 @@ function runSettingsOf(
     guarantee: choice(`guarantee of ${whose}`, options.guarantee ?? 'atLeastOnce', GUARANTEES),
     attempts: whole(`attempts of ${whose}`, options.attempts, 1, 10_000),
     backoffMs: duration(`backoffMs of ${whose}`, options.backoffMs, 0) ?? backoffMs,
+    lateMs: duration(`threshold of ${whose}`, options.threshold, 1),
   };
   if (rules.guarantee === 'atMostOnce' && (rules.attempts ?? 1) > 1)
     throw invalidOption(`attempts of ${whose}`, rules.attempts, '1 with the guarantee atMostOnce');
@@ -389,7 +409,7 @@ function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptio
 }
 
 function instantOf(name: string, at: ClusterSchedule['at']): number {
-  const instant = typeof at === 'string' ? parsedTime(at) : Math.ceil(Number(at));
+  const instant = typeof at === 'string' ? parsedTime(unquoted(at)) : Math.ceil(Number(at));
   if (instant >= AT_MIN && instant <= AT_MAX) return instant;
   throw invalidOption(
     name,
@@ -406,7 +426,7 @@ function parsedTime(text: string): number {
 
 function duration(name: string, value: unknown, min: number): number | undefined {
   if (isUnset(value)) return undefined;
-  const ms = numberOf(value, 'milliseconds') ?? NaN;
+  const ms = readMs(name, value);
   if (Number.isFinite(ms) && ms >= min) return Math.ceil(ms);
   throw invalidOption(name, value, `at least ${min} ms, as a number or a text such as 30s`);
 }

@@ -1,0 +1,33 @@
+/**
+ * The ticks between a past `startAt` and the call that declares it. They are reported, and do not run: an application may give a past
+ * start only to align the ticks, or may make a schedule again whose ticks have run.
+ */
+import { MISSED_COUNT_MAX, type CronRecord } from '@nest-cluster/protocol';
+import { describeRecurrence, readFormerInstants } from '../timing/recurrence.js';
+import type { ScheduleTimes } from './job-options.js';
+
+/** Notes those ticks in `next`, which takes the place of `former`. The node that runs the schedule reports them. */
+export function notePastTicks(
+  next: CronRecord,
+  former: CronRecord | undefined,
+  { timing: { schedule }, startAt }: ScheduleTimes,
+): CronRecord {
+  if (schedule === null || startAt === undefined || next.isPaused) return next;
+  const first = schedule.next(startAt - 1);
+  if (first > next.upTo || (former && coversStart(former, startAt, first))) return next;
+  const { count = 0, since = first } = next.unreported ?? {};
+  const past = schedule.count(startAt - 1, Math.floor(next.upTo) + 1, MISSED_COUNT_MAX);
+  return {
+    ...next,
+    unreported: { count: Math.min(count + past, MISSED_COUNT_MAX), since: Math.min(since, first) },
+  };
+}
+
+/** A schedule with the same start or the same tick has run or reported what was owed. */
+function coversStart(record: CronRecord, startAt: number, first: number): boolean {
+  return (
+    record.plan.includes(describeRecurrence('', startAt)) ||
+    (record.run ?? record.history?.[0])?.scheduledAt === first ||
+    readFormerInstants(record)?.next(first - 1) === first
+  );
+}
