@@ -41,7 +41,7 @@ export class ScheduleTable implements ScheduleIndex {
     this.table = new Table(database, schema, NAME, COLUMNS, '', INDEXES);
     this.entries = entryTable(database, schema);
     this.sql = statements(this.table.name, this.entries.name);
-    this.transactions = new ScheduleTransactions(this.table, this.sql, cluster);
+    this.transactions = new ScheduleTransactions(this.table, this.entries, cluster);
   }
 
   write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {

@@ -6,7 +6,7 @@ import { inspect } from 'node:util';
 import { ClusterError, type ScheduleTransaction, type ScheduleWrite } from '@nest-cluster/core';
 import { rowsOf, type Row } from '../client/rows.js';
 import type { Table } from '../client/table.js';
-import type { Statements } from './statements.js';
+import { transactionStatements, type TransactionStatements } from './transaction-statements.js';
 import { statementsIn } from './transaction-client.js';
 import { encodedText, scheduleIn, valuesOf } from './values.js';
 
@@ -17,12 +17,15 @@ const PROBE = { revision: 1, state: 'waiting', dueAt: 0, isFailing: false, bytes
 export class ScheduleTransactions {
   /** Of the server, the database and the table that the connections of this node reach. */
   private identity: unknown;
+  private readonly sql: TransactionStatements;
 
   constructor(
     private readonly table: Table,
-    private readonly sql: Statements,
+    entries: Table,
     private readonly cluster: string,
-  ) {}
+  ) {
+    this.sql = transactionStatements(table.name, entries.name);
+  }
 
   open(transaction: object, signal: AbortSignal): ScheduleTransaction {
     const run = statementsIn(transaction);

@@ -8,7 +8,6 @@
  */
 import type { ScheduleState } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
-import { eraOf } from '../client/era.js';
 import { DURABILITY } from '../client/table.js';
 import { clock, list } from '../store/entry-table.js';
 
@@ -36,7 +35,7 @@ function handlerOf(id: string): string {
 }
 
 /** `$2` to `$8` are lists with an item for each write. `more`: further lists, by the names of their columns. */
-function inputOf(more: readonly string[] = []): string {
+export function inputOf(more: readonly string[] = []): string {
   const names = ['id', 'expected', 'revision', 'state', 'due', 'failing', 'bytes', ...more];
   return `select place, decode(id, 'base64') as id, expected::bigint, revision::bigint, state, due::bigint, failing::boolean,
       decode(bytes, 'base64') as bytes ${more.map((name) => `, ${name}`).join('')}
@@ -44,7 +43,7 @@ function inputOf(more: readonly string[] = []): string {
 }
 
 /** Executes the writes of `input`, and defines `written` with their ids. Only `on conflict` always uses the index. */
-function writesTo(table: string): string {
+export function writesTo(table: string): string {
   const insert = `insert into ${table} (cluster, id, revision, queue, due, failing, bytes)
     select $1::text, id, revision, ${queueOf('state', handlerOf('id'))}, due, failing, bytes`;
   return `held as materialized (select input.*, stored.ctid as address from input, lateral (
@@ -59,12 +58,11 @@ function writesTo(table: string): string {
 }
 
 /** The places of the writes that were not executed. */
-const REFUSED = `(select string_agg(place::text, ' ') from given where id not in (select id from written)) as refused`;
+export const REFUSED = `(select string_agg(place::text, ' ') from given where id not in (select id from written)) as refused`;
 
 /** `entries`: the table of the store. */
 export function statements(table: string, entries: string) {
   const head = `${entries} where cluster = $1::text and key = ''`;
-  const identity = `current_database() || ' ' || ${eraOf(table)}`;
   /** Null if the schedule has no entry. With `exists`, the planner could read all entries. */
   const unmoved = (id: string): string =>
     `(select ${UNMOVED_REVISION} from ${entries}
@@ -138,14 +136,6 @@ export function statements(table: string, entries: string) {
       select (select encode(id, 'base64') from next order by next.id desc limit 1) as last, count(*)::text as schedules,
         (count(*) filter (where queue = ${queueOf(`'givenUp'`, handlerOf(`decode($2::text, 'base64')`))}))::text as failed,
         (count(*) filter (where failing))::text as failing from next`,
-    identity: `select ${identity} as identity`,
-    readHeld: `with found as (select * from ${table} where cluster = $1::text and id = decode($2::text, 'base64') for update)
-      select ${identity} as identity, ${foundAs(`decode($2::text, 'base64')`)}, txid_current()::text as transaction, current_setting('transaction_isolation') as isolation,
-        exists (select from ${table} where cluster = $1::text and id = decode($2::text, 'base64'))::text as existed
-      from (select) as server left join found on true`,
-    writeHeld: `with given as materialized (${inputOf()}),
-      input as (select * from given where txid_current()::text = $9::text), ${writesTo(table)}
-      select ${REFUSED}, txid_current()::text as transaction`,
   };
 }
 
