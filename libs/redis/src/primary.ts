@@ -21,10 +21,11 @@ local time = redis.pcall('TIME')
 if time.err then
   redis.call('HSET', KEYS[1], '\\255', '')
   local isRefused = type(redis.pcall('PERSIST', KEYS[1])) ~= 'number' or redis.pcall('PEXPIREAT', KEYS[1], '${FAR_MS}') ~= 1
-  local ms = ${FAR_MS} - redis.call('PTTL', KEYS[1])
+  local left = redis.pcall('PTTL', KEYS[1])
   redis.pcall('PERSIST', KEYS[1])
   redis.call('HDEL', KEYS[1], '\\255')
-  if isRefused then redis.call('TIME') end
+  if isRefused or type(left) ~= 'number' then redis.call('TIME') end
+  local ms = ${FAR_MS} - left
   time = { math.floor(ms / 1000), ms % 1000 * 1000 }
 end
 `;

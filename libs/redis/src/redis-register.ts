@@ -11,6 +11,7 @@ import {
   type LeaseState,
 } from '@nest-cluster/core';
 import type { RedisAccess } from './connection.js';
+import { requireWrites } from './permissions.js';
 import { PRIMARY, REPLICAS } from './primary.js';
 
 /** Facts about the server that affect the lease. */
@@ -41,6 +42,7 @@ return {
 const WRITE = `${HEAD}
 if era ~= ARGV[1] or text ~= ARGV[2] then return 0 end
 if redis.pcall('SET', KEYS[1], ARGV[3]).err then
+  ${requireWrites(['SET', 'KEYS[1]'])}
   redis.call('PEXPIRE', KEYS[1], '3000000000000')
   redis.call('SET', KEYS[1], ARGV[3])
 end

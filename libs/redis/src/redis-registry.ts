@@ -4,6 +4,7 @@
  */
 import type { ContactRegistry } from '@nest-cluster/core';
 import type { RedisAccess } from './connection.js';
+import { requireWrites } from './permissions.js';
 import { CLOCK, DESPITE_FULL_MEMORY } from './primary.js';
 
 const NOW = `
@@ -16,6 +17,7 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
  */
 const PUT = `${NOW}
 if redis.call('PTTL', KEYS[1]) >= 0 then
+  ${requireWrites(['HSET', 'KEYS[1]'])}
   local fields = redis.call('HGETALL', KEYS[1])
   for index = 1, #fields, 2 do redis.call('HDEL', KEYS[1], fields[index]) end
   for index = 1, #fields, 2 do redis.call('HSET', KEYS[1], fields[index], fields[index + 1]) end

@@ -6,7 +6,8 @@
  * `queues` contains `<handler>/<state><due><name>`. A state is one letter, and a due time has 16 digits.
  */
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
-import { CHANGE, REVISION_OF } from '../store/scripts.js';
+import { requireWrites } from '../permissions.js';
+import { CHANGE, MAY_CHANGE, REVISION_OF } from '../store/scripts.js';
 
 export const KEY_NAMES = ['records', 'ids', 'queues', 'failing'] as const;
 
@@ -15,6 +16,12 @@ export const KEY_NAMES = ['records', 'ids', 'queues', 'failing'] as const;
  * the first write of a script, so all later ones succeed.
  */
 const ON_PRIMARY = `redis.call('HDEL', records, '\\255')`;
+
+/** The hash and the sorted sets must change together. */
+const MAY_WRITE = requireWrites(
+  ['HSET', 'records'],
+  ...['ids', 'queues', 'failing'].flatMap((key) => [['ZADD', key] as const, ['ZREM', key] as const]),
+);
 
 const START = `
 local records, ids, queues, failing = KEYS[3], KEYS[4], KEYS[5], KEYS[6]
@@ -39,7 +46,8 @@ end
 const WRITES = `
 local probe = redis.pcall('HSETNX', records, '\\255', '')
 local isFull = type(probe) == 'table'
-${ON_PRIMARY}
+${ON_PRIMARY}${MAY_WRITE}
+if isFull and not string.find(probe.err, 'OOM ', 1, true) then return redis.error_reply('NOPERM HSETNX has failed: ' .. probe.err) end
 local function placeOf(id, value)
   local handler, name = string.match(id, '^([^/]*/)(.*)$')
   local state, due, isFailing = string.match(value, '^%d+ (%a) (%d+) (%d) ')
@@ -77,8 +85,9 @@ return { writeAll(function (id, expected, value)
 end), redis.call('HGET', KEYS[1], '') or '' }`;
 
 /** After the writes, `ARGV` has the key and the revision of each entry. A move frees as much memory as it takes. */
-export const ADOPT = `${START}${WRITES}${CHANGE}${REVISION_OF}
+export const ADOPT = `${START}${WRITES}${MAY_CHANGE}${CHANGE}${REVISION_OF}
 isFull = false
+readClock()
 return { writeAll(function (id, expected, value, index)
   local key = ARGV[2 * index + 2]
   if revisionOf(redis.call('HGET', KEYS[1], key) or '') ~= ARGV[2 * index + 3] or write(id, expected, value) ~= '1' then return '0' end
@@ -117,8 +126,11 @@ local found = {}
 for _, id in ipairs(redis.call('ZRANGEBYLEX', ARGV[1] == '1' and failing or ids, ARGV[2], ARGV[3], 'LIMIT', 0, ARGV[4])) do add(found, id) end
 return found`;
 
-/** The result has a list for each handler: its name, the four counts, and the first due time or nothing. */
-export const COUNTS = `${START}${ON_PRIMARY}
+/**
+ * The result has a list for each handler: its name, the four counts, and the first due time or nothing. A cluster switches to the index
+ * only after this has worked, so it also checks the permissions of writes.
+ */
+export const COUNTS = `${START}${ON_PRIMARY}${MAY_WRITE}
 local size = redis.call('HLEN', records)
 if redis.call('ZCARD', ids) ~= size or redis.call('ZCARD', queues) ~= size then
   return redis.error_reply('DAMAGED Redis has deleted a part of the schedules. Set maxmemory-policy to noeviction, delete the keys ' ..

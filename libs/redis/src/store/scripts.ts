@@ -6,6 +6,7 @@
  * another program has deleted the entries. The next change or list then begins a new stream, so all nodes notice it.
  */
 import type { EngineSpaceName } from '@nest-cluster/core';
+import { requireWrites } from '../permissions.js';
 import { CLOCK, DESPITE_FULL_MEMORY, INFO, PRIMARY, REPLICAS } from '../primary.js';
 
 /** Number of changes that are kept for nodes that were disconnected. Earlier releases keep the smaller number. */
@@ -23,22 +24,26 @@ local function revisionOf(value)
 end
 `;
 
+/** Must come before the first `change`. Other nodes would never hear of a write that is missing in the stream. */
+export const MAY_CHANGE = requireWrites(['HSET', 'KEYS[1]'], ['XADD', 'KEYS[2]']);
+
 /**
  * `change` adds a change of one key. Revisions are the server's time in microseconds, so they grow although the entries
  * were deleted, or a fail-over has lost some. `write` stores the new revision, and is called first, because it may fail.
  */
 export const CHANGE = `
 local latest = redis.call('HGET', KEYS[1], '')
-local now
+local now, kept = nil, '${CHANGES_KEPT.max}'
+local function readClock()
+  ${CLOCK}
+  now = time[1] * 1000000 + time[2]
+end
 local function change(key, write)
-  if not now then
-    ${CLOCK}
-    now = time[1] * 1000000 + time[2]
-  end
+  if not now then readClock() end
   local revision = string.format('%.0f', math.max((latest or 0) + 1, now))
-  write(revision)
   if not latest then redis.call('DEL', KEYS[2]) end
-  redis.call('XADD', KEYS[2], 'MAXLEN', '~', ARGV[5] or '${CHANGES_KEPT.max}', revision, 'key', key)
+  write(revision)
+  redis.call('XADD', KEYS[2], 'MAXLEN', '~', kept, revision, 'key', key)
   latest = revision
 end
 `;
@@ -89,7 +94,8 @@ export function scriptsOf(space: EngineSpaceName): Readonly<Record<'write' | 're
  * `wasDeleted`: the missing entry may have been deleted after the revision that the node knows. The delete of a missing entry is a
  * change as well, so it also stops a late write.
  */
-const WRITE = `${CHANGE}${REVISION_OF}
+const WRITE = `${MAY_CHANGE}${CHANGE}${REVISION_OF}
+kept = ARGV[5] or kept
 local before, results = latest, {}
 local changed, isComplete
 local function wasDeleted(key)
@@ -146,7 +152,7 @@ return { era, redis.call('HGET', KEYS[1], ARGV[1]) or nil }`;
  */
 export const LIST = `${PRIMARY}${REPLICAS}${CHANGE}
 if not latest or #redis.call('XRANGE', KEYS[2], latest, latest) == 0 then
-  ${DESPITE_FULL_MEMORY}
+  ${MAY_CHANGE}${DESPITE_FULL_MEMORY}
   change('', function (revision) redis.call('HSET', KEYS[1], '', revision) end)
 end
 local memory = infoOf('memory')
