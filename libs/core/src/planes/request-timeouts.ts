@@ -3,7 +3,8 @@
  * those takes longer than a write in a batch.
  */
 import { setMaxListeners } from 'node:events';
-import type { BackgroundRuntime, Cancel } from '../ports/runtime.js';
+import type { Cancel, Runtime } from '../ports/runtime.js';
+import { WaitClock } from '../ports/wait-clock.js';
 
 /** A request may get this share of its timeout in addition. */
 const TOLERANCE = 0.01;
@@ -20,6 +21,8 @@ interface Timeout {
 }
 
 export class RequestTimeouts {
+  /** The clock of the timeouts. */
+  readonly clock: WaitClock;
   private readonly running = new Set<Timeout>();
   private latest: Timeout | undefined;
   private closed: Error | undefined;
@@ -28,12 +31,15 @@ export class RequestTimeouts {
     private readonly ms: number,
     /** Name of the system in the error. */
     private readonly system: string,
-    private readonly runtime: BackgroundRuntime,
-  ) {}
+    runtime: Pick<Runtime, 'mono' | 'after'>,
+  ) {
+    this.clock = new WaitClock(runtime);
+  }
 
   /** Settles like the request, or rejects and aborts its signal after the timeout. Requests time out in their order. */
   async within<Answer>(request: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
     if (this.closed !== undefined) throw this.closed;
+    this.clock.beginWait();
     const timeout = this.shared();
     let own = (_reason: unknown): void => undefined;
     try {
@@ -42,6 +48,7 @@ export class RequestTimeouts {
         request(timeout.controller.signal).then(resolve, reject);
       });
     } finally {
+      this.clock.endWait();
       timeout.pending.delete(own);
       if (timeout.pending.size === 0 && timeout !== this.latest) this.end(timeout);
     }
@@ -55,12 +62,12 @@ export class RequestTimeouts {
 
   private shared(): Timeout {
     const { latest, ms } = this;
-    const now = this.runtime.clocks().mono;
+    const now = this.clock.mono();
     if (latest !== undefined && now < latest.openUntil && latest.pending.size < SHARING_MAX) return latest;
     if (latest?.pending.size === 0) this.end(latest);
     const controller = new AbortController();
     setMaxListeners(Infinity, controller.signal);
-    const cancel = this.runtime.after(ms + ms * TOLERANCE, () =>
+    const cancel = this.clock.after(ms + ms * TOLERANCE, () =>
       this.abort(timeout, new Error(`${this.system} did not answer within ${ms} ms`)),
     );
     const timeout: Timeout = { controller, openUntil: now + ms * TOLERANCE, pending: new Set(), cancel };

@@ -1,5 +1,6 @@
 /** Work that ends with an abort signal. */
-import { NODE_RUNTIME, type Runtime } from './runtime.js';
+import { inBackground, NODE_RUNTIME, type Runtime } from './runtime.js';
+import { afterWaiting } from './wait-clock.js';
 
 /**
  * Runs the work with a signal that aborts as soon as one of the given signals does. Removes its listeners at
@@ -82,7 +83,7 @@ export async function answerWithin<Answer>(
 ): Promise<Answer> {
   const timeout = new AbortController();
   const expire = (): void => timeout.abort(new Error(`${who} did not answer within ${ms} ms`));
-  const callOff = runtime.background(ms, expire);
+  const callOff = afterWaiting(ms, expire, inBackground(runtime));
   const send = (signal: AbortSignal): Promise<Answer> => orAborted(request(signal), signal);
   try {
     // On Node 20, a further signal costs a good part of a whole request.

@@ -227,8 +227,8 @@ export interface StoreProviderListener {
   lagging(isLagging: boolean, problem?: string): void;
   /** Another system lacks changes that this node had. */
   lost?(loss: StoreLoss, system: string): void;
-  /** Another system has refused a write. Without a cause, it has taken one. */
-  refused?(cause: string | undefined, system: string): void;
+  /** Another system has refused a write. Without a cause, it has taken one. `task` names writes other than those of the store. */
+  refused?(cause: string | undefined, system: string, task?: string): void;
   /** `engineMemory` has changed. */
   measured?(): void;
   /** The disk was too old to merge, so this node has discarded its entries. */

@@ -79,7 +79,8 @@ export class EngineBackend implements Backend {
       runtime,
     );
     this.opened = { connection, plane, store };
-    if (connection.records) this.sessionRecords.open(engine.name, connection.records);
+    if (connection.records)
+      this.sessionRecords.open(engine.name, connection.records, store.watchRefusals('keep web sessions'));
     this.table.hasEarlierWrites = () => {
       const head = connection.storeHeadAtLock?.();
       return head !== undefined && store.hasReached(head);

@@ -8,6 +8,7 @@ import type { ScheduleIndex } from '../../ports/schedule-index.js';
 import type { StoreEngineEntry } from '../../ports/store-engine.js';
 import type { StoreProvider, StoreRevision } from '../../ports/store-provider.js';
 import type { ReadOptions } from '../options/resolve-options.js';
+import type { Refusals } from '../../planes/refusals.js';
 
 /** What one folder adds to `ClusterModule`. */
 export interface Feature {
@@ -25,6 +26,8 @@ export interface ReservedStore {
   readonly isReady: boolean;
   /** Throws unless this node may write now. */
   checkWriter(): void;
+  /** `task` completes the warning "this node cannot". */
+  watchRefusals(task: string): Refusals;
   catchUp(): Promise<void>;
   /** The last change in this node's copy has this revision, and the copy lacks no earlier one. */
   isAt(revision: number): boolean;

@@ -52,7 +52,8 @@ const REFUSED_MS = { min: 2_000, max: 60_000 };
 export class StoreReporter implements StoreProviderListener {
   private readonly logger = new TextLogger('ClusterStore');
   private missedLoggedAt = -Infinity;
-  private refusal: { readonly at: number; isOver: boolean } | undefined;
+  /** The last refusal of each task. */
+  private readonly refusals = new Map<string, { readonly at: number; isOver: boolean }>();
   private readonly connectedTo = new Set<string>();
 
   constructor(
@@ -89,16 +90,18 @@ export class StoreReporter implements StoreProviderListener {
     this.store.budget.limits.refused('writes');
   }
 
-  refused(cause: string | undefined, system: string): void {
+  refused(cause: string | undefined, system: string, task = 'write to the store'): void {
     const { warnings, runtime } = this;
-    if (cause === undefined) return void (this.refusal && (this.refusal.isOver = true));
+    const last = this.refusals.get(task);
+    if (cause === undefined) return void (last && (last.isOver = true));
     const code = 'CLUSTER_ENGINE_FAILED';
-    const start = `this node cannot write to the store in ${system}`;
+    const start = `this node cannot ${task} in ${system}`;
     // The first task that an outage has failed speaks for the others (N7).
     if (warnings.list().some((each) => each.code === code && !each.message.startsWith(start))) return;
-    const refusal = (this.refusal = { at: runtime.mono(), isOver: false });
+    const refusal = { at: runtime.mono(), isOver: false };
+    this.refusals.set(task, refusal);
     warnings.raise(code, `${start}: ${cause}`, {
-      about: 'store',
+      about: task,
       holds: () => runtime.mono() - refusal.at < (refusal.isOver ? REFUSED_MS.min : REFUSED_MS.max),
     });
   }

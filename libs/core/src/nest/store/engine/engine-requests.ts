@@ -62,7 +62,7 @@ export class StoreEngineRequests {
   );
   private readonly timeouts: RequestTimeouts;
   private readonly window: WriteWindow<LaneName>;
-  /** Monotonic time of the last answer to a write, and the milliseconds for which the last one without a conflict was on its way. */
+  /** By the clock of the timeouts: the last answer to a write, and the milliseconds for which the last one without a conflict was on its way. */
   private answeredAt = -Infinity;
   private roundMs = 0;
 
@@ -76,7 +76,7 @@ export class StoreEngineRequests {
     this.window = new WriteWindow(
       settings.writeTimeoutMs,
       () => (isBehind() ? BEHIND_BYTES : WINDOW_BYTES),
-      runtime,
+      this.timeouts.clock,
     );
   }
 
@@ -154,7 +154,8 @@ export class StoreEngineRequests {
     previous: Promise<unknown> | undefined,
     copy: Copy,
   ): Promise<StoreEngineResult> {
-    const since = this.runtime.mono();
+    const { clock } = this.timeouts;
+    const since = clock.mono();
     let place: Place | undefined;
     let sentAt = since;
     load.bytes += write.length;
@@ -164,13 +165,13 @@ export class StoreEngineRequests {
         signal.throwIfAborted();
         if (lane !== 'essential') place = this.window.enter(lane, Math.max(write.length, WRITE_BYTES_MIN));
         if (place?.granted) await place.granted;
-        sentAt = this.runtime.mono();
+        sentAt = clock.mono();
         // A write that times out on its way leaves its caller in doubt, and fails its whole batch.
         if (place?.granted && sentAt - since + ROUNDS_LEFT * this.roundMs > this.settings.writeTimeoutMs)
           throw new Error('too little time is left');
         return write.send(copy.engine, copy, signal);
       });
-      this.answeredAt = this.runtime.mono();
+      this.answeredAt = clock.mono();
       if (!write.isRepeated) this.roundMs = this.answeredAt - sentAt;
       if (lane !== 'essential' && write.length > 0) copy.listener.refused?.(undefined, this.system);
       return result;

@@ -32,6 +32,7 @@ import { StoreEngineRequests } from './engine-requests.js';
 import type { RequestedWrite } from './engine-write.js';
 import { MirrorFeed } from './mirror-feed.js';
 import { Mirror } from './mirror.js';
+import { Refusals } from '../../../planes/refusals.js';
 import { isReserved, RESERVED_PREFIX, ReservedEntries } from './reserved-entries.js';
 import { UpdateTurns } from './update-turns.js';
 import { TextLogger } from '../../text-logger.js';
@@ -265,6 +266,10 @@ export class MirrorStore implements StoreProvider {
 
   isAt(revision: number): boolean {
     return this.running?.feed.isAt(revision) ?? false;
+  }
+
+  watchRefusals(task: string): Refusals {
+    return new Refusals(this.engine, (cause) => this.running?.listener.refused?.(cause, this.name, task));
   }
 
   checkWriter(): void {

@@ -5,6 +5,7 @@ import type { EngineRecords, EngineRecordWrite } from '../../../ports/engine-rec
 import type { Runtime } from '../../../ports/runtime.js';
 import type { CurrentEntry } from '../../../ports/store-provider.js';
 import type { StoreEngineRequests } from '../engine/engine-requests.js';
+import type { Refusals } from '../../../planes/refusals.js';
 
 /** A request reads its session and saves it a moment later. The records of so many bytes are remembered, to save a second read. */
 const SEEN_BYTES_MAX = 4 * 1_024 * 1_024;
@@ -28,6 +29,7 @@ export class RecordTable {
   constructor(
     private readonly engine: EngineRecords,
     private readonly requests: StoreEngineRequests,
+    private readonly refusals: Refusals,
     private readonly runtime: Runtime,
   ) {}
 
@@ -43,7 +45,9 @@ export class RecordTable {
 
   /** Like `readRecord`, for a listing, whose records would push those of requests out of the memory. */
   async fetchRecord(key: string): Promise<StoredRecord | undefined> {
-    const found = await this.requests.read((signal) => this.engine.read(hashOf(key), signal));
+    const found = await this.requests.read((signal) =>
+      this.refusals.watch(this.engine.read(hashOf(key), signal)),
+    );
     if (found === undefined) return undefined;
     const bytes = Buffer.from(found.bytes.buffer, found.bytes.byteOffset, found.bytes.byteLength);
     const text = bytes.toString('latin1', 1);
@@ -68,17 +72,24 @@ export class RecordTable {
     const expiresAt = this.runtime.wall() + write.ttlMs;
     const bytes = Buffer.from(FORMAT + value.text, 'latin1');
     const version = await this.requests.read(
-      (signal) => this.engine.write({ key: hashOf(key), bytes, ...write }, signal),
+      (signal) => this.refusals.watch(this.engine.write({ key: hashOf(key), bytes, ...write }, signal)),
       'a session may have been written',
     );
-    if (version === 'full')
+    if (version === 'full') {
+      this.refusals.report('its memory is full; give it more, or let sessions end sooner');
       throw new ClusterError(
         'CLUSTER_STORE_FULL',
         'nothing was written, because the memory of the engine is full',
       );
+    }
     if (version === 'conflict') return undefined;
+    if (!write.isEssential) this.refusals.noteRoom();
     this.remember(key, write.ttlMs > 0 ? { value, version, expiresAt } : undefined);
     return version;
+  }
+
+  measureBytes(): Promise<number> {
+    return this.requests.read((signal) => this.refusals.watch(this.engine.measure(signal)));
   }
 
   /** Yields each key once. */

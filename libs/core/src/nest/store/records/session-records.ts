@@ -18,6 +18,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { conditionFailed } from '../conditional-store.js';
 import { StoreEngineRequests } from '../engine/engine-requests.js';
+import type { Refusals } from '../../../planes/refusals.js';
 import { StoreBudget } from '../store-budget.js';
 import { UNCHANGED, Updates } from '../updates.js';
 import { RecordRoom } from './record-room.js';
@@ -59,7 +60,7 @@ export class SessionRecords {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     const sources = {
-      measure: () => this.access.requests.read((signal) => this.access.engine.measure(signal)),
+      measure: () => this.access.table.measureBytes(),
       countNodes: () => budget.limits.nodeCount,
       bytesMax: () => this.bytesMax,
     };
@@ -95,9 +96,9 @@ export class SessionRecords {
     return this.opened;
   }
 
-  open(system: string, engine: EngineRecords): void {
+  open(system: string, engine: EngineRecords, refusals: Refusals): void {
     const requests = new StoreEngineRequests(system, this.options.store, this.runtime);
-    this.opened = { engine, requests, table: new RecordTable(engine, requests, this.runtime) };
+    this.opened = { engine, requests, table: new RecordTable(engine, requests, refusals, this.runtime) };
     this.budget.limits.announceRecords(true);
     this.noteOpen();
   }

@@ -15,6 +15,7 @@ import type {
 } from '../../../../ports/schedule-index.js';
 import { messageOf } from '../../../../ports/unknown-value.js';
 import { CombinedRequests } from '../../../store/engine/combined-requests.js';
+import type { Refusals } from '../../../../planes/refusals.js';
 import type { StoredRecord } from '../records.js';
 import { WriteWitness } from './write-witness.js';
 
@@ -35,6 +36,7 @@ export interface IndexSettings {
   /** Throws unless this node may write now. */
   readonly checkWriter: () => void;
   readonly reportLoss: () => void;
+  readonly refusals: Refusals;
 }
 
 interface Waiting {
@@ -113,10 +115,11 @@ export class IndexRequests {
 
   /** `isCall`: the application waits for it. `stored`: the record in its row, for `observe`. */
   write(write: ScheduleWrite, isCall: boolean, stored?: StoredRecord): Promise<WriteOutcome> {
-    const { runtime, timeoutMs, checkWriter } = this.settings;
+    const { timeoutMs, checkWriter } = this.settings;
     return new Promise((resolve, reject) => {
       checkWriter();
-      this.waiting.push({ write, isCall, stored, deadline: runtime.mono() + timeoutMs, resolve, reject });
+      const deadline = this.timeouts.clock.mono() + timeoutMs;
+      this.waiting.push({ write, isCall, stored, deadline, resolve, reject });
       if (!this.isSending) void this.sendAll();
     });
   }
@@ -138,6 +141,7 @@ export class IndexRequests {
 
   private async sendAll(): Promise<void> {
     this.isSending = true;
+    this.timeouts.clock.beginWait();
     while (this.waiting.length > 0) {
       // Those that got an answer can take part in the next batch.
       await nextTurn(this.settings.runtime);
@@ -150,13 +154,14 @@ export class IndexRequests {
         }
       });
     }
+    this.timeouts.clock.endWait();
     this.isSending = false;
   }
 
   /** Takes the first write of each id. */
   private takeBatch(): readonly Waiting[] {
-    const { runtime, timeoutMs } = this.settings;
-    const now = runtime.mono();
+    const { timeoutMs } = this.settings;
+    const now = this.timeouts.clock.mono();
     const late = this.waiting.findLastIndex(({ deadline }) => deadline < now);
     for (const { write, reject } of this.waiting.splice(0, late + 1))
       reject(this.unavailable(`${write.id} was not written`, `earlier requests took over ${timeoutMs} ms`));
@@ -171,12 +176,13 @@ export class IndexRequests {
 
   private async send(batch: readonly Waiting[]): Promise<void> {
     const { witness } = this;
+    const { refusals } = this.settings;
     const hasCalls = batch.some(({ isCall }) => isCall);
     if (hasCalls) witness.noteSchedules();
     const own = hasCalls || batch.length === 0 ? witness.nextWrite(this.settings.runtime.wall()) : undefined;
     const writes = [...batch.map(({ write }) => write), ...(own ? [own] : [])];
     const { results, storeRevision } = await this.ask(
-      (index, signal) => index.write(writes, signal),
+      (index, signal) => refusals.watch(index.write(writes, signal)),
       'a schedule may have been written',
     );
     this.storeRevision = storeRevision;
@@ -184,6 +190,8 @@ export class IndexRequests {
     else if (own && results.at(-1) === false) await this.repeatWitness(own.id);
     for (const [at, each] of batch.entries()) {
       const result = results[at];
+      if (result instanceof Error) refusals.report(result.message);
+      else if (result === true && each.write.expected === undefined) refusals.noteRoom();
       if (result === true) this.settle(each, { type: 'done', stored: each.stored });
       else if (result !== false) each.reject(this.unavailable(`${each.write.id} was not written`, result));
     }

@@ -126,6 +126,7 @@ export class IndexedSchedules {
       runtime: this.runtime,
       checkWriter: () => engine.checkWriter(),
       reportLoss: () => this.reportLoss(),
+      refusals: engine.watchRefusals('write schedules'),
     });
     const window = new ScheduleWindow(requests, now, changed);
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, write));
