@@ -1,3 +1,4 @@
+export * from './identity.js';
 export * from './instants.js';
 export { createJob } from './job.js';
 export * from './machine.js';

@@ -22,213 +22,22 @@
  *
  * Nodes of version 0.1 share the records of jobs. They keep the optional fields, but do not update them.
  */
+import type {
+  Claimant,
+  CronEnd,
+  CronPastRun,
+  CronRecord,
+  CronResult,
+  CronRun,
+  JobChange,
+  JobDecision,
+  JobPlan,
+  RunEnd,
+  ScheduleDefinition,
+} from './cron-record.js';
 import type { Instants } from './schedule.js';
 
-/** What happens to ticks that could not run in time. */
-export type MissedTicks = 'once' | 'each' | 'skip';
-/** What happens to a tick whose leader died. */
-export type CronGuarantee = 'atLeastOnce' | 'atMostOnce';
-/** How a run ended. */
-export type CronResult = 'done' | 'failed' | 'interrupted';
-/** `notStarted`: the node did not begin the run that it had claimed. `moved`: it interrupted the run to hand it over. */
-export type RunResult = CronResult | 'notStarted' | 'moved';
-
-/** What the decorator says about a job. */
-export interface JobPlan {
-  /** Identifies the schedule, together with the time zone. */
-  readonly expression: string;
-  /** Time zone of the expression. */
-  readonly timeZone: string;
-  /** What happens to ticks that could not run in time. */
-  readonly missed: MissedTicks;
-  /** What happens to a tick whose leader died. */
-  readonly guarantee: CronGuarantee;
-  /** The instants of the job. Null for a schedule with one tick. */
-  readonly schedule: Instants | null;
-  /** The instants of the record, if that belongs to another expression. */
-  readonly former?: Instants | undefined;
-  /** The last pause of the handler of a schedule. */
-  readonly pause?: HandlerPause | undefined;
-  /** Most runs of one tick. Default `ATTEMPTS`. */
-  readonly attempts?: number | undefined;
-  /** Delay after the first run that throws, in milliseconds. It doubles with each further one. Default: such a run is not repeated. */
-  readonly backoffMs?: number | undefined;
-  /** Later ticks do not run, in milliseconds. Default: a second with `skip`, otherwise a day. */
-  readonly lateMs?: number | undefined;
-  /** A schedule whose only tick has failed is deleted after this time, in milliseconds. Default: it is kept. */
-  readonly keepFailedMs?: number | undefined;
-}
-
-/** A time in which no schedule of a handler starts, in milliseconds since 1970. */
-export interface HandlerPause {
-  /** When it began. */
-  readonly since: number;
-  /** `Infinity` while it lasts. */
-  readonly until: number;
-}
-
-/** A schedule that was made at run time. */
-export interface ScheduleDefinition {
-  /** Identifies the call that made it. */
-  readonly id: string;
-  /** The time of its only tick; null if the plan of the record has an expression. */
-  readonly at: number | null;
-  /** What the handler receives, as the driver encoded it. */
-  readonly data: string;
-  /** That call was not to replace another schedule. */
-  readonly keepsFirst?: boolean;
-}
-
-/** A run that has begun, or is about to. Times are wall clock times in milliseconds since 1970. */
-export interface CronRun {
-  /** The instant at which the job was due. */
-  readonly scheduledAt: number;
-  /** True for `ClusterCrons.run()`. */
-  readonly isManual: boolean;
-  /** Number of missed ticks that it replaces. */
-  readonly missed: number;
-  /** 1 for the first run. 0 if the run was given up before it began. */
-  readonly attempt: number;
-  /** Name of the node that runs it. */
-  readonly node: string;
-  /** Incarnation of that node; null if it gave up the run. */
-  readonly owner: string | null;
-  /** When the node claimed it. */
-  readonly startedAt: number;
-  /** Number of attempts that a shutdown or a handover has interrupted. They do not count for the limit. */
-  readonly moves?: number;
-  /** When the next attempt is due, after one that threw. */
-  readonly retryAt?: number;
-  /** Its schedule was replaced meanwhile, so it is not repeated, unless the run itself has replaced it. */
-  readonly isReplaced?: boolean;
-  /** This owner has begun to shut down. If it leaves before the run has ended, that is a move. */
-  readonly leavingOwner?: string;
-  /** An earlier attempt has succeeded after its node was given up, so no further one follows. */
-  readonly doneBy?: Pick<CronEnd, 'node' | 'endedAt'>;
-}
-
-/** The last run that has ended. Times are wall clock times in milliseconds since 1970. */
-export interface CronEnd {
-  /** The instant at which the job was due. */
-  readonly scheduledAt: number;
-  /** When the method ended, or when its interruption was noticed. */
-  readonly endedAt: number;
-  /** Name of the node that ran it. */
-  readonly node: string;
-  /** `done`, `failed` or `interrupted`. */
-  readonly result: CronResult;
-  /** Message of the error of a failed run. */
-  readonly error: string | null;
-}
-
-/** A run in the history of a job. */
-export interface CronPastRun extends CronEnd {
-  /** When its node claimed it, in milliseconds since 1970; null if a node of version 0.1 ran it. */
-  readonly startedAt: number | null;
-  /** 1 for the first run of its tick; null if a node of version 0.1 ran it. */
-  readonly attempt: number | null;
-  /** The beginning of the stack of its error. Only the latest run that has failed keeps it. */
-  readonly stack?: string;
-}
-
-/** What the cluster knows about a job. Times are wall clock times in milliseconds since 1970. */
-export interface CronRecord {
-  /** Expression and time zone that `upTo` belongs to. */
-  readonly plan: string;
-  /** All instants until this one were claimed or missed. */
-  readonly upTo: number;
-  /** No tick runs, except manual ones. */
-  readonly isPaused: boolean;
-  /** When a manual run was requested. */
-  readonly askedAt: number | null;
-  /** The current run. */
-  readonly run: CronRun | null;
-  /** The last run that has ended. */
-  readonly last: CronEnd | null;
-  /** When the last successful run ended. */
-  readonly succeededAt: number | null;
-  /** Number of missed ticks since the record began. */
-  readonly missed: number;
-  /** The first tick that is not claimed, for nodes that lack the job; null if none is left. */
-  readonly nextAt?: number | null;
-  /** The last runs, latest first. */
-  readonly history?: readonly CronPastRun[];
-  /** Number of runs in a row that threw, or that were interrupted by a fault. */
-  readonly failures?: number;
-  /** Fencing token of the last claim. */
-  readonly token?: number;
-  /** Set for a schedule that was made at run time. */
-  readonly definition?: ScheduleDefinition;
-  /** The record is deleted when its run has ended. */
-  readonly isCancelled?: boolean;
-  /** The schedule that `run` belongs to, after that run has made its own successor. */
-  readonly renewedFrom?: ScheduleDefinition;
-  /** When a job was first recorded. */
-  readonly createdAt?: number;
-  /** Due ticks that another expression has dropped. The node that runs the record reports them. */
-  readonly unreported?: Missed;
-  /** All nodes have had the job disabled since this time. */
-  readonly disabledAt?: number;
-  /**
-   * Set if some nodes always have the job disabled: hashes of what tells the others apart from those. If no node has the job enabled,
-   * it was only switched off if one has such a mark. Otherwise its nodes are down.
-   */
-  readonly enabledOn?: readonly number[];
-  /** In the record of a handler's pause: when that began. It has ended at `upTo`. */
-  readonly pausedAt?: number;
-}
-
-/** Ticks that do not run. */
-export interface Missed {
-  /** 100 stands for 100 or more. */
-  readonly count: number;
-  /** The first of them. */
-  readonly since: number;
-}
-
-/** How a run on this node ended. */
-export interface RunEnd {
-  /** The run that has ended. */
-  readonly run: CronRun;
-  /** How it ended. */
-  readonly result: RunResult;
-  /** Message of the error of a failed run. */
-  readonly error: string | null;
-  /** The stack of that error, without its message. */
-  readonly stack?: string | undefined;
-  /** The error says that another attempt is useless. */
-  readonly isFinal?: boolean | undefined;
-  /** When it ended, in milliseconds since 1970. */
-  readonly endedAt: number;
-  /** The `id` of the schedule whose data it received. */
-  readonly definitionId?: string | undefined;
-}
-
-/** A change of the record. It takes effect when a quorum has stored it. */
-export interface JobChange {
-  readonly type: 'write';
-  /** The new record; null deletes it. */
-  readonly record: CronRecord | null;
-  /** The tick that this write claims. */
-  readonly claim?: CronRun;
-  /** Ticks that do not run. */
-  readonly missed?: Missed;
-  /** The run that its node did not complete. */
-  readonly interrupted?: CronRun;
-}
-
-/** `wait`: nothing to do until this time. */
-export type JobDecision = { readonly type: 'wait'; readonly until: number } | JobChange;
-
-/** The node that decides. */
-export interface Claimant {
-  /** Its name. */
-  readonly node: string;
-  /** Its incarnation. */
-  readonly owner: string;
-  /** Fencing token of the leader under which it runs the job. */
-  readonly token?: number;
-}
+export type * from './cron-record.js';
 
 /** Most runs of one tick, unless the plan has another limit. */
 export const ATTEMPTS = 5;

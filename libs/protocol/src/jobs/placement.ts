@@ -1,11 +1,148 @@
 /** Which node runs a job (C6). Nodes may disagree for a moment: the claim in the record decides who runs a tick. */
 import { ownerOf } from '../rendezvous.js';
 import type { ClusterState } from '../event.js';
+import { bySeniority, type NodeInfo } from '../node.js';
+
+/** What a node announces about one of its methods. Nodes of version 0.2 announce no optional field. */
+export interface JobOffer {
+  /** Class and method. */
+  readonly label: string;
+  /** Empty for a handler. */
+  readonly expression: string;
+  readonly timeZone: string;
+  /** `closed`: the node starts or shuts down. */
+  readonly state: 'open' | 'closed' | 'disabled';
+  /** A hash of the method's source. Only a job without the option `name` has one. */
+  readonly source?: string | undefined;
+  /** The keys of its `formerNames`. */
+  readonly formerKeys?: readonly string[] | undefined;
+  /** This offer is made under a former name, so that nodes with that name find the job on this node. */
+  readonly isFormer?: boolean | undefined;
+  /** The node had runs of the method when it closed this offer. */
+  readonly hasRuns?: boolean | undefined;
+  /** It ran one of those without the lease. */
+  readonly stoodIn?: boolean | undefined;
+}
+
+export interface NodeOffer extends JobOffer {
+  readonly node: NodeInfo;
+  /** The base name of the node; empty if it has none. */
+  readonly base: string;
+  /** The job has another name than its default. */
+  readonly isNamed: boolean;
+}
+
+/** A node with runs has just left. */
+export interface RunHandover {
+  /** The incarnations that have seen it. */
+  readonly witnesses: ReadonlySet<string>;
+  readonly stoodIn: boolean;
+}
+
+/** The node that asks, and its method. */
+export interface PlacementRequest {
+  readonly key: string;
+  /** Its incarnation. */
+  readonly self: string;
+  readonly runOn: 'leader' | 'leaderOnly' | 'any';
+  /** It leads the election of the method. */
+  readonly holdsLease: boolean;
+  /** One of its bootstrap hooks waits for a manual run. */
+  readonly isInHook: boolean;
+}
+
+/** What that node knows of the cluster. */
+export interface PlacementView {
+  readonly offers: readonly NodeOffer[];
+  /** `mayOffer`: it may have the job without having said so. `isLate`: it is still starting, and jobs wait for it no longer (L7). */
+  readonly leader: {
+    readonly incarnation: string;
+    readonly mayOffer: boolean;
+    readonly isLate: boolean;
+  } | null;
+  readonly handover: RunHandover | undefined;
+  /** A node of version 0.2 has the method, and would not leave a run to the youngest node. */
+  readonly hasOldNode: boolean;
+  /** Another job runs in its place (C11). */
+  readonly hasPredecessor: boolean;
+}
+
+/** `leader` runs the method under the lease, and `standIn` without it. */
+export interface Placement {
+  readonly role: 'leader' | 'standIn' | 'none';
+  /** For how many milliseconds the node leaves a due tick to others, and a run that is to be repeated. */
+  readonly delayMs: { readonly tick: number; readonly run: number };
+}
 
 interface NodeStanding {
   readonly state: ClusterState;
   readonly quorum: number;
   readonly hasJoined: boolean;
+}
+
+const AT_ONCE = { tick: 0, run: 0 };
+/** With `runOn: 'any'`, the other nodes claim so much later than the runner, in milliseconds: the first, each further one, and the last. */
+const STAGGER = { firstMs: 150, stepMs: 50, lastMs: 400 };
+
+/** The part of one node in running a method. */
+export function placeJob(
+  { key, self, runOn, holdsLease, isInHook }: PlacementRequest,
+  view: PlacementView,
+): Placement {
+  const as = (role: Placement['role'], holds = true): Placement => ({
+    role: holds ? role : 'none',
+    delayMs: AT_ONCE,
+  });
+  if (view.hasPredecessor && !isInHook) return as('none');
+  if (runOn === 'leaderOnly') return as('leader', holdsLease);
+  if (runOn === 'leader' && holdsLease) return as('leader', chooseBesideLeader(self, view) === self);
+  const { leader, offers } = view;
+  const open = offers.flatMap(({ state, node }): string[] => (state === 'open' ? [node.incarnation] : []));
+  const runner = chooseRunner(key, open, view);
+  if (runOn === 'any') {
+    // The runner claims on time, so the others rarely send a request.
+    const ahead = open.filter((other) => other < self && other !== runner).length;
+    const tick = runner === self ? 0 : Math.min(STAGGER.firstMs + ahead * STAGGER.stepMs, STAGGER.lastMs);
+    const heir = chooseHeir(view);
+    return {
+      role: 'standIn',
+      delayMs: { tick, run: heir === undefined ? tick : heir === self ? 0 : Infinity },
+    };
+  }
+  if (leader === null || leader.incarnation === self) return as('none');
+  // A runner that is in its hooks too may wait for a lock that the hook of this node holds.
+  return as('standIn', runner === self || (isInHook && !open.includes(runner ?? '')));
+}
+
+function chooseRunner(key: string, open: readonly string[], view: PlacementView): string | undefined {
+  if (view.leader === null) return undefined;
+  const { incarnation, mayOffer, isLate } = view.leader;
+  const offer = view.offers.find(({ node }) => node.incarnation === incarnation);
+  const hasJob = offer === undefined ? mayOffer : offer.state !== 'disabled' && !isLate;
+  const usual = runnerOf(key, { incarnation, hasJob }, open);
+  return hasJob ? chooseBesideLeader(incarnation, view) : (chooseHeir(view, usual) ?? usual);
+}
+
+/** A deploy may stop the leader next, so it gets no run of a stand-in. Other runs stay with the lease, because their code may need it. */
+function chooseBesideLeader(leader: string, view: PlacementView): string {
+  const { offers, handover } = view;
+  if (!handover?.stoodIn && !offers.some(({ stoodIn }) => stoodIn)) return leader;
+  const isOpen = offers.some(({ node, state }) => node.incarnation === leader && state === 'open');
+  return (isOpen ? chooseHeir(view, leader) : undefined) ?? leader;
+}
+
+/** The youngest node takes the runs that a shutdown hands over, because a deploy stops it last (C14). */
+function chooseHeir({ offers, handover, hasOldNode }: PlacementView, usual?: string): string | undefined {
+  const isUnderWay = offers.some(({ hasRuns }) => hasRuns);
+  const hasSeen = (incarnation: string): boolean =>
+    isUnderWay || handover?.witnesses.has(incarnation) === true;
+  // A node that has joined since knows of no handover. All nodes must choose the same one as it does.
+  if (hasOldNode || (usual !== undefined && !hasSeen(usual))) return undefined;
+  const ready = offers.filter(({ state, node }) => state === 'open' && hasSeen(node.incarnation));
+  return ready
+    .map(({ node }) => node)
+    .sort(bySeniority)
+    .at(-1)?.incarnation;
 }
 
 /** The incarnation that runs the job. `ready`: those that have it and take work. Nothing runs without a leader. */

@@ -162,17 +162,7 @@ describe('a job of workers, beside API nodes that have it disabled (C12)', () =>
     await deploy(job(HOURLY), [stage.cluster.node(worker)]);
   }
 
-  it.each([
-    [
-      'pod names',
-      'shop@shop-6d4b7-x2k9p',
-      'shop@shop-worker-7d9f8-bcdfg',
-      'shop@shop-worker-b5c66-q7wzt',
-      undefined,
-    ],
-    ['base names (long)', 'api@3fa2b1', 'worker@9c07de', 'worker@e41b5a', undefined],
-    ['commands (long)', 'a', 'b', 'c', 'worker'],
-  ])(
+  it.each([['base names', 'api@3fa2b1', 'worker@9c07de', 'worker@e41b5a', undefined]])(
     'does not catch up after a new worker had it disabled, by their %s',
     async (_by, api, worker, next, argument) => {
       await start(api, worker, next, argument);
@@ -186,6 +176,13 @@ describe('a job of workers, beside API nodes that have it disabled (C12)', () =>
 
   it.each([
     ['nothing', 'shop@ip-10-0-1-7', 'shop@ip-10-0-2-8', 'shop@ip-10-0-2-9', undefined],
+    [
+      'the pod name (long)',
+      'shop@shop-6d4b7-x2k9p',
+      'shop@shop-worker-7d9f8-bcdfg',
+      'shop@shop-worker-b5c66-q7wzt',
+      undefined,
+    ],
     ['the command (long)', 'a', 'b', 'c', 'worker'],
   ])(
     'warns and runs late after an API node took the place of the worker, and differs by %s',

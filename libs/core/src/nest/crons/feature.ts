@@ -7,7 +7,7 @@ import { JobBackup } from './storing/job-backup.js';
 import { JobPlacement } from './placing/job-placement.js';
 import { JobRecords } from './storing/job-records.js';
 import { JobStatus } from './reporting/job-status.js';
-import { JobUpkeep } from './running/job-upkeep.js';
+import { JobUpkeep } from './placing/job-upkeep.js';
 import { JobWarnings } from './reporting/job-warnings.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
 

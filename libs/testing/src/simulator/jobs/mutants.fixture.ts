@@ -61,6 +61,9 @@ function replace(type: string, name: string, mutated: (call: Call) => unknown): 
   };
 }
 
+/** Placement chooses no heir while it knows of a node of version 0.2. */
+const ignoreHandovers = replace('JobPlacement', 'findOldNode', () => 'old');
+
 export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'a run is repeated while its node may be blocked',
@@ -97,12 +100,14 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'both versions of a renamed job run',
     scenario: 'a rename without formerNames',
-    apply: replace('JobPlacement', 'findLookalike', () => undefined),
+    apply: replace('JobPlacement', 'findPredecessor', () => undefined),
   },
   {
     fault: 'jobs that look alike count as one without a deploy',
     scenario: 'two jobs that look alike',
-    apply: replace('JobPlacement', 'replaces', () => true),
+    apply: replace('JobPlacement', 'findPredecessor', ({ args: [key] }) =>
+      key === 'cron:a' ? undefined : 'cron:a',
+    ),
   },
   {
     fault: 'the wait for a place makes a tick late',
@@ -123,20 +128,22 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'no node notes that a job is disabled everywhere',
     scenario: 'a job that is disabled for an hour',
-    apply: replace('JobUpkeep', 'markDisabled', () => undefined),
+    apply: replace('JobUpkeep', 'updateKinds', () => undefined),
   },
   {
     fault: 'workers that have a job disabled are taken for nodes that never run it',
     scenario: 'a job of workers that is disabled for an hour',
-    apply: replace('JobUpkeep', 'listMarks', () => []),
+    apply: replace('JobUpkeep', 'updateKinds', ({ args, original }) => {
+      const next = original(...args) as CronRecord | undefined;
+      return next?.kinds?.length === 0 ? undefined : next;
+    }),
   },
   {
     fault: 'a job counts as disabled while its workers are down',
     scenario: 'workers that are down for an hour',
-    apply: replace('JobUpkeep', 'markDisabled', ({ args: [key, record], original }) => {
-      const { enabledOn: _marks, ...plain } = record as CronRecord;
-      const next = original(key, plain) as CronRecord | undefined;
-      return next?.enabledOn ? undefined : next;
+    apply: replace('JobUpkeep', 'updateKinds', ({ args: [key, record], original }) => {
+      const next = original(key, { ...(record as CronRecord), kinds: [] }) as CronRecord | undefined;
+      return next?.disabledAt === undefined ? undefined : next;
     }),
   },
   {
@@ -152,12 +159,12 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'a hash chooses the worker that takes over a run',
     scenario: 'a deploy beside a run on a worker',
-    apply: replace('JobHeirs', 'findHeir', () => undefined),
+    apply: ignoreHandovers,
   },
   {
     fault: 'all nodes race for a run that any of them may take',
     scenario: 'a deploy beside a run on any node',
-    apply: replace('JobHeirs', 'findHeir', () => undefined),
+    apply: ignoreHandovers,
   },
   {
     fault: 'a hash chooses the next leader of an election that has a run',

@@ -244,12 +244,14 @@ export const SCENARIOS = {
   'a job of workers that is disabled on workers with new names': {
     rule: 'C12',
     async run({ stage, draw, check }) {
+      const [api, first, second] = ['api@a', 'worker@b', 'worker@c'];
+      stage.nodes = [api, first, second];
       const methods = (isEnabled: boolean) => (name: string) => [
-        ...job(HOURLY, { disabled: name === 'a' || !isEnabled }),
-        ...job(RARELY, { name: 'other', disabled: name === 'a' }),
+        ...job(HOURLY, { disabled: name === api || !isEnabled }),
+        ...job(RARELY, { name: 'other', disabled: name === api }),
       ];
-      await stage.start((name) => (name === 'c' ? [] : methods(true)(name)));
-      await stage.cluster.node('c').stop();
+      await stage.start((name) => (name === second ? [] : methods(true)(name)));
+      await stage.cluster.node(second).stop();
       await stage.cluster.advance(5_000);
       const replace = async (old: string, next: string, isEnabled: boolean): Promise<void> => {
         stage.methods = methods(isEnabled);
@@ -258,9 +260,9 @@ export const SCENARIOS = {
         await stage.cluster.node(old).stop();
         await stage.cluster.advance(10_000);
       };
-      await replace('b', 'c', false);
+      await replace(first, second, false);
       await passHour(stage, draw(5_000, 600_000));
-      await replace('c', 'b', true);
+      await replace(second, first, true);
       check(stage.ticks.length === 0, 'the tick of the disabled time has run');
     },
   },

@@ -1,67 +1,56 @@
-/** Which nodes have which jobs and handlers, and which of them runs each (C6). Each node announces its own in ephemeral entries. */
+/** Exchanges the offers of all nodes in ephemeral entries, and gives `placeJob()` its view of the cluster (C6). */
 import { Inject, Injectable } from '@nestjs/common';
-import { HttpAdapterHost } from '@nestjs/core';
-import { isObserver, runnerOf, type NodeInfo } from '@nest-cluster/protocol';
+import {
+  findPredecessor,
+  isEnabled,
+  isObserver,
+  placeJob,
+  type JobOffer,
+  type KnownJob,
+  type NodeInfo,
+  type NodeOffer,
+  type Placement,
+  type PlacementRequest,
+  type RunHandover,
+} from '@nest-cluster/protocol';
 import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../../planes/index.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
 import { LocalNode } from '../../node/local-node.js';
+import { baseOf } from '../../options/node-address.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../../tokens.js';
-import { JobHeirs } from './job-heirs.js';
-import {
-  findNamesakes,
-  firstStartOf,
-  looksAlike,
-  mayReplace,
-  ROLLING_MS,
-  type NodeOffer,
-  type Offer,
-} from './job-identity.js';
 import { JobRecords } from '../storing/job-records.js';
-import { hashLaunch } from './node-kinds.js';
 import { idOf, isScheduleKey } from '../storing/records.js';
 
-/**
- * The entry which says that a node has announced all its methods. Its value is the last time at which the node saw another one with one
- * of its jobs go, or 0. Nodes of version 0.2 write `true`, and those of version 0.1 announce nothing.
- */
+/** The entry which says that a node has announced all its methods. Version 0.3 writes a number, 0.2 `true`, and 0.1 nothing. */
 const COMPLETE = '';
-/** Minimum interval of changes of that time, in milliseconds. */
-const NOTE_MS = 60_000;
+const VERSION = '0.4';
+/** Time for the youngest node to claim the runs of one that has left, in milliseconds. It outlasts the election of a leader. */
+const HANDOVER_MS = 30_000;
 /** Jobs wait so long for the bootstrap hooks of the leader, which may migrate their data, in milliseconds. */
 const START_MS = 30_000;
 
 @Injectable()
 export class JobPlacement {
   private readonly listeners: ((method: string | undefined) => void)[] = [];
-  /** By the key of the method, and by incarnation. */
-  private readonly offers = new Map<string, Map<string, NodeOffer>>();
+  /** By the key of the method. */
+  private readonly offers = new Map<string, readonly NodeOffer[]>();
+  private readonly handovers = new Map<string, RunHandover & { readonly until: number }>();
   /** The values of the entries `COMPLETE`, by incarnation. */
   private readonly complete = new Map<string, unknown>();
-  /** The keys of the jobs of this node. */
-  private readonly own = new Set<string>();
-  private isComplete = false;
-  private peerLeftAt = 0;
-  private launch: number | undefined;
   private readonly space: EphemeralSpace;
-  private readonly heirs: JobHeirs;
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(JobRecords) private readonly records: JobRecords,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
-    @Inject(HttpAdapterHost) private readonly http: HttpAdapterHost,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    this.heirs = new JobHeirs(runtime);
     this.space = entries.space('jobs', {
       written: (entry) => this.learn(entry, entry.value.peek()),
-      deleted: (entry) => {
-        this.learn(entry, undefined);
-        if (node.state === 'member' && this.own.has(entry.key)) this.notePeerLeft();
-      },
+      deleted: (entry) => this.learn(entry, undefined),
     });
   }
 
@@ -70,17 +59,17 @@ export class JobPlacement {
     this.listeners.push(changed);
   }
 
-  offer(method: string, offer: Offer): void {
-    if (isScheduleKey(method)) return this.space.write(method, offer);
-    this.own.add(method);
-    // A testing module gets its adapter after its providers were made.
-    this.launch ??= hashLaunch(process.argv, Boolean(this.http.httpAdapter));
-    this.space.write(method, { ...offer, launch: this.launch });
+  offer(method: string, offer: JobOffer): void {
+    this.space.write(method, offer);
   }
 
   completeOffers(): void {
-    this.isComplete = true;
-    this.space.write(COMPLETE, this.peerLeftAt);
+    this.space.write(COMPLETE, VERSION);
+  }
+
+  /** Whether this node notes kinds and renames in the records. */
+  keepsRecords(incarnation: string): boolean {
+    return typeof this.complete.get(incarnation) === 'string';
   }
 
   /** Whether the methods of this node are known. */
@@ -93,18 +82,12 @@ export class JobPlacement {
   }
 
   offersOf(method: string): readonly NodeOffer[] {
-    return [...(this.offers.get(method)?.values() ?? [])];
+    return this.offers.get(method) ?? [];
   }
 
   /** Whether a node has a method with this name, and not only with this former name. */
   isOffered(method: string): boolean {
     return this.offersOf(method).some(({ isFormer }) => !isFormer);
-  }
-
-  /** The keys of the methods that this incarnation has, and has not disabled. */
-  listEnabled(incarnation: string): string[] {
-    const isEnabled = (offer?: Offer): boolean => offer !== undefined && offer.state !== 'disabled';
-    return [...this.offers].filter(([, offers]) => isEnabled(offers.get(incarnation))).map(([key]) => key);
   }
 
   /** The key of the record of a job, also if this node lacks the job. */
@@ -118,74 +101,40 @@ export class JobPlacement {
   /** The name of a node of version 0.2 that may run this method. */
   findOldNode(method: string): string | undefined {
     return this.offersOf(method).find(
-      ({ node, state }) => state !== 'disabled' && this.complete.get(node.incarnation) === true,
+      (offer) => isEnabled(offer) && this.complete.get(offer.node.incarnation) === true,
     )?.node.name;
   }
 
-  findNamesakes(method: string): readonly NodeOffer[] | undefined {
-    return findNamesakes(this.offersOf(method), this.runtime.wall());
+  describeJob(key: string): KnownJob {
+    return { key, offers: this.offersOf(key), record: this.records.readable(key) };
   }
 
-  /** The job of the leader that a deploy is renaming to or from this one, without `formerNames`. Only the leader's version runs. */
-  findLookalike(method: string): string | undefined {
-    const leader = this.leadership.leader?.incarnation ?? '';
-    const [other] = this.offersOf(method);
-    if (other === undefined || other.isFormer || this.offers.get(method)?.has(leader)) return undefined;
-    for (const [key, offers] of this.offers) {
-      const own = offers.get(leader);
-      if (own === undefined || own.isFormer || own.state === 'disabled' || offers.has(other.node.incarnation))
-        continue;
-      const isNamed = `${idOf(key)}()` !== own.label || `${idOf(method)}()` !== other.label;
-      if (looksAlike(own, other, isNamed) && (this.replaces(key, method) || this.replaces(method, key)))
-        return key;
-    }
-    return undefined;
+  findPredecessor(key: string): string | undefined {
+    return isScheduleKey(key)
+      ? undefined
+      : findPredecessor(this.describeJob(key), this.listJobs(), this.runtime.wall());
   }
 
-  /** The incarnation that runs a method without `@LeaderOnly()`. */
-  runnerOf(method: string): string | undefined {
-    const { leader } = this.leadership;
-    const ready = this.offersOf(method).filter(({ state }) => state === 'open');
-    const led = leader && {
-      incarnation: leader.incarnation,
-      hasJob: this.mayHave(leader.incarnation, method),
-    };
-    const usual = runnerOf(
-      method,
-      led,
-      ready.map(({ node }) => node.incarnation),
-    );
-    if (led === null) return usual;
-    return (
-      (led.hasJob ? this.findHeirOfStandIn(method, led.incarnation) : this.findHeir(method, usual)) ?? usual
-    );
+  place(request: PlacementRequest): Placement {
+    const { key } = request;
+    const offers = this.offersOf(key);
+    const incarnation = this.leadership.leader?.incarnation;
+    const mayOffer = !isScheduleKey(key) && !this.knows(incarnation ?? '');
+    const isLate = offers.some(({ node }) => node.incarnation === incarnation && this.startsSlowly(node));
+    const handover = this.handovers.get(key);
+    return placeJob(request, {
+      offers,
+      leader: incarnation === undefined ? null : { incarnation, mayOffer, isLate },
+      handover: handover && handover.until > this.runtime.mono() ? handover : undefined,
+      hasOldNode: this.findOldNode(key) !== undefined,
+      hasPredecessor: this.findPredecessor(key) !== undefined,
+    });
   }
 
-  /**
-   * The incarnation that takes the runs of a stand-in although the leader has the method, because a deploy may stop that leader next
-   * (C14). Other runs stay with the lease, because their code may need it.
-   */
-  findHeirOfStandIn(method: string, leader: string): string | undefined {
-    const isOpen = this.offers.get(method)?.get(leader)?.state === 'open';
-    return isOpen && this.heirs.isFromStandIn(method, this.offersOf(method))
-      ? this.findHeir(method, leader)
-      : undefined;
+  private *listJobs(): Iterable<KnownJob> {
+    for (const key of this.offers.keys()) yield this.describeJob(key);
   }
 
-  /** The incarnation that takes the runs which a shutdown hands over now. Nodes of version 0.2 would not leave them to it. */
-  findHeir(method: string, usual?: string): string | undefined {
-    const heir = this.heirs.findHeir(method, this.offersOf(method), usual);
-    return heir !== undefined && this.findOldNode(method) === undefined ? heir : undefined;
-  }
-
-  private mayHave(leader: string, method: string): boolean {
-    const offer = this.offers.get(method)?.get(leader);
-    if (offer !== undefined) return offer.state !== 'disabled' && !this.startsSlowly(offer.node);
-    if (isScheduleKey(method)) return false;
-    return !this.knows(leader) || this.findLookalike(method) !== undefined;
-  }
-
-  /** Such a leader keeps its lease for its leader work, but other nodes run its jobs (L7). */
   private startsSlowly(node: NodeInfo): boolean {
     const data = this.node.running?.data;
     return (
@@ -193,48 +142,33 @@ export class JobPlacement {
     );
   }
 
-  /** The newer job came with its nodes, these are younger than all with the older job, and one of those has gone. */
-  private replaces(newer: string, older: string): boolean {
-    const [newOffers, oldOffers] = [this.offersOf(newer), this.offersOf(older)];
-    const now = this.runtime.wall();
-    const record = this.records.readable(newer);
-    return (
-      (record === undefined || (record.createdAt ?? 0) >= firstStartOf(newOffers)) &&
-      mayReplace(newOffers, oldOffers, now) &&
-      oldOffers.some(({ node }) => {
-        const leftAt = this.complete.get(node.incarnation);
-        return typeof leftAt !== 'number' || leftAt > now - ROLLING_MS;
-      })
-    );
-  }
-
-  /** A node that starts later cannot see this itself. The write waits, because entries are changing now. */
-  private notePeerLeft(): void {
-    const now = this.runtime.wall();
-    if (now < this.peerLeftAt + NOTE_MS) return;
-    this.peerLeftAt = now;
-    if (this.isComplete) this.runtime.turnEnd(() => this.completeOffers());
-  }
-
   private learn({ node, key }: SeenEntry, value: unknown): void {
     if (key === COMPLETE) {
       if (value === undefined) this.complete.delete(node.incarnation);
       else this.complete.set(node.incarnation, value);
     } else if (!isObserver(node)) {
-      const offers = this.offers.get(key) ?? new Map<string, NodeOffer>();
-      const before = offers.get(node.incarnation);
-      if (isOffer(value)) offers.set(node.incarnation, { ...value, node });
-      else offers.delete(node.incarnation);
-      if (value === undefined && before?.hasRuns)
-        this.heirs.noteGone(key, [...offers.values()], before.stoodIn === true);
-      if (offers.size > 0) this.offers.set(key, offers);
-      else this.offers.delete(key);
+      const before = this.offersOf(key).find((offer) => offer.node.incarnation === node.incarnation);
+      const offers = this.offersOf(key).filter((offer) => offer !== before);
+      if (isOffer(value))
+        offers.push({
+          ...value,
+          node,
+          base: baseOf(node.name) ?? '',
+          isNamed: value.label !== `${idOf(key)}()`,
+        });
+      else if (before?.hasRuns) {
+        const witnesses = new Set(offers.map((offer): string => offer.node.incarnation));
+        const until = this.runtime.mono() + HANDOVER_MS;
+        this.handovers.set(key, { witnesses, stoodIn: before.stoodIn === true, until });
+      }
+      if (offers.length > 0) this.offers.set(key, offers);
+      else for (const map of [this.offers, this.handovers]) map.delete(key);
     }
     for (const changed of this.listeners) changed(key === COMPLETE ? undefined : key);
   }
 }
 
-function isOffer(value: unknown): value is Offer {
+function isOffer(value: unknown): value is JobOffer {
   return (
     isRecord(value) &&
     ['label', 'expression', 'timeZone', 'state'].every((name) => typeof value[name] === 'string')

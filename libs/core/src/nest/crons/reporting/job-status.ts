@@ -180,7 +180,7 @@ export class JobStatus {
     const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
     const waitingSince = record && !isDisabled ? this.sinceDue(method, this.dueAtOf(method, record)) : null;
     // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
-    const isSwitchedOff = isDisabled && (record?.enabledOn === undefined || record.disabledAt !== undefined);
+    const isSwitchedOff = isDisabled && (record === undefined || (record.disabledAt ?? -Infinity) >= upTo);
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
     return {
       id: idOf(key),

@@ -1,5 +1,6 @@
 /** Warns on every node while jobs or schedules keep failing, cannot run, or wait long (Q5, Q7, C13). One warning names all of a kind. */
 import { Inject, Injectable } from '@nestjs/common';
+import { isEnabled, ROLLING_MS, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
 import { JobPlacement } from '../placing/job-placement.js';
@@ -36,7 +37,7 @@ export class JobWarnings {
         delayed.push(
           `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
         );
-      const namesakes = this.placement.findNamesakes(keyOf(name));
+      const namesakes = findNamesakes(this.placement.describeJob(keyOf(name)), this.clock.now());
       if (namesakes !== undefined)
         shared.push(
           `${namesakes.map(({ node }) => node.name).join(' and ')} have different jobs with the default name ${name}, so only one of them runs. Give each its own option name`,
@@ -72,10 +73,8 @@ export class JobWarnings {
       return 'the nodes that had it enabled are down, so its tick waits. Start one of them. If you have disabled it there too, call pause(), and give them a CLUSTER_NODE_BASENAME of their own';
     if (running?.owner && nodes.length > 0)
       return `its run is on ${running.node}, which does not respond and may be blocked`;
-    const other = this.placement.findLookalike(keyOf(name));
-    return other === undefined
-      ? causeOf(nodes)
-      : `a deploy seems to rename it to or from ${idOf(other)}, so it waits for up to ten minutes. State a rename with formerNames`;
+    const other = this.placement.findPredecessor(keyOf(name));
+    return other === undefined ? causeOf(nodes) : explainPredecessor(other);
   }
 
   private report(code: WarningCode, lines: readonly string[], endMessage: string): void {
@@ -87,6 +86,25 @@ export class JobWarnings {
 
 function causeOf(nodes: readonly string[]): string {
   return nodes.length === 0
-    ? 'no node has it. Start one that does, or call cancel() if it was removed'
+    ? 'no node has it. Start one that does, or call cancel() if it was removed. A renamed job needs formerNames'
     : 'no node takes it. Check that there is a leader, and with @LeaderOnly() that the leader has the method';
+}
+
+export function explainPredecessor(key: string): string {
+  return `it is declared like ${idOf(key)}, so it waits for up to ten minutes. If it is that job, add formerNames: ['${idOf(key)}']. Otherwise give its nodes a CLUSTER_NODE_BASENAME of their own`;
+}
+
+/** Two offers of different jobs that have the same default name. A job that has changed since it was recorded gets time for its deploy. */
+function findNamesakes({ offers, record }: KnownJob, now: number): readonly NodeOffer[] | undefined {
+  const before = Math.max(record ? (record.createdAt ?? 0) : now, now - ROLLING_MS);
+  const [one, ...others] = offers
+    .filter((offer) => offer.source !== undefined && isEnabled(offer))
+    .sort((a, b) => a.node.startedAt - b.node.startedAt);
+  if (one === undefined) return undefined;
+  const other = others.find(
+    ({ source, expression, timeZone, node }) =>
+      (source !== one.source || expression !== one.expression || timeZone !== one.timeZone) &&
+      node.startedAt <= before,
+  );
+  return other && [one, other];
 }

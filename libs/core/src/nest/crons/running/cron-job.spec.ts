@@ -51,7 +51,7 @@ class Node {
           return { type, register: decoded(register) };
         },
       },
-      placement: { offer: () => undefined, runnerOf: () => undefined, findHeirOfStandIn: () => undefined },
+      placement: { offer: () => undefined, place: () => ({ role: this.isLeader ? 'leader' : 'none' }) },
       leadership: {
         holds: () => false,
         isLeader: () => this.isUp && this.isLeader,

@@ -17,6 +17,7 @@ import {
   type JobInput,
   type JobOutcome,
   type JobPlan,
+  type Placement,
   type SchedulerEffect,
   type SchedulerInput,
   type SchedulerMachine,
@@ -38,7 +39,7 @@ import type { JobRecords } from '../storing/job-records.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { dataOf, idOf } from '../storing/records.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
-import { RunOwners, type OwnerParts } from '../placing/run-owners.js';
+import { RunOwners, type OwnerParts } from './run-owners.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 import { endOf } from '../../application-call.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
@@ -68,10 +69,7 @@ export interface JobParts extends OwnerParts {
     | 'receiveWrites'
     | 'passWrites'
   > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
-  readonly placement: Pick<
-    JobPlacement,
-    'offer' | 'runnerOf' | 'findHeir' | 'findHeirOfStandIn' | 'offersOf' | 'findLookalike'
-  >;
+  readonly placement: Pick<JobPlacement, 'offer' | 'place'>;
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;
@@ -111,8 +109,6 @@ const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUS
 const REVIEW_MS = 100;
 /** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */
 const TAKEOVER_MS = 2_000;
-/** With `runOn: 'any'`, the other nodes claim so much later than the runner, in milliseconds: the first, each further one, and the last. */
-const STAGGER = { firstMs: 150, stepMs: 50, lastMs: 400 };
 /** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
 const BLOCKED_MS = 5_000;
 /** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
@@ -168,7 +164,7 @@ export class CronJob {
       backlogSince: () => records.index?.backlogSince,
       isUp: (owner, run) =>
         this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
-      delayMs: method.runsOnAny ? (record) => this.measureDelay(record) : undefined,
+      delayMs: method.runsOnAny ? (record) => this.place().delayMs[record?.run ? 'run' : 'tick'] : undefined,
     });
     this.setOpen(false);
   }
@@ -326,34 +322,24 @@ export class CronJob {
   private mayRun(): boolean {
     const { leadership, clock, cluster } = this.parts;
     if (!this.takesRuns) return false;
+    const { role } = this.place();
     // While a renewal of the lease is overdue, no work may begin.
     const isRunner =
-      leadership.isLeader() && !this.method.runsOnAny
-        ? !leadership.isSuspended && mayStartTicks(cluster) && !this.leavesToHeir()
-        : this.standsIn();
+      role === 'leader'
+        ? !leadership.isSuspended && mayStartTicks(cluster)
+        : role === 'standIn' && this.reachesQuorum();
     return isRunner && clock.isSure(() => cluster.nodes.filter(isUp).length - 1);
   }
 
-  private leavesToHeir(): boolean {
-    const { owner } = this.self;
-    if (this.method.isLeaderOnly) return false;
-    return (this.parts.placement.findHeirOfStandIn(this.recordKey, owner) ?? owner) !== owner;
-  }
-
-  /** This node runs the method without a lease, because the leader lacks it, or because any node may. */
-  private standsIn(): boolean {
-    const { leadership, placement } = this.parts;
-    const { owner } = this.self;
-    const key = this.recordKey;
-    if (this.method.runsOnAny) return this.reachesQuorum() && placement.findLookalike(key) === undefined;
-    if (this.method.isLeaderOnly || leadership.leader?.incarnation === owner) return false;
-    const runner = placement.runnerOf(key);
-    // The node that would run it is in its hooks too, and may wait for a lock that the hook of this node holds.
-    const isLeftToHook =
-      this.runsForHook &&
-      leadership.leader !== null &&
-      !placement.offersOf(key).some(({ node, state }) => node.incarnation === runner && state === 'open');
-    return (runner === owner || isLeftToHook) && this.reachesQuorum();
+  private place(): Placement {
+    const { isLeaderOnly, runsOnAny } = this.method;
+    return this.parts.placement.place({
+      key: this.recordKey,
+      self: this.self.owner,
+      runOn: runsOnAny ? 'any' : isLeaderOnly ? 'leaderOnly' : 'leader',
+      holdsLease: this.parts.leadership.isLeader(),
+      isInHook: this.runsForHook,
+    });
   }
 
   private reachesQuorum(): boolean {
@@ -362,23 +348,6 @@ export class CronJob {
       ({ up, role, status }) => up && role === 'member' && status !== 'suspect',
     );
     return mayStandIn(cluster, trusted.length);
-  }
-
-  /** The node that would run the job anyway claims on time, so the others rarely send a request. */
-  private measureDelay(record: CronRecord | undefined): number {
-    const { placement } = this.parts;
-    const { owner } = this.self;
-    const key = this.recordKey;
-    const heir = record?.run ? placement.findHeir(key) : undefined;
-    if (heir !== undefined) return heir === owner ? 0 : Infinity;
-    const runner = placement.runnerOf(key);
-    if (runner === owner) return 0;
-    const ahead = placement
-      .offersOf(key)
-      .filter(
-        ({ node, state }) => state === 'open' && node.incarnation < owner && node.incarnation !== runner,
-      );
-    return Math.min(STAGGER.firstMs + ahead.length * STAGGER.stepMs, STAGGER.lastMs);
   }
 
   private noteAwake(mono: number): void {
@@ -534,7 +503,7 @@ export class CronJob {
           return perform(token, review);
         });
     if (led?.isDone) return led.result;
-    if (!this.standsIn()) return { result: 'notStarted' };
+    if (this.place().role !== 'standIn' || !this.reachesQuorum()) return { result: 'notStarted' };
     const review = (): void => {
       if (!this.reachesQuorum())
         run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));

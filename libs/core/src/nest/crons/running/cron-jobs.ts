@@ -20,7 +20,7 @@ import { CronJob, type JobListener, type JobMethod } from './cron-job.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { JobRecords } from '../storing/job-records.js';
 import { idOf, methodKeyOf, pauseKeyOf } from '../storing/records.js';
-import { BLOCK_MS } from '../placing/run-owners.js';
+import { BLOCK_MS } from './run-owners.js';
 
 /** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
 const RECORD_MS = 1_000;

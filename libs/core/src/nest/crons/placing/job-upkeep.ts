@@ -1,0 +1,166 @@
+/**
+ * Writes into the records of jobs what only the offers of all nodes show: renames (C11), and the kinds of nodes that run a job (C12). The
+ * oldest node that has a job does it.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  bySeniority,
+  emptyRecord,
+  isEnabled,
+  withKinds,
+  type CronRecord,
+  type Timing,
+} from '@nest-cluster/protocol';
+import { inBackground, onGrid, type Cancel, type Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import type { Cluster } from '../../cluster.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { LocalNode } from '../../node/local-node.js';
+import { TextLogger } from '../../text-logger.js';
+import { OWN_CLUSTER, RUNTIME } from '../../tokens.js';
+import type { JobMethod } from '../running/cron-job.js';
+import { CronJobs } from '../running/cron-jobs.js';
+import { JobPlacement } from './job-placement.js';
+import { JobRecords } from '../storing/job-records.js';
+import { explainPredecessor, JobWarnings } from '../reporting/job-warnings.js';
+import { idOf } from '../storing/records.js';
+
+const REVIEW_MS = 2_000;
+
+@Injectable()
+export class JobUpkeep {
+  private readonly logger = new TextLogger('ClusterCrons');
+  private timer: Cancel | undefined;
+  /** The jobs whose record this node is writing. */
+  private readonly writing = new Set<string>();
+  /** The jobs whose last write has failed. */
+  private readonly failed = new Set<string>();
+
+  constructor(
+    @Inject(CronJobs) private readonly jobs: CronJobs,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(JobWarnings) warnings: JobWarnings,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) runtime: Runtime,
+  ) {
+    const review = (): void => {
+      warnings.review();
+      if (!node.shutdown.hasBegun) for (const { method } of jobs.all.values()) this.review(method);
+    };
+    node.register('job upkeep', {
+      enter: () => {
+        this.timer?.();
+        this.timer = onGrid(REVIEW_MS, review, inBackground(runtime));
+      },
+      release: () => this.timer?.(),
+    });
+    // A record moves only between two runs, and a node may be gone again before the next review.
+    const reviewNow = (key?: string): void => {
+      const job = jobs.all.get(key ?? '') ?? jobs.renamed.get(key ?? '');
+      if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun) this.review(job.method);
+    };
+    records.subscribe(reviewNow);
+    placement.subscribe((key) => {
+      if (key !== undefined && placement.isOffered(key)) reviewNow(key);
+      else for (const each of jobs.all.keys()) reviewNow(each);
+    });
+  }
+
+  private review({ key, timing, formerKeys }: JobMethod): void {
+    if (timing === undefined || this.writing.has(key) || !this.isInCharge(key)) return;
+    const write = this.chooseWrite(key, this.records.findKey(key, formerKeys), timing);
+    if (write !== undefined) void this.write(key, write);
+  }
+
+  private chooseWrite(method: string, key: string, timing: Timing): (() => Promise<void>) | undefined {
+    const { placement, records } = this;
+    const record = records.readable(key);
+    const other = placement.findPredecessor(key);
+    if (record === undefined)
+      return other === undefined ? undefined : () => this.beginWait(key, other, timing);
+    if (record.follows !== undefined) {
+      const theirs = placement.offersOf(record.follows);
+      const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
+      const isRenamed = record.follows === method || !placement.isOffered(record.follows);
+      if (isRenamed || hasBoth || other === undefined || !theirs.some(isEnabled))
+        return () => this.endWait(key, isRenamed ? record.follows : undefined);
+    }
+    if (key !== method && !placement.isOffered(key) && !record.run?.owner)
+      return () => records.move(key, method);
+    return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
+  }
+
+  /** The record keeps the ticks owed, in case that the two are different jobs. */
+  private async beginWait(key: string, follows: string, timing: Timing): Promise<void> {
+    const now = this.clock.now();
+    await this.records.write(key, { ...emptyRecord(timing, now), createdAt: now, follows }, undefined);
+    this.logger.warn(`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`);
+  }
+
+  /** `from`: the job has replaced that one, and goes on after its ticks. A rollback then waits in the same way. */
+  private async endWait(key: string, from: string | undefined): Promise<void> {
+    const former =
+      from === undefined
+        ? undefined
+        : await this.records.change(from, (now) => now && { ...now, follows: key });
+    await this.records.change(key, (record) => {
+      if (record?.follows === undefined) return undefined;
+      const { follows: _decided, ...rest } = record;
+      return former?.plan === rest.plan ? { ...rest, upTo: Math.max(rest.upTo, former.upTo) } : rest;
+    });
+    if (from !== undefined)
+      this.logger.log(`the job ${idOf(key)} has replaced ${idOf(from)}, and does not repeat its ticks`);
+  }
+
+  private async noteKinds(key: string, before: CronRecord): Promise<void> {
+    const written = await this.records.change(key, (record) => record && this.updateKinds(key, record));
+    if (written?.disabledAt !== undefined && before.disabledAt === undefined)
+      this.logger.warn(
+        `the job ${idOf(key)} is disabled on all nodes, so its ticks do not run later. If its workers are only down, give them a CLUSTER_NODE_BASENAME of their own`,
+      );
+  }
+
+  /** Undefined if the record is right. */
+  private updateKinds(key: string, record: CronRecord): CronRecord | undefined {
+    const next = withKinds(record, this.placement.offersOf(key), this.clock.now());
+    const [is, was] = [next, record].map(({ kinds, disabledAt, enabledOn }) =>
+      JSON.stringify([kinds, disabledAt, enabledOn]),
+    );
+    return is === was || !this.isInCharge(key) ? undefined : next;
+  }
+
+  private isInCharge(key: string): boolean {
+    const { cluster, placement } = this;
+    const [oldest] = placement
+      .offersOf(key)
+      .map(({ node }) => node)
+      .filter(({ incarnation }) => placement.keepsRecords(incarnation))
+      .sort(bySeniority);
+    return (
+      oldest?.incarnation === cluster.self.incarnation &&
+      cluster.state !== 'red' &&
+      cluster.nodes.every(
+        ({ up, role, incarnation }) => !up || role !== 'member' || placement.knows(incarnation),
+      )
+    );
+  }
+
+  /** The next review repeats a write that fails. */
+  private async write(key: string, write: () => Promise<void>): Promise<void> {
+    this.writing.add(key);
+    try {
+      // The entries or the records that have caused it are still changing.
+      await Promise.resolve().then(write);
+      this.failed.delete(key);
+    } catch (error) {
+      if (!this.failed.has(key))
+        this.logger.warn(`the record of the job ${idOf(key)} cannot be updated yet: ${messageOf(error)}`);
+      this.failed.add(key);
+    } finally {
+      this.writing.delete(key);
+    }
+  }
+}

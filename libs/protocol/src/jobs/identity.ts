@@ -1,0 +1,96 @@
+/** What the declarations of all nodes say about a job: whether it is another one under a new name (C11), and whether it is off (C12). */
+import { hashText } from '../hash.js';
+import type { CronRecord, NodeKind } from './cron-record.js';
+import type { NodeOffer } from './placement.js';
+
+/** A job, as all nodes declare and record it. */
+export interface KnownJob {
+  readonly key: string;
+  readonly offers: readonly NodeOffer[];
+  readonly record: CronRecord | undefined;
+}
+
+/** Nodes that have run side by side for so long are no two versions of one deploy, in milliseconds. */
+export const ROLLING_MS = 600_000;
+/** A record remembers for so long that a kind is away or shared, in milliseconds. */
+const REMEMBERED_MS = 86_400_000;
+/** Most kinds of a record, and most nodes of a kind. */
+const REMEMBERED_MAX = 16;
+
+export const isEnabled = ({ state }: NodeOffer): boolean => state !== 'disabled';
+const firstStartOf = (offers: readonly NodeOffer[]): number =>
+  Math.min(...offers.map(({ node }) => node.startedAt));
+
+/** The key of the job that runs in place of this one for now, because this one may be its new name. */
+export function findPredecessor(job: KnownJob, others: Iterable<KnownJob>, now: number): string | undefined {
+  const since = firstStartOf(job.offers);
+  if (since <= now - ROLLING_MS) return undefined;
+  if (job.record !== undefined) return job.record.follows;
+  for (const other of others)
+    if (other.record && (other.record.createdAt ?? 0) < since && looksAlike(job, other)) return other.key;
+  return undefined;
+}
+
+/** Whether the nodes declare two jobs as a rename would leave them. A node that has both knows them as two. */
+function looksAlike(job: KnownJob, other: KnownJob): boolean {
+  const [one, two] = [job.offers.find(isEnabled), other.offers.find(isEnabled)];
+  if (!one || !two || one.expression !== two.expression || one.timeZone !== two.timeZone) return false;
+  const meets = (test: (own: NodeOffer, theirs: NodeOffer) => boolean): boolean =>
+    job.offers.some((own) => other.offers.some((theirs) => test(own, theirs)));
+  if (meets((own, theirs) => own.node.incarnation === theirs.node.incarnation)) return false;
+  if (!meets((own, theirs) => own.base === theirs.base)) return false;
+  if (!one.isNamed && !two.isNamed)
+    return one.label.split('.').some((part, at) => part === two.label.split('.')[at]);
+  // Without a base name, only its own name shows that a node is of the kind that had the other job.
+  const hadOther = other.record?.kinds?.some(({ nodes }) => nodes.includes(hashText(one.node.name)));
+  return one.label === two.label && (one.isNamed !== two.isNamed || one.base !== '' || hadOther === true);
+}
+
+/** The record with the kinds that run the job. It is switched off when each of them has disabled it. */
+export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now: number): CronRecord {
+  // An earlier release has noted no kinds, so the nodes that run the job may only be down.
+  if (record.kinds === undefined && !offers.some(isEnabled)) return record;
+  const known = new Map(record.kinds?.map((kind) => [kind.base, kind]));
+  const bases = new Set([
+    ...offers
+      .filter(isEnabled)
+      .map(({ base }) => base)
+      .sort(),
+    ...known.keys(),
+  ]);
+  const kinds = [...bases]
+    .slice(0, REMEMBERED_MAX)
+    .flatMap((base) => reviewKind(base, known.get(base), offers, now) ?? []);
+  if (kinds.length === 0 && (record.disabledAt ?? -Infinity) < record.upTo)
+    return { ...record, kinds, disabledAt: Math.max(now, record.upTo) };
+  const warnsOldNodes = kinds.length > 0 && !record.enabledOn && !offers.every(isEnabled);
+  return { ...record, kinds, ...(warnsOldNodes && { enabledOn: [] }) };
+}
+
+/** Undefined if the job no longer waits for this kind. */
+function reviewKind(
+  base: string,
+  known: NodeKind | undefined,
+  all: readonly NodeOffer[],
+  now: number,
+): NodeKind | undefined {
+  const offers = all.filter((offer) => offer.base === base);
+  const [enabled, disabled] = [offers.filter(isEnabled), offers.filter((offer) => !isEnabled(offer))];
+  const { isShared: wasShared = false, nodes: former = [], unconfirmedAt = now } = known ?? {};
+  const isRemembered = unconfirmedAt > now - REMEMBERED_MS;
+  const runsElsewhere = enabled.length === 0 && all.some(isEnabled);
+  if (offers.length === 0)
+    return known && (isRemembered || !runsElsewhere) ? { ...known, unconfirmedAt } : undefined;
+  // A deploy that disables a job adds only disabled nodes, and ends. Any other mixture is of two kinds with one base name.
+  const since = firstStartOf(disabled);
+  const isMixed = enabled.some(({ node }) => !known || node.startedAt >= since || since <= now - ROLLING_MS);
+  const isShared = disabled.length > 0 ? wasShared || isMixed : wasShared && isRemembered;
+  const [on = [], off = []] = [enabled, disabled].map((some) => some.map(({ node }) => hashText(node.name)));
+  const names = isShared || base === '' ? new Set([...on.sort((a, b) => a - b), ...former]) : [];
+  const nodes = [...names]
+    .filter((name) => !off.includes(name))
+    .slice(0, REMEMBERED_MAX)
+    .sort((a, b) => a - b);
+  if (enabled.length === 0 && (!isShared || nodes.length === 0 || runsElsewhere)) return undefined;
+  return { base, isShared, nodes, ...(isShared && disabled.length === 0 && { unconfirmedAt }) };
+}
