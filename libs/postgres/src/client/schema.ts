@@ -10,6 +10,8 @@ import { monotonicMs, TextLogger } from '@nest-cluster/core/engine';
 import { isSchemaName, type PostgresSettings } from '../settings.js';
 import type { Database } from './database.js';
 import { leaveStandby } from './errors.js';
+import { describeLockedTables, describeFailingDumps } from './grants.js';
+import { creationOf, type TableLayout } from './table-creation.js';
 import { schemaOfApplication } from './url.js';
 
 const OWN = 'nest_cluster';
@@ -35,6 +37,10 @@ const SURVEY = `select wanted, pg_is_in_recovery()::text as standby,
   left join pg_class as item on relnamespace = place.oid and relkind in ('r', 'p', 'v') and relname ~ '^${OWN}_\\w+$'
   group by wanted, rank, place.oid order by rank`;
 
+/** Bounded, because a database may have a schema for each of its tenants. */
+const NEIGHBOURS = `select distinct nspname::text as name from pg_class join pg_namespace on pg_namespace.oid = relnamespace
+  where relname in ('${[...SIGNS.keys()].join("', '")}') order by name limit 64`;
+
 /** What a node finds in a schema. */
 interface Place {
   readonly name: string;
@@ -47,7 +53,7 @@ interface Place {
 
 export interface ChosenSchema {
   readonly name: string;
-  /** Those of this package that existed when it was chosen. */
+  /** Those of this package that existed at the start, or were created then. */
   readonly tables: readonly string[];
   /** It also holds the tables of the application, and has the default grants for those. */
   readonly isShared: boolean;
@@ -66,6 +72,8 @@ export class Schema {
   private readonly own: string;
   /** Where the tables go if the role may create no schema. */
   private readonly fallbacks: readonly string[];
+  private readonly layouts = new Map<string, TableLayout>();
+  private hasSeenNeighbours = false;
   private choice: Promise<ChosenSchema> | undefined;
   private reviewedAt = Infinity;
   private split: string | undefined;
@@ -82,10 +90,15 @@ export class Schema {
     this.fallbacks = schema === undefined ? [...named, PUBLIC] : [];
   }
 
+  /** All tables appear together, so that backups, subscribers and transactions do not meet a new one at some later first use. */
+  addTable(layout: TableLayout): void {
+    this.layouts.set(layout.name, layout);
+  }
+
   /** Asks the server until it has answered once. Rejects while the cluster has rows in several schemas. */
   choose(): Promise<ChosenSchema> {
-    return (this.choice ??= this.survey([this.own, ...this.fallbacks])
-      .then((places) => this.chooseAmong(places))
+    return (this.choice ??= this.survey([this.own, ...this.fallbacks], this.fallbacks.length > 0)
+      .then((places) => this.prepareTables(this.chooseAmong(places), places))
       .catch((error: unknown) => {
         this.choice = undefined;
         throw error;
@@ -98,6 +111,8 @@ export class Schema {
     this.reviewedAt = monotonicMs();
     try {
       const { name } = await this.choose();
+      if (!this.hasSeenNeighbours) await this.reportNeighbours(name);
+      if (this.fallbacks.length === 0) return;
       const others = [this.own, ...this.fallbacks].filter((other) => other !== name);
       const other = (await this.survey(others)).find(({ hasCluster }) => hasCluster);
       const split = other && `this node uses the schema ${name}, but ${this.describeSplit(name, other.name)}`;
@@ -105,6 +120,45 @@ export class Schema {
     } catch {
       // Repeated later. Other statements report an outage.
     }
+  }
+
+  /** A failure does not stop the node, which may never need the table. Its first use tries again, and reports the cause. */
+  private async prepareTables(chosen: ChosenSchema, places: readonly Place[]): Promise<ChosenSchema> {
+    const { name, tables, isShared } = chosen;
+    const missing = [...this.layouts.values()].filter((layout) => !tables.includes(layout.name));
+    const mayCreate = places.some((place) => place.name === name && place.isCreatable);
+    const hasCreated =
+      mayCreate &&
+      missing.length > 0 &&
+      (await this.database.query(creationOf(missing, name, isShared)).then(
+        () => true,
+        () => false,
+      ));
+    // A provider may hide the roles.
+    await this.reportGrants(name, hasCreated).catch(() => undefined);
+    return hasCreated ? { ...chosen, tables: [...tables, ...missing.map((layout) => layout.name)] } : chosen;
+  }
+
+  /** A node grants nothing on a table that exists, because an administrator may have withheld it on purpose. */
+  private async reportGrants(name: string, hasCreated: boolean): Promise<void> {
+    const locked = await describeLockedTables(this.database, name);
+    if (locked !== undefined) return this.logger.warn(locked);
+    const dumps = await describeFailingDumps(this.database, name);
+    if (dumps !== undefined) this.logger[hasCreated ? 'warn' : 'log'](dumps);
+  }
+
+  /** Once is enough: of two clusters, at least the later one sees the other. */
+  private async reportNeighbours(chosen: string): Promise<void> {
+    const names = (await this.database.query(NEIGHBOURS))
+      .map(([name]) => String(name))
+      .filter((name) => isSchemaName(name) && name !== this.own && !this.fallbacks.includes(name));
+    this.hasSeenNeighbours = true;
+    if (names.length === 0) return;
+    const others = (await this.survey(names)).filter(({ hasCluster }) => hasCluster).map(({ name }) => name);
+    if (others.length > 0)
+      this.logger.warn(
+        `another cluster with the name ${this.cluster} has rows in the schema ${others.join(', ')}, and shares no leader, locks or data with this one in ${chosen}: if they are meant to be one, set the same CLUSTER_POSTGRES_SCHEMA on all nodes`,
+      );
   }
 
   private chooseAmong(places: readonly Place[]): ChosenSchema {
@@ -129,7 +183,7 @@ export class Schema {
         `this role may create no schema, so the tables go into the schema ${name}, where the tools of an ORM may refuse or drop them: move them as described in docs/deploy/orms.md`,
       );
     this.logger.log(`the tables of cluster ${this.cluster} are in the schema ${name}`);
-    if (this.fallbacks.length > 0) this.reviewedAt = monotonicMs();
+    this.reviewedAt = monotonicMs();
     return { name, tables, isShared: name === PUBLIC || name === this.ofUrl };
   }
 
@@ -137,7 +191,7 @@ export class Schema {
     return `cluster ${this.cluster} has rows in the schemas ${one} and ${other}, whose nodes share no leader, locks or data: set CLUSTER_POSTGRES_SCHEMA on all nodes to the schema that counts`;
   }
 
-  private async survey(names: readonly string[]): Promise<readonly Place[]> {
+  private async survey(names: readonly string[], readsRows = true): Promise<readonly Place[]> {
     const rows = await this.database.query(SURVEY, [names.join(' ')], true);
     const places: Place[] = [];
     for (const [name, standby, creatable, present, tables, readable] of rows) {
@@ -148,7 +202,7 @@ export class Schema {
         exists: present === 'true',
         isCreatable: creatable === 'true',
         tables: wordsOf(tables),
-        hasCluster: this.fallbacks.length > 0 && (await this.hasRows(String(name), wordsOf(readable))),
+        hasCluster: readsRows && (await this.hasRows(String(name), wordsOf(readable))),
       });
     }
     return places;

@@ -1,9 +1,10 @@
-/** A table that is created on first use, if the role may do that. */
+/** A table of the cluster. Its schema creates it at the start. If that has failed, or it was dropped, its next use does. */
 import { codeOf, messageOf, monotonicMs } from '@nest-cluster/core/engine';
 import type { Database } from './database.js';
 import { leaveStandby, TIMEOUT_MS, type StandbyError } from './errors.js';
 import type { Row } from './rows.js';
 import type { ChosenSchema, Schema } from './schema.js';
+import { creationOf, definitionsOf, type TableLayout } from './table-creation.js';
 
 /** Codes of PostgreSQL. */
 export const INSUFFICIENT_PRIVILEGE = '42501';
@@ -15,8 +16,6 @@ const DUPLICATE: readonly unknown[] = ['23505', '42P06', '42P07', '42710'];
 
 /** Stands for the schema, which is only known once the server has answered. */
 const SCHEMA = '"{schema}"';
-/** The advisory lock under which nodes create tables. It spells `nestclus`. */
-const CREATION_LOCK = '7954891260541302131';
 
 /** A column that makes the commit wait for the disk and for synchronous standbys. It keeps the one setting that waits longer. */
 export const DURABILITY = `set_config('synchronous_commit',
@@ -25,20 +24,21 @@ export const DURABILITY = `set_config('synchronous_commit',
 export class Table {
   /** For statements that go through `query` or `qualify`. It has a schema, because the search path may differ between connections. */
   readonly name: string;
+  private readonly layout: TableLayout;
   private existence: Promise<ChosenSchema> | undefined;
   private wasDropped = false;
 
   constructor(
     private readonly database: Database,
-    private readonly schema: Pick<Schema, 'choose' | 'review'>,
-    private readonly ownName: string,
-    private readonly columns: string,
-    /** Storage parameters, such as ` with (fillfactor = 70)`. */
-    private readonly storage = '',
-    /** What follows `on <table>`, by the name of the index. */
-    private readonly indexes: Readonly<Record<string, string>> = {},
+    private readonly schema: Pick<Schema, 'choose' | 'review'> & Partial<Pick<Schema, 'addTable'>>,
+    ownName: string,
+    columns: string,
+    storage = '',
+    indexes: TableLayout['indexes'] = {},
   ) {
     this.name = `${SCHEMA}.${ownName}`;
+    this.layout = { name: ownName, columns, storage, indexes };
+    schema.addTable?.(this.layout);
   }
 
   /** `isPrepared`: see `Database`. */
@@ -75,8 +75,8 @@ export class Table {
 
   private async createIfMissing(): Promise<ChosenSchema> {
     const schema = await this.schema.choose();
-    if (schema.tables.includes(this.ownName) && !this.wasDropped) return schema;
-    const create = () => this.database.query(inSchema(schema, this.creationIn(schema)));
+    if (schema.tables.includes(this.layout.name) && !this.wasDropped) return schema;
+    const create = () => this.database.query(creationOf([this.layout], schema.name, schema.isShared));
     try {
       await create().catch((error: unknown) => {
         if (!DUPLICATE.includes(codeOf(error))) throw error;
@@ -88,40 +88,13 @@ export class Table {
     return schema;
   }
 
-  private get definitions(): readonly string[] {
-    return [
-      `create table if not exists ${this.name} (${this.columns})${this.storage}`,
-      ...Object.entries(this.indexes).map(
-        ([name, columns]) => `create index if not exists ${name} on ${this.name} ${columns}`,
-      ),
-    ];
-  }
-
-  /**
-   * `if not exists` alone fails without the right to create, and if two nodes run it at the same time. Default grants of the
-   * application's schema often include roles that strangers use, as on Supabase.
-   */
-  private creationIn({ name, isShared }: ChosenSchema): string {
-    const revocation = `for holder in select distinct case grantee when 0 then 'public' else grantee::regrole::text end
-        from pg_class, aclexplode(relacl) where oid = '${this.name}'::regclass and grantee <> relowner
-      loop execute 'revoke all on ${this.name} from ' || holder; end loop;`;
-    return `do $$ declare holder text; begin
-      perform pg_advisory_xact_lock(${CREATION_LOCK});
-      if not exists (select from pg_namespace where nspname = '${name}') then create schema ${SCHEMA}; end if;
-      if exists (select from pg_class join pg_namespace on pg_namespace.oid = relnamespace
-        where nspname = '${name}' and relname = '${this.ownName}') then return; end if;
-      ${this.definitions.join('; ')};
-      ${isShared ? revocation : ''}
-    end $$`;
-  }
-
   /** The error with the statements that solve it. */
   private async refused(cause: unknown): Promise<Error> {
     const schema = await this.schema.choose();
     const [[role] = []] = await this.database.query('select quote_ident(current_user) as role');
     const statements = [
       ...(schema.isShared ? [] : [`create schema if not exists ${SCHEMA}`]),
-      ...this.definitions,
+      ...definitionsOf(this.layout, schema.name),
       `grant usage on schema ${SCHEMA} to ${String(role)}`,
       `grant select, insert, update, delete on ${this.name} to ${String(role)}`,
     ];

@@ -20,7 +20,7 @@ const INTACT_MS = `select (case when pg_last_wal_replay_lsn() is null
 
 /**
  * Runs the whole cluster on PostgreSQL. Pass it as the option `engine` if a URL or a client is not enough. The tables are created
- * on first use. Missing options come from `CLUSTER_POSTGRES_*`.
+ * at the start. Missing options come from `CLUSTER_POSTGRES_*`.
  */
 export function postgresEngine(options: PostgresEngineOptions = {}): ClusterEngine {
   return { name: 'postgres', connect: (cluster) => connectCluster(options, cluster) };
