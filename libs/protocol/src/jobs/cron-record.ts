@@ -78,6 +78,12 @@ export interface CronRun {
   readonly retryAt?: number;
   /** Its schedule was replaced meanwhile, so it is not repeated, unless the run itself has replaced it. */
   readonly isReplaced?: boolean;
+  /** The schedule that has replaced its own has this tick too, so it is repeated all the same. */
+  readonly isStillDue?: boolean;
+  /** Number of attempts during which its node went down. */
+  readonly crashes?: number;
+  /** The `threshold` of its repetitions counts from this time; null if it does not apply. Default: `scheduledAt`. */
+  readonly lateFrom?: number | null;
   /** This owner has begun to shut down. If it leaves before the run has ended, that is a move. */
   readonly leavingOwner?: string;
   /** An earlier attempt has succeeded after its node was given up, so no further one follows. */
@@ -142,7 +148,7 @@ export interface CronRecord {
   readonly renewedFrom?: ScheduleDefinition;
   /** When a job was first recorded. */
   readonly createdAt?: number;
-  /** Due ticks that another expression has dropped. The node that runs the record reports them. */
+  /** Due ticks that a change has dropped. The node that runs the record reports them. */
   readonly unreported?: Missed;
   /** All nodes have had the job disabled since this time. */
   readonly disabledAt?: number;
@@ -203,6 +209,8 @@ export interface JobChange {
   readonly claim?: CronRun;
   /** Ticks that do not run. */
   readonly missed?: Missed;
+  /** The claimed run may have crashed its nodes. For so many milliseconds, no other such run may begin beside it. */
+  readonly aloneMs?: number;
   /** The run that its node did not complete. */
   readonly interrupted?: CronRun;
 }

@@ -2,6 +2,7 @@ export * from './identity.js';
 export * from './instants.js';
 export { createJob } from './job.js';
 export * from './machine.js';
+export { dropTicks, MISSED_COUNT_MAX, reviewAtOf, ticksBetween, waitingSinceOf } from './owed-ticks.js';
 export * from './placement.js';
 export * from './requests.js';
 export * from './scheduler.js';
@@ -13,7 +14,6 @@ export {
   failuresOf,
   hasPlan,
   historyOf,
-  MISSED_COUNT_MAX,
   timingOf,
 } from './job-record.js';
 export type * from './job-record.js';

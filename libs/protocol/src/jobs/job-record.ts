@@ -35,6 +35,15 @@ import type {
   RunEnd,
   ScheduleDefinition,
 } from './cron-record.js';
+import {
+  dropTicks,
+  dueAtOf,
+  isUnbegunRequest,
+  MISSED_COUNT_MAX,
+  reportTicks,
+  ticksBetween,
+  withDueTicks,
+} from './owed-ticks.js';
 import type { Instants } from './schedule.js';
 
 export type * from './cron-record.js';
@@ -49,8 +58,10 @@ const BACKOFF_MAX_MS = 3_600_000;
 const LATE_MAX_MS = 86_400_000;
 /** With `skip`, later ticks do not run, in milliseconds. */
 const ON_TIME_MS = 1_000;
-/** More missed ticks are not counted, because it takes time to find each. */
-export const MISSED_COUNT_MAX = 100;
+/** A run is repeated alone after so many crashes. After one, that would slow down each ordinary failover. */
+const CRASHES = 2;
+/** Bounds of the time for which it is alone, in milliseconds. */
+const ALONE_MS = { min: 60_000, max: 600_000 };
 
 /** How many runs a record keeps, and how much of their errors. There may be thousands of schedules. */
 const KEPT = {
@@ -94,23 +105,22 @@ export function decide(
     return { type: 'write', record: { ...record, plan: textOf(plan), upTo: now } };
   if (!hasPlan(record, plan) || record.disabledAt !== undefined)
     return { type: 'write', record: replanned(plan, record, now) };
-  if (record.unreported !== undefined) {
-    const { unreported: missed, ...rest } = record;
-    return { type: 'write', record: { ...rest, missed: rest.missed + missed.count }, missed };
-  }
+  if (record.unreported !== undefined) return reportTicks(record);
   const { run, askedAt } = record;
   const isPaused = record.isPaused || plan.pause?.until === Infinity;
-  const oldest = oldestFor(plan, Math.min(waitedSince, now));
+  const reachedAt = Math.min(waitedSince, now);
   if (run !== null) {
     if (run.owner !== null && isUp(run.owner, run)) return wait(Infinity);
     if (record.isCancelled) return { type: 'write', record: null };
     if (run.doneBy) return { type: 'write', record: completed(fenced(record), run, run.doneBy, plan) };
     if (isPaused && !isRequested(record, run)) return wait(Infinity);
-    return retry(plan, record, isLeaving(run) ? moved(run) : run, now, by, oldest);
+    const left = isLeaving(run) ? moved(run, Math.min(run.lateFrom ?? now, now)) : run;
+    return isolated(plan, run, retry(plan, record, left, now, by, reachedAt));
   }
   if (askedAt === null && isPaused) return wait(Infinity);
   if (plan.schedule === null) return onlyTick(plan, record, now, by);
-  if (askedAt === null) return nextTick(plan, plan.schedule, afterPause(plan, record), now, by, oldest);
+  if (askedAt === null)
+    return nextTick(plan, plan.schedule, afterPause(plan, record), now, by, oldestFor(plan, reachedAt));
   return claimed(
     { ...record, askedAt: null },
     { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
@@ -136,50 +146,29 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   if (result === 'notStarted') return { ...record, run: { ...left, attempt: run.attempt - 1 } };
   const noted = withPastRun(record, run, result, error, endedAt, end.stack);
   if (result === 'interrupted') return { ...noted, run: left };
-  if (result === 'moved') return { ...noted, run: moved(left) };
+  if (result === 'moved') return { ...noted, run: moved(left, endedAt) };
   if (result === 'done' || end.isFinal || plan === undefined || !repeatsFailure(plan, record, endedAt))
     return withResult(noted, run, result, error, endedAt);
-  return { ...noted, run: { ...left, retryAt: endedAt + backoffOf(plan, run) } };
+  return { ...noted, run: postponed(plan, left, endedAt) };
 }
 
 /** Whether the current run of the record gets another attempt if it throws at this time. */
 export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): boolean {
-  const { run, isCancelled, renewedFrom } = record;
-  if (run === null || isCancelled || run.doneBy || (run.isReplaced && !renewedFrom)) return false;
-  return (
-    plan.backoffMs !== undefined && !isLast(plan, run) && !isStale(plan, run, now + backoffOf(plan, run))
-  );
+  const { run, isCancelled } = record;
+  if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
+  if (plan.backoffMs === undefined || isLast(plan, run)) return false;
+  const next = postponed(plan, run, now);
+  return !isStale(plan, next, next.retryAt);
+}
+
+/** Another call has replaced the schedule of this run by one that lacks its tick. */
+export function isWithdrawn(record: CronRecord, run: CronRun): boolean {
+  return Boolean(run.isReplaced && !record.renewedFrom && !run.isStillDue);
 }
 
 /** Whether the record belongs to this expression and time zone. */
 export function hasPlan(record: CronRecord, timing: Timing): boolean {
   return record.plan === textOf(timing);
-}
-
-/**
- * `next` takes the place of `record`, whose instants were `former`, and begins after its due ticks (C4). The latest of those until this
- * time still runs if the new instants have it too. The others are reported.
- */
-export function withDueTicks(
-  next: CronRecord,
-  record: CronRecord,
-  [former, instants]: readonly [Instants | null | undefined, Instants | null],
-  until: number,
-): CronRecord {
-  const first = former?.next(record.upTo) ?? Infinity;
-  if (!former || first > until || record.isPaused || record.isCancelled) return next;
-  const last = former.last(first, until);
-  const runs = next.run === null && instants?.next(last - 1) === last;
-  const earlier = record.unreported;
-  const count = former.count(record.upTo, last, MISSED_COUNT_MAX) + Number(!runs) + (earlier?.count ?? 0);
-  const tick = { scheduledAt: last, isManual: false, missed: 0, attempt: 0 };
-  return {
-    ...next,
-    ...(runs && { run: { ...tick, node: '', owner: null, startedAt: next.upTo } }),
-    ...(count > 0 && {
-      unreported: { count: Math.min(count, MISSED_COUNT_MAX), since: earlier?.since ?? first },
-    }),
-  };
 }
 
 /** The schedule whose data the current run receives. */
@@ -304,7 +293,9 @@ function replanned(plan: JobPlan, { disabledAt = Infinity, ...record }: CronReco
   if (isSamePlan && until === now) return record;
   const upTo = Math.max(record.upTo, now);
   const next = { ...record, plan: textOf(plan), upTo, nextAt: nextAfter(plan.schedule, upTo) };
-  return withDueTicks(next, record, [isSamePlan ? plan.schedule : plan.former, plan.schedule], until);
+  const former = isSamePlan ? plan.schedule : plan.former;
+  const noted = former && !record.isPaused ? dropTicks(next, ticksBetween(former, until, now)) : next;
+  return withDueTicks(noted, record, [former, plan.schedule], until);
 }
 
 /** Ticks during the pause of a handler do not run later. One that was waiting before it still does. */
@@ -315,15 +306,33 @@ function afterPause({ pause, schedule }: JobPlan, record: CronRecord): CronRecor
 
 /** A pause holds back other repetitions. A run that crashes its node would otherwise crash one leader after the other. */
 function isRequested({ askedAt }: CronRecord, run: CronRun): boolean {
-  return askedAt !== null || (run.isManual && run.attempt === 0);
+  return askedAt !== null || isUnbegunRequest(run);
 }
 
 function isLeaving({ owner, leavingOwner }: CronRun): boolean {
   return owner === leavingOwner;
 }
 
-function moved(run: CronRun): CronRun {
-  return { ...run, moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) };
+function moved(run: CronRun, stoppedAt: number): CronRun {
+  return { ...lateAfter(run, stoppedAt), moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) };
+}
+
+/** A run that a clean stop moves is late only from that stop. */
+export function lateAfter(run: CronRun, stoppedAt: number): CronRun {
+  return run.lateFrom === null ? run : { ...run, lateFrom: stoppedAt };
+}
+
+/** The run after an attempt that threw at this time. A threshold that leaves no time for even the first retry does not apply (C12). */
+function postponed(plan: JobPlan, run: CronRun, now: number): CronRun & { readonly retryAt: number } {
+  const { lateMs = Infinity } = plan;
+  const { scheduledAt, startedAt, lateFrom = scheduledAt } = run;
+  const next = { ...run, retryAt: now + backoffOf(plan, run) };
+  if (lateFrom === null || countedAttempts(run) > 1) return next;
+  const delayMs = startedAt - lateFrom;
+  if (next.retryAt - (delayMs > ON_TIME_MS ? startedAt : lateFrom) >= lateMs)
+    return { ...next, lateFrom: null };
+  // It has begun beyond the threshold, because it has waited for a place, or because it runs however late it is.
+  return delayMs > lateMs ? { ...next, lateFrom: startedAt } : next;
 }
 
 /** The node of the run may only be cut off, and still work with the token of this leader. */
@@ -337,8 +346,9 @@ function backoffOf({ backoffMs = 0 }: JobPlan, run: CronRun): number {
 }
 
 /** Only a limit that the application has given ends the repetitions of a tick. */
-function isStale({ lateMs = Infinity }: JobPlan, run: CronRun, now: number): boolean {
-  return !run.isManual && run.scheduledAt < now - lateMs;
+function isStale({ lateMs = Infinity, backoffMs = 0 }: JobPlan, run: CronRun, now: number): boolean {
+  const { isManual, lateFrom = run.scheduledAt } = run;
+  return !isManual && lateFrom !== null && lateMs > backoffMs && lateFrom < now - lateMs;
 }
 
 function countedAttempts({ attempt, moves = 0 }: CronRun): number {
@@ -355,35 +365,51 @@ function retry(
   run: CronRun,
   now: number,
   by: Claimant,
-  oldest: number,
+  reachedAt: number,
 ): JobDecision {
   const { retryAt, ...tick } = run;
   const noted =
     run.owner === null
       ? record
       : fenced(withPastRun(record, run, isLeaving(run) ? 'moved' : 'interrupted', null, now));
-  if (run.isReplaced && !record.renewedFrom) {
+  const drop = (from: CronRecord): JobChange =>
+    reportTicks(dropTicks({ ...from, run: null }, { count: 1, since: run.scheduledAt }));
+  if (isWithdrawn(record, run)) {
     const wasInterrupted = run.attempt > 0 && retryAt === undefined;
+    if (!wasInterrupted && plan.schedule !== null) return drop(noted);
     return { type: 'write', record: { ...noted, run: null }, ...(wasInterrupted && { interrupted: run }) };
   }
   // The clock of this node may be behind that of the node which claimed it.
   if (record.definition && !run.isManual && record.askedAt === null && run.scheduledAt > now)
     return wait(run.scheduledAt);
-  const isTooLate = record.askedAt === null && isStale(plan, run, now);
-  const missed = { count: 1, since: run.scheduledAt };
+  const isTooLate = record.askedAt === null && isStale(plan, run, reachedAt);
   if (run.owner === null && retryAt !== undefined) {
-    if (retryAt > now && record.askedAt === null) return wait(retryAt);
+    if (dueAtOf(record) > now && record.askedAt === null) return wait(dueAtOf(record));
     if (!isTooLate) return claimed({ ...record, askedAt: null }, tick, now, by);
-    const failed = withResult(record, run, 'failed', record.history?.[0]?.error ?? null, now);
-    return { type: 'write', record: { ...failed, missed: record.missed + 1 }, missed };
+    return drop(withResult(record, run, 'failed', record.history?.[0]?.error ?? null, now));
   }
   if (run.attempt === 0) {
-    if (run.isManual || plan.schedule === null || run.scheduledAt >= oldest)
-      return claimed(record, tick, now, by);
-    return { type: 'write', record: { ...record, run: null, missed: record.missed + 1 }, missed };
+    const { since = Infinity, until = 0 } = plan.pause ?? {};
+    const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
+    const isInTime = run.scheduledAt >= oldestFor(plan, reachedAt) && !wasPaused;
+    return run.isManual || plan.schedule === null || isInTime ? claimed(record, tick, now, by) : drop(record);
   }
-  if (!isLast(plan, run) && !isTooLate) return { ...claimed(noted, tick, now, by), interrupted: run };
-  return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
+  if (isLast(plan, run) || isTooLate)
+    return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
+  const hasCrashed = run.owner !== null && !isLeaving(run);
+  const counted = hasCrashed ? { ...tick, crashes: (run.crashes ?? 0) + 1 } : tick;
+  return { ...claimed(noted, counted, now, by), interrupted: run };
+}
+
+/**
+ * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, take turns (C15). One that
+ * lives for twice as long as the last attempt is no longer waited for.
+ */
+function isolated(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
+  if (decision.type === 'wait' || decision.claim?.crashes === undefined) return decision;
+  if (decision.claim.crashes < CRASHES && !isLast(plan, decision.claim)) return decision;
+  const ms = 2 * (decision.claim.startedAt - before.startedAt);
+  return { ...decision, aloneMs: Math.min(Math.max(ms, ALONE_MS.min), ALONE_MS.max) };
 }
 
 /** The attempt is recorded before it begins, so it counts even if it crashes its node. */
@@ -406,7 +432,7 @@ function claimed(
 function onlyTick(plan: JobPlan, record: CronRecord, now: number, by: Claimant): JobDecision {
   if (givenUpAt(record) !== undefined) return expire(plan, record, now);
   const isManual = record.askedAt !== null;
-  const dueAt = record.nextAt ?? Infinity;
+  const dueAt = dueAtOf(record);
   if (!isManual && dueAt > now) return wait(dueAt);
   const tick = { scheduledAt: record.definition?.at ?? now, isManual, missed: 0, attempt: 0 };
   return claimed({ ...record, askedAt: null, nextAt: null }, tick, now, by);
@@ -438,13 +464,13 @@ function nextTick(
   const last = chosen <= now ? chosen : schedule.last(first, now);
   const count = last === first ? 0 : schedule.count(upTo, last, MISSED_COUNT_MAX);
   const missed = count + Number(!runs);
-  const next = { ...record, upTo: last, nextAt: nextAfter(schedule, last), missed: record.missed + missed };
-  const report = missed === 0 ? {} : { missed: { count: missed, since: first } };
-  if (!runs) return { type: 'write', record: next, ...report };
+  const next = { ...record, upTo: last, nextAt: nextAfter(schedule, last) };
+  const report = reportTicks(dropTicks(next, { count: missed, since: first }));
+  if (!runs) return report;
   // With the other options, the missed ticks never run.
   const replaced = mode === 'once' ? missed : 0;
   const tick = { scheduledAt: chosen, isManual: false, missed: replaced, attempt: 0 };
-  return { ...claimed(next, tick, now, by), ...report };
+  return { ...report, ...claimed(report.record, tick, now, by) };
 }
 
 /** Ticks before this time do not begin. */

@@ -147,6 +147,7 @@ class Job implements JobMachine {
       // The node of a run may go down.
       return { type: 'idle', until, dueAt: run?.owner ? undefined : dueAt };
     }
+    if (this.config.admits?.(decision) === false) return { type: 'idle', until: mono + CHECK_MS };
     this.write(decision.record, register, false);
     return { type: 'deciding', change: decision };
   }

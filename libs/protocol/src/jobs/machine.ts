@@ -25,6 +25,8 @@ export interface JobConfig {
   readonly isUp: (incarnation: string, run: CronRun) => boolean;
   /** For how many milliseconds this node leaves a due tick to another one, if several may claim it. Default 0. */
   readonly delayMs?: ((record: CronRecord | undefined) => number) | undefined;
+  /** Whether this change may be written now. Otherwise it is decided again. Default true. */
+  readonly admits?: ((change: JobChange) => boolean) | undefined;
   /** Wall clock time since which the record has waited for a free place. Default: it has not waited. */
   readonly waitedSince?: number;
   /** The register as this node knows it. It may be older than that of the leader. */

@@ -1,12 +1,14 @@
-/** What `schedule()` and `cancel()` make of a record. Both are conditional writes, so they are ordered with the claims (Q2, Q4). */
+/** What `schedule()`, `pause()` and `cancel()` make of a record. They are conditional writes, so they are ordered with the claims (Q2, Q4). */
 import {
   emptyRecord,
   type CronRecord,
   type ScheduleDefinition,
   type Timing,
   type CronRun,
-  withDueTicks,
+  isWithdrawn,
+  lateAfter,
 } from './job-record.js';
+import { dropTicks, hasTick, withDueTicks } from './owed-ticks.js';
 import type { Instants } from './schedule.js';
 
 /**
@@ -17,7 +19,7 @@ export type CancelResult = 'cancelled' | 'running' | 'absent';
 
 /**
  * The record with this schedule in place of its own. A pause stays, and a current run ends before the next one begins. `former`: the
- * instants of the record, whose due ticks a recurring schedule runs or reports.
+ * instants of the record, whose due ticks run or are reported. `after`: the new ticks follow this time.
  */
 export function scheduledRecord(
   record: CronRecord | undefined,
@@ -25,16 +27,40 @@ export function scheduledRecord(
   definition: ScheduleDefinition,
   now: number,
   former?: Instants,
+  after = now,
 ): CronRecord {
-  const empty = emptyRecord(timing, now);
+  const empty = emptyRecord(timing, after);
   const fresh = Object.assign(empty, { definition, nextAt: definition.at ?? empty.nextAt ?? null });
-  if (record === undefined) return fresh;
+  if (record === undefined) return definition.at === null ? { ...fresh, createdAt: after } : fresh;
   const { run, isCancelled = false, history = [], token = 0 } = record;
   // Applications repeat their schedules at each start. That must not drop a tick that is due.
   if (definition.at === null && record.plan === fresh.plan && !isCancelled) return { ...record, definition };
   const isPaused = record.isPaused && !isCancelled;
-  const next = { ...fresh, isPaused, history, token, run: run?.owner ? { ...run, isReplaced: true } : null };
-  return definition.at === null ? withDueTicks(next, record, [former, timing.schedule], now) : next;
+  const current = run?.owner ? { ...run, isReplaced: true, isStillDue: false } : null;
+  const next = { ...fresh, isPaused, history, token, run: current };
+  if (isCancelled) return next;
+  const noted = record.unreported ? dropTicks(next, record.unreported) : next;
+  // To replace a single tick is what the caller has asked for.
+  if (record.definition?.at !== null) return noted;
+  return withDueTicks(withOpenWork(noted, record, timing), record, [former, timing.schedule], now);
+}
+
+/** The run of a recurring schedule stays owed if the new times have its tick too. One that waits is reported otherwise (C4). */
+function withOpenWork(next: CronRecord, record: CronRecord, { schedule }: Timing): CronRecord {
+  const { run, askedAt } = record;
+  const asked = schedule === null ? next : { ...next, askedAt };
+  if (run === null) return asked;
+  const isStillDue =
+    schedule !== null && !isWithdrawn(record, run) && (run.isManual || hasTick(schedule, run.scheduledAt));
+  if (isStillDue) return { ...asked, run: { ...(next.run ?? run), isStillDue } };
+  return run.owner === null ? dropTicks(asked, { count: 1, since: run.scheduledAt }) : asked;
+}
+
+/** The end of a pause drops all earlier ticks, so those that were due before it are reported. */
+export function pausedRecord(record: CronRecord, now: number, instants?: Instants): CronRecord {
+  const paused = { ...record, isPaused: true };
+  const noted = withDueTicks(paused, record, [instants, null], now);
+  return noted === paused ? paused : { ...noted, upTo: now };
 }
 
 /**
@@ -47,19 +73,34 @@ export function renewedRecord(
   timing: Timing,
   definition: ScheduleDefinition,
   now: number,
+  former?: Instants,
+  after = now,
 ): CronRecord | undefined {
   if (record?.run?.scheduledAt !== by.scheduledAt || record.isCancelled) return undefined;
   const renewedFrom = record.run.isReplaced ? record.renewedFrom : record.definition;
   if (renewedFrom === undefined) return undefined;
-  const next = scheduledRecord(record, timing, definition, now);
+  const next = scheduledRecord(
+    { ...record, run: { ...record.run, owner: by.owner } },
+    timing,
+    definition,
+    now,
+    former,
+    after,
+  );
   const keepsPlan = definition.at === null && next.plan === record.plan;
-  return keepsPlan ? next : { ...next, run: { ...record.run, isReplaced: true }, renewedFrom };
+  return keepsPlan
+    ? { ...next, run: record.run }
+    : { ...next, run: { ...record.run, isReplaced: true }, renewedFrom };
 }
 
 /** The record after the owner of its run has begun to shut down (C7). Undefined if it has no run of this owner. */
-export function leavingRecord(record: CronRecord | undefined, owner: string): CronRecord | undefined {
+export function leavingRecord(
+  record: CronRecord | undefined,
+  owner: string,
+  stopsBy: number,
+): CronRecord | undefined {
   return record?.run?.owner === owner
-    ? { ...record, run: { ...record.run, leavingOwner: owner } }
+    ? { ...record, run: { ...lateAfter(record.run, stopsBy), leavingOwner: owner } }
     : undefined;
 }
 

@@ -11,7 +11,7 @@
  */
 import { addTo, restore, takeEarliest } from '../heap.js';
 import type { Instant } from '../instant.js';
-import type { CronRecord, JobPlan } from './job-record.js';
+import type { CronRecord, JobChange, JobPlan } from './job-record.js';
 import { createJob } from './job.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
 
@@ -23,6 +23,8 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
   readonly freesPlaceEarly?: () => boolean;
   /** If the record that changes now has waited for a place outside of this node: since when, as a wall clock time. */
   readonly backlogSince?: () => number | undefined;
+  /** The place of the node for a run that must be alone. Default: no run waits for it. */
+  readonly quarantine?: { takePlace(name: string, ms: number): boolean; leavePlace(name: string): void };
   /** The names of all records. */
   readonly names: () => Iterable<string>;
   /** The register as this node knows it. */
@@ -171,11 +173,19 @@ class Scheduler implements SchedulerMachine {
         isUp,
         delayMs,
         waitedSince,
+        admits: (change) => this.admit(name, change),
         leads: () => this.mayClaim,
         register: () => register(name),
       });
       this.drive(name, job, { type: 'tick' });
     }
+  }
+
+  /** A run keeps the place until its result is recorded, because the next one may crash the node at once. */
+  private admit(name: string, { aloneMs }: JobChange): boolean {
+    const { quarantine } = this.config;
+    quarantine?.leavePlace(name);
+    return aloneMs === undefined || (quarantine?.takePlace(name, aloneMs) ?? true);
   }
 
   private drive(name: string, job: JobMachine, input: JobInput): void {
@@ -191,6 +201,7 @@ class Scheduler implements SchedulerMachine {
     }
     if (!job.isIdle) return void this.active.set(name, job);
     this.active.delete(name);
+    this.config.quarantine?.leavePlace(name);
     this.recording.delete(name);
     const hasFailed = input.type === 'answered' && !('register' in input.outcome);
     // A leader that lacks the record refuses the write, and then merges the state of this node, whose copy therefore never changes.

@@ -4,6 +4,7 @@ import {
   cancelledRecord,
   ClusterError,
   emptyRecord,
+  pausedRecord,
   scheduledRecord,
   STORE_DEFAULTS,
   type CancelResult,
@@ -196,14 +197,16 @@ export class ClusterCrons<Schedules = unknown> {
         isKept = keepsFirst && isTaken(record, calling?.run.ownsSchedule === true);
         if (isKept) return undefined;
         const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
-        const now = after !== undefined && lastTickAt <= after ? after : this.clock.now();
+        const now = this.clock.now();
+        const from = after !== undefined && lastTickAt <= after ? after : now;
+        const former = readFormerInstants(record);
         const continued = continueInterval(timing, record);
         // A run that does not await this call may have ended by now.
         if (!calling?.run.ownsSchedule) {
-          const next = scheduledRecord(record, continued, definition, now, readFormerInstants(record));
+          const next = scheduledRecord(record, continued, definition, now, former, from);
           return notePastTicks(next, record, times);
         }
-        const renewed = renewedRecord(record, calling.claim, continued, definition, now);
+        const renewed = renewedRecord(record, calling.claim, continued, definition, now, former, from);
         if (renewed) return notePastTicks(renewed, record, times);
         if (record?.run?.isReplaced && !record.isCancelled) {
           new TextLogger('ClusterCrons').log(
@@ -297,7 +300,9 @@ export class ClusterCrons<Schedules = unknown> {
   pause(...names: JobOrSchedule<Schedules>): Promise<void>;
   pause(name: string, schedule?: string): Promise<void> {
     if (schedule === undefined && this.meansHandler(name)) return this.redirectToHandler('pause', name);
-    return this.change(name, schedule, (record) => ({ ...record, isPaused: true }));
+    return this.change(name, schedule, (record) =>
+      pausedRecord(record, this.clock.now(), readFormerInstants(record)),
+    );
   }
 
   /** Ends the pause. */

@@ -2,7 +2,7 @@
  * The ticks between a past `startAt` and the call that declares it. They are reported, and do not run: an application may give a past
  * start only to align the ticks, or may make a schedule again whose ticks have run.
  */
-import { MISSED_COUNT_MAX, type CronRecord } from '@nest-cluster/protocol';
+import { dropTicks, ticksBetween, type CronRecord } from '@nest-cluster/protocol';
 import { describeRecurrence, readFormerInstants } from '../timing/recurrence.js';
 import type { ScheduleTimes } from './job-options.js';
 
@@ -15,12 +15,7 @@ export function notePastTicks(
   if (schedule === null || startAt === undefined || next.isPaused) return next;
   const first = schedule.next(startAt - 1);
   if (first > next.upTo || (former && coversStart(former, startAt, first))) return next;
-  const { count = 0, since = first } = next.unreported ?? {};
-  const past = schedule.count(startAt - 1, Math.floor(next.upTo) + 1, MISSED_COUNT_MAX);
-  return {
-    ...next,
-    unreported: { count: Math.min(count + past, MISSED_COUNT_MAX), since: Math.min(since, first) },
-  };
+  return dropTicks(next, ticksBetween(schedule, startAt - 1, next.upTo));
 }
 
 /** A schedule with the same start or the same tick has run or reported what was owed. */

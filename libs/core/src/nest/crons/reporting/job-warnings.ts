@@ -1,25 +1,39 @@
 /** Warns on every node while jobs or schedules keep failing, cannot run, or wait long (Q5, Q7, C13). One warning names all of a kind. */
 import { Inject, Injectable } from '@nestjs/common';
 import { isEnabled, ROLLING_MS, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
+import type { Runtime } from '../../../ports/runtime.js';
+import type { Cluster } from '../../cluster.js';
+import { OWN_CLUSTER, RUNTIME } from '../../tokens.js';
+import { ScheduleSamples } from './schedule-samples.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { DELAYED_MS, JobStatus, type CronStatus } from './job-status.js';
+import { DELAYED_MS, JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
 import { handlerKeyOf, idOf, keyOf } from '../storing/records.js';
 
 const NAMED_MAX = 5;
+/** A run that began so far in the future comes from a wrong clock, in milliseconds. */
+const AHEAD_MS = 10_000;
 
 @Injectable()
 export class JobWarnings {
   /** What was blocked at the last review. A node that restarts or takes over blocks work for a moment. */
   private blocked: readonly string[] = [];
+  private readonly failed: ScheduleSamples;
+  private readonly first: ScheduleSamples;
+  private isAhead = false;
 
   constructor(
     @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
-  ) {}
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    this.failed = new ScheduleSamples(status, runtime, true);
+    this.first = new ScheduleSamples(status, runtime, false);
+  }
 
   review(): void {
     const failing: string[] = [];
@@ -28,7 +42,10 @@ export class JobWarnings {
     const shared: string[] = [];
     const isDelayed = (since: number | null): boolean =>
       since !== null && since < this.clock.now() - DELAYED_MS;
-    for (const job of this.status.jobs()) {
+    const [jobs, handlers] = [this.status.jobs(), this.status.handlers()];
+    this.reviewClocks(jobs, handlers);
+    this.failed.forgetOthers(handlers.filter((handler) => handler.failing > 0));
+    for (const job of jobs) {
       const { name, problem, history, running, waitingSince } = job;
       if (problem === 'failing')
         failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
@@ -43,8 +60,9 @@ export class JobWarnings {
           `${namesakes.map(({ node }) => node.name).join(' and ')} have different jobs with the default name ${name}, so only one of them runs. Give each its own option name`,
         );
     }
-    for (const { name, nodes, failing: count, isBlocked, isPaused, waitingSince } of this.status.handlers()) {
-      if (count > 0) failing.push(`${count} of the schedules of ${name} failed`);
+    for (const { name, nodes, failing: count, isBlocked, isPaused, waitingSince } of handlers) {
+      if (count > 0)
+        failing.push(`${count} of the schedules of ${name} failed${this.nameFailed(name, count)}`);
       const line = `the schedules of the handler ${name} wait: ${causeOf(nodes)}`;
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
@@ -66,6 +84,32 @@ export class JobWarnings {
     this.report('CLUSTER_JOB_DELAYED', delayed, 'no job waits long any more');
     this.report('CLUSTER_JOB_NAME_SHARED', shared, 'all jobs have names of their own');
     this.blocked = blocked;
+  }
+
+  private nameFailed(handler: string, count: number): string {
+    const page = this.failed.readPage(handler, String(count));
+    const crashed = page.find(({ history }) => history[0]?.result === 'interrupted');
+    if (crashed) return `, such as ${crashed.id}, whose node went down during its run`;
+    return page[0] ? `, such as ${page[0].id}` : '';
+  }
+
+  /** No tick runs twice (C2), so the work of a clock that was ahead rests until that time. A new leader or a corrected clock shows it. */
+  private reviewClocks(jobs: readonly CronStatus[], handlers: readonly ScheduleHandlerStatus[]): void {
+    const now = this.clock.now();
+    const sampled = handlers.filter(({ schedules }) => schedules > 0 && this.cluster.self.leader);
+    const reason = String(Math.round((this.isAhead ? now : now - this.runtime.mono()) / AHEAD_MS));
+    this.first.forgetOthers(sampled);
+    const ahead = [...jobs, ...sampled.flatMap(({ name }) => this.first.readPage(name, reason))].find(
+      ({ history: [run], next }) =>
+        next !== null && (run?.scheduledAt ?? 0) <= next && (run?.startedAt ?? 0) > now + AHEAD_MS,
+    );
+    this.isAhead = ahead !== undefined;
+    if (ahead === undefined) return this.warnings.clear('CLUSTER_CLOCKS_DIFFER', 'the records of jobs');
+    this.warnings.raise(
+      'CLUSTER_CLOCKS_DIFFER',
+      `${ahead.id} last ran on ${ahead.history[0]?.node} by a clock that was ahead of this node's, so it rests until ${new Date(ahead.next ?? 0).toISOString()}, and other jobs may too. Synchronize the machines by NTP, and call run() for work that cannot wait`,
+      { about: 'the records of jobs' },
+    );
   }
 
   private explainBlock({ name, nodes, running, isDisabled }: CronStatus): string {

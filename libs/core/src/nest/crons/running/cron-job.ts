@@ -36,6 +36,7 @@ import { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from '../placing/job-placement.js';
 import type { JobRecords } from '../storing/job-records.js';
+import type { Quarantine } from './quarantine.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { dataOf, idOf } from '../storing/records.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
@@ -73,6 +74,7 @@ export interface JobParts extends OwnerParts {
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;
+  readonly quarantine: Quarantine;
 }
 
 /** `id`: that of the job or schedule. */
@@ -152,6 +154,7 @@ export class CronJob {
     });
     this.machine = createScheduler({
       concurrency: method.concurrency,
+      quarantine: parts.quarantine,
       names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
@@ -217,11 +220,11 @@ export class CronJob {
   }
 
   /** Notes in the records that this node shuts down. A run that outlasts the shutdown then uses up no attempt (C7). Never rejects. */
-  async announceLeaving(): Promise<void> {
+  async announceLeaving(stopsBy: number): Promise<void> {
     const { owner } = this.self;
     await Promise.allSettled(
       Array.from(this.runs.keys(), (key) =>
-        this.parts.records.change(key, (record) => leavingRecord(record, owner)),
+        this.parts.records.change(key, (record) => leavingRecord(record, owner, stopsBy)),
       ),
     );
   }

@@ -20,6 +20,7 @@ import { CronJob, type JobListener, type JobMethod } from './cron-job.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { JobRecords } from '../storing/job-records.js';
 import { idOf, methodKeyOf, pauseKeyOf } from '../storing/records.js';
+import { Quarantine } from './quarantine.js';
 import { BLOCK_MS } from './run-owners.js';
 
 /** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
@@ -34,6 +35,7 @@ export class CronJobs {
   readonly renamed = new Map<string, CronJob>();
   /** The handlers, by the key of the record of their pause. */
   private readonly byPause = new Map<string, CronJob>();
+  private readonly quarantine: Quarantine;
   private isStarted = false;
 
   constructor(
@@ -47,6 +49,7 @@ export class CronJobs {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
+    this.quarantine = new Quarantine(runtime, () => this.reviewAll());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
       const settings = settingsOf(instance);
       const source = settings.isNamed
@@ -100,10 +103,10 @@ export class CronJobs {
         'CLUSTER_HANDLER_INVALID',
         `${label} has both runOn: 'any' and @LeaderOnly(); remove one of them`,
       );
-    const { records, placement, cluster, clock, node, runtime } = this;
+    const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
       method,
-      { records, placement, leadership, cluster, clock, node, runtime },
+      { records, placement, leadership, cluster, clock, node, runtime, quarantine },
       this.listener(),
     );
     this.jobs.set(key, job);
@@ -124,13 +127,15 @@ export class CronJobs {
   /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish. */
   private async drain(timeoutMs: number): Promise<void> {
     this.isStarted = false;
+    // This stage has half of the time of a shutdown.
+    const stopsBy = this.clock.now() + 2 * timeoutMs;
     const finishing: Promise<unknown>[] = [];
     for (const job of this.jobs.values()) {
       const { missed, lateMs, guarantee } = job.method.rules;
       if (missed !== 'skip' && lateMs === undefined) job.close();
       if (guarantee === 'atMostOnce') finishing.push(job.worked());
       // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
-      else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(), this.runtime));
+      else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(stopsBy), this.runtime));
     }
     await settlesWithin(timeoutMs, Promise.all(finishing), this.runtime);
   }

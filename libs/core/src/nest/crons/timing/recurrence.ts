@@ -35,12 +35,13 @@ export function readRecurrence(text: string, timeZone: string, anchor: number): 
 
 /** An interval keeps the times of its ticks when only its dates change. Otherwise an end date that moves on would postpone each tick. */
 export function continueInterval(timing: Timing, record: CronRecord | undefined): Timing {
-  if (typeof record?.nextAt !== 'number' || record.isCancelled) return timing;
+  const anchor = record?.nextAt ?? (record?.run ? record.upTo : undefined);
+  if (record === undefined || anchor === undefined || record.isCancelled) return timing;
   const [series = '', former] = [timing, timingOf(record)].map(
     ({ expression }) => PARTS.exec(expression)?.[1],
   );
   if (!EVERY.test(series) || series !== former) return timing;
-  return { ...timing, schedule: readRecurrence(timing.expression, timing.timeZone, record.nextAt) };
+  return { ...timing, schedule: readRecurrence(timing.expression, timing.timeZone, anchor) };
 }
 
 /** Null for a schedule with one tick. Throws if this version cannot read them. */

@@ -1,0 +1,85 @@
+/** When the work of a record is due, and what becomes of its due ticks when its times change. A tick runs, or passes `dropTicks` (C4). */
+import type { CronRecord, CronRun, JobChange, Missed } from './cron-record.js';
+import type { Instants } from './schedule.js';
+
+/** More missed ticks are not counted, because it takes time to find each. */
+export const MISSED_COUNT_MAX = 100;
+
+/** When the next tick, attempt or manual run of a record is or was due. During a run, that is the one which follows it. */
+export function dueAtOf({ run, askedAt, isPaused, nextAt }: CronRecord): number {
+  const waiting = run?.owner === null ? run : undefined;
+  const attemptAt = waiting && (waiting.retryAt ?? Math.min(waiting.scheduledAt, waiting.startedAt));
+  const isHeld = isPaused && !(waiting && isUnbegunRequest(waiting));
+  return Math.min(isHeld ? Infinity : (attemptAt ?? nextAt ?? Infinity), askedAt ?? Infinity);
+}
+
+/** Since when that work has waited. It cannot have waited before it was recorded, or before the last run had ended. */
+export function waitingSinceOf(record: CronRecord): number {
+  return Math.max(dueAtOf(record), record.upTo, record.history?.[0]?.endedAt ?? 0);
+}
+
+/** Until this time, `decide()` only waits. It is 0 for a manual run, and for a record that needs a write or a look at its owner. */
+export function reviewAtOf(record: CronRecord): number {
+  const { run, askedAt, isPaused, nextAt, unreported, isCancelled } = record;
+  if (askedAt !== null || isCancelled || unreported || run?.doneBy || (run && isUnbegunRequest(run)))
+    return 0;
+  const isUndated = run === null ? typeof nextAt !== 'number' : run.owner !== null;
+  return isUndated && !isPaused ? 0 : dueAtOf(record);
+}
+
+export function isUnbegunRequest({ isManual, attempt }: CronRun): boolean {
+  return isManual && attempt === 0;
+}
+
+/** Notes ticks that will not run. The node that runs the record reports them. */
+export function dropTicks(record: CronRecord, { count, since }: Missed): CronRecord {
+  if (count === 0) return record;
+  const { unreported = { count: 0, since } } = record;
+  const total = Math.min(unreported.count + count, MISSED_COUNT_MAX);
+  return { ...record, unreported: { count: total, since: Math.min(unreported.since, since) } };
+}
+
+/** The write with which the deciding node reports the dropped ticks. */
+export function reportTicks(record: CronRecord): JobChange & { readonly record: CronRecord } {
+  if (record.unreported === undefined) return { type: 'write', record };
+  const { unreported: missed, ...rest } = record;
+  return { type: 'write', record: { ...rest, missed: rest.missed + missed.count }, missed };
+}
+
+/** The instants after one time, up to and including another. */
+export function ticksBetween(instants: Instants, after: number, until: number): Missed {
+  return {
+    count: instants.count(after, Math.floor(until) + 1, MISSED_COUNT_MAX),
+    since: instants.next(after),
+  };
+}
+
+export function hasTick(instants: Instants | null, at: number): boolean {
+  return instants?.next(at - 1) === at;
+}
+
+/**
+ * `next` takes the place of `record`, whose instants were `former`. The ticks that were due until this time stay due if the new instants
+ * have just those. Otherwise the latest one still runs if they have it, and the others are dropped.
+ */
+export function withDueTicks(
+  next: CronRecord,
+  record: CronRecord,
+  [former, instants]: readonly [Instants | null | undefined, Instants | null],
+  until: number,
+): CronRecord {
+  if (!former || record.isPaused || record.isCancelled) return next;
+  const { upTo } = record;
+  const { count, since } = ticksBetween(former, upTo, until);
+  if (count === 0) return next;
+  const last = former.last(since, until);
+  if (instants === null || !hasTick(instants, last)) return dropTicks(next, { count, since });
+  const skipped = ticksBetween(instants, upTo, next.upTo);
+  if (count < MISSED_COUNT_MAX && skipped.count === count && skipped.since === since)
+    return { ...next, upTo, nextAt: since };
+  const earlier = { count: former.count(upTo, last, MISSED_COUNT_MAX), since };
+  if (last > next.upTo) return dropTicks(next, earlier);
+  if (next.run !== null) return dropTicks(next, { count, since });
+  const tick = { scheduledAt: last, isManual: false, missed: 0, attempt: 0 };
+  return dropTicks({ ...next, run: { ...tick, node: '', owner: null, startedAt: next.upTo } }, earlier);
+}
