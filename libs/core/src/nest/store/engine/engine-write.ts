@@ -24,6 +24,8 @@ const CONFLICTS_WITHOUT_TURN = 3;
 /** A write; in any case if `expected` is undefined. */
 export interface RequestedWrite extends Omit<StoreEngineWrite, 'expected'> {
   readonly expected: StoreRevision | undefined;
+  /** Called if it is this write that ends a value, with the expiry of that value or 0. */
+  readonly noteReplaced?: (expiresAt: number) => void;
 }
 
 export interface WriteContext {
@@ -41,9 +43,12 @@ export class EngineWrite {
   isRepeated = false;
   /** It stands for a delete, too, which may remove an entry of any format. */
   private deletes: boolean;
+  /** Of the first write that it stands for. Each later one replaces the value of the one before. */
+  private readonly noteReplaced: RequestedWrite['noteReplaced'];
 
   constructor(private requested: RequestedWrite) {
     this.key = requested.key;
+    this.noteReplaced = requested.noteReplaced;
     this.deletes = requested.bytes === null;
   }
 
@@ -56,6 +61,7 @@ export class EngineWrite {
   }
 
   supersede(later: RequestedWrite): void {
+    if (this.requested.bytes !== null) later.noteReplaced?.(0);
     this.requested = later;
     this.deletes ||= later.bytes === null;
   }
@@ -89,11 +95,15 @@ export class EngineWrite {
           if (condition === undefined) first ??= current?.revision ?? 0;
         }
         signal.throwIfAborted();
+        const copy = this.noteReplaced && mirror.get(key);
         const result = await engine.write(
           { key, bytes, expected, known, ...(isEssential && { isEssential }) },
           signal,
         );
-        if (result.type === 'written') return await written(result.revision);
+        if (result.type === 'written') {
+          if (expected !== 'absent') this.noteReplaced?.(copy?.revision === expected ? copy.expiresAt : 0);
+          return await written(result.revision);
+        }
         known = result.latest ?? mirror.revision;
         if (condition === undefined) first ??= result.revision ?? 0;
         if (result.latest !== undefined) continue;

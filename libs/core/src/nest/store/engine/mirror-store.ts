@@ -186,8 +186,10 @@ export class MirrorStore implements StoreProvider {
   }
 
   async delete(key: string, ack: AckLevel): Promise<boolean> {
-    const wasThere = this.read(key) !== undefined;
-    await this.change({ key, bytes: null, expected: undefined });
+    const now = this.runtime.wall();
+    let wasThere = false;
+    const noteReplaced = (expiresAt: number): void => void (wasThere = !isOver(expiresAt, now));
+    await this.change({ key, bytes: null, expected: undefined, noteReplaced });
     if (ack === 'all') await this.awaitCopies();
     return wasThere;
   }
@@ -246,9 +248,9 @@ export class MirrorStore implements StoreProvider {
       }
     },
     delete: async (key, expected) => {
-      const wasThere = this.read(key) !== undefined;
+      if (expected === undefined) return this.delete(key, 'quorum');
       await this.change({ key, bytes: null, expected });
-      return wasThere || typeof expected === 'number';
+      return typeof expected === 'number';
     },
     takeTurn: (key, isNeeded, attempt = 1, leftMs) =>
       this.turns.takeTurn(key, this.running?.self.name ?? '', isNeeded || attempt > 1, leftMs),
