@@ -12,12 +12,14 @@ import {
   type SessionCounts,
 } from '@nest-cluster/core/internal';
 import { Store, type SessionData } from 'express-session';
+import { RequestSaves } from './request-saves.js';
 import { SessionEntries } from './session-entries.js';
 import {
   encodeSession,
   fastifyVisitOf,
   generationOf,
   hasExpiredForFastify,
+  isChangedForFastify,
   KEPT,
   parseSession,
   renewSession,
@@ -50,6 +52,7 @@ export class ClusterSessions extends Store {
   readonly #ttlMs: number;
   /** The sessions of requests, as they were loaded or saved. A socket may keep one for longer than the marker of a logout lasts. */
   readonly #snapshots = new WeakMap<object, Snapshot>();
+  readonly #saves = new RequestSaves();
 
   constructor(store: ClusterStore, options: ClusterSessionsOptions = {}) {
     super();
@@ -84,11 +87,14 @@ export class ClusterSessions extends Store {
       const before = this.#snapshots.get(session);
       // The session of a request has methods. Plain data may be a template that its caller uses again.
       const after = 'regenerate' in session ? snapshotOf(id, session) : undefined;
-      const isSaved = await (before?.id !== id
-        ? this.#entries.putSession(id, text, ttlOf(this.#lifetimeOf(session)))
-        : this.#changeSession(id, session, (stored) =>
-            before.data === after?.data ? renewSession(stored, session, visitOf(before, session)) : text,
-          ));
+      const isChanged = before?.id !== id || before.data !== after?.data;
+      const isSaved = await this.#saves.run(id, session, isChanged, (isWhole) =>
+        before?.id !== id
+          ? this.#entries.putSession(id, text, ttlOf(this.#lifetimeOf(session)))
+          : this.#changeSession(id, session, (stored) =>
+              isWhole ? text : renewSession(stored, session, visitOf(before, session)),
+            ),
+      );
       if (after) this.#snapshots.set(session, after);
       this.#counts[isSaved ? 'saved' : 'dropped']++;
     });
@@ -100,11 +106,16 @@ export class ClusterSessions extends Store {
       done(isSaved === false ? Object.assign(new Error('the session has ended'), { code: 'ENOENT' }) : error);
     this.#answer(finish, async () => {
       const text = encodeSession(session);
-      const isSaved = await this.#changeSession(id, session, (stored) => {
-        if ((generationOf(stored) ?? id) !== generation) return undefined;
-        const visit = fastifyVisitOf(stored, session, generation);
-        return visit ? renewSession(stored, session, visit) : text;
-      });
+      const isSaved = await this.#saves.run(
+        id,
+        session,
+        isChangedForFastify(session, generation),
+        (isWhole) =>
+          this.#changeSession(id, session, (stored) => {
+            if ((generationOf(stored) ?? id) !== generation) return undefined;
+            return isWhole ? text : renewSession(stored, session, fastifyVisitOf(stored, session));
+          }),
+      );
       this.#counts[isSaved ? 'saved' : 'dropped']++;
       return isSaved;
     });

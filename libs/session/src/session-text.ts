@@ -55,14 +55,21 @@ export function visitOf(loaded: Snapshot | undefined, session: WebSession): Visi
     : 'with its own maxAge';
 }
 
-/**
- * Undefined if the request has changed the data, or regenerates the session. `@fastify/session` does not tell which `maxAge` it has
- * loaded, but which expiry. So if another request has saved since then, the longer `maxAge` counts.
- */
-export function fastifyVisitOf(stored: string, session: WebSession, generation: string): Visit | undefined {
+/** True if the request has changed the data, or regenerates the session. */
+export function isChangedForFastify(session: WebSession, generation: string): boolean {
   const { isModified } = session as { isModified?: unknown };
-  if (typeof isModified !== 'function' || isModified.call(session) || generationIn(session) !== generation)
-    return undefined;
+  return (
+    typeof isModified !== 'function' ||
+    Boolean(isModified.call(session)) ||
+    generationIn(session) !== generation
+  );
+}
+
+/**
+ * `@fastify/session` does not tell which `maxAge` it has loaded, but which expiry. So if another request has saved since then, the longer
+ * `maxAge` counts.
+ */
+export function fastifyVisitOf(stored: string, session: WebSession): Visit {
   const current = parseSession(stored);
   const isOutdated =
     timeOf(current.cookie?.expires) !== timeOf(Reflect.get(session.cookie, 'originalExpires'));
