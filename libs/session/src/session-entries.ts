@@ -49,6 +49,9 @@ export class SessionEntries {
     this.records = store.sessionRecords;
     if (bytesMax !== undefined) this.records.bytesMax = bytesMax;
     StoreLogouts.follow(store, this.records);
+    // The other nodes must learn of a missing permission before they create records. The first request repeats a check that fails.
+    const check = (): void => void this.hasRecords().catch(() => undefined);
+    void this.records.whenOpen.then(() => store.runtime.background(0, check));
   }
 
   async readSession(id: string): Promise<string | undefined> {

@@ -5,6 +5,7 @@ import { answerWithin, CombinedRequests, orAborted, WriteBatches } from '@nest-c
 import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { partsOf, textsIn } from '../store/responses.js';
+import { sweepRecords } from './record-sweep.js';
 import { CHECK, LIST, MEASURE, READ, WRITE } from './scripts.js';
 
 const READS_MAX = 128;
@@ -23,6 +24,8 @@ export class RedisRecords implements EngineRecords {
   private readonly writes = new WriteBatches<Result, EngineRecordWrite>((writes, signal) =>
     this.writeAll(writes, signal),
   );
+  private sweeping: AsyncGenerator<void, void> | undefined;
+  private hasSwept = false;
 
   /** `name` is the key of the hash with the sizes, and begins the key of each record. */
   constructor(
@@ -31,7 +34,7 @@ export class RedisRecords implements EngineRecords {
   ) {}
 
   async check(signal: AbortSignal): Promise<string | undefined> {
-    const refusal = String(await this.connection.run(CHECK, this.keysOf(['']), [], signal));
+    const refusal = String(await this.run(CHECK, [''], [], signal));
     const [command = ''] = refusal.split(' ', 1);
     if (command === '') return undefined;
     return `Redis refuses ${command} (${refusal.slice(command.length + 1)}). Run as administrator: ACL SETUSER <user> +${command.toLowerCase()}`;
@@ -46,20 +49,24 @@ export class RedisRecords implements EngineRecords {
   }
 
   async list(cursor: string | undefined, signal: AbortSignal): Promise<EngineRecordKeys> {
-    const [next, ...keys] = textsIn(await this.connection.run(LIST, [this.name], [cursor ?? '0'], signal));
+    const [next, ...keys] = textsIn(await this.run(LIST, [], [cursor ?? '0'], signal));
     return { keys, cursor: next === '0' ? undefined : next };
   }
 
   async measure(signal: AbortSignal): Promise<number> {
-    return Number(String(await this.connection.run(MEASURE, [this.name], [String(Date.now())], signal)));
+    return Number(String(await this.run(MEASURE, [], [], signal)));
+  }
+
+  async sweep(signal: AbortSignal): Promise<boolean> {
+    this.sweeping ??= sweepRecords(async (...call) => textsIn(await this.runInTime(...call)), !this.hasSwept);
+    // A sweep that has failed is done at the next call.
+    const { done } = await orAborted(this.sweeping.next(), signal);
+    if (done) [this.sweeping, this.hasSwept] = [undefined, true];
+    return !done;
   }
 
   private async readAll(keys: readonly string[]): Promise<ReadonlyMap<string, EngineRecord | undefined>> {
-    const parts = partsOf(
-      await answerWithin(READ_MS, 'Redis', (signal) =>
-        this.connection.run(this.scripts.read, this.keysOf(keys), [], signal),
-      ),
-    );
+    const parts = partsOf(await this.runInTime(this.scripts.read, keys, []));
     return new Map(keys.map((key, at) => [key, recordOf(parts[2 * at], Number(String(parts[2 * at + 1])))]));
   }
 
@@ -69,15 +76,30 @@ export class RedisRecords implements EngineRecords {
       `${expected} ${ttlMs} ${Number(isEssential)}`,
       Buffer.concat([Buffer.from(`${first + at} ${periodOf(ttlMs)} ${RECORD_BYTES + bytes.length} `), bytes]),
     ]);
-    const keys = this.keysOf(writes.map(({ key }) => key));
-    const letters = String(await this.connection.run(this.scripts.write, keys, args, signal));
+    const keys = writes.map(({ key }) => key);
+    const letters = String(await this.run(this.scripts.write, keys, args, signal));
     return Array.from(letters, (letter, at) =>
       letter === 'w' ? first + at : letter === 'f' ? 'full' : 'conflict',
     );
   }
 
-  private keysOf(keys: readonly string[]): string[] {
-    return [this.name, ...keys.map((key) => `${this.name}:${key}`)];
+  private runInTime(
+    script: string | CachedScript,
+    records: readonly string[],
+    args: readonly string[],
+  ): Promise<unknown> {
+    return answerWithin(READ_MS, 'Redis', (signal) => this.run(script, records, args, signal));
+  }
+
+  private run(
+    script: string | CachedScript,
+    records: readonly string[],
+    args: readonly (string | Uint8Array)[],
+    signal: AbortSignal,
+  ): Promise<unknown> {
+    const { name } = this;
+    const keys = [name, `${name}-dates`, `${name}-sweep`, ...records.map((key) => `${name}:${key}`)];
+    return this.connection.run(script, keys, [...args, String(Date.now())], signal);
   }
 }
 

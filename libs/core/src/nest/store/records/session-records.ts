@@ -45,7 +45,7 @@ export class SessionRecords {
   private readonly room: RecordRoom;
   private readonly updates: Updates;
   private opened: Opened | undefined;
-  /** Unknown until the first use, so that an application without sessions needs neither a table nor a permission. */
+  /** Unknown until there is a `ClusterSessions` or a backup, so that an application without sessions needs no permission. */
   private permission: 'unknown' | 'granted' | { readonly missing: string } = 'unknown';
   private checking: Promise<void> | undefined;
   private hasWarned = false;
@@ -239,21 +239,22 @@ export class SessionRecords {
       this.budget.limits.announceRecords(missing === undefined);
       if (missing === undefined && this.hasWarned)
         this.logger.log('only the engine holds new web sessions now');
-      this.cancelReview ??= this.planReview();
+      this.cancelReview ??= this.planReview(missing === undefined ? 0 : REVIEW_MS);
     } finally {
       this.checking = undefined;
     }
   }
 
   /** A failure needs no report, because the next review repeats the request, and sessions fail with the same error. */
-  private planReview(): Cancel {
+  private planReview(delayMs: number): Cancel {
     const { engine, requests } = this.access;
     const review = async (): Promise<void> => {
       if (this.permission !== 'granted') return this.checkPermission();
       while (engine.sweep && (await requests.read(async (signal) => engine.sweep?.(signal))));
+      this.room.outdate();
     };
-    return this.runtime.background(REVIEW_MS, () => {
-      this.cancelReview = this.planReview();
+    return this.runtime.background(delayMs, () => {
+      this.cancelReview = this.planReview(REVIEW_MS);
       review().catch(() => undefined);
     });
   }
