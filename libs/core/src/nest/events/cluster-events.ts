@@ -30,6 +30,9 @@ export type ClusterEventOf<Type extends ListenedType> = Type extends ClusterEven
     ? FormerEventMap[Type]
     : ClusterEvent;
 
+/** Calls one listener of an event, for an emitter that must know when its listeners end. */
+export type ListenerCall = (handle: () => unknown) => unknown;
+
 type AnyListener = (event: never) => unknown;
 
 /**
@@ -43,6 +46,7 @@ export class ClusterEvents {
   private readonly subject = new Subject<ClusterEvent>();
   private readonly listeners = new Map<string, Map<AnyListener, Delivery<ClusterEvent>>>();
   private readonly pending: ClusterEvent[] = [];
+  private readonly calls = new WeakMap<ClusterEvent, ListenerCall>();
   private emitting = false;
 
   /**
@@ -66,7 +70,11 @@ export class ClusterEvents {
     this.listeners.set(type, listeners);
     if (!listeners.has(listener)) {
       // The key of the map guarantees that only events of this type reach the listener.
-      const deliver = listener as (event: ClusterEvent) => unknown;
+      const handle = listener as (event: ClusterEvent) => unknown;
+      const deliver = (event: ClusterEvent): unknown => {
+        const call = type === '*' ? undefined : this.calls.get(event);
+        return call ? call(() => handle(event)) : handle(event);
+      };
       listeners.set(listener, new Delivery(deliver, this.deliveryListener(label, type)));
     }
     return () => this.unsubscribe(type, listener);
@@ -89,8 +97,14 @@ export class ClusterEvents {
     return this.subject.observed || this.listeners.has(type) || this.listeners.has('*');
   }
 
-  /** @internal Delivers the event after those that are being delivered. */
-  emit(event: ClusterEvent): void {
+  /** @internal */
+  findQueue(type: ListenedType, listener: AnyListener): Delivery<ClusterEvent> | undefined {
+    return this.listeners.get(type)?.get(listener);
+  }
+
+  /** @internal Delivers the event after those that are being delivered. `call` applies to the listeners of just this type. */
+  emit(event: ClusterEvent, call?: ListenerCall): void {
+    if (call) this.calls.set(event, call);
     // All listeners receive the same object.
     Object.freeze(event);
     this.pending.push(event);

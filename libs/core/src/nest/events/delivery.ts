@@ -31,6 +31,10 @@ export class Delivery<Event> {
     }
   }
 
+  isWaiting(event: Event): boolean {
+    return this.waiting.includes(event);
+  }
+
   /** Stops the delivery and drops the queue. */
   close(): void {
     this.closed = true;

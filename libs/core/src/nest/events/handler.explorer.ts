@@ -9,6 +9,7 @@ import { DiscoveryService, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterEvents } from './cluster-events.js';
+import type { Delivery } from './delivery.js';
 import {
   subscriptionsOf,
   type EventSubscription,
@@ -48,12 +49,21 @@ type Connect<Kind> = (
   target: HandlerTarget,
 ) => () => void;
 
+/** A decorated method that is connected to the events. */
+export interface EventHandler extends EventSubscription {
+  readonly label: string;
+  readonly method: object;
+  readonly queue: Delivery<ClusterEvent>;
+}
+
 /** Sees what the application consists of. */
 export interface Inspector {
   /** Each class, whatever its scope. */
   type?(type: object): void;
   /** Each singleton, once. */
   instance?(instance: object): void;
+  /** Each handler of events, once for each of its decorators. */
+  handler?(handler: EventHandler): void;
 }
 
 /** Nest looks for this metadata only on the outermost function of a method. */
@@ -207,7 +217,7 @@ export class HandlerExplorer implements HandlerInstances {
     // The key of the map says which kind of subscription this is.
     const end = connect
       ? connect(subscription as never, label, handle, target)
-      : this.subscribeTo(subscription as EventSubscription, label, handle);
+      : this.subscribeTo(subscription as EventSubscription, label, handle, target);
     // Store, bus and leadership outlive the modules that use them (N2). Resources of the handler may be closed by then.
     if (connect || ENDS_WITH_MODULE.has(subscription.type))
       owner?.addProvider({ provide: Symbol(label), useValue: { onModuleDestroy: end } });
@@ -217,13 +227,18 @@ export class HandlerExplorer implements HandlerInstances {
     { type, pattern }: EventSubscription,
     label: string,
     handle: Handler['handle'],
+    { method }: HandlerTarget,
   ): () => void {
     const matches = keyMatcher(pattern);
     const listener = (event: ClusterEvent) => {
       const subject = subjectOf(event);
       return subject === undefined || matches(subject) ? handle(event) : undefined;
     };
-    return this.events.subscribe(type, listener, label);
+    const end = this.events.subscribe(type, listener, label);
+    const queue = this.events.findQueue(type, listener);
+    if (queue)
+      for (const inspector of this.inspectors) inspector.handler?.({ type, pattern, label, method, queue });
+    return end;
   }
 }
 

@@ -11,7 +11,7 @@ import type {
   LeadershipListener,
 } from '../../ports/leadership-provider.js';
 import { LeaderChangedEvent, LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -155,14 +155,14 @@ export class ClusterLeadership extends Leadership {
     await leaderAnnounced(this.events, this.runtime);
   }
 
-  protected override reportAcquired(token: number, signal: AbortSignal): void {
+  protected override reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void {
     this.logger.log(`this node leads (token ${token})`);
-    this.events.emit(new LeadershipAcquiredEvent(token, signal, this.runtime.wall()));
+    this.events.emit(new LeadershipAcquiredEvent(token, signal, this.runtime.wall()), call);
   }
 
-  protected override reportLost(token: number, reason: LossReason): void {
+  protected override reportLost(token: number, reason: LossReason, call?: ListenerCall): void {
     this.logger.log(`this node no longer leads (token ${token}): ${reason}`);
-    this.events.emit(new LeadershipLostEvent(token, reason, this.runtime.wall()));
+    this.events.emit(new LeadershipLostEvent(token, reason, this.runtime.wall()), call);
   }
 
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {

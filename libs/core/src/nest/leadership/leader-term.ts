@@ -19,8 +19,10 @@ export class LeaderTerm {
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
   private readonly running = new Map<LeaderWork, AbortController>();
-  /** The application received the start of this term, so it must receive its end. */
-  isReported = false;
+  /** The running handlers of the start of this term. */
+  private readonly handlers = new Set<symbol>();
+  /** Called when the last of them has ended. */
+  handlersEnded: (() => void) | undefined;
   private over = false;
   private settled = false;
 
@@ -51,7 +53,27 @@ export class LeaderTerm {
   }
 
   get isWorking(): boolean {
+    return this.hasCalledWork || this.hasHandlers;
+  }
+
+  get hasHandlers(): boolean {
+    return this.handlers.size > 0;
+  }
+
+  get hasCalledWork(): boolean {
     return this.running.size > 0;
+  }
+
+  /** Keeps the lease until the returned function is called. A slow handler may get its event after the term. */
+  holdForHandler(): () => void {
+    if (this.over) return () => undefined;
+    const handler = Symbol('handler');
+    this.handlers.add(handler);
+    return () => {
+      if (!this.handlers.delete(handler) || this.hasHandlers) return;
+      if (this.settled) this.settle();
+      else this.handlersEnded?.();
+    };
   }
 
   begin(): LeaderWork {
@@ -95,7 +117,7 @@ export class LeaderTerm {
   }
 
   private settle(): void {
-    if (this.settled && this.running.size === 0) this.settledNow();
+    if (this.settled && !this.isWorking) this.settledNow();
   }
 
   private watch(controller: AbortController): void {
@@ -119,6 +141,10 @@ export class UnsettledTerms {
 
   get isWorking(): boolean {
     return [...this.terms].some((term) => term.isWorking);
+  }
+
+  get hasCalledWork(): boolean {
+    return [...this.terms].some((term) => term.hasCalledWork);
   }
 
   add(term: LeaderTerm): void {

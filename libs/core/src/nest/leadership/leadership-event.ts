@@ -19,7 +19,8 @@ export class LeaderChangedEvent {
 }
 
 /**
- * This node became the leader. `token` grows with each term. `signal` aborts before the term ends.
+ * This node became the leader. `token` grows with each term. `signal` aborts before the term ends. If it has aborted
+ * and the lease is renewed after all, a `LeadershipLostEvent` follows, and then this event with the same token and a new signal.
  */
 export class LeadershipAcquiredEvent {
   readonly type = 'leadershipAcquired';

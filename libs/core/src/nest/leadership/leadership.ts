@@ -21,6 +21,8 @@ import { currentWork, runWork } from './current-work.js';
 import { workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
+import { TermReports } from './term-reports.js';
+import type { ListenerCall } from '../events/cluster-events.js';
 import { TextLogger } from '../text-logger.js';
 import { holdsWithin } from '../with-timeout.js';
 import { callHeld } from '../application-call.js';
@@ -46,6 +48,7 @@ export abstract class Leadership {
   private readonly unsettled = new UnsettledTerms();
   private provider: LeadershipProvider | undefined;
   private term: LeaderTerm | undefined;
+  private reports: TermReports | undefined;
   private knownLeader: LeaderView | null = null;
   protected isEndingWork = false;
   private starting: Promise<void> | undefined;
@@ -73,9 +76,9 @@ export abstract class Leadership {
   }
 
   /** Reports a new term of this node. */
-  protected abstract reportAcquired(token: number, signal: AbortSignal): void;
+  protected abstract reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void;
   /** Reports the end of a term of this node. */
-  protected abstract reportLost(token: number, reason: LossReason): void;
+  protected abstract reportLost(token: number, reason: LossReason, call?: ListenerCall): void;
   /** Reports another leader, or none. */
   protected abstract reportLeader(leader: LeaderView | null, previous: LeaderView | null): void;
 
@@ -217,9 +220,9 @@ export abstract class Leadership {
     this.provider?.setEagerness?.(this.eagerness);
   }
 
-  /** @internal Leader work runs on this node. */
+  /** @internal Leader work runs for which a caller may wait. Nothing waits for the handler of a new term, which may never end. */
   get isWorking(): boolean {
-    return this.unsettled.isWorking;
+    return this.unsettled.hasCalledWork;
   }
 
   /** @internal A change of the leader would restart the run of a job, or has just interrupted one (C14). */
@@ -272,8 +275,7 @@ export abstract class Leadership {
     this.isEndingWork = this.keepsLease = true;
     this.provider?.setEagerness?.(this.eagerness);
     term.end('this node is shutting down');
-    term.isReported = false;
-    this.reportLost(term.token, 'steppedDown');
+    this.reports?.reportEnd('steppedDown');
     if (!(await holdsWithin(timeoutMs, () => !this.unsettled.isWorking, this.runtime)))
       warnOfWork(this.logger, timeoutMs);
   }
@@ -325,6 +327,7 @@ export abstract class Leadership {
     this.provider?.setEagerness?.(this.eagerness);
     this.stepDown();
     await workEnded(this.unsettled, timeoutMs, this.logger, this.runtime);
+    if (this.term?.hasHandlers) this.provider?.stepDown();
   }
 
   /** @internal Ends the term, because the provider has failed. */
@@ -392,19 +395,31 @@ export abstract class Leadership {
     if (!this.mayLead || this.standsBack) return this.giveUp(provider, term, 'this node is not a candidate');
     this.renewals.watch(
       () => (provider.token() === token ? provider.leadsUntil() - this.runtime.mono() : 0),
-      (isOverdue) => (isOverdue ? term.suspend() : term.resume()),
+      (isOverdue) => {
+        if (isOverdue) return term.suspend();
+        term.resume();
+        this.reports?.review();
+      },
     );
-    term.isReported = true;
-    this.reportAcquired(token, term.signal);
+    this.reports = new TermReports(
+      term,
+      {
+        acquired: (signal, call) => this.reportAcquired(token, signal, call),
+        lost: (reason, call) => this.reportLost(token, reason, call),
+        isShuttingDown: () => this.isEndingWork,
+      },
+      this.runtime,
+    );
+    this.reports.reportStart();
   }
 
   private lost(token: number, reason: LossReason): void {
-    const { term } = this;
+    const { term, reports } = this;
     if (term === undefined || term.token !== token) return;
-    this.term = undefined;
+    this.term = this.reports = undefined;
     this.renewals.stop();
     term.lost(reason);
-    if (term.isReported) this.reportLost(token, reason);
+    reports?.reportEnd(reason);
   }
 
   private leaderChanged(leader: LeaderView | null): void {
@@ -419,7 +434,10 @@ export abstract class Leadership {
     if (term.isOver) return;
     term.end(why);
     this.renewals.stop();
-    provider.stepDown();
+    if (!term.hasHandlers) return provider.stepDown();
+    // A provider that has stepped down renews nothing, and the lease may be shorter than the last batch of a handler.
+    term.handlersEnded = () => provider.stepDown();
+    this.reports?.reportEnd('steppedDown');
   }
 }
 

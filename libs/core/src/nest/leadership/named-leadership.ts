@@ -4,7 +4,7 @@
 import { ClusterError, type LossReason } from '@nest-cluster/protocol';
 import type { LeaderView } from '../../ports/leadership-provider.js';
 import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from './leadership-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
 import { Leadership } from './leadership.js';
 import type { Runtime } from '../../ports/runtime.js';
 
@@ -31,14 +31,14 @@ export class NamedLeadership extends Leadership {
     return new ClusterError('CLUSTER_NOT_LEADER', `this node does not lead ${this.election}; ${who}`);
   }
 
-  protected override reportAcquired(token: number, signal: AbortSignal): void {
+  protected override reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void {
     this.logger.log(`this node leads ${this.election} (token ${token})`);
-    this.events.emit(new ElectionAcquiredEvent(this.election, token, signal, this.runtime.wall()));
+    this.events.emit(new ElectionAcquiredEvent(this.election, token, signal, this.runtime.wall()), call);
   }
 
-  protected override reportLost(token: number, reason: LossReason): void {
+  protected override reportLost(token: number, reason: LossReason, call?: ListenerCall): void {
     this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${reason}`);
-    this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()));
+    this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
   }
 
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {

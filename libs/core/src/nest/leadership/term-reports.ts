@@ -1,0 +1,101 @@
+/**
+ * Tells the application when its permanent work must begin and end in one term (L10). An overdue renewal aborts that work, so after a
+ * late one the term is reported as lost, and as acquired with a new signal.
+ *
+ *   state        the term has a new signal   the handlers of the loss have ended   the term ends
+ *   silent       reported
+ *   reported     restarting                                                        silent
+ *   restarting                               reported; silent while overdue        silent
+ */
+import type { LossReason } from '@nest-cluster/protocol';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { endOf } from '../application-call.js';
+import type { ListenerCall } from '../events/cluster-events.js';
+import { settlesWithin } from '../with-timeout.js';
+import type { LeaderTerm } from './leader-term.js';
+
+/** Longest time for which the handlers of ended work delay its next start, in milliseconds. */
+const CLEAN_UP_MS = 10_000;
+
+interface TermListener {
+  acquired(signal: AbortSignal, call: ListenerCall): void;
+  lost(reason: LossReason, call?: ListenerCall): void;
+  isShuttingDown(): boolean;
+}
+
+type State =
+  { readonly type: 'silent' | 'restarting' } | { readonly type: 'reported'; readonly signal: AbortSignal };
+
+export class TermReports {
+  private state: State = { type: 'silent' };
+
+  constructor(
+    private readonly term: LeaderTerm,
+    private readonly listener: TermListener,
+    private readonly runtime: Runtime,
+  ) {}
+
+  /** Makes sure that the application has the current signal, if work may run. */
+  review(): void {
+    const { state, term } = this;
+    if (term.isClosed) return;
+    if (state.type === 'silent') this.reportStart();
+    else if (state.type === 'reported' && state.signal !== term.signal) void this.restartWork();
+  }
+
+  reportStart(): void {
+    const { signal } = this.term;
+    this.state = { type: 'reported', signal };
+    this.listener.acquired(signal, (handle) => this.runHandler(handle, signal));
+  }
+
+  reportEnd(reason: LossReason): void {
+    const wasReported = this.state.type === 'reported';
+    this.state = { type: 'silent' };
+    if (wasReported) this.listener.lost(reason);
+  }
+
+  /** A handler of the loss that still closes the old connection would also close the new one. */
+  private async restartWork(): Promise<void> {
+    this.state = { type: 'restarting' };
+    const cleanUps: Promise<void>[] = [];
+    this.listener.lost('expired', (handle) => {
+      const ended = endOf(handle());
+      if (ended) cleanUps.push(ended);
+      return ended;
+    });
+    if (cleanUps.length > 0) await settlesWithin(CLEAN_UP_MS, Promise.allSettled(cleanUps), this.runtime);
+    this.state = { type: 'silent' };
+    this.review();
+  }
+
+  /** A handler that ignores its signal must not keep the lease for ever. A shutdown has its own timeout. */
+  private holdLease(signal: AbortSignal): () => void {
+    const end = this.term.holdForHandler();
+    let timer: Cancel | undefined;
+    const limit = (): void => {
+      timer = this.runtime.background(CLEAN_UP_MS, () => this.listener.isShuttingDown() || end());
+    };
+    if (signal.aborted) limit();
+    else signal.addEventListener('abort', limit);
+    return () => {
+      signal.removeEventListener('abort', limit);
+      timer?.();
+      end();
+    };
+  }
+
+  /** The lease is released only after the handler has ended (L4). */
+  private runHandler(handle: () => unknown, signal: AbortSignal): Promise<void> | undefined {
+    const release = this.holdLease(signal);
+    let ended: Promise<void> | undefined;
+    try {
+      ended = endOf(handle(), { signal });
+    } finally {
+      if (ended === undefined) release();
+    }
+    return ended?.finally(release).catch((error: unknown) => {
+      if (!signal.aborted || error !== signal.reason) throw error;
+    });
+  }
+}
