@@ -64,7 +64,7 @@ export const ENGINE_MUTANTS: readonly Mutant[] = [
     fault: 'tokens of an engine have no offset',
     breaks: ['G2'],
     file: 'engine/locks/gate.js',
-    find: 'Math.floor(this.askedAt) * 1_000 - head.revision',
+    find: 'Math.floor(this.askedAt) * 1_000 - revision',
     replace: '0',
     scenarios: ['dataLoss'],
     options,

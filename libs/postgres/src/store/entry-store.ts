@@ -24,7 +24,7 @@ import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import type { PostgresSettings } from '../settings.js';
 import { ChangeListener } from './change-listener.js';
-import { EntryTable, isFull, type Found, type TableHead, type Written } from './entry-table.js';
+import { clock, EntryTable, isFull, type Found, type TableHead, type Written } from './entry-table.js';
 
 /**
  * Time for which the row of a deleted entry stays, in milliseconds. A node that was disconnected for longer may have
@@ -152,6 +152,10 @@ export class EntryStore implements EngineSpace {
 
   async readMany(keys: readonly string[]): Promise<readonly StoreEngineEntry[]> {
     return [...(await this.table.read(keys)).entries.values()];
+  }
+
+  async readClock(): Promise<number> {
+    return Number((await this.database.query(`select ${clock}::text as clock`))[0]?.[0]);
   }
 
   async head(): Promise<StoreEngineHead> {

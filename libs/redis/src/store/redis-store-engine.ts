@@ -39,6 +39,7 @@ import {
   CHANGES_KEPT,
   IS_INTACT,
   LIST,
+  READ_CLOCK,
   READ_MANY,
   MEMORY,
   PAGE_BYTES,
@@ -217,6 +218,10 @@ export class RedisStoreEngine implements EngineSpace {
   async readMany(keys: readonly string[], signal: AbortSignal): Promise<readonly StoreEngineEntry[]> {
     const values = partsOf(await this.run(this.readingMany, keys, signal));
     return keys.flatMap((key, at) => (String(values[at]) === '' ? [] : (entryFrom(key, values[at]) ?? [])));
+  }
+
+  async readClock(signal: AbortSignal): Promise<number> {
+    return revisionFrom(String(await this.run(READ_CLOCK, [], signal)));
   }
 
   async head(signal: AbortSignal): Promise<StoreEngineHead> {

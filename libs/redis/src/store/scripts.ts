@@ -48,6 +48,9 @@ local function change(key, write)
 end
 `;
 
+/** The time that a change would get as its revision. */
+export const READ_CLOCK = `${DESPITE_FULL_MEMORY}${CLOCK} return string.format('%.0f', time[1] * 1000000 + time[2])`;
+
 /** No key has this field, which is not UTF-8. */
 const BIRTH_FIELD = `'\\254'`;
 

@@ -107,7 +107,13 @@ export class LocksDriver {
     if (answer.type !== 'read') return undefined;
     const gate = answer.entry;
     const head = await access.attempt(TASK, (signal) => space.head(signal));
-    return head && { gate, head, intactMs: gate ? 0 : await this.askIntactMs() };
+    if (head === undefined) return undefined;
+    if (gate !== undefined && gate.content.era === head.era) return { gate, head, intactMs: 0 };
+    const locks = access.connection.space('locks');
+    const clock =
+      locks.readClock && (await access.attempt(TASK, async (signal) => locks.readClock?.(signal)));
+    if (locks.readClock && clock === undefined) return undefined;
+    return { gate, head, clock, intactMs: gate ? 0 : await this.askIntactMs() };
   }
 
   /** The answer only shortens a wait, so a server that refuses the question still grants locks. */

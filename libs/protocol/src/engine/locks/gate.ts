@@ -19,12 +19,14 @@ export interface GateRecord {
   readonly offset: number;
 }
 
-/** The results of three requests, which were sent in this order. */
+/** The results of requests, which were sent in this order. */
 export interface GateSurvey {
   /** Undefined if no node has opened a gate, or if the engine has lost it. */
   readonly gate: Versioned<GateRecord> | undefined;
   /** The latest revision of the locks, and their era. */
   readonly head: { readonly revision: number; readonly era?: Era };
+  /** The engine's clock in microseconds, if its revisions follow that. Only needed without a gate of this era. */
+  readonly clock?: number | undefined;
   /** Time for which the engine is known to have lost nothing, in milliseconds. Only needed without a gate. */
   readonly intactMs: number;
 }
@@ -44,6 +46,8 @@ export class Gate {
     type: 'checking',
   };
   surveyAt = 0;
+  /** The largest offset that this node has read. */
+  private lastOffset = 0;
   private wasOpen = false;
   private known: { readonly era: Era; readonly opensAt: number } | undefined;
   /** Wall clock before the last survey. */
@@ -75,6 +79,7 @@ export class Gate {
     }
     const { gate, head, intactMs } = survey;
     const { era } = head;
+    this.lastOffset = Math.max(this.lastOffset, gate?.content.offset ?? 0);
     if (this.known === undefined || this.known.era !== era) {
       // A node that knew an earlier era has seen the loss, whatever the engine says.
       const passedMs = gate === undefined && this.known === undefined ? intactMs : 0;
@@ -85,10 +90,20 @@ export class Gate {
       this.state = { type: 'closed' };
       this.surveyAt = Math.min(this.known.opensAt, now.mono + POLL_MS);
     } else {
-      const offset = Math.max(0, Math.floor(this.askedAt) * 1_000 - head.revision);
+      const offset = this.chooseOffset(survey);
       const expected = gate?.revision ?? 'absent';
       this.beginSurvey({ type: 'write', key: GATE_KEY, content: { era, offset }, expected, era }, now);
     }
+  }
+
+  /**
+   * If revisions follow a clock, the next one is not near the latest one. The time between them must not become part of the offset, or
+   * tokens would run ahead of the clock, and fall when the offset is lost. Releases up to 0.3.0 have stored such offsets, so those stay.
+   */
+  private chooseOffset({ gate, head, clock }: GateSurvey): number {
+    const earlier = clock === undefined ? (gate?.content.offset ?? 0) : this.lastOffset;
+    const revision = Math.max(head.revision, clock ?? 0);
+    return Math.max(earlier, Math.floor(this.askedAt) * 1_000 - revision);
   }
 
   private beginSurvey(write: GateRequest['write'], now: Instant): void {
