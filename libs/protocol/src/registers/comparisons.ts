@@ -77,6 +77,10 @@ export class Comparisons {
     else this.unsent.push(question);
   }
 
+  reserveRound(): number {
+    return ++this.lastRound;
+  }
+
   isMoving(key: string): boolean {
     return this.moves.has(key, this.context.now.mono);
   }

@@ -194,6 +194,8 @@ export type RegisterInput =
       readonly goal: ComparisonGoal;
       readonly timeoutMs: number;
     }
+  /** This node has the plain entries of the store. The effect `copied` follows. */
+  | { readonly type: 'awaitCopy' }
   /** Reports to all peers at once that the plain entry with this key is about to move (K6). */
   | { readonly type: 'announceMove'; readonly key: string }
   /** Ends a call without an answer. It may still be executed. */
@@ -214,6 +216,8 @@ export type RegisterEffect =
   | { readonly type: 'send'; readonly to: readonly Incarnation[]; readonly message: RegisterMessage }
   | { readonly type: 'answered'; readonly id: number; readonly outcome: RegisterOutcome }
   | ({ readonly type: 'compared'; readonly id: number } & Comparison)
+  /** This node has the conditional entries of the store (S7). */
+  | { readonly type: 'copied' }
   /** This node leads, but cannot decide anything: a voter that may have the last state does not respond (K3). */
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
   /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */

@@ -7,6 +7,7 @@ import { Calls } from './calls.js';
 import { Comparisons } from './comparisons.js';
 import { RegisterContext } from './context.js';
 import { DiskReports } from './disk-reports.js';
+import { FirstCopy } from './first-copy.js';
 import { Persistence } from './persistence.js';
 import { RegisterLeader } from './leader.js';
 import type { DiskNews, RegisterConfig, RegisterEffect, RegisterInput, RegisterMachine } from './machine.js';
@@ -29,6 +30,7 @@ class Registers implements RegisterMachine {
   private readonly diskReports: DiskReports;
   /** Answers of a leader of protocol 5, which counts this node before its commit (R1). */
   private readonly early: (readonly [Incarnation, RegisterMessageOf<'answer'>])[] = [];
+  private firstCopy: FirstCopy | undefined;
   private wasBlocked = false;
 
   constructor(config: RegisterConfig) {
@@ -87,6 +89,10 @@ class Registers implements RegisterMachine {
     if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
     this.wasBlocked = isBlocked;
     this.reports.review(this.isLed);
+    if (this.firstCopy && (this.isLed || this.firstCopy.review(this.replica.isFetching))) {
+      this.firstCopy = undefined;
+      this.context.emit({ type: 'copied' });
+    }
     return this.context.take();
   }
 
@@ -99,6 +105,7 @@ class Registers implements RegisterMachine {
       this.calls.nextDeadline,
       this.comparisons.nextDeadline,
       this.reports.nextDeadline,
+      this.firstCopy?.nextDeadline ?? Infinity,
     );
   }
 
@@ -133,6 +140,7 @@ class Registers implements RegisterMachine {
         context.seats.forgetPeer(input.incarnation);
         context.roster.loaded.delete(input.incarnation);
         if (context.since === 'nothing') context.since = 'peerLost';
+        this.firstCopy?.onLinkClosed(input.incarnation);
         replica.onLinkClosed(input.incarnation);
         leader.onLinkClosed(input.incarnation);
         return calls.onLinkClosed(input.incarnation);
@@ -176,6 +184,9 @@ class Registers implements RegisterMachine {
         return calls.add(input.id, input.operation, input.timeoutMs);
       case 'cancel':
         return calls.cancel(input.id);
+      case 'awaitCopy':
+        this.firstCopy = new FirstCopy(context, this.comparisons.reserveRound());
+        return;
       case 'announceMove':
         return this.comparisons.announce(input.key);
       case 'compare':
@@ -195,6 +206,7 @@ class Registers implements RegisterMachine {
   private receive(from: Incarnation, message: RegisterMessage): void {
     const { leader, replica, context } = this;
     if (!context.peers.has(from) || !hasPlausibleNumbers(message, context.now.wall)) return;
+    this.firstCopy?.receive(from, message);
     switch (message.type) {
       case 'survey':
         return replica.answerSurvey(from, message.term);

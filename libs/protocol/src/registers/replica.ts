@@ -49,6 +49,10 @@ export class RegisterReplica {
     return this.owesAck;
   }
 
+  get isFetching(): boolean {
+    return this.state.type === 'fetching';
+  }
+
   /** Answers the survey of a leader, also before it asks. A leader that already decides answers with `lead`. */
   answerSurvey(from: Incarnation, term: number): void {
     if (!this.promiseTerm(from, term)) return;

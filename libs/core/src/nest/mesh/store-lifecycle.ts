@@ -127,7 +127,7 @@ export class StoreLifecycle {
 
   /** True once this node has copied or started a store. With an engine that store is empty. */
   get hasReplica(): boolean {
-    return this.data?.store.isReady ?? false;
+    return this.data?.store.hasPlainEntries ?? false;
   }
 
   /** While on, this node may copy a store, but starts none. */

@@ -83,7 +83,7 @@ export class DataPlane {
         transport,
         recovery: store.recovery,
         isObserved: (key) => listener.isObserved || listener.watches?.(key) === true,
-        plainTime: (key) => (store.isReady ? (store.lastWrite(key)?.time ?? 0) : undefined),
+        plainTime: (key) => (store.hasPlainEntries ? (store.lastWrite(key)?.time ?? 0) : undefined),
       },
       {
         carryOut: (effect) => {
@@ -93,7 +93,7 @@ export class DataPlane {
           if (effect.type === 'otherCluster' && effect.outcome !== 'peerRefused')
             this.stop('the data of this node is of another cluster');
           store.carryOut(effect);
-          if (effect.type === 'ready') for (const machine of this.config.machines) machine.storeReady?.();
+          if (effect.type === 'ready') this.completeStore(effect.isComplete);
         },
         failed: (error) => this.failed(error),
         rejected: (reason, detail) => this.reject(reason, detail),
@@ -102,6 +102,15 @@ export class DataPlane {
     );
     store.started(this.current, isObserver(self) && !this.config.isClient);
     this.current.start();
+  }
+
+  private completeStore(isComplete: boolean): void {
+    const { machines } = this.config;
+    const finish = (): void => this.store.finishCopy(isComplete);
+    const registers = machines.find((machine) => machine.awaitCopy !== undefined);
+    if (registers) registers.awaitCopy?.(finish);
+    else finish();
+    for (const machine of machines) machine.storeReady?.();
   }
 
   /** Takes the events of the control plane, in order. */

@@ -46,6 +46,8 @@ export interface PlaneMachine {
   counted?(needed: number, voters: number, voting?: Voting): void;
   leaderKnown?(leader: Incarnation | undefined, token: number): void;
   storeReady?(): void;
+  /** For the machine that has the conditional entries. The store is ready only when it has called back (S7). */
+  awaitCopy?(copied: () => void): void;
   storePrepared?(proposal: Proposal): void;
   stop(why: string): void;
   /** Ends all reports, because the application closes. */

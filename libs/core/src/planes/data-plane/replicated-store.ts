@@ -39,7 +39,7 @@ export class ReplicatedStore implements StoreProvider {
   readonly name = 'replica';
   private readonly requests: ReplicaRequests;
   private current: RunningReplica | undefined;
-  private ready = false;
+  private copied: 'nothing' | 'plain' | 'all' = 'nothing';
   /** This node is missing writes that its peers had some seconds ago (M7). */
   isLagging = false;
   /** An older process has this node's name, so this node is not a member. */
@@ -60,7 +60,23 @@ export class ReplicatedStore implements StoreProvider {
 
   /** A node whose name is taken receives no updates, so its store is not ready (S7). */
   get isReady(): boolean {
-    return this.ready && !this.isNameTaken;
+    return this.copied === 'all' && !this.isNameTaken;
+  }
+
+  get hasPlainEntries(): boolean {
+    return this.copied !== 'nothing' && !this.isNameTaken;
+  }
+
+  get copyFailure(): string | undefined {
+    return this.copied === 'plain'
+      ? 'it still lacks the latest conditional entries, which the leader sends; wait for ClusterStore.whenReady(), or read with { wait: true }'
+      : undefined;
+  }
+
+  /** This node has the conditional entries, too. */
+  finishCopy(isComplete: boolean): void {
+    this.copied = 'all';
+    this.listener?.ready(isComplete ? 'complete' : 'incomplete');
   }
 
   get bytes(): number {
@@ -81,8 +97,8 @@ export class ReplicatedStore implements StoreProvider {
   stopped(why: string, peers: readonly NodeInfo[]): void {
     this.current = undefined;
     for (const node of peers) this.listener?.disconnected(node);
-    if (this.ready) this.listener?.ready('stopped');
-    this.ready = false;
+    if (this.copied === 'all') this.listener?.ready('stopped');
+    this.copied = 'nothing';
     this.isLagging = false;
     this.requests.stopped(why);
   }
@@ -90,7 +106,7 @@ export class ReplicatedStore implements StoreProvider {
   setNameTaken(isNameTaken: boolean): void {
     if (this.isNameTaken === isNameTaken) return;
     this.isNameTaken = isNameTaken;
-    if (this.ready) this.listener?.ready(isNameTaken ? 'stopped' : 'complete');
+    if (this.copied === 'all') this.listener?.ready(isNameTaken ? 'stopped' : 'complete');
   }
 
   carryOut(effect: Exclude<ReplicaNews, { readonly type: 'handedOver' | 'prepared' }>): void {
@@ -102,8 +118,8 @@ export class ReplicatedStore implements StoreProvider {
         if (effect.type === 'failed' && effect.code === 'CLUSTER_STORE_BUSY') listener?.busy?.();
         return this.requests.answered(effect);
       case 'ready':
-        this.ready = true;
-        return listener?.ready(effect.isComplete ? 'complete' : 'incomplete');
+        if (this.copied === 'nothing') this.copied = 'plain';
+        return;
       case 'lagging':
         this.isLagging = effect.isLagging;
         return listener?.lagging(effect.isLagging);
@@ -171,7 +187,7 @@ export class ReplicatedStore implements StoreProvider {
 
   status(): StoreStatus {
     const status = this.current?.machine.status() ?? { ...NO_STORE, recovery: this.recovery };
-    return this.isNameTaken ? { ...status, ready: false } : status;
+    return this.isReady ? status : { ...status, ready: false };
   }
 
   counters(): StoreCounters {

@@ -32,7 +32,7 @@ const CODEC = {
 /** Effects of the registers about the voters and the state as a whole. */
 export type VoterNews = Exclude<
   RegisterNews,
-  { readonly type: 'changed' | 'answered' | 'compared' | 'blocked' | 'prepare' | 'holders' }
+  { readonly type: 'changed' | 'answered' | 'compared' | 'copied' | 'blocked' | 'prepare' | 'holders' }
 >;
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews | Persist> {

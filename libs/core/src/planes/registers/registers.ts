@@ -38,7 +38,7 @@ import {
 /** News about the registers as a whole. */
 type News = Exclude<
   RegisterNews,
-  { readonly type: 'changed' | 'answered' | 'prepare' | 'holders' | 'compared' }
+  { readonly type: 'changed' | 'answered' | 'prepare' | 'holders' | 'compared' | 'copied' }
 >;
 
 export class Registers implements PlaneMachine, RegisterTable {
@@ -52,6 +52,7 @@ export class Registers implements PlaneMachine, RegisterTable {
     | { readonly machine: RegisterMachine; readonly driver: RegisterDriver; readonly runtime: Runtime }
     | undefined;
   private readonly comparisons = new TransientMap<number, Call<Comparison>>();
+  private copied: (() => void) | undefined;
   private lastId = 0;
 
   subscribe(subscriber: (news: News) => void): void {
@@ -138,6 +139,12 @@ export class Registers implements PlaneMachine, RegisterTable {
 
   storeReady(): void {
     this.wishSeat('now');
+  }
+
+  /** Calls back when this incarnation has the conditional entries of the store (S7). */
+  awaitCopy(copied: () => void): void {
+    this.copied = copied;
+    this.life?.driver.feed({ type: 'awaitCopy' });
   }
 
   storePrepared(proposal: Proposal): void {
@@ -272,6 +279,7 @@ export class Registers implements PlaneMachine, RegisterTable {
       const { key } = news.change;
       return this.listeners.get(key.slice(0, key.indexOf(':')))?.(news);
     }
+    if (news.type === 'copied') return this.copied?.();
     if (news.type === 'compared') {
       this.comparisons.get(news.id)?.settle(news);
       return this.comparisons.delete(news.id);
