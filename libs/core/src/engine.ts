@@ -18,6 +18,7 @@ export { ChangeFollower, type ChangePage } from './nest/store/engine/change-foll
 export { decodeNotice, encodeNotice } from './nest/store/engine/change-notice.js';
 export { CombinedRequests } from './nest/store/engine/combined-requests.js';
 export { EntryPubSub } from './nest/store/engine/entry-pub-sub.js';
+export { Preparation } from './nest/preparation.js';
 export { ConcurrencyLimit } from './nest/store/engine/concurrency-limit.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.js';

@@ -95,10 +95,22 @@ export interface ScheduleCounts {
   readonly firstDueAt: number | undefined;
 }
 
+/**
+ * How a transaction holds a schedule. `change` excludes all other writes. `keep` excludes only claims and deletions, and any number of
+ * transactions can have it. `keepWaiting` is like `keep`, but does not hold a schedule that is running.
+ */
+export type ScheduleHold = 'change' | 'keep' | 'keepWaiting';
+
 /** Access to schedules in a transaction of the application. Each call may wait for other transactions. */
 export interface ScheduleTransaction {
   /** Returns what `ScheduleIndex.read` would, and holds it until the transaction ends. Rejects if the transaction cannot reach this index. */
-  read(id: string): Promise<IndexedSchedule | undefined>;
+  read(id: string, hold?: ScheduleHold): Promise<IndexedSchedule | undefined>;
+  /** Optional. Writes a new schedule without a `read`. False if `read` would find one. Without it, each hold is `change`. */
+  create?(id: string, row: ScheduleRow): Promise<boolean>;
+  /** Optional. The same for all calls in one transaction. It is set from the first answer of the engine on. */
+  readonly transactionId?: string | undefined;
+  /** Optional. Resolves when `transactionId` is set, and waits for no other transaction. */
+  identify?(): Promise<void>;
   /** Follows a `read` of the same id, and takes effect at the commit. False if its condition failed. */
   write(write: ScheduleWrite): Promise<boolean>;
 }
@@ -122,4 +134,8 @@ export interface ScheduleIndex {
   counts(max: number, signal: AbortSignal): Promise<readonly ScheduleCounts[]>;
   /** Optional. Takes what the application has passed as `transaction`. Throws `CLUSTER_OPTIONS_INVALID` if it is none. */
   within?(transaction: object, signal: AbortSignal): ScheduleTransaction;
+  /** Optional. Asks ahead for all that `within` needs from the connections of the node. */
+  prepare?(signal: AbortSignal): Promise<void>;
+  /** Optional. An object for the one connection that `transaction` uses now; undefined if that is unknown. Default: `transaction`. */
+  connectionOf?(transaction: object): object | undefined;
 }

@@ -23,15 +23,20 @@ export class ServerFacts {
   hasLaggingStandby = false;
   /** Commits do not wait for the disk, whatever a transaction sets. */
   isFsyncOff = false;
+  /** Called when the server may have restarted, or another one has taken over. */
+  reportNewEra = (): void => undefined;
+  private era: string | undefined;
   private readAt = -Infinity;
 
   constructor(private readonly database: Pick<Database, 'query'>) {}
 
   /**
    * Reads them again after a while. Never rejects. Call it after another request, and not during one, so that it needs no
-   * further connection.
+   * further connection. `era`: that of the leases, if the request has read it.
    */
-  async refresh(): Promise<void> {
+  async refresh(era = this.era): Promise<void> {
+    if (this.era !== undefined && era !== this.era) this.reportNewEra();
+    this.era = era;
     if (monotonicMs() - this.readAt < INTERVAL_MS) return;
     this.readAt = monotonicMs();
     try {

@@ -45,12 +45,14 @@ async function connectCluster(options: PostgresEngineOptions, cluster: string): 
     new EntryStore(space === 'store' ? bulk : laneOf(shared), schema, cluster, { space, facts });
   const spaces = { store: spaceOf('store'), members: spaceOf('members'), locks: spaceOf('locks') };
   const pubSub = new PostgresPubSub(laneOf(bulk), schema, cluster);
+  const schedules = new ScheduleTable(laneOf(bulk), schema, cluster);
+  facts.reportNewEra = () => schedules.transactions.renewIdentity();
   return {
     lease: await leasesIn(shared, { schema, leaseMs }, cluster, facts),
     // The name of a cluster has no space.
     sessions: contactsIn(contactTable(shared, schema), `${cluster} sessions`),
     pubSub,
-    schedules: new ScheduleTable(laneOf(bulk), schema, cluster),
+    schedules,
     records: new PostgresRecords(laneOf(bulk), schema, cluster),
     space: (name) => spaces[name],
     // Aurora refuses the statement, which only shortens a wait.

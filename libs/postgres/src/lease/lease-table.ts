@@ -25,7 +25,7 @@ export function leaseRegister(
       const [[era, record] = []] = await table.query(sql.read, [cluster, election], true);
       if (typeof era !== 'string') throw table.leaveStandby();
       // Not awaited, because the lease is more urgent.
-      void facts.refresh();
+      void facts.refresh(era);
       return { era, lease: typeof record === 'string' ? leaseFromText(record) : null };
     },
     async write(change) {

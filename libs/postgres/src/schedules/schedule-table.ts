@@ -18,6 +18,7 @@ import { Table } from '../client/table.js';
 import { encoded, entryTable, listOf, textOf } from '../store/entry-table.js';
 import { ScheduleTransactions } from './schedule-transactions.js';
 import { COLUMNS, INDEXES, NAME, statements, type Statements } from './statements.js';
+import { clientOf } from './transaction-client.js';
 import { encodedText, scheduleIn, valuesOf } from './values.js';
 
 /** Codes of a statement that has reached `lock_timeout`. The server reports the second one if the lock comes in the same moment. */
@@ -31,7 +32,7 @@ export class ScheduleTable implements ScheduleIndex {
   private readonly table: Table;
   private readonly entries: Table;
   private readonly sql: Statements;
-  private readonly transactions: ScheduleTransactions;
+  readonly transactions: ScheduleTransactions;
 
   constructor(
     database: Database,
@@ -106,6 +107,14 @@ export class ScheduleTable implements ScheduleIndex {
     return this.transactions.open(transaction, signal);
   }
 
+  prepare(): Promise<void> {
+    return this.transactions.preparation.start();
+  }
+
+  connectionOf(transaction: object): object | undefined {
+    return clientOf(transaction).connection;
+  }
+
   private async countAll(handler: string, signal: AbortSignal): Promise<Partial<ScheduleCounts>> {
     const sum = { schedules: 0, givenUp: 0, failing: 0 };
     for (let after: unknown = encodedText(`${handler}/`); typeof after === 'string';) {
@@ -120,7 +129,7 @@ export class ScheduleTable implements ScheduleIndex {
     return sum;
   }
 
-  /** A statement that waits for an open transaction has had no effect. It is halved until only the blocked writes are left out. */
+  /** A statement that waits for an open transaction has had no effect. It is repeated without the blocked writes, or else in halves. */
   private async execute<Write extends ScheduleWrite>(
     writes: readonly Write[],
     send: (part: readonly Write[]) => Promise<readonly Row[]>,
@@ -136,6 +145,13 @@ export class ScheduleTable implements ScheduleIndex {
       if (!BLOCKED.includes(codeOf(error))) throw error;
     }
     if (writes.length === 1) return { results: [false] };
+    const created = writes.filter(({ expected }) => expected === undefined).map(({ id }) => id);
+    const blocked = created.length > 2 ? await this.transactions.findBlocked(created) : undefined;
+    if (blocked?.size) {
+      const free = writes.filter(({ id }) => !blocked.has(id));
+      const written = free.length > 0 ? await this.execute(free, send, signal) : undefined;
+      return { ...written, results: writes.map((write) => written?.results[free.indexOf(write)] ?? false) };
+    }
     const first = await this.execute(writes.slice(0, writes.length >> 1), send, signal);
     const second = await this.execute(writes.slice(writes.length >> 1), send, signal);
     return { results: [...first.results, ...second.results], storeRevision: second.storeRevision };

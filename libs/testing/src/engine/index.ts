@@ -1,4 +1,4 @@
 export { MemoryEngine, type MemoryEngineOptions } from './memory-engine.js';
 export type { MemoryConnection } from './memory-connection.js';
 export type { EngineFault, EngineRequest } from './memory-line.js';
-export { MemoryTransaction } from './memory-schedules.js';
+export { MemoryTransaction } from './memory-transaction.js';

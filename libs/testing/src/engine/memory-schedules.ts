@@ -1,52 +1,22 @@
-/** The indexed schedules of a `MemoryEngine`, and a stand-in for a transaction of the application. */
+/** The indexed schedules of a `MemoryEngine`. */
 import type {
   IndexedSchedule,
   ScheduleCounts,
   ScheduleIndex,
   ScheduleRow,
-  ScheduleTransaction,
   ScheduleWrite,
 } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
-import { orAborted } from '@nest-cluster/core/internal';
 import type { Access } from './memory-connection.js';
 import type { EngineRequest } from './memory-line.js';
-import type { HeldSchedule } from './memory-server.js';
-
-/**
- * Stands for a transaction of PostgreSQL. Pass it as `transaction` to `schedule()` or `cancel()` on an engine in memory, and then end it.
- * That engine takes any other object for a transaction that commits at once.
- */
-export class MemoryTransaction {
-  private isOpen = true;
-  private readonly endings: ((isCommitted: boolean) => void)[] = [];
-
-  /** The calls take effect. */
-  commit(): void {
-    this.end(true);
-  }
-
-  /** The calls have no effect. */
-  rollback(): void {
-    this.end(false);
-  }
-
-  /** @internal */
-  atEnd(act: (isCommitted: boolean) => void): void {
-    if (!this.isOpen) throw new Error('the transaction has ended');
-    this.endings.push(act);
-  }
-
-  private end(isCommitted: boolean): void {
-    this.isOpen = false;
-    for (const act of this.endings.splice(0)) act(isCommitted);
-  }
-}
+import { checkForeign } from './foreign-transaction.js';
+import { MemoryTransaction } from './memory-transaction.js';
 
 export function memorySchedules({ server, line, cluster }: Access): ScheduleIndex {
   const rows = (): Map<string, ScheduleRow> => server.schedulesOf(cluster);
-  const nameOf = (id: string): string => JSON.stringify([cluster, id]);
-  const isHeld = (id: string): boolean => server.held.size > 0 && server.held.has(nameOf(id));
+  const holds = server.holdsOf(cluster);
+  const isHeld = (id: string): boolean => holds.isHeld(id);
+  let hasWarned = false;
   const request = <Answer>(
     type: EngineRequest['type'],
     key: string,
@@ -56,26 +26,9 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
   const store = (id: string, row: ScheduleRow | null): unknown =>
     row ? rows().set(id, row) : rows().delete(id);
   const write = ({ id, expected, row }: ScheduleWrite): boolean => {
-    if (isHeld(id) || rows().get(id)?.revision !== expected) return false;
+    if (holds.refuses(id, row) || rows().get(id)?.revision !== expected) return false;
     store(id, row);
     return true;
-  };
-  const hold = async (id: string, by: MemoryTransaction, signal: AbortSignal): Promise<HeldSchedule> => {
-    for (let held; (held = server.held.get(nameOf(id))); await orAborted(held.ended, signal))
-      if (held.by === by) return held;
-    let release = (): void => undefined;
-    const held: HeldSchedule = {
-      by,
-      ended: new Promise((resolve) => (release = resolve)),
-      row: rows().get(id),
-    };
-    by.atEnd((isCommitted) => {
-      if (isCommitted) store(id, held.row ?? null);
-      server.held.delete(nameOf(id));
-      release();
-    });
-    server.held.set(nameOf(id), held);
-    return held;
   };
   const entries = `store ${cluster}`;
   const findUnmoved = (id: string): IndexedSchedule | undefined =>
@@ -125,20 +78,13 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
           .flatMap(({ id, row }) => scheduleOf(id, row) ?? []);
       }),
     counts: (max, signal) => request('list', 'counts', signal, () => countsOf(rows(), max)),
-    within(transaction, signal): ScheduleTransaction {
-      if (!(transaction instanceof MemoryTransaction))
-        return {
-          read: async (id) => (await index.read([id], signal))[0],
-          write: async (change) => (await index.write([change], signal)).results[0] === true,
-        };
+    within(transaction, signal) {
+      if (transaction instanceof MemoryTransaction) return holds.open(transaction, findUnmoved, signal);
+      checkForeign(transaction, !hasWarned);
+      hasWarned = true;
       return {
-        read: async (id) => findUnmoved(id) ?? scheduleOf(id, (await hold(id, transaction, signal)).row),
-        async write({ id, expected, row }) {
-          const held = await hold(id, transaction, signal);
-          if (held.row?.revision !== expected) return false;
-          held.row = row ?? undefined;
-          return true;
-        },
+        read: async (id) => (await index.read([id], signal))[0],
+        write: async (change) => (await index.write([change], signal)).results[0] === true,
       };
     },
   };

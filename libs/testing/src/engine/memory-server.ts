@@ -8,6 +8,7 @@ import type {
   StoreEngineWrite,
 } from '@nest-cluster/core';
 import type { Runtime } from '@nest-cluster/core/internal';
+import { ScheduleHolds } from './schedule-holds.js';
 
 /** Number of changes that are kept for nodes that were not connected. */
 const HISTORY_MAX = 1_000;
@@ -25,13 +26,6 @@ export interface MemoryRecord {
   readonly version: number;
   /** Monotonic time of its end. */
   readonly until: number;
-}
-
-/** A schedule that an open transaction holds. `row` is what that transaction sees. */
-export interface HeldSchedule {
-  readonly by: object;
-  readonly ended: Promise<void>;
-  row: ScheduleRow | undefined;
 }
 
 export interface ServerData {
@@ -87,7 +81,7 @@ export class MemoryServer {
   readonly changes = new Topics<StoreEngineChange>();
   readonly leaseChanges = new Topics<string>();
   readonly packets = new Topics<string>();
-  readonly held = new Map<string, HeldSchedule>();
+  private readonly holds = new Map<string, ScheduleHolds>();
   private starts = 0;
 
   constructor(readonly runtime: Pick<Runtime, 'mono' | 'after'>) {}
@@ -143,6 +137,12 @@ export class MemoryServer {
     };
     this.data.spaces.set(name, space);
     return space;
+  }
+
+  holdsOf(cluster: string): ScheduleHolds {
+    const holds = this.holds.get(cluster) ?? new ScheduleHolds(() => this.schedulesOf(cluster));
+    this.holds.set(cluster, holds);
+    return holds;
   }
 
   schedulesOf(cluster: string): Map<string, ScheduleRow> {

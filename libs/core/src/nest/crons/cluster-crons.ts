@@ -166,7 +166,7 @@ export class ClusterCrons<Schedules = unknown> {
   /**
    * Makes a schedule for the `@OnClusterSchedule()` method of this handler, or replaces the one with the same name. Resolves when the
    * cluster has stored it. Rejects with `CLUSTER_OPTIONS_INVALID`, and with `CLUSTER_BUSY` beyond 10,000 schedules or 8 MiB unless they are indexed.
-   * In a bootstrap hook it waits up to five minutes for a leader. A run that was cancelled gets `CLUSTER_STOPPED` for its own name.
+   * In a bootstrap hook it waits up to five minutes for a leader or the engine. A run that was cancelled gets `CLUSTER_STOPPED` for its own name.
    */
   schedule<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
     handler: Handler,
@@ -190,11 +190,11 @@ export class ClusterCrons<Schedules = unknown> {
       const key = scheduleKeyOf(handler, schedule.name);
       const calling = this.callingRun(key);
       let isKept = false;
-      const change = (record: CronRecord | undefined): CronRecord | undefined => {
+      const change = (record: CronRecord | undefined, isRunTooEarly = false): CronRecord | undefined => {
         isKept = false;
         // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
         if (record?.definition?.id === definition.id) return undefined;
-        isKept = keepsFirst && isTaken(record, calling?.run.ownsSchedule === true);
+        isKept = keepsFirst && isTaken(record, isRunTooEarly || calling?.run.ownsSchedule === true);
         if (isKept) return undefined;
         const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
         const now = this.clock.now();
@@ -391,7 +391,7 @@ export class ClusterCrons<Schedules = unknown> {
     return calling?.key === key ? calling : undefined;
   }
 
-  /** At a first deploy, the other nodes may come minutes later. An error in a hook would end this process before they can meet it. */
+  /** At a first deploy, the other nodes or the engine may come minutes later. An error in a hook would end this process before they can meet it. */
   private async changeRecord(
     ...[key, change, creates, transaction]: Parameters<JobRecords['change']>
   ): ReturnType<JobRecords['change']> {
@@ -399,11 +399,13 @@ export class ClusterCrons<Schedules = unknown> {
     const since = runtime.mono();
     const deadline = this.isInHooks ? since + FIRST_LEADER_MS : 0;
     for (;;) {
+      const { awaitsEngine } = this.records;
       try {
         return await this.records.change(key, change, creates, transaction);
       } catch (error) {
-        if (!NOT_YET.includes(codeOf(error)) || runtime.mono() >= deadline || this.node.shutdown.hasBegun)
-          throw error;
+        const code = codeOf(error);
+        const isEarly = NOT_YET.includes(code) || (awaitsEngine && code === 'CLUSTER_STORE_UNAVAILABLE');
+        if (!isEarly || runtime.mono() >= deadline || this.node.shutdown.hasBegun) throw error;
         if (!this.hasExplainedWait && runtime.mono() >= since + USUAL_MS) {
           this.hasExplainedWait = true;
           new TextLogger('ClusterCrons').warn(
@@ -449,10 +451,10 @@ function readQuery(call: string, query: ScheduleQuery): Parameters<JobStatus['sc
   return [query.handler, flagOption(`failing of ${call}`, query.failing, false), query.after ?? '', limit];
 }
 
-/** `isByRun`: the call comes from the run of this record. A schedule with `at` ends with its run, which may therefore make the next one. */
-function isTaken(record: CronRecord | undefined, isByRun: boolean): boolean {
+/** `ignoresRun`: the call comes from the run of this record, or has let it go first. A schedule with `at` ends with its run. */
+function isTaken(record: CronRecord | undefined, ignoresRun: boolean): boolean {
   if (record === undefined || !isPending(record)) return false;
-  return !(isByRun && record.nextAt === null);
+  return !(ignoresRun && record.nextAt === null);
 }
 
 function recordKeyOf(name: string, schedule: string | undefined): string {

@@ -15,7 +15,7 @@ import { Decisions } from '../../coordination/decisions.js';
 import type { Cluster } from '../../cluster.js';
 import { SharedLimits } from '../../warnings/shared-limits.js';
 import { LocalNode } from '../../node/local-node.js';
-import type { RunningNode } from '../../node/node-part.js';
+import type { ReservedStore, RunningNode } from '../../node/node-part.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { StoreAccess } from '../../store/store-access.js';
 import { TextLogger } from '../../text-logger.js';
@@ -45,7 +45,8 @@ const CONFLICTS_MAX = 1_000;
 /** Interval at which the leader moves records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
 const MOVE_MS = 330;
 
-type Change = (record: CronRecord | undefined) => CronRecord | null | undefined;
+/** `isRunTooEarly`: a current run of the record has begun while the call waited for the runner. */
+type Change = (record: CronRecord | undefined, isRunTooEarly?: boolean) => CronRecord | null | undefined;
 
 @Injectable()
 export class JobRecords {
@@ -64,7 +65,7 @@ export class JobRecords {
   private readonly reads = new Map<string, Promise<unknown>>();
   private bytes = 0;
   private store: RecordStore;
-  private isInEngine = false;
+  private engine: ReservedStore | undefined;
   /** Set if the records move between the registers and an engine. */
   private shared: MovingRecords | undefined;
   private moving: AbortController | undefined;
@@ -97,13 +98,18 @@ export class JobRecords {
 
   /** They survive a stop of all nodes. */
   get isDurable(): boolean {
-    return this.isInEngine || this.options.disk !== undefined;
+    return this.engine !== undefined || this.options.disk !== undefined;
+  }
+
+  /** They are in an engine from which this node has not received its copy yet. */
+  get awaitsEngine(): boolean {
+    return this.engine?.isReady === false;
   }
 
   /** A run reads what earlier runs have written (C8). Nodes that do not know their voters have no quorum to ask. */
   async receiveWrites(key: string): Promise<void> {
     if (isScheduleKey(key) && this.index.hasEarlierWrites) return;
-    if (this.decisions.hasGuarantee || this.isInEngine) await this.access.catchUp();
+    if (this.decisions.hasGuarantee || this.engine) await this.access.catchUp();
   }
 
   /** Returns undefined if the next run will find this node's writes anyway. */
@@ -174,21 +180,21 @@ export class JobRecords {
   change(key: string, change: Change, creates = false, transaction?: object): Promise<ReturnType<Change>> {
     const { index } = this;
     if (transaction)
-      return index.order.run(key, transaction, () =>
-        index.within(transaction, key, (store) => this.changeIn(store, key, change, false)),
+      return index.within(transaction, key, (store, call) =>
+        this.changeIn(store, key, (record) => change(record, call.hasStoodBack), creates),
       );
-    const call = (): Promise<ReturnType<Change>> => this.changeIn(this.store, key, change, creates);
-    return index.isChosen && isScheduleKey(key) ? index.order.run(key, undefined, call) : call();
+    // The write must not overtake an earlier call that still reads, such as a `cancel()`.
+    const call = (): Promise<ReturnType<Change>> =>
+      this.changeIn(this.store, key, change, creates && !this.sizes.has(key) && !this.reads.has(key));
+    return index.isChosen && isScheduleKey(key) ? index.runInOrder(key, call) : call();
   }
 
   private async changeIn(
     store: RecordStore,
     key: string,
     change: Change,
-    creates: boolean,
+    seemsNew: boolean,
   ): Promise<ReturnType<Change>> {
-    // The write must not overtake an earlier call that still reads, such as a `cancel()`.
-    const seemsNew = creates && !this.sizes.has(key) && !this.reads.has(key);
     let current = seemsNew ? undefined : await this.readCurrent(key, store);
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
       const record = change(current?.record);
@@ -240,7 +246,7 @@ export class JobRecords {
     { engine, isShared }: NonNullable<RunningNode['records']>,
     learn: RecordListener,
   ): RecordStore {
-    this.isInEngine = true;
+    this.engine = engine;
     if (isShared) {
       this.shared = new MovingRecords(engine, this.decisions, () => this.cluster.protocol, learn);
       return new LongNameRecords(this.shared, this.shared.registers, this.shared.engine);

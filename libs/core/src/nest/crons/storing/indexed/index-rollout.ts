@@ -5,15 +5,30 @@ import type { Cluster } from '../../../cluster.js';
 export class IndexRollout {
   private readonly space: EphemeralSpace;
   private readonly agreeing = new Set<string>();
+  /** The nodes that had not agreed at the last review, and at the one before. */
+  private reviews: readonly (readonly string[])[] = [[], []];
 
   constructor(
     entries: EphemeralEntries,
     private readonly cluster: Cluster,
+    agreed: () => void,
   ) {
     this.space = entries.space('index', {
-      written: ({ node }) => void this.agreeing.add(node.incarnation),
+      written: ({ node }) => {
+        this.agreeing.add(node.incarnation);
+        agreed();
+      },
       deleted: ({ node }) => void this.agreeing.delete(node.incarnation),
     });
+  }
+
+  /** The nodes that have not agreed for two reviews. One that has just joined, or has just found the marker, needs a moment. */
+  get lasting(): readonly string[] {
+    return this.findLacking().filter((name) => this.reviews.every((names) => names.includes(name)));
+  }
+
+  review(): void {
+    this.reviews = [this.findLacking(), ...this.reviews.slice(0, 1)];
   }
 
   /** This node has the option, has found the marker, or is no member and would follow it. */

@@ -1,18 +1,23 @@
 /** The records of schedules in the index. An open transaction holds up only the writes to its own schedules (Q10). */
 import { ClusterError, type CronRecord } from '@nest-cluster/protocol';
-import { answerWithin } from '../../../../ports/abort.js';
-import type { ScheduleTransaction, ScheduleWrite } from '../../../../ports/schedule-index.js';
+import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
+import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
 import type { RecordStore, WritePurpose, Written } from '../record-store.js';
 import { encoded, idOf, type StoredRecord } from '../records.js';
-import type { IndexRequests } from './index-requests.js';
+import type { IndexRequests, WriteOutcome } from './index-requests.js';
 import { rowOf, storedOf, unreadableRow } from './rows.js';
+import type { TransactionCall } from './transaction-call.js';
 
 /** Delay before a write to a held schedule is tried again, in milliseconds. It doubles with each attempt. */
 const HELD_MS = { min: 10, max: 500 };
+/** So many calls for held schedules are tried again at once, because each slows down the batch that other calls are in. */
+const RETRIES_MAX = 16;
 /** A schedule that this node cannot run leaves the window for this time, in milliseconds. */
 const POSTPONED_MS = 30_000;
 
 export class IndexedRecords implements RecordStore {
+  private readonly retries = new ConcurrencyLimit(RETRIES_MAX);
+
   /** `announce` gets each call that has been written. */
   constructor(
     private readonly requests: IndexRequests,
@@ -33,7 +38,8 @@ export class IndexedRecords implements RecordStore {
     const [write, register] = this.prepare(key, record, revision);
     const deadline = runtime.mono() + timeoutMs;
     for (let waitMs = HELD_MS.min; ; waitMs = Math.min(2 * waitMs, HELD_MS.max)) {
-      const outcome = await this.requests.write(write, purpose === 'call', register);
+      const send = (): Promise<WriteOutcome> => this.requests.write(write, purpose === 'call', register);
+      const outcome = await (purpose === 'call' && waitMs > HELD_MS.min ? this.retries.run(send) : send());
       if (outcome.type === 'conflict') return { type: 'conflict', register: storedOf(outcome.current) };
       if (outcome.type === 'done') {
         if (purpose === 'call') this.announce(write);
@@ -59,39 +65,16 @@ export class IndexedRecords implements RecordStore {
     await requests.write({ id: found.id, expected: found.revision, row }, false);
   }
 
-  /** Makes one call in a transaction of the application, whose errors pass unchanged. */
-  async within<Result>(transaction: object, call: (store: RecordStore) => Promise<Result>): Promise<Result> {
-    const { index, settings } = this.requests;
-    settings.checkWriter();
-    let deadline: AbortSignal | undefined;
-    const callWithin = (signal: AbortSignal): Promise<Result> => {
-      deadline = signal;
-      const access = index.within?.(transaction, signal);
-      if (access === undefined) throw noTransactions(settings.engine);
-      return call(this.storeIn(access));
-    };
-    try {
-      return await answerWithin(settings.timeoutMs, 'the transaction', callWithin, [], settings.runtime);
-    } catch (cause) {
-      if (!deadline?.aborted) throw cause;
-      throw new ClusterError(
-        'CLUSTER_BUSY',
-        `the transaction has waited for ${settings.timeoutMs} ms, perhaps for another one that holds the same schedule; roll it back, because the call may still be executed in it`,
-        { cause },
-      );
-    }
-  }
-
-  private storeIn(access: ScheduleTransaction): RecordStore {
-    const read = async (key: string): Promise<StoredRecord | undefined> =>
-      storedOf(await access.read(idOf(key)));
+  /** The records as a transaction of the application sees them. */
+  storeIn(call: TransactionCall): RecordStore {
     return {
-      read,
+      read: async (key) => storedOf(await call.access.read(idOf(key))),
       write: async (key, record, revision) => {
         const [write, register] = this.prepare(key, record, revision);
-        return (await access.write(write))
+        const outcome = await call.write(write, record?.definition?.keepsFirst === true);
+        return outcome === 'done'
           ? { type: 'done', register }
-          : { type: 'conflict', register: await read(key) };
+          : { type: 'conflict', register: storedOf(outcome) };
       },
     };
   }
@@ -106,11 +89,4 @@ export class IndexedRecords implements RecordStore {
     const stored = { value: encoded(record), revision: this.requests.nextRevision(), record };
     return [{ id, expected, row: rowOf(record, stored.revision, stored.value) }, stored];
   }
-}
-
-export function noTransactions(backend: string): ClusterError {
-  return new ClusterError(
-    'CLUSTER_OPTIONS_INVALID',
-    `schedules in ${backend} cannot take part in a transaction; set engine (CLUSTER_ENGINE) to the application's PostgreSQL, and schedules: 'indexed' (CLUSTER_SCHEDULES)`,
-  );
 }

@@ -1,6 +1,5 @@
 /** Connects the index of the schedules with the life of this node: when it switches, what it reads regularly, and what it reports. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError } from '@nest-cluster/protocol';
 import { EphemeralEntries } from '../../../../planes/index.js';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../../../ports/runtime.js';
 import type { ScheduleIndex, ScheduleWrite } from '../../../../ports/schedule-index.js';
@@ -15,17 +14,19 @@ import type { ResolvedOptions } from '../../../options/resolve-options.js';
 import { TextLogger } from '../../../text-logger.js';
 import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../../tokens.js';
 import { ClusterWarnings } from '../../../warnings/warnings.js';
-import { holdsWithin } from '../../../with-timeout.js';
 import type { RecordListener, RecordStore } from '../record-store.js';
 import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../records.js';
 import { CallOrder } from './call-order.js';
 import { IndexCounts } from './index-counts.js';
 import { BATCH_MAX, IndexRequests } from './index-requests.js';
 import { IndexRollout } from './index-rollout.js';
-import { IndexedRecords, noTransactions } from './indexed-records.js';
+import { IndexSwitch, OPTION } from './index-switch.js';
+import { IndexedRecords } from './indexed-records.js';
 import { storedOf } from './rows.js';
+import { RunnerTurns } from './runner-turns.js';
 import { HORIZON_MS, ScheduleWindow, type Demand } from './schedule-window.js';
 import { SwitchedRecords } from './switched-records.js';
+import { noTransactions, TransactionCalls, type CallInTransaction } from './transaction-calls.js';
 
 /** The regular tasks, each with its words in a warning and its interval in seconds. */
 const TASKS = {
@@ -34,14 +35,11 @@ const TASKS = {
   count: ['count the schedules', 2],
   check: ['check that no schedule was lost', 5],
 } as const;
-/** Longest wait for a switch that only lacks a leader, in milliseconds. */
-const SWITCH_MS = 30_000;
 /** Time for which messages about near schedules are gathered, in milliseconds. */
 const GATHER_MS = 10;
 /** Duration of the warning about a loss, in milliseconds. */
 const LOST_MS = 3_600_000;
 const NEAR_TOPIC = 'nest-cluster:schedules';
-const OPTION = "schedules: 'indexed' (CLUSTER_SCHEDULES)";
 
 interface Opened {
   readonly engine: ReservedStore;
@@ -49,12 +47,14 @@ interface Opened {
   readonly window: ScheduleWindow;
   readonly indexed: IndexedRecords;
   readonly records: SwitchedRecords;
+  readonly switching: IndexSwitch;
+  readonly transactions: TransactionCalls;
 }
 
 @Injectable()
 export class IndexedSchedules {
   readonly counts: IndexCounts;
-  readonly order: CallOrder;
+  private readonly order: CallOrder;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
   /** Set while this node is in the cluster. */
@@ -63,8 +63,6 @@ export class IndexedSchedules {
   /** Handlers whose runner will get a message. */
   private readonly near = new Set<string>();
   private seconds = 0;
-  /** The nodes that had not agreed at the last review. One that has just found the marker needs a moment. */
-  private lacking: readonly string[] = [];
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
@@ -78,12 +76,13 @@ export class IndexedSchedules {
   ) {
     this.counts = new IndexCounts(entries, () => cluster.leader?.incarnation);
     this.order = new CallOrder(options.store, runtime);
-    this.rollout = new IndexRollout(entries, cluster);
+    const review = (): void =>
+      void (this.opened && this.life?.timer && !this.isActive && this.reviewSwitch(this.opened));
+    this.rollout = new IndexRollout(entries, cluster, review);
     node.register('indexed schedules', {
       connect: () => void (this.life = { ending: new AbortController() }),
       enter: () => this.enter(),
-      review: () =>
-        void (this.opened && this.life?.timer && !this.isActive && this.reviewSwitch(this.opened)),
+      review,
       left: () => this.leave(),
       closed: () => {
         this.leave();
@@ -132,7 +131,21 @@ export class IndexedSchedules {
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, write));
     const switched = (): void => this.noteSwitch(window);
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
-    this.opened = { engine, requests, window, indexed, records };
+    const { rollout, cluster, options, order } = this;
+    const hasLeft = (): boolean => this.life === undefined;
+    const switching = new IndexSwitch({ engine, requests, records, rollout, cluster, options, hasLeft });
+    const turns = new RunnerTurns(requests, now, (handler) => {
+      window.wake(handler);
+      this.wakeOthers(handler);
+    });
+    const transactions = new TransactionCalls({
+      requests,
+      order,
+      turns,
+      awaitIndex: (key) => switching.awaitIndex(key),
+      storeIn: (call) => records.withMoves(indexed.storeIn(call)),
+    });
+    this.opened = { engine, requests, window, indexed, records, switching, transactions };
     if (this.isChosen || this.options.role !== 'member') this.rollout.agree();
     return records;
   }
@@ -152,25 +165,18 @@ export class IndexedSchedules {
 
   /** Waits for a switch that all nodes have agreed to. Resolves with true if the schedules are in the index. */
   async awaitSwitch(): Promise<boolean> {
-    if (!(await this.opened?.records.readMarker()) && this.isChosen) {
-      const isHindered = (): boolean =>
-        !this.life || (this.cluster.hasJoined && this.rollout.findLacking().length > 0);
-      await holdsWithin(SWITCH_MS, () => this.isActive || isHindered(), this.runtime);
-    }
-    return this.isActive;
+    return (await this.opened?.switching.awaitSwitch()) === true;
+  }
+
+  /** Makes a call for one schedule outside a transaction. */
+  runInOrder<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
+    return this.order.run(key, undefined, () => this.opened?.switching.awaitOrigin()?.then(call) ?? call());
   }
 
   /** Makes a call for one schedule in a transaction of the application. */
-  async within<Result>(
-    transaction: object,
-    key: string,
-    call: (store: RecordStore) => Promise<Result>,
-  ): Promise<Result> {
-    const { opened } = this;
-    if (!opened?.requests.index.within) throw noTransactions(this.backend);
-    if (!this.isActive && !(await this.awaitSwitch())) throw this.explainNoSwitch();
-    await opened.records.moveEntry(key);
-    return opened.indexed.within(transaction, (rows) => call(opened.records.withMoves(rows)));
+  async within<Result>(transaction: object, key: string, call: CallInTransaction<Result>): Promise<Result> {
+    if (this.opened === undefined) throw noTransactions(this.backend);
+    return this.opened.transactions.run(transaction, key, call);
   }
 
   /** The schedules whose ids follow `after`, each with its key. It reads as many as the caller takes, up to `limit`. */
@@ -211,7 +217,7 @@ export class IndexedSchedules {
     return this.options.engine?.name ?? 'a mesh';
   }
 
-  private enter(): void {
+  private enter(): Promise<void> | undefined {
     const { schedules, engine, env } = this.options;
     // The recommended setup has the option in its code, and develops without an engine.
     const isDevelopment = engine === undefined && signOfProduction(env) === undefined;
@@ -222,6 +228,7 @@ export class IndexedSchedules {
         { about: 'schedules' },
       );
     this.startReviews();
+    return this.opened?.switching.delayStart();
   }
 
   private leave(): void {
@@ -248,6 +255,7 @@ export class IndexedSchedules {
       if (Array.isArray(body)) for (const handler of body) window.wake(String(handler));
     });
     this.startReviews();
+    this.opened?.switching.prepareAhead();
     window.refresh().catch(() => undefined);
   }
 
@@ -265,23 +273,14 @@ export class IndexedSchedules {
       this.run('check', () => opened.requests.checkWitness(counts.read().size > 0));
   }
 
-  /** A leader has waited for a lease or got it from another one, so it knows the nodes that an outage has hidden. */
-  private reviewSwitch({ records, requests }: Opened): void {
-    const { cluster } = this;
-    const leads = cluster.self.leader && cluster.hasJoined && cluster.state !== 'red';
-    if (!this.isActive && (!leads || this.rollout.findLacking().length > 0)) return;
-    this.run('switch', async () => {
-      // A role that may not use the index must keep its entries.
-      if (!this.isActive) await requests.ask((index, signal) => index.counts(1, signal));
-      if (this.options.role === 'member') await records.writeMarker();
-      if (leads) await records.moveAll();
-    });
+  private reviewSwitch({ switching }: Opened): void {
+    if (!this.isActive) switching.reviewOrigin();
+    if (switching.isDue) this.run('switch', () => switching.advance());
   }
 
   private reviewNodes(): void {
-    const lacking = this.rollout.findLacking();
-    const names = lacking.filter((name) => this.lacking.includes(name)).join(', ');
-    this.lacking = lacking;
+    this.rollout.review();
+    const names = this.rollout.lasting.join(', ');
     const { warnings, isActive } = this;
     const scope = { about: 'index' };
     if (names === '' || isActive) warnings.clear('CLUSTER_OPTION_UNUSED', scope.about);
@@ -329,6 +328,10 @@ export class IndexedSchedules {
       (row.state !== 'running' && (row.dueAt > this.clock.now() + HORIZON_MS || window.isRunner(handler)))
     )
       return;
+    this.wakeOthers(handler);
+  }
+
+  private wakeOthers(handler: string): void {
     if (this.near.size === 0)
       this.runtime.background(GATHER_MS, () => {
         const handlers = [...this.near];
@@ -336,19 +339,6 @@ export class IndexedSchedules {
         if (this.life && this.cluster.isMember) this.bus.publishGathered(NEAR_TOPIC, handlers);
       });
     this.near.add(handler);
-  }
-
-  private explainNoSwitch(): ClusterError {
-    const lacking = this.isChosen ? this.rollout.findLacking().join(', ') : 'all nodes';
-    return lacking === ''
-      ? new ClusterError(
-          'CLUSTER_NO_LEADER',
-          'no leader has moved the schedules to the index yet, so nothing was written; see the warnings of the cluster',
-        )
-      : new ClusterError(
-          'CLUSTER_OPTIONS_INVALID',
-          `a schedule can take part in a transaction only after ${OPTION} is set on ${lacking}`,
-        );
   }
 
   private reportLoss(): void {

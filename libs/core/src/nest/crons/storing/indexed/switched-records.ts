@@ -81,6 +81,11 @@ export class SwitchedRecords implements RecordStore {
     this.indexed = this.withMoves(parts.indexed);
   }
 
+  /** This node's copy of the store has schedules. */
+  get hasEntries(): boolean {
+    return this.entries.size > 0;
+  }
+
   async read(key: string): Promise<StoredRecord | undefined> {
     if (!isScheduleKey(key)) return this.former.read(key);
     if (!this.isSwitched) {
@@ -231,7 +236,7 @@ export class SwitchedRecords implements RecordStore {
     this.parts.switched();
   }
 
-  private catchUp(): Promise<void> {
+  catchUp(): Promise<void> {
     return (this.caughtUp ??= this.parts.engine.catchUp().catch((error: unknown) => {
       this.caughtUp = undefined;
       throw error;

@@ -1,0 +1,147 @@
+/** When this node begins the switch to the index (Q12), and how its start and its calls wait for that. */
+import { ClusterError } from '@nest-cluster/protocol';
+import type { Cluster } from '../../../cluster.js';
+import type { ReservedStore } from '../../../node/node-part.js';
+import type { ResolvedOptions } from '../../../options/resolve-options.js';
+import { Preparation } from '../../../preparation.js';
+import { holdsWithin } from '../../../with-timeout.js';
+import type { IndexRequests } from './index-requests.js';
+import type { IndexRollout } from './index-rollout.js';
+import type { SwitchedRecords } from './switched-records.js';
+
+export const OPTION = "schedules: 'indexed' (CLUSTER_SCHEDULES)";
+/** Longest wait for a switch that only lacks a leader, in milliseconds. */
+const SWITCH_MS = 30_000;
+/** Longest wait of a start for the engine, and of a plain call for the copy of the store, in milliseconds. */
+const START_MS = 3_000;
+const COPY_MS = 1_000;
+
+export interface IndexSwitchParts {
+  readonly engine: ReservedStore;
+  readonly requests: IndexRequests;
+  readonly records: SwitchedRecords;
+  readonly rollout: IndexRollout;
+  readonly cluster: Cluster;
+  readonly options: ResolvedOptions;
+  readonly hasLeft: () => boolean;
+}
+
+export class IndexSwitch {
+  /** `new`: the store had no schedule when this node received it, and no node has stayed without the option since. */
+  private origin: 'unknown' | 'new' | 'used' = 'unknown';
+  /** A call in a transaction needs no request on the connections of this node. */
+  private isPrepared = false;
+  private readonly preparation: Preparation;
+  private hasWaitedInVain = false;
+
+  constructor(private readonly parts: IndexSwitchParts) {
+    this.preparation = new Preparation(() => this.prepare(), parts.requests.settings.runtime);
+  }
+
+  /** This node has work for the switch. A leader has waited for a lease, so it knows the nodes that an outage has hidden. */
+  get isDue(): boolean {
+    const { records, rollout } = this.parts;
+    return records.isSwitched || this.mayFound || (this.leads && rollout.findLacking().length === 0);
+  }
+
+  reviewOrigin(): void {
+    const { engine, records, rollout } = this.parts;
+    if (rollout.lasting.length > 0) this.origin = 'used';
+    else if (this.origin === 'unknown' && engine.isReady) this.origin = records.hasEntries ? 'used' : 'new';
+  }
+
+  async advance(): Promise<void> {
+    const { records, requests, options } = this.parts;
+    const { leads } = this;
+    const begins = !records.isSwitched;
+    // A role that may not use the index must keep its entries.
+    if (begins) await requests.ask((index, signal) => index.counts(1, signal));
+    if (begins || options.role === 'member') await records.writeMarker();
+    if (!this.isPrepared && options.role !== 'observer') await this.preparation.start();
+    if (leads) await records.moveAll();
+  }
+
+  /** The marker has arrived. The regular task repeats this, and reports a failure. */
+  prepareAhead(): void {
+    // The copy of the store is still taking the marker in.
+    if (this.parts.options.role !== 'observer')
+      queueMicrotask(() => void this.preparation.start().catch(() => undefined));
+  }
+
+  /** Behind a pooler, the first transactions of the application could take all connections before this node has prepared for them. */
+  async delayStart(): Promise<void> {
+    const { requests, options, records, cluster } = this.parts;
+    if (!requests.index.prepare || options.schedules !== 'indexed' || options.role === 'observer') return;
+    let hasFailed = false;
+    // The regular task repeats it, and reports the failure.
+    this.preparation.start().catch(() => (hasFailed = true));
+    const needsLeader = (): boolean => this.origin === 'used' && !records.isSwitched;
+    await this.waitFor(START_MS, () => hasFailed || needsLeader() || (this.isPrepared && cluster.hasJoined));
+  }
+
+  /** An entry that came before the copy of the store would make a new cluster look used. */
+  awaitOrigin(): Promise<unknown> | undefined {
+    const isKnown = (): boolean => this.origin !== 'unknown' || this.parts.records.isSwitched;
+    return isKnown() ? undefined : this.waitFor(COPY_MS, isKnown);
+  }
+
+  /** Waits for a switch that all nodes have agreed to. Resolves with true if the schedules are in the index. */
+  async awaitSwitch(): Promise<boolean> {
+    const { records, rollout, options, cluster } = this.parts;
+    if ((await records.readMarker()) || options.schedules !== 'indexed') return records.isSwitched;
+    const isHindered = (): boolean =>
+      rollout.lasting.length > 0 || (this.hasWaitedInVain && !cluster.leader && !this.mayFound);
+    if (!(await this.waitFor(SWITCH_MS, () => records.isSwitched || isHindered())))
+      this.hasWaitedInVain = true;
+    return records.isSwitched;
+  }
+
+  /** Resolves when a transaction can change this schedule. */
+  async awaitIndex(key: string): Promise<void> {
+    if (!this.isPrepared) await this.preparation.wait();
+    if (!this.isPrepared && !(await this.awaitSwitch())) throw this.explainNoSwitch();
+    if (!this.isPrepared) await this.preparation.wait();
+    await this.parts.records.moveEntry(key);
+  }
+
+  private get leads(): boolean {
+    const { cluster } = this.parts;
+    return cluster.self.leader && cluster.hasJoined && cluster.state !== 'red';
+  }
+
+  /** A new cluster has no schedule that a hidden node could miss. What such a node writes later moves like any late entry. */
+  private get mayFound(): boolean {
+    const { cluster, options, rollout } = this.parts;
+    return (
+      this.origin === 'new' &&
+      options.role !== 'observer' &&
+      cluster.hasJoined &&
+      rollout.findLacking().length === 0
+    );
+  }
+
+  private async prepare(): Promise<void> {
+    const { records, requests } = this.parts;
+    if (!(await records.readMarker())) return;
+    await Promise.all([requests.ask(async (index, signal) => index.prepare?.(signal)), records.catchUp()]);
+    this.isPrepared = true;
+  }
+
+  private waitFor(ms: number, holds: () => boolean): Promise<boolean> {
+    return holdsWithin(ms, () => this.parts.hasLeft() || holds(), this.parts.requests.settings.runtime);
+  }
+
+  private explainNoSwitch(): ClusterError {
+    const { options, rollout } = this.parts;
+    const lacking = options.schedules === 'indexed' ? rollout.findLacking().join(', ') : 'all nodes';
+    return lacking === ''
+      ? new ClusterError(
+          'CLUSTER_NO_LEADER',
+          'no leader has moved the schedules to the index yet, so nothing was written; see the warnings of the cluster',
+        )
+      : new ClusterError(
+          'CLUSTER_OPTIONS_INVALID',
+          `a schedule can take part in a transaction only after ${OPTION} is set on ${lacking}`,
+        );
+  }
+}

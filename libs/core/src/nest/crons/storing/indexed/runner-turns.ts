@@ -1,0 +1,106 @@
+/**
+ * A call with `if: 'absent'` that keeps a waiting schedule holds it until its commit, so the run sees what the transaction wrote (Q14).
+ * Transactions that overlap would hold it for ever. So when it is overdue, further calls stand back until it has run. All nodes derive
+ * these turns from the due time, and need no message. A turn only delays calls, so a wrong one costs no safety.
+ */
+import type { CronRecord } from '@nest-cluster/protocol';
+import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
+import { holdsWithin } from '../../../with-timeout.js';
+import { decoded } from '../records.js';
+import { dueAt } from '../schedule-counts.js';
+import type { IndexRequests } from './index-requests.js';
+import { storedOf } from './rows.js';
+
+/** Turns begin so long after the due time, and then at the multiples of `every`. In milliseconds. */
+const TURN_MS = { starts: [1_000, 4_000, 8_000], every: 16_000, length: 2_000 };
+/** A runner that leaves a free schedule for this time is full, paused or absent. In milliseconds. */
+const CLAIM_MS = 500;
+const LOOK_MS = 50;
+/** The number of schedules that are remembered, and of the transactions for each. */
+const KEPT_MAX = 1_000;
+const HOLDERS_MAX = 100;
+
+interface Kept {
+  readonly id: string;
+  readonly dueAt: number;
+  /** The ids of the last transactions that have kept it. */
+  readonly holders: (string | undefined)[];
+  /** The latest end of its last turn. */
+  turnUntil: number;
+}
+
+export class RunnerTurns {
+  private readonly kept = new Map<string, Kept>();
+  private readonly inTurn = new Set<Kept>();
+
+  /** `wake` asks the runner of a handler to read its schedules. */
+  constructor(
+    private readonly requests: IndexRequests,
+    private readonly now: () => number,
+    private readonly wake: (handler: string) => void,
+  ) {}
+
+  /** A call has kept this record; undefined if it has made its own. */
+  noteCall(id: string, record: CronRecord | undefined, transactionId: string | undefined): void {
+    const known = this.kept.get(id);
+    this.kept.delete(id);
+    if (record === undefined || record.run?.owner) return;
+    const kept =
+      known?.dueAt === dueAt(record) ? known : { id, dueAt: dueAt(record), holders: [], turnUntil: 0 };
+    if (kept.holders.push(transactionId) > HOLDERS_MAX) kept.holders.shift();
+    const [oldest = id] = this.kept.set(id, kept).keys();
+    if (this.kept.size > KEPT_MAX) this.kept.delete(oldest);
+  }
+
+  /** Resolves with true if the call had to wait. */
+  async standBack(id: string, access: ScheduleTransaction): Promise<boolean> {
+    const kept = this.kept.get(id);
+    if (kept === undefined) return false;
+    const until = endOfTurn(kept.dueAt, this.now());
+    if (until > Math.max(this.now(), kept.turnUntil) && !this.inTurn.has(kept)) {
+      kept.turnUntil = until;
+      this.inTurn.add(kept);
+      // The regular reads report an engine that fails.
+      void this.watchTurn(kept)
+        .catch(() => undefined)
+        .finally(() => this.inTurn.delete(kept));
+    }
+    if (!this.inTurn.has(kept)) return false;
+    await access.identify?.();
+    // The runner waits for the end of such a transaction.
+    const isAwaited = (): boolean =>
+      [...this.inTurn].some(({ holders }) => holders.includes(access.transactionId));
+    const { runtime, timeoutMs } = this.requests.settings;
+    const waitMs = Math.min(kept.turnUntil - this.now(), timeoutMs / 2);
+    await holdsWithin(waitMs, () => !this.inTurn.has(kept) || isAwaited(), runtime);
+    return true;
+  }
+
+  /** Resolves when the schedule has run, or when it waits for something else than transactions. */
+  private async watchTurn(kept: Kept): Promise<void> {
+    const { requests } = this;
+    const handler = kept.id.slice(0, kept.id.indexOf('/'));
+    const query = { handler, state: 'waiting', until: Math.ceil(kept.dueAt), limit: 1 } as const;
+    for (let freeSince = Infinity; this.now() < kept.turnUntil;) {
+      const record = decoded(storedOf(await requests.read(kept.id)))?.record;
+      if (record === undefined) return;
+      if (!record.run?.owner) {
+        if (dueAt(record) !== kept.dueAt) return;
+        const [[first] = []] = await requests.ask((index, signal) => index.due([query], signal));
+        freeSince = first ? Math.min(freeSince, this.now()) : Infinity;
+        const isBacklog = first !== undefined && !this.kept.has(first.id);
+        if (isBacklog || this.now() > freeSince + CLAIM_MS) return;
+        if (first) this.wake(handler);
+      }
+      await new Promise<void>((resolve) => requests.settings.runtime.background(LOOK_MS, resolve));
+    }
+  }
+}
+
+/** The end of the last turn that has begun. */
+function endOfTurn(due: number, now: number): number {
+  const { starts, every, length } = TURN_MS;
+  const age = now - due;
+  const start = age >= every ? Math.floor(age / every) * every : starts.findLast((each) => each <= age);
+  return start === undefined ? 0 : due + start + length;
+}
