@@ -10,6 +10,7 @@ import { benchDisk } from './disk/main.mjs';
 import { benchDistant } from './distant/main.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchRepeat, benchTicks, benchTimers } from './jobs/main.mjs';
+import { benchCrowd, benchSpread } from './jobs/spread.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
@@ -22,6 +23,8 @@ const BENCHES = {
   timers: benchTimers,
   ticks: benchTicks,
   repeat: benchRepeat,
+  spread: benchSpread,
+  crowd: benchCrowd,
   stored: benchStored,
   distant: benchDistant,
   requests: benchRequests,
@@ -48,7 +51,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of ticks, repeat, timers, stored, requests, distant, application and calls;
+  --only <pattern>   only these rows of ticks, repeat, timers, spread, crowd, stored, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for timers, application, calls, sharing, distant and redlock

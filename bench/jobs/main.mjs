@@ -87,7 +87,12 @@ export function benchRepeat(options, row) {
   });
 }
 
-async function withSystems(all, { only, write, builds: [_current, ...beside] }, { env, flags }, measure) {
+export async function withSystems(
+  all,
+  { only, write, builds: [_current, ...beside] },
+  { env, flags },
+  measure,
+) {
   if (!canMeasure()) return;
   // The page shows only the current build.
   const earlier = (write ? [] : beside).map(({ name, program }) => ({
@@ -119,7 +124,10 @@ async function startSystem(
   const env = { ...backend, ...settings, ...own, BENCH_SYSTEM: system };
   const start = (at) => processes.start(file, { ...env, CLUSTER_NODE_NAME: `node-${at}` });
   // The first process creates the tables of pg-boss.
-  const nodes = [await start(0), ...(await Promise.all([1, 2].slice(0, size - 1).map(start)))];
-  await until(async () => (await askAll(nodes, 'isReady', size)).every(Boolean));
+  const nodes = [await start(0)];
+  // More starts at a time would starve the running nodes.
+  for (let at = 1; at < size; at += 2)
+    nodes.push(...(await Promise.all([at, at + 1].filter((each) => each < size).map(start))));
+  await until(async () => (await askAll(nodes, 'isReady', size)).every(Boolean), undefined, 100);
   return { ...rest, nodes, servers };
 }

@@ -1,8 +1,10 @@
 // One replica with the scheduler in BENCH_SYSTEM. Its handlers only note when they were due, and when they ran.
-// With BENCH_HANGS, they never end.
+// With BENCH_HANGS, they never end. With BENCH_WAIT_MS, they wait so long.
+import { setTimeout as pause } from 'node:timers/promises';
 import { callLoad, heapMb, serve } from '../load.mjs';
 
 const { BENCH_SYSTEM: system, BENCH_SERVER: url, BENCH_TICKS: hasTicks, BENCH_HANGS: hangs } = process.env;
+const waitMs = Number(process.env.BENCH_WAIT_MS ?? 0);
 const runs = [];
 const timerOf = (dueAt, at) => ({ name: `timer-${dueAt}-${at}`, dueAt });
 const { open } = await import(`./systems/${system}.mjs`);
@@ -10,8 +12,10 @@ const scheduler = await open({
   url,
   hasTicks: Boolean(hasTicks),
   hangs: Boolean(hangs),
+  concurrency: Number(process.env.BENCH_CONCURRENCY) || undefined,
   noteRun({ name, dueAt }) {
     runs.push({ name, dueAt, ranAt: Date.now() });
+    if (waitMs > 0) return pause(waitMs);
     return hangs && new Promise(() => undefined);
   },
 });
@@ -27,6 +31,8 @@ serve({
       await scheduler.addBatch(Array.from({ length: batch }, (_, at) => timerOf(dueAt, first + at)));
   },
   startTicks: async () => void (await scheduler.startTicks?.()),
+  pause: async () => void (await scheduler.pause()),
+  resume: async () => void (await scheduler.resume()),
   countRuns: () => runs.length,
   takeRuns: () => runs.splice(0),
   hasTimers: () => scheduler.hasTimers(),

@@ -12,15 +12,16 @@ import {
 /** One node runs all timers of a handler, so it gets as many places as the three workers of BullMQ have together. */
 const CONCURRENCY = 30;
 
-export async function open({ hasTicks, noteRun }) {
+export async function open({ hasTicks, noteRun, concurrency = CONCURRENCY }) {
+  const runOn = process.env.BENCH_RUN_ON;
   class Jobs {
     run({ data, scheduledAt }) {
       return noteRun(data ?? { dueAt: scheduledAt });
     }
   }
   const decorate = hasTicks
-    ? ClusterCron('* * * * * *', { runOn: process.env.BENCH_RUN_ON })
-    : OnClusterSchedule('timers', { concurrency: CONCURRENCY });
+    ? ClusterCron('* * * * * *', { runOn })
+    : OnClusterSchedule('timers', { concurrency, ...(runOn && { runOn }) });
   decorate(Jobs.prototype, 'run', Object.getOwnPropertyDescriptor(Jobs.prototype, 'run'));
   const root = { module: class App {}, imports: [ClusterModule.forRoot()], providers: [Jobs] };
   const app = await NestFactory.createApplicationContext(root, { logger: ['error'] });
@@ -31,6 +32,8 @@ export async function open({ hasTicks, noteRun }) {
     addTimer: (data) => crons.schedule('timers', { name: data.name, at: data.dueAt, data }),
     // Earlier builds have only `list`.
     hasTimers: async () => (await (crons.listSchedules ?? crons.list).call(crons, { limit: 1 })).length > 0,
+    pause: () => crons.pauseHandler('timers'),
+    resume: () => crons.resumeHandler('timers'),
     close: () => app.close(),
   };
 }

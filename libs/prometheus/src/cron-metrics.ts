@@ -69,6 +69,13 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
     },
   });
   meters.gauge({
+    name: 'cluster_cron_due_schedules',
+    help: 'Schedules of a handler that are due and have not begun, in the whole cluster; 0 while it is paused.',
+    labelNames: ['name'],
+    read: async () =>
+      (await readings.now()).handlers.map(({ name, due }) => [{ name: `${name}/*` }, due] as const),
+  });
+  meters.gauge({
     name: 'cluster_cron_schedules',
     help: 'Schedules that were made at run time. Unless they are indexed, the limit is 10,000 for all handlers together.',
     labelNames: ['name'],

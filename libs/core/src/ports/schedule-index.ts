@@ -65,6 +65,20 @@ export interface DueQuery {
   readonly until: number;
   /** Maximum number of schedules. */
   readonly limit: number;
+  /** Revisions that the caller has, by id. The answer includes these schedules, but may give them empty `bytes`. */
+  readonly known?: ReadonlyMap<string, number>;
+  /** The answer also includes the schedules that a transaction holds. */
+  readonly includesHeld?: boolean;
+}
+
+/** A range of `dueAt` that marks schedules as reserved. */
+export interface ScheduleReservation {
+  /** The range begins after this value. */
+  readonly after: number;
+  /** Its last value. */
+  readonly until: number;
+  /** The value for newly reserved schedules. It is in the range. */
+  readonly dueAt: number;
 }
 
 /** Asks for schedules in the order of their ids. */
@@ -128,6 +142,17 @@ export interface ScheduleIndex {
   read(ids: readonly string[], signal: AbortSignal): Promise<readonly IndexedSchedule[]>;
   /** Answers each query, by `dueAt`. Leaves out the schedules that a transaction holds, unless they are running. */
   due(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly (readonly IndexedSchedule[])[]>;
+  /**
+   * Optional. Like `due`, but leaves out the schedules in the range, and moves those that it returns into it, unless their `dueAt` is 0.
+   * Their revisions stay, and the move need not be durable. Without it, nodes with `runOn: 'any'` contend for the same schedules.
+   */
+  reserve?(
+    queries: readonly DueQuery[],
+    reservation: ScheduleReservation,
+    signal: AbortSignal,
+  ): Promise<readonly (readonly IndexedSchedule[])[]>;
+  /** Optional. Counts what `due` finds with `includesHeld`. A count may stop at the `limit`. Without it, a backlog is counted up to 100. */
+  countDue?(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly number[]>;
   /** Returns a page of schedules. */
   page(query: SchedulePageQuery, signal: AbortSignal): Promise<readonly IndexedSchedule[]>;
   /** Counts for each handler that has schedules. Except for `running`, a count may stop at `max`, which can be `Infinity`. */

@@ -340,7 +340,9 @@ export const schedules: Schema = object({
     object({
       name: text(),
       nodes: names,
+      runners: names,
       schedules: whole(),
+      due: whole('schedules that are due and have not begun'),
       running: whole(),
       failing: whole(),
       isBlocked: flag(),

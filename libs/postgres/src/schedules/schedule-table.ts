@@ -6,6 +6,7 @@ import type {
   ScheduleIndex,
   ScheduleMove,
   SchedulePageQuery,
+  ScheduleReservation,
   SchedulesWritten,
   ScheduleTransaction,
   ScheduleWrite,
@@ -46,7 +47,11 @@ export class ScheduleTable implements ScheduleIndex {
   }
 
   write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
-    return this.execute(writes, (part) => this.query(this.sql.write, valuesOf(part)), signal);
+    const areRuns = writes.every(
+      ({ expected, row }) => expected !== undefined && (row === null || row.state === 'running'),
+    );
+    const sql = areRuns ? this.sql.writeRuns : this.sql.write;
+    return this.execute(writes, (part) => this.query(sql, valuesOf(part)), signal);
   }
 
   async adopt(moves: readonly ScheduleMove[], signal: AbortSignal): Promise<readonly boolean[]> {
@@ -64,16 +69,26 @@ export class ScheduleTable implements ScheduleIndex {
   }
 
   async due(queries: readonly DueQuery[]): Promise<readonly (readonly IndexedSchedule[])[]> {
-    const rows = await this.find(this.sql.due, [
-      listOf(queries.map(({ handler }) => encodedText(handler))),
-      listOf(queries.map(({ state }) => state)),
-      listOf(queries.map(({ until }) => until)),
-      listOf(queries.map(({ limit }) => limit)),
-      String(Math.max(0, ...queries.map(({ limit }) => limit))),
-    ]);
-    const answers = queries.map((): Row[] => []);
-    for (const row of rows) answers[Number(row[4]) - 1]?.push(row);
-    return answers.map(schedulesIn);
+    const known = queries.flatMap((query, at) =>
+      Array.from(query.known ?? [], ([id, revision]) => encodedText(`${at + 1} ${revision} ${id}`)),
+    );
+    const rows = await this.find(this.sql.due, [...valuesOfQueries(queries), listOf(known)]);
+    return answersIn(rows, queries);
+  }
+
+  async reserve(
+    queries: readonly DueQuery[],
+    { after, until, dueAt }: ScheduleReservation,
+  ): Promise<readonly (readonly IndexedSchedule[])[]> {
+    const values = [...valuesOfQueries(queries), ...[after, until, dueAt].map(String)];
+    return answersIn(await this.query(this.sql.reserve, values), queries);
+  }
+
+  async countDue(queries: readonly DueQuery[]): Promise<readonly number[]> {
+    const counts = queries.map(() => 0);
+    for (const [count, place] of await this.query(this.sql.countDue, valuesOfQueries(queries)))
+      counts[Number(place) - 1] = Number(count);
+    return counts;
   }
 
   async page({ after, before, onlyFailing, limit }: SchedulePageQuery): Promise<readonly IndexedSchedule[]> {
@@ -166,6 +181,26 @@ export class ScheduleTable implements ScheduleIndex {
   private async query(sql: string, values: readonly string[]): Promise<readonly Row[]> {
     return this.table.query(await this.entries.qualify(sql), [this.cluster, ...values]);
   }
+}
+
+function valuesOfQueries(queries: readonly DueQuery[]): readonly string[] {
+  return [
+    listOf(queries.map(({ handler }) => encodedText(handler))),
+    listOf(queries.map(({ state }) => state)),
+    listOf(queries.map(({ until }) => until)),
+    listOf(queries.map(({ limit }) => limit)),
+    String(Math.max(0, ...queries.map(({ limit }) => limit))),
+    listOf(queries.map(({ state, includesHeld }) => Number(state !== 'running' && !includesHeld))),
+  ];
+}
+
+function answersIn(
+  rows: readonly Row[],
+  queries: readonly DueQuery[],
+): readonly (readonly IndexedSchedule[])[] {
+  const answers = queries.map((): Row[] => []);
+  for (const row of rows) answers[Number(row[4]) - 1]?.push(row);
+  return answers.map(schedulesIn);
 }
 
 function schedulesIn(rows: readonly Row[]): readonly IndexedSchedule[] {

@@ -22,6 +22,8 @@ export const INDEXES = {
 /** An insert waits for an open transaction that has written the same id, and cannot skip it. Other statements wait behind ours. */
 const IMPATIENCE = `set_config('lock_timeout', '5ms', true)`;
 const FOUND = `encode(id, 'base64') as id, revision::text as revision, encode(bytes, 'base64') as bytes`;
+/** For statements whose locks or changes are only hints. */
+const NO_DURABILITY = `set_config('synchronous_commit', 'off', true) as durability`;
 const SLASH = `'\\x2f'::bytea`;
 /** The character after the slash. */
 const ZERO = `'\\x30'::bytea`;
@@ -42,19 +44,28 @@ export function inputOf(more: readonly string[] = []): string {
     from unnest(${names.map((_, at) => list(`$${at + 2}`)).join(', ')}) with ordinality as given (${names.join(', ')}, place)`;
 }
 
-/** Executes the writes of `input`, and defines `written` with their ids. Only `on conflict` always uses the index. */
-export function writesTo(table: string): string {
+/**
+ * Executes the writes of `input`, and defines `written` with their ids. Only `on conflict` always uses the index. A transaction that only
+ * relies on a schedule shares its key, which holds up a claim and a deletion, but no other write. `runs`: there are only those two kinds.
+ */
+export function writesTo(table: string, kinds: 'runs' | 'all' = 'all'): string {
   const insert = `insert into ${table} (cluster, id, revision, queue, due, failing, bytes)
     select $1::text, id, revision, ${queueOf('state', handlerOf('id'))}, due, failing, bytes`;
-  return `held as materialized (select input.*, stored.ctid as address from input, lateral (
+  const hold = (
+    condition: string,
+    lock: string,
+  ): string => `select input.*, stored.ctid as address from input, lateral (
         select ctid from ${table} where cluster = $1::text and id = input.id and revision = input.expected
-        for update skip locked) as stored where expected is not null),
+        for ${lock} skip locked) as stored where expected is not null and ${condition}`;
+  const forAll = (sql: string): string => (kinds === 'all' ? sql : '');
+  return `held as materialized (${hold(`(state is null or state = 'running')`, 'update')}
+        ${forAll(`union all ${hold(`state <> 'running'`, 'no key update')}`)}),
       deleted as (delete from ${table} where ctid = any(array(select address from held where bytes is null)) returning id),
       replaced as (${insert} from held where bytes is not null on conflict (cluster, id) do update
         set revision = excluded.revision, queue = excluded.queue, due = excluded.due, failing = excluded.failing, bytes = excluded.bytes
         returning id),
-      created as (${insert} from input where expected is null on conflict (cluster, id) do nothing returning id),
-      written as (select id from deleted union all select id from replaced union all select id from created)`;
+      ${forAll(`created as (${insert} from input where expected is null on conflict (cluster, id) do nothing returning id),`)}
+      written as (select id from deleted union all select id from replaced ${forAll('union all select id from created')})`;
 }
 
 /** The places of the writes that were not executed. */
@@ -80,10 +91,12 @@ export function statements(table: string, entries: string) {
   const ofHandler = `cluster = $1::text and id >= handler || ${SLASH} and id < handler || ${ZERO}`;
   const firstHandler = (from: string): string =>
     `(select ${handlerOf('id')} from ${table} where cluster = $1::text and id >= ${from} order by id limit 1)`;
+  /** `$2` to `$5` and `$7` are lists with an item for each query. */
+  const asked = `unnest(${['$2', '$3', '$4', '$5', '$7'].map(list).join(', ')}) with ordinality as asked (handler, state, until, most, skips, place)`;
+  const isAsked = `queue = ${queueOf('state', `decode(handler, 'base64')`)} and due <= until::bigint`;
   /** `$6` is the greatest limit. Without it, the planner expects so many rows of a large table that it compiles the statement. */
   const earliest = (condition: string, lock: string): string =>
-    `(select * from (select id, revision, bytes, due from ${table}
-      where ${condition} and queue = ${queueOf('state', `decode(handler, 'base64')`)} and due <= until::bigint
+    `(select * from (select ctid as address, id, revision, bytes, due from ${table} where ${condition} and ${isAsked}
       order by due limit most::bigint ${lock}) as earliest limit $6::text::bigint)`;
   const page = (condition: string): string =>
     answer(
@@ -96,6 +109,10 @@ export function statements(table: string, entries: string) {
     write: `with given as materialized (${inputOf()}),
       input as (select * from given where (select ${IMPATIENCE}) is not null
         and (expected is not null or ${unmoved('given.id')} is null)), ${writesTo(table)}
+      select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,
+    // Planning takes much of the time of a small batch, so that of a backlog has a shorter statement.
+    writeRuns: `with given as materialized (${inputOf()}),
+      input as (select * from given where (select ${IMPATIENCE}) is not null), ${writesTo(table, 'runs')}
       select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,
     // Like each write to the store, this locks the head first, and gives each deletion a revision.
     adopt: `with given as materialized (${inputOf(['key', 'entry'])}),
@@ -113,13 +130,23 @@ export function statements(table: string, entries: string) {
     // The limit makes the planner look up each id by itself.
     read: answer(`${foundAs(`decode(wanted, 'base64')`)} from ${primary} left join unnest(${list('$2')}) as wanted on true
       left join lateral (select * from ${table} where cluster = $1::text and id = decode(wanted, 'base64') limit 1) as found on true`),
-    // The locks only serve to skip those of others, so their commit need not wait for the disk.
+    // The locks only serve to skip those of others. `$8` has the place of the query, the revision and the id of each known row.
     due: answer(
-      `${FOUND}, place::text as place, set_config('synchronous_commit', 'off', true) as durability from ${primary}
-      left join unnest(${['$2', '$3', '$4', '$5'].map(list).join(', ')}) with ordinality as asked (handler, state, until, most, place) on true
-      left join lateral (${earliest(`state = 'running'`, '')} union all ${earliest(`state <> 'running'`, 'for update skip locked')}) as found on true`,
+      `encode(id, 'base64') as id, revision::text as revision,
+        case when convert_to(place || ' ' || revision || ' ', 'UTF8') || id in (select decode(known, 'base64') from unnest(${list('$8')}) as known)
+          then '' else encode(bytes, 'base64') end as bytes,
+        place::text as place, ${NO_DURABILITY} from ${primary} left join ${asked} on true
+      left join lateral (${earliest(`skips = '0'`, '')} union all ${earliest(`skips = '1'`, 'for update skip locked')}) as found on true`,
       'order by found.due',
     ),
+    // Two ranges of the index leave out the reserved rows between `$8` and `$9` without reading them.
+    reserve: `with found as materialized (select place, free.* from ${asked}, lateral (select * from (
+          ${earliest('due <= $8::text::bigint', 'for update skip locked')} union all ${earliest('due > $9::text::bigint', 'for update skip locked')}
+        ) as ranges limit most::bigint) as free),
+      moved as (update ${table} set due = $10::text::bigint where ctid = any(array(select address from found where due > 0)))
+      select '' as server, ${FOUND}, place::text as place, ${NO_DURABILITY} from found order by found.due`,
+    countDue: `select ${count(isAsked, 'due', 'least(most::bigint, $6::text::bigint)')} as due, place::text as place
+      from ${asked} limit (select null::bigint)`,
     page: page(''),
     failingPage: page('and failing'),
     // The planner must expect few handlers. Otherwise it compiles the statement, which takes far longer than to run it.

@@ -1,4 +1,5 @@
 /** Which node runs a job (C6). Nodes may disagree for a moment: the claim in the record decides who runs a tick. */
+import { hashText, mix } from '../hash.js';
 import { ownerOf } from '../rendezvous.js';
 import type { ClusterState } from '../event.js';
 import { bySeniority, type NodeInfo } from '../node.js';
@@ -22,6 +23,8 @@ export interface JobOffer {
   readonly hasRuns?: boolean | undefined;
   /** It ran one of those without the lease. */
   readonly stoodIn?: boolean | undefined;
+  /** It is a handler with `runOn: 'any'`. */
+  readonly isSpread?: boolean | undefined;
 }
 
 export interface NodeOffer extends JobOffer {
@@ -44,7 +47,8 @@ export interface PlacementRequest {
   readonly key: string;
   /** Its incarnation. */
   readonly self: string;
-  readonly runOn: 'leader' | 'leaderOnly' | 'any';
+  /** `any`: any one node runs a tick of this job. `spread`: all nodes run schedules of this handler. */
+  readonly runOn: 'leader' | 'leaderOnly' | 'any' | 'spread';
   /** It leads the election of the method. */
   readonly holdsLease: boolean;
   /** One of its bootstrap hooks waits for a manual run. */
@@ -72,6 +76,18 @@ export interface Placement {
   readonly role: 'leader' | 'standIn' | 'none';
   /** For how many milliseconds the node leaves a due tick to others, and a run that is to be repeated. */
   readonly delayMs: { readonly tick: number; readonly run: number };
+  /** Set for `spread`. */
+  readonly share?: JobShare;
+}
+
+/** The place of a node among those that run a handler side by side. It is only a hint, so nodes need not agree on it (Q13). */
+export interface JobShare {
+  /** From 0 on. */
+  readonly index: number;
+  /** The number of those nodes. */
+  readonly count: number;
+  /** When the oldest of the others started; `Infinity` if there is none. */
+  readonly since: number;
 }
 
 interface NodeStanding {
@@ -83,6 +99,8 @@ interface NodeStanding {
 const AT_ONCE = { tick: 0, run: 0 };
 /** With `runOn: 'any'`, the other nodes claim so much later than the runner, in milliseconds: the first, each further one, and the last. */
 const STAGGER = { firstMs: 150, stepMs: 50, lastMs: 400 };
+/** The first and the last of the other nodes take a schedule so much later than the one that has it in its share, in milliseconds. */
+const DEFERRAL = { firstMs: 500, lastMs: 2_000 };
 
 /** The part of one node in running a method. */
 export function placeJob(
@@ -94,6 +112,7 @@ export function placeJob(
     delayMs: AT_ONCE,
   });
   if (view.hasPredecessor && !isInHook) return as('none');
+  if (runOn === 'spread') return { role: 'standIn', delayMs: AT_ONCE, share: shareOf(self, view.offers) };
   if (runOn === 'leaderOnly') return as('leader', holdsLease);
   if (runOn === 'leader' && holdsLease) return as('leader', chooseBesideLeader(self, view) === self);
   const { leader, offers } = view;
@@ -112,6 +131,38 @@ export function placeJob(
   if (leader === null || leader.incarnation === self) return as('none');
   // A runner that is in its hooks too may wait for a lock that the hook of this node holds.
   return as('standIn', runner === self || (isInHook && !open.includes(runner ?? '')));
+}
+
+/** The nodes that take the schedules of a handler now. */
+export function listRunners(key: string, view: PlacementView): readonly NodeInfo[] {
+  const open = view.offers.filter(({ state }) => state === 'open');
+  const runner = chooseRunner(
+    key,
+    open.map(({ node }) => node.incarnation),
+    view,
+  );
+  return open.filter(({ isSpread, node }) => isSpread || node.incarnation === runner).map(({ node }) => node);
+}
+
+/** For how many milliseconds a node leaves a schedule to others. Each schedule has its own order of nodes, so they rarely contend. */
+export function deferralOf(key: string, { index, count }: JobShare): number {
+  if (count === 1) return 0;
+  const draw = (round: number): number => mix(hashText(key), round) >>> 0;
+  const distance = (draw(1) + index) % count;
+  if (distance === 0) return 0;
+  const turn = (draw(2) + distance) % (count - 1);
+  return DEFERRAL.firstMs + Math.floor(((DEFERRAL.lastMs - DEFERRAL.firstMs) * turn) / (count - 1));
+}
+
+function shareOf(self: string, offers: readonly NodeOffer[]): JobShare {
+  const share = { index: 0, count: 1, since: Infinity };
+  for (const { node, state, isSpread } of offers) {
+    if (state !== 'open' || !isSpread || node.incarnation === self) continue;
+    share.count++;
+    share.index += Number(node.incarnation < self);
+    share.since = Math.min(share.since, node.startedAt);
+  }
+  return share;
 }
 
 function chooseRunner(key: string, open: readonly string[], view: PlacementView): string | undefined {

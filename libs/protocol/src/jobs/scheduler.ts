@@ -5,7 +5,7 @@
  *   a name is in   while
  *   ready          it waits for a review, which needs a free place. First come, first served
  *   active         its machine works
- *   timed          its next tick or attempt is not due
+ *   timed          its next tick or attempt is not due, or it is left to another node for a while
  *   polled         another node runs it, or its record could not be read or written
  *   none           nothing happens until its record changes, or until this node becomes the one that runs it
  */
@@ -25,6 +25,8 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
   readonly backlogSince?: () => number | undefined;
   /** The place of the node for a run that must be alone. Default: no run waits for it. */
   readonly quarantine?: { takePlace(name: string, ms: number): boolean; leavePlace(name: string): void };
+  /** For how many milliseconds the review of a record is left to other nodes; `Infinity` if it needs none. Default 0. */
+  readonly deferMs?: ((name: string) => number) | undefined;
   /** The names of all records. */
   readonly names: () => Iterable<string>;
   /** The register as this node knows it. */
@@ -56,6 +58,8 @@ export interface SchedulerMachine {
   nextDeadline(): number;
   /** No run is under way, and all results are recorded. */
   readonly isIdle: boolean;
+  /** The number of places that no record has or waits for. */
+  readonly freePlaces: number;
 }
 
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
@@ -73,6 +77,8 @@ class Scheduler implements SchedulerMachine {
   private readonly recording = new Set<string>();
   private readonly polled = new Set<string>();
   private readonly timed = new Map<string, number>();
+  /** Timed names that are left to other nodes until then. */
+  private readonly deferred = new Set<string>();
   /** Entries that differ from `timed` are obsolete. */
   private heap: { readonly at: number; readonly name: string }[] = [];
   private pollAt = 0;
@@ -85,6 +91,10 @@ class Scheduler implements SchedulerMachine {
 
   get isIdle(): boolean {
     return this.active.size === 0;
+  }
+
+  get freePlaces(): number {
+    return Math.max(0, this.config.concurrency - this.active.size + this.recording.size - this.ready.size);
   }
 
   private get canReview(): boolean {
@@ -126,14 +136,24 @@ class Scheduler implements SchedulerMachine {
     if (this.outdated.has(name)) this.wake(name);
   }
 
-  private wake(name: string): void {
+  private wake(name: string, mayDefer = true): void {
+    this.deferred.delete(name);
     this.timed.delete(name);
     this.polled.delete(name);
     const job = this.active.get(name);
-    if (job === undefined)
-      return void this.ready.set(name, this.ready.get(name) ?? this.config.backlogSince?.() ?? this.now.wall);
+    if (job === undefined) return this.enqueue(name, mayDefer ? (this.config.deferMs?.(name) ?? 0) : 0);
     this.outdated.add(name);
     this.drive(name, job, { type: 'changed' });
+  }
+
+  private enqueue(name: string, deferMs: number): void {
+    if (deferMs === Infinity) this.ready.delete(name);
+    else if (this.ready.has(name)) return;
+    else if (deferMs === 0) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
+    else {
+      this.deferred.add(name);
+      this.wakeAt(name, this.now.wall + deferMs);
+    }
   }
 
   private checkLead(): void {
@@ -144,7 +164,7 @@ class Scheduler implements SchedulerMachine {
 
   private wakeAll(): void {
     // A time in which this node could not run anything was no wait for a place.
-    for (const name of this.ready.keys()) this.ready.set(name, this.now.wall);
+    for (const name of this.ready.keys()) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
     for (const name of this.config.names()) this.wake(name);
   }
 
@@ -158,7 +178,7 @@ class Scheduler implements SchedulerMachine {
     }
     for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
       takeEarliest(this.heap);
-      if (this.timed.get(due.name) === due.at) this.wake(due.name);
+      if (this.timed.get(due.name) === due.at) this.wake(due.name, !this.deferred.has(due.name));
     }
     for (const [name, job] of this.active)
       if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
@@ -203,6 +223,7 @@ class Scheduler implements SchedulerMachine {
     this.active.delete(name);
     this.config.quarantine?.leavePlace(name);
     this.recording.delete(name);
+    if (this.config.deferMs?.(name) === Infinity) return void this.outdated.delete(name);
     const hasFailed = input.type === 'answered' && !('register' in input.outcome);
     // A leader that lacks the record refuses the write, and then merges the state of this node, whose copy therefore never changes.
     if (input.type === 'answered' && input.outcome.type === 'conflict') this.polled.add(name);

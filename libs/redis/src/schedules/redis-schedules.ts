@@ -6,13 +6,14 @@ import type {
   ScheduleIndex,
   ScheduleMove,
   SchedulePageQuery,
+  ScheduleReservation,
   SchedulesWritten,
   ScheduleWrite,
 } from '@nest-cluster/core';
 import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { partsOf, textsIn } from '../store/responses.js';
-import { ADOPT, COUNTS, DUE, KEY_NAMES, PAGE, READ, WRITE } from './scripts.js';
+import { ADOPT, COUNT_DUE, COUNTS, DUE, KEY_NAMES, PAGE, READ, RESERVE, WRITE } from './scripts.js';
 
 const HEADER = /^(\d{1,16}) [a-z] \d{16} \d /;
 const HEADER_BYTES_MAX = 38;
@@ -25,6 +26,8 @@ export class RedisSchedules implements ScheduleIndex {
     adopt: new CachedScript(ADOPT),
     read: new CachedScript(READ),
     due: new CachedScript(DUE),
+    reserve: new CachedScript(RESERVE),
+    countDue: new CachedScript(COUNT_DUE),
     page: new CachedScript(PAGE),
     counts: new CachedScript(COUNTS),
   };
@@ -60,13 +63,24 @@ export class RedisSchedules implements ScheduleIndex {
     queries: readonly DueQuery[],
     signal: AbortSignal,
   ): Promise<readonly (readonly IndexedSchedule[])[]> {
-    const args = queries.flatMap(({ handler, state, until, limit }) => [
-      `${handler}/`,
-      state.charAt(0),
-      padded(until),
-      String(limit),
-    ]);
+    const known = queries.flatMap((query, at) =>
+      Array.from(query.known ?? [], ([id, revision]) => `${at} ${revision} ${id}`),
+    );
+    const args = [String(known.length), ...known, ...queries.flatMap(argumentsOf)];
     return listsIn(await this.run('due', args, signal)).map(schedulesIn);
+  }
+
+  async reserve(
+    queries: readonly DueQuery[],
+    { after, until, dueAt }: ScheduleReservation,
+    signal: AbortSignal,
+  ): Promise<readonly (readonly IndexedSchedule[])[]> {
+    const args = [...[after, until, dueAt].map(padded), ...queries.flatMap(argumentsOf)];
+    return listsIn(await this.run('reserve', args, signal)).map(schedulesIn);
+  }
+
+  async countDue(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly number[]> {
+    return textsIn(await this.run('countDue', queries.flatMap(argumentsOf), signal)).map(Number);
   }
 
   async page(query: SchedulePageQuery, signal: AbortSignal): Promise<readonly IndexedSchedule[]> {
@@ -101,6 +115,10 @@ export class RedisSchedules implements ScheduleIndex {
   ): Promise<unknown> {
     return this.connection.run(this.scripts[script], this.keys, args, signal);
   }
+}
+
+function argumentsOf({ handler, state, until, limit }: DueQuery): readonly string[] {
+  return [`${handler}/`, state.charAt(0), padded(until), String(limit)];
 }
 
 function padded(time: number): string {

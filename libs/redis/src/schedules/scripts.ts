@@ -60,10 +60,10 @@ local function write(id, expected, value)
   local before, wasFailing = placeOf(id, stored or '')
   local after, isFailing = placeOf(id, value)
   if after then redis.call('HSET', records, id, value) else redis.call('HDEL', records, id) end
-  if not stored then redis.call('ZADD', ids, 0, id) elseif not after then redis.call('ZREM', ids, id) end
+  if not stored then redis.call('ZADD', ids, '0', id) elseif not after then redis.call('ZREM', ids, id) end
   if before and before ~= after then redis.call('ZREM', queues, before) end
-  if after and before ~= after then redis.call('ZADD', queues, 0, after) end
-  if isFailing then redis.call('ZADD', failing, 0, id) elseif wasFailing then redis.call('ZREM', failing, id) end
+  if after and before ~= after then redis.call('ZADD', queues, '0', after) end
+  if isFailing then redis.call('ZADD', failing, '0', id) elseif wasFailing then redis.call('ZREM', failing, id) end
   return '1'
 end
 local function writeAll(execute)
@@ -109,16 +109,60 @@ for _, id in ipairs(ARGV) do
 end
 return found`;
 
-/** `ARGV`: for each query the handler with its slash, the state, the due time and the limit. The result has a list for each. */
-export const DUE = `${START}${ON_PRIMARY}
-local answers = {}
-for at = 1, #ARGV, 4 do
-  local found, queue = {}, ARGV[at] .. ARGV[at + 1]
-  local members = redis.call('ZRANGEBYLEX', queues, '[' .. queue, '(' .. queue .. ARGV[at + 2] .. '\\255', 'LIMIT', 0, ARGV[at + 3])
-  for _, member in ipairs(members) do add(found, ARGV[at] .. string.sub(member, #queue + 17)) end
-  answers[#answers + 1] = found
+/** From `ARGV[first]` on, each query has the handler with its slash, the state, the due time and the limit. */
+const QUERIES = `
+local function answerAll(first, answer)
+  local answers = {}
+  for at = first, #ARGV, 4 do
+    local queue = ARGV[at] .. ARGV[at + 1]
+    answers[#answers + 1] = answer(ARGV[at], queue, '(' .. queue .. ARGV[at + 2] .. '\\255', ARGV[at + 3], #answers)
+  end
+  return answers
 end
-return answers`;
+`;
+
+/**
+ * `ARGV[1]` is the number of known schedules. Each follows as `<index of the query> <revision> <id>`, and then the queries do. The result
+ * has a list for each query, in which the value of a known schedule ends before its bytes.
+ */
+export const DUE = `${START}${ON_PRIMARY}${QUERIES}
+local known = {}
+for at = 2, ARGV[1] + 1 do known[ARGV[at]] = true end
+return answerAll(ARGV[1] + 2, function (handler, queue, last, limit, index)
+  local found, place = {}, index .. ' '
+  for _, member in ipairs(redis.call('ZRANGEBYLEX', queues, '[' .. queue, last, 'LIMIT', '0', limit)) do
+    local id = handler .. string.sub(member, #queue + 17)
+    local header, revision = string.match(add(found, id) or '', '^((%d+ )%a %d+ %d )')
+    if header and known[place .. revision .. id] then found[#found] = header end
+  end
+  return found
+end)`;
+
+/** `ARGV`: the two ends of the reserved range, the new due time, and the queries. The result has a list for each. */
+export const RESERVE = `${START}${ON_PRIMARY}${MAY_WRITE}${QUERIES}
+return answerAll(4, function (handler, queue, last, limit)
+  local found = {}
+  local function take(from, to)
+    for _, member in ipairs(redis.call('ZRANGEBYLEX', queues, from, to, 'LIMIT', '0', limit - #found / 2)) do
+      local name = string.sub(member, #queue + 17)
+      local value = add(found, handler .. name)
+      local start, due, rest = string.match(value or '', '^(%d+ %a )(%d+)()')
+      if due and due ~= '${'0'.repeat(16)}' then
+        redis.call('HSET', records, handler .. name, start .. ARGV[3] .. string.sub(value, rest))
+        redis.call('ZADD', queues, '0', queue .. ARGV[3] .. name)
+        redis.call('ZREM', queues, member)
+      end
+    end
+  end
+  local endsBefore = tonumber(string.sub(last, -17, -2)) < tonumber(ARGV[1])
+  take('[' .. queue, endsBefore and last or '(' .. queue .. ARGV[1] .. '\\255')
+  take('(' .. queue .. ARGV[2] .. '\\255', last)
+  return found
+end)`;
+
+/** `ARGV`: the queries. */
+export const COUNT_DUE = `${START}${ON_PRIMARY}${QUERIES}
+return answerAll(1, function (_, queue, last) return tostring(redis.call('ZLEXCOUNT', queues, '[' .. queue, last)) end)`;
 
 /** `ARGV`: `1` for only the failing ones, the two ends of the range, and the limit. */
 export const PAGE = `${START}${ON_PRIMARY}

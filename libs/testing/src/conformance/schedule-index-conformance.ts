@@ -148,6 +148,47 @@ export function scheduleIndexConformance(
       ]);
     });
 
+    test('leaves out no bytes but those that a query knows', async () => {
+      await write(creation('a/ż known', { dueAt: 1 }), creation('a/changed', { dueAt: 2 }));
+      const query = { handler: 'a', state: 'waiting', until: 9, limit: 9 } as const;
+      const known = new Map(Object.entries({ 'a/ż known': 7, 'a/changed': 6, 'a/gone': 7 }));
+      const [first = [], second = []] = await index.due([{ ...query, known }, query], signal);
+      deepEqual([idsOf(first), first[0]?.revision], [['a/ż known', 'a/changed'], 7]);
+      deepEqual(
+        [...first.slice(1), ...second].map(({ bytes }) => Buffer.from(bytes)),
+        [BYTES, BYTES, BYTES],
+      );
+    });
+
+    test('gives a reserved schedule to nobody else until its reservation has ended, if it has reservations', async () => {
+      if (index.reserve === undefined) return;
+      const query = { handler: 'a', state: 'waiting', until: 1_003, limit: 3 } as const;
+      const reserve = async (after: number): Promise<string[]> =>
+        idsOf(
+          (await index.reserve?.([query], { after, dueAt: after + 5, until: after + 9 }, signal))?.[0] ?? [],
+        );
+      await write(...[1_004, 1_003, 1_002, 1_001, 0].map((dueAt) => creation(`a/${dueAt}`, { dueAt })));
+      deepEqual(await reserve(10), ['a/0', 'a/1001', 'a/1002']);
+      deepEqual(await reserve(14), ['a/0', 'a/1003']);
+      deepEqual(await write({ id: 'a/1001', expected: 7, row: rowOf(8, { state: 'running' }) }), [true]);
+      deepEqual(await reserve(15), ['a/0', 'a/1002']);
+      const [all = []] = await index.due([query], signal);
+      deepEqual(
+        all.map(({ id, bytes }) => [id, Buffer.from(bytes)]),
+        ['a/0', 'a/1003', 'a/1002'].map((id) => [id, BYTES]),
+      );
+    });
+
+    test('counts the due schedules, if it can', async () => {
+      if (index.countDue === undefined) return;
+      await write(
+        ...[1, 2, 3].map((dueAt) => creation(`a/${dueAt}`, { dueAt })),
+        creation('a/r', { state: 'running' }),
+      );
+      const query = { handler: 'a', state: 'waiting', until: 2, limit: 9 } as const;
+      deepEqual(await index.countDue([{ ...query, handler: 'b' }, query], signal), [0, 2]);
+    });
+
     test('lists and counts them', async () => {
       await write(
         creation('a/😀', { dueAt: 5 }),

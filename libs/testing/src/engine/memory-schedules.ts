@@ -1,5 +1,6 @@
 /** The indexed schedules of a `MemoryEngine`. */
 import type {
+  DueQuery,
   IndexedSchedule,
   ScheduleCounts,
   ScheduleIndex,
@@ -35,6 +36,15 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
     !rows().has(id) && server.space(entries).entries.has(SCHEDULE_ENTRY_PREFIX + id)
       ? { id, revision: UNMOVED_REVISION, bytes: Buffer.of() }
       : undefined;
+  const findDue = (
+    { handler, state, until, limit, includesHeld }: DueQuery,
+    isFree: (dueAt: number) => boolean = () => true,
+  ): (readonly [string, ScheduleRow])[] =>
+    [...rows()]
+      .filter(([id, row]) => row.state === state && row.dueAt <= until && id.startsWith(`${handler}/`))
+      .filter(([id, { dueAt }]) => isFree(dueAt) && (includesHeld || state === 'running' || !isHeld(id)))
+      .sort(([, one], [, other]) => one.dueAt - other.dueAt)
+      .slice(0, limit);
   const index: ScheduleIndex = {
     write: (writes, signal) =>
       request('write', writes[0]?.id ?? '', signal, () => ({
@@ -56,14 +66,26 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       ),
     due: (queries, signal) =>
       request('list', 'due', signal, () =>
-        queries.map(({ handler, state, until, limit }) =>
-          [...rows()]
-            .filter(([id, row]) => row.state === state && row.dueAt <= until && id.startsWith(`${handler}/`))
-            .filter(([id]) => state === 'running' || !isHeld(id))
-            .sort(([, one], [, other]) => one.dueAt - other.dueAt)
-            .slice(0, limit)
-            .flatMap(([id, row]) => scheduleOf(id, row) ?? []),
+        queries.map((query) =>
+          findDue(query).map(([id, { revision, bytes }]) => ({
+            id,
+            revision,
+            bytes: query.known?.get(id) === revision ? Buffer.of() : bytes,
+          })),
         ),
+      ),
+    reserve: (queries, { after, until, dueAt }, signal) =>
+      request('list', 'reserve', signal, () =>
+        queries.map((query) =>
+          findDue(query, (at) => at <= after || at > until).map(([id, row]) => {
+            if (row.dueAt > 0) store(id, { ...row, dueAt });
+            return { id, revision: row.revision, bytes: row.bytes };
+          }),
+        ),
+      ),
+    countDue: (queries, signal) =>
+      request('list', 'counts', signal, () =>
+        queries.map((query) => findDue({ ...query, includesHeld: true }).length),
       ),
     page: ({ after, before, onlyFailing, limit }, signal) =>
       request('list', 'page', signal, () => {

@@ -8,6 +8,7 @@ import { attempt } from './toast.js';
 
 /** A shorter wait is usual in a burst, in milliseconds. */
 const LONG_WAIT_MS = 10_000;
+const NAMED_MAX = 10;
 
 export class HandlerList {
   constructor(
@@ -49,17 +50,24 @@ export class HandlerList {
   }
 }
 
+function nameNodes(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
+  return names.slice(0, NAMED_MAX).join(', ') + more;
+}
+
 function fillRow(row: Element, handler: ScheduleHandlerStatus): void {
-  const { name, schedules, running, failing, isBlocked, isPaused, waitingSince } = handler;
+  const { name, schedules, due, runners, running, failing, isBlocked, isPaused, waitingSince } = handler;
   const waitMs = waitingSince ? Date.now() - waitingSince : 0;
   const find = (selector: string): Element => row.querySelector(selector) as Element;
   const facts = [
     counted(schedules, 'schedule'),
+    due && `${quantity(due)} due`,
     running && `${quantity(running)} running`,
     failing && `${quantity(failing)} failing`,
     waitMs > LONG_WAIT_MS && `${duration(waitMs)} behind`,
     isBlocked && 'blocked',
     isPaused && 'paused',
+    due + running > 0 && runners.length > 0 && `on ${nameNodes(runners)}`,
   ];
   setText(find('.facts'), facts.filter(Boolean).join(', '));
   setText(find('.pause'), isPaused ? 'Resume' : 'Pause');

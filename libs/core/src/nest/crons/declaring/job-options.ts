@@ -78,7 +78,9 @@ export interface ClusterCronOptions extends ClusterRunOptions {
 
 /** Options of `@OnClusterSchedule()`. */
 export interface ClusterScheduleOptions extends ClusterRunOptions {
-  /** At most this many schedules of the handler run at the same time. It may be up to 1,000. Default 10. */
+  /** `leader` (default): one node runs all schedules of the handler. `any`: each node that has the handler runs some of them. */
+  readonly runOn?: 'leader' | 'any';
+  /** A node runs at most this many schedules of the handler at the same time. It may be up to 1,000. Default 10. */
   readonly concurrency?: number;
   /**
    * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until new schedules
@@ -226,7 +228,7 @@ export function jobSettingsOf(
 export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
   checkHandler(handler);
   const whose = `the handler ${handler}`;
-  noteUnknown(whose, options, [...RUN_OPTIONS, 'concurrency', 'keepFailedMs']);
+  noteUnknown(whose, options, [...RUN_OPTIONS, 'concurrency', 'keepFailedMs', 'runOn']);
   const run = runSettingsOf(whose, options, BACKOFF_MS);
   return {
     ...run,
@@ -237,7 +239,7 @@ export function handlerSettingsOf(handler: string, options: ClusterScheduleOptio
     initialDelayMs: 0,
     isNamed: true,
     formerKeys: [],
-    runsOnAny: false,
+    runsOnAny: choice(`runOn of ${whose}`, options.runOn ?? 'leader', ['leader', 'any']) === 'any',
   };
 }
 

@@ -4,6 +4,7 @@ import {
   findPredecessor,
   isEnabled,
   isObserver,
+  listRunners,
   placeJob,
   type JobOffer,
   type KnownJob,
@@ -11,6 +12,7 @@ import {
   type NodeOffer,
   type Placement,
   type PlacementRequest,
+  type PlacementView,
   type RunHandover,
 } from '@nest-cluster/protocol';
 import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../../planes/index.js';
@@ -116,19 +118,29 @@ export class JobPlacement {
   }
 
   place(request: PlacementRequest): Placement {
-    const { key } = request;
+    return placeJob(request, this.viewOf(request.key));
+  }
+
+  /** The names of the nodes that take the schedules of a handler now. */
+  listRunners(key: string): string[] {
+    return listRunners(key, this.viewOf(key))
+      .map(({ name }): string => name)
+      .sort();
+  }
+
+  private viewOf(key: string): PlacementView {
     const offers = this.offersOf(key);
     const incarnation = this.leadership.leader?.incarnation;
     const mayOffer = !isScheduleKey(key) && !this.knows(incarnation ?? '');
     const isLate = offers.some(({ node }) => node.incarnation === incarnation && this.startsSlowly(node));
     const handover = this.handovers.get(key);
-    return placeJob(request, {
+    return {
       offers,
       leader: incarnation === undefined ? null : { incarnation, mayOffer, isLate },
       handover: handover && handover.until > this.runtime.mono() ? handover : undefined,
       hasOldNode: this.findOldNode(key) !== undefined,
       hasPredecessor: this.findPredecessor(key) !== undefined,
-    });
+    };
   }
 
   private *listJobs(): Iterable<KnownJob> {

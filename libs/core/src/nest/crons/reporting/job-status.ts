@@ -4,6 +4,7 @@ import {
   failuresOf,
   historyOf,
   timingOf,
+  waitingSinceOf,
   type CronEnd,
   type CronPastRun,
   type CronRecord,
@@ -24,7 +25,7 @@ import {
   methodKeyOf,
   handlerKeyOf,
 } from '../storing/records.js';
-import { dueAt, isFailing } from '../storing/schedule-counts.js';
+import { isFailing } from '../storing/schedule-counts.js';
 
 /**
  * `failing`: three runs in a row have failed, or a tick was given up after its attempts. `blocked`: work waits, and no node runs it.
@@ -80,8 +81,12 @@ export interface ScheduleHandlerStatus {
   readonly name: string;
   /** Names of the nodes that can run it. */
   readonly nodes: readonly string[];
+  /** Names of those that take its schedules now. */
+  readonly runners: readonly string[];
   /** Number of its schedules. */
   readonly schedules: number;
+  /** Number of those that are due and have not begun; 0 while the handler is paused. */
+  readonly due: number;
   /** Number of those that run now. */
   readonly running: number;
   /** Number of those that keep failing, or were given up. */
@@ -125,13 +130,26 @@ export class JobStatus {
       .filter(isScheduleKey)
       .map((method) => {
         const nodes = this.nodesOf(method);
-        const { dueAt: earliest, ...counts } = this.records.countsOf(method);
+        const { dueAt: earliest, ...counts } = this.records.countsOf(method, now);
         const isPaused = this.records.pauseOf(method)?.until === Infinity;
         const waitingSince = this.sinceDue(method, earliest);
         // Schedules may be overdue because they wait for a place.
         const isStuck = counts.running === 0 && (waitingSince ?? Infinity) < now - OVERDUE_MS;
         const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);
-        return { name: idOf(method), nodes, ...counts, isBlocked, isPaused, waitingSince };
+        const own = this.local.all.get(method);
+        const runners = own?.method.isLeaderOnly
+          ? nodes.filter((node) => node === own.leader)
+          : this.placement.listRunners(method);
+        return {
+          name: idOf(method),
+          nodes,
+          runners,
+          ...counts,
+          due: isPaused ? 0 : counts.due,
+          isBlocked,
+          isPaused,
+          waitingSince,
+        };
       });
   }
 
@@ -227,9 +245,9 @@ export class JobStatus {
 
   private dueAtOf(method: string, record: CronRecord): number {
     const { nextAt, upTo } = record;
-    if (isScheduleKey(method) || (nextAt ?? 0) > upTo) return dueAt(record);
+    if (isScheduleKey(method) || (nextAt ?? 0) > upTo) return waitingSinceOf(record);
     // A node of version 0.1 does not update `nextAt`.
-    return dueAt({
+    return waitingSinceOf({
       ...record,
       nextAt: this.local.all.get(method)?.method.timing?.schedule?.next(upTo) ?? null,
     });

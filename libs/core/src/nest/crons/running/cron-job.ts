@@ -18,6 +18,7 @@ import {
   type JobOutcome,
   type JobPlan,
   type Placement,
+  type PlacementRequest,
   type SchedulerEffect,
   type SchedulerInput,
   type SchedulerMachine,
@@ -34,6 +35,7 @@ import type { Leadership } from '../../leadership/leadership.js';
 import { traced } from '../../tracing/traced.js';
 import { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
 import type { JobSettings } from '../declaring/job-options.js';
+import { HandlerShare } from '../placing/handler-share.js';
 import type { JobPlacement } from '../placing/job-placement.js';
 import type { JobRecords } from '../storing/job-records.js';
 import type { Quarantine } from './quarantine.js';
@@ -132,6 +134,7 @@ export class CronJob {
   /** Number of those that began without the lease, because the leader did not run the method. */
   private standInRuns = 0;
   private readonly owners: RunOwners;
+  private readonly share: HandlerShare;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token = 0;
   /** Monotonic time at which the event loop was last seen to turn. */
@@ -152,6 +155,7 @@ export class CronJob {
       awaited: (node) => listener.awaited(idOf(method.key), node),
       gone: () => this.review(),
     });
+    this.share = new HandlerShare(records, () => parts.clock.now());
     this.machine = createScheduler({
       concurrency: method.concurrency,
       quarantine: parts.quarantine,
@@ -164,10 +168,12 @@ export class CronJob {
       },
       leads: () => this.reviewRunner(),
       freesPlaceEarly: () => !method.timing && records.index?.isActive === true,
-      backlogSince: () => records.index?.backlogSince,
+      backlogSince: () => this.share.findBacklogSince(),
+      deferMs: method.timing ? undefined : (key) => this.share.measureDeferral(key),
       isUp: (owner, run) =>
         this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
-      delayMs: method.runsOnAny ? (record) => this.place().delayMs[record?.run ? 'run' : 'tick'] : undefined,
+      delayMs:
+        this.runOn === 'any' ? (record) => this.place().delayMs[record?.run ? 'run' : 'tick'] : undefined,
     });
     this.setOpen(false);
   }
@@ -184,6 +190,17 @@ export class CronJob {
     if (this.method.timing) return Boolean(records.readable(this.recordKey)?.run);
     const { running, dueAt } = records.countsOf(this.method.key);
     return running > 0 || (dueAt <= clock.now() && records.pauseOf(this.method.key)?.until !== Infinity);
+  }
+
+  /** The name of the node that leads the election of the method. */
+  get leader(): string | undefined {
+    return this.parts.leadership.leader?.name;
+  }
+
+  private get runOn(): PlacementRequest['runOn'] {
+    const { isLeaderOnly, runsOnAny, timing } = this.method;
+    if (runsOnAny) return timing ? 'any' : 'spread';
+    return isLeaderOnly ? 'leaderOnly' : 'leader';
   }
 
   private get recordKey(): string {
@@ -284,6 +301,7 @@ export class CronJob {
       placement.offer(key, {
         ...offer,
         ...(source && { source }),
+        ...(this.runOn === 'spread' && { isSpread: true }),
         ...(formerKeys.length > 0 && { formerKeys }),
       });
     });
@@ -307,25 +325,30 @@ export class CronJob {
     return { expression, timeZone, schedule: readInstants(record), pause, ...rules };
   }
 
-  /** Only the runner of a handler reads its indexed schedules. */
+  /** Only a runner of a handler reads its indexed schedules. */
   private reviewRunner(): boolean {
     const { records } = this.parts;
     const { key, timing, concurrency, rules } = this.method;
     const isRunner = this.mayRun();
-    if (isRunner && !this.wasRunner && timing === undefined)
+    if (isRunner && !this.wasRunner && timing === undefined) {
+      this.share.begin();
       records.index?.follow(key, () => ({
         isRunner: this.wasRunner,
-        isPaused: records.pauseOf(key)?.until === Infinity,
+        isPaused: this.runsForHook || records.pauseOf(key)?.until === Infinity,
         concurrency,
         keepFailedMs: rules.keepFailedMs,
+        freePlaces: this.machine.freePlaces,
+        share: this.share.current,
       }));
+    }
     return (this.wasRunner = isRunner);
   }
 
   private mayRun(): boolean {
     const { leadership, clock, cluster } = this.parts;
     if (!this.takesRuns) return false;
-    const { role } = this.place();
+    const { role, share } = this.place();
+    if (share) this.share.current = share;
     // While a renewal of the lease is overdue, no work may begin.
     const isRunner =
       role === 'leader'
@@ -335,11 +358,10 @@ export class CronJob {
   }
 
   private place(): Placement {
-    const { isLeaderOnly, runsOnAny } = this.method;
     return this.parts.placement.place({
       key: this.recordKey,
       self: this.self.owner,
-      runOn: runsOnAny ? 'any' : isLeaderOnly ? 'leaderOnly' : 'leader',
+      runOn: this.runOn,
       holdsLease: this.parts.leadership.isLeader(),
       isInHook: this.runsForHook,
     });

@@ -136,9 +136,9 @@ export class JobRecords {
     return formerKeys.find((former) => this.known.has(former)) ?? key;
   }
 
-  countsOf(method: string): HandlerCounts {
+  countsOf(method: string, now?: number): HandlerCounts {
     if (this.index.isActive) return this.index.counts.read().get(idOf(method)) ?? new ScheduleCounts().read();
-    return (this.counts.get(method) ?? new ScheduleCounts()).read();
+    return (this.counts.get(method) ?? new ScheduleCounts()).read(now);
   }
 
   /** The last pause of a handler; undefined if there was none. */

@@ -15,7 +15,7 @@ import { isRecord } from '../../../ports/unknown-value.js';
 
 /** First parts of the keys. */
 export const RECORD_SPACES = ['cron', 'schedule'] as const;
-const RECORD_BYTES_MAX = 65_536;
+export const RECORD_BYTES_MAX = 65_536;
 export const DATA_BYTES_MAX = 16 * 1024;
 
 /** An encoded record. The node that has just written it may keep `record`, which saves it the decoding. */

@@ -1,10 +1,19 @@
-/** The counts of one handler's schedules. They follow each change, so reading them does not depend on the number of schedules. */
-import { addTo, failuresOf, restore, takeEarliest, type CronRecord } from '@nest-cluster/protocol';
+/** The counts of one handler's schedules. They follow each change, so reading them takes no time unless schedules are due. */
+import {
+  addTo,
+  failuresOf,
+  restore,
+  takeEarliest,
+  waitingSinceOf,
+  type CronRecord,
+} from '@nest-cluster/protocol';
 
 export interface HandlerCounts {
   readonly schedules: number;
   readonly running: number;
   readonly failing: number;
+  /** Those that are due and do not run. */
+  readonly due: number;
   /** When the earliest tick that has not begun is or was due; `Infinity` if there is none. */
   readonly dueAt: number;
 }
@@ -21,11 +30,16 @@ export class ScheduleCounts {
   /** Entries that differ from `due` are obsolete. */
   private heap: { readonly at: number; readonly key: string }[] = [];
 
-  read(): HandlerCounts {
+  /** Without a time, none counts as due. */
+  read(now = -Infinity): HandlerCounts {
     const { heap, due, running, failing } = this;
     while (heap[0] !== undefined && due.get(heap[0].key) !== heap[0].at) takeEarliest(heap);
+    let waiting = 0;
+    if ((heap[0]?.at ?? Infinity) <= now)
+      for (const [key, at] of due) if (at <= now && !running.has(key)) waiting++;
     return {
       schedules: due.size,
+      due: waiting,
       running: running.size,
       failing: failing.size,
       dueAt: heap[0]?.at ?? Infinity,
@@ -35,7 +49,7 @@ export class ScheduleCounts {
   /** Undefined stands for a record that cannot be read. */
   set(key: string, record: CronRecord | undefined): void {
     const before = this.due.get(key);
-    const at = record ? dueAt(record) : Infinity;
+    const at = record ? waitingSinceOf(record) : Infinity;
     this.delete(key);
     this.due.set(key, at);
     if (record?.run?.owner) this.running.add(key);
@@ -62,11 +76,4 @@ export function isFailing(record: CronRecord): boolean {
   const hasEndedWell = record.definition?.at === null && failures === 0;
   if (record.nextAt === null) return !hasEndedWell;
   return failures > 0 && (record.history?.[0]?.attempt ?? 1) > 1;
-}
-
-/** When the next tick or attempt of a record is or was due. During a run, that is the tick which follows it. */
-export function dueAt({ run, askedAt, isPaused, nextAt, upTo, history }: CronRecord): number {
-  const attemptAt = run?.owner ? undefined : (run?.retryAt ?? run?.startedAt);
-  const tick = isPaused ? Infinity : (attemptAt ?? nextAt ?? Infinity);
-  return Math.max(Math.min(tick, askedAt ?? Infinity), upTo, history?.[0]?.endedAt ?? 0);
 }

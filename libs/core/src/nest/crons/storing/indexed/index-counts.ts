@@ -3,14 +3,16 @@ import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../../../pl
 import { answerWithin } from '../../../../ports/abort.js';
 import type { DueQuery, ScheduleCounts } from '../../../../ports/schedule-index.js';
 import { TextLogger } from '../../../text-logger.js';
-import { decoded } from '../records.js';
-import { dueAt, type HandlerCounts } from '../schedule-counts.js';
+import type { HandlerCounts } from '../schedule-counts.js';
+import { IndexBacklog } from './index-backlog.js';
 import { BATCH_MAX, type IndexRequests } from './index-requests.js';
-import { NEVER, storedOf } from './rows.js';
+import { NEVER } from './rows.js';
 import { WITNESSES } from './write-witness.js';
 
 /** The regular count stops here, because PostgreSQL reads each row that it counts. */
 const QUICK_MAX = 1_000;
+/** The time between two regular counts: `row` for each schedule that was counted, and at most `max`. In milliseconds. */
+const QUICK_MS = { row: 0.1, max: 10_000 };
 /** The time between two full counts: at least `min`, and `row` for each schedule. `max` is the deadline of one. In milliseconds. */
 const FULL_MS = { min: 10_000, row: 0.1, max: 600_000 };
 /** A handler keeps so many schedules that have failed for good. */
@@ -29,6 +31,8 @@ export class IndexCounts {
   private readonly own = new Map<string, string>();
   private full: readonly ScheduleCounts[] = [];
   private fullAt = 0;
+  private quickAt = 0;
+  private readonly backlog = new IndexBacklog();
 
   constructor(
     entries: EphemeralEntries,
@@ -52,7 +56,10 @@ export class IndexCounts {
 
   async count(requests: IndexRequests, now: () => number, ending: AbortSignal): Promise<void> {
     const { runtime, engine } = requests.settings;
+    if (runtime.mono() < this.quickAt) return;
     let all = await requests.ask((index, signal) => index.counts(QUICK_MAX, signal));
+    const rows = all.reduce((sum, { schedules }) => sum + Math.min(schedules, QUICK_MAX), 0);
+    this.quickAt = runtime.mono() + Math.min(rows * QUICK_MS.row, QUICK_MS.max);
     const isCut = ({ handler, schedules }: ScheduleCounts): boolean =>
       schedules === QUICK_MAX && handler !== WITNESSES;
     if (all.some(isCut) && runtime.mono() >= this.fullAt) {
@@ -68,14 +75,20 @@ export class IndexCounts {
       this.fullAt += FULL_MS.row * all.reduce((sum, { schedules }) => sum + schedules, 0);
     }
     const handlers = all.filter(({ handler }) => handler !== WITNESSES);
-    const since = await readWaits(requests, handlers, now());
+    await this.backlog.measure(requests, handlers, now());
     const numbers = handlers.map((counts) => {
       const { handler, running } = counts;
       const full = this.full.find((each) => each.handler === handler);
       const [schedules, failing] = (['schedules', 'failing'] as const).map((name) =>
         counts[name] === QUICK_MAX ? Math.max(QUICK_MAX, full?.[name] ?? 0) : counts[name],
       );
-      return [handler, [schedules, running, failing, since.get(handler) ?? null]] as const;
+      const { due, dueAt } = this.backlog.describe(handler);
+      // The numbers have different ages, and only a total that was not cut is current.
+      const most = isCut(counts) ? Infinity : counts.schedules - running;
+      return [
+        handler,
+        [schedules, running, failing, dueAt < Infinity ? dueAt : null, Math.min(due, most)],
+      ] as const;
     });
     this.share(new Map<string, unknown>([...numbers, [COMPLETE, true]]));
     for (const counts of all) await trim(requests, counts);
@@ -97,35 +110,12 @@ export class IndexCounts {
 
   private learn({ node, key, value }: SeenEntry): void {
     const content = value.peek();
-    const [schedules = 0, running = 0, failing = 0, due = Infinity] = Array.isArray(content)
+    const [schedules = 0, running = 0, failing = 0, dueAt = Infinity, due = 0] = Array.isArray(content)
       ? content.map((each: unknown) => (typeof each === 'number' ? each : undefined))
       : [];
     const counts = this.shared.get(node.incarnation) ?? new Map<string, HandlerCounts>();
-    this.shared.set(node.incarnation, counts.set(key, { schedules, running, failing, dueAt: due }));
+    this.shared.set(node.incarnation, counts.set(key, { schedules, running, failing, dueAt, due }));
   }
-}
-
-/** Since when the first schedule of each handler has waited. Its row says only when it was due, which may be before it was made. */
-async function readWaits(
-  requests: IndexRequests,
-  all: readonly ScheduleCounts[],
-  now: number,
-): Promise<ReadonlyMap<string, number>> {
-  const late = all.filter(({ firstDueAt = NEVER }) => firstDueAt <= now);
-  if (late.length === 0) return new Map();
-  const queries = late.map(({ handler }): DueQuery => ({ handler, state: 'waiting', until: now, limit: 1 }));
-  const answers = await requests.inTurn(() => requests.ask((index, signal) => index.due(queries, signal)));
-  return new Map(
-    late.flatMap(({ handler }, at) => {
-      try {
-        const record = decoded(storedOf(answers[at]?.[0]))?.record;
-        return record ? [[handler, dueAt(record)] as const] : [];
-      } catch {
-        // It counts as failing.
-        return [];
-      }
-    }),
-  );
 }
 
 async function trim(

@@ -53,6 +53,8 @@ export class IndexRequests {
   observe: (write: ScheduleWrite, outcome: WriteOutcome) => void = () => undefined;
   /** From the last batch of writes. */
   storeRevision: number | undefined;
+  /** The number of requests that have failed. Each may still have been executed. */
+  failures = 0;
   private readonly timeouts: RequestTimeouts;
   private readonly witness: WriteWitness;
   private readonly stopped = new ClusterError(
@@ -98,6 +100,7 @@ export class IndexRequests {
     try {
       return await this.timeouts.within((signal) => request(this.index, signal));
     } catch (error) {
+      this.failures++;
       throw error === this.stopped ? error : this.unavailable(consequence, error);
     }
   }

@@ -24,9 +24,10 @@ import { IndexSwitch, OPTION } from './index-switch.js';
 import { IndexedRecords } from './indexed-records.js';
 import { storedOf } from './rows.js';
 import { RunnerTurns } from './runner-turns.js';
-import { HORIZON_MS, ScheduleWindow, type Demand } from './schedule-window.js';
 import { SwitchedRecords } from './switched-records.js';
 import { noTransactions, TransactionCalls, type CallInTransaction } from './transaction-calls.js';
+import { HORIZON_MS, type Demand } from './window/demand.js';
+import { ScheduleWindow } from './window/schedule-window.js';
 
 /** The regular tasks, each with its words in a warning and its interval in seconds. */
 const TASKS = {
@@ -127,7 +128,7 @@ export class IndexedSchedules {
       reportLoss: () => this.reportLoss(),
       refusals: engine.watchRefusals('write schedules'),
     });
-    const window = new ScheduleWindow(requests, now, changed);
+    const window = new ScheduleWindow(requests, this.cluster, now, changed);
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, write));
     const switched = (): void => this.noteSwitch(window);
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
@@ -325,7 +326,7 @@ export class IndexedSchedules {
     const handler = id.slice(0, id.indexOf('/'));
     if (
       row === null ||
-      (row.state !== 'running' && (row.dueAt > this.clock.now() + HORIZON_MS || window.isRunner(handler)))
+      (row.state !== 'running' && (row.dueAt > this.clock.now() + HORIZON_MS || window.isOnlyRunner(handler)))
     )
       return;
     this.wakeOthers(handler);

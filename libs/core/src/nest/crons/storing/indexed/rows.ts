@@ -1,8 +1,8 @@
 /** Records as rows of the index. A row has the bytes of an entry, and says when the runner of its handler must look at it. */
-import { givenUpAt, type CronRecord } from '@nest-cluster/protocol';
+import { givenUpAt, reviewAtOf, waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { IndexedSchedule, ScheduleRow } from '../../../../ports/schedule-index.js';
 import { bytesOfValue, valueOfBytes } from '../engine-records.js';
-import { encoded, type StoredRecord } from '../records.js';
+import { decoded, encoded, type StoredRecord } from '../records.js';
 import { isFailing } from '../schedule-counts.js';
 
 /** The due time of a row that waits for a call. */
@@ -11,7 +11,7 @@ export const NEVER = Number.MAX_SAFE_INTEGER;
 export function rowOf(record: CronRecord, revision: number, value = encoded(record)): ScheduleRow {
   const failedAt = givenUpAt(record);
   const state = record.run?.owner ? 'running' : failedAt === undefined ? 'waiting' : 'givenUp';
-  const dueAt = Math.min(Math.max(Math.floor(failedAt ?? reviewAt(record)), 0), NEVER) || 0;
+  const dueAt = Math.min(Math.max(Math.floor(failedAt ?? placeOf(record)), 0), NEVER) || 0;
   return { revision, state, dueAt, isFailing: isFailing(record), bytes: bytesOfValue(value) };
 }
 
@@ -26,11 +26,22 @@ export function storedOf(row: IndexedSchedule | undefined): StoredRecord | undef
   return row && { value: valueOfBytes(row.bytes), revision: row.revision };
 }
 
-/** Until this time, `decide()` only waits. */
-function reviewAt({ run, askedAt, isPaused, nextAt, unreported, isCancelled }: CronRecord): number {
-  const isAsked = askedAt !== null || (run?.isManual === true && run.attempt === 0);
-  if (isAsked || isCancelled || unreported || run?.doneBy) return 0;
-  if (isPaused) return NEVER;
-  if (run === null) return nextAt ?? 0;
-  return run.owner === null ? (run.retryAt ?? Math.min(run.scheduledAt, run.startedAt)) : 0;
+/** Includes the record, unless that cannot be read. */
+export function readableOf(row: IndexedSchedule): StoredRecord {
+  const stored = storedOf(row);
+  try {
+    return { ...stored, ...decoded(stored) };
+  } catch {
+    return stored;
+  }
+}
+
+/** 0 stands for what must be seen at once, even during a pause or a run. Other runs are sorted by the tick that follows them. */
+function placeOf(record: CronRecord): number {
+  const { run, isCancelled, history, askedAt, nextAt } = record;
+  // A schedule for the time 0 is like any other that is due.
+  if (!run?.owner) return Math.max(reviewAtOf(record), Number(askedAt === null && (nextAt ?? 1) <= 0));
+  // The node of the interrupted attempt may still work on it.
+  const isTakenOver = run.attempt > 1 && history?.[0]?.result === 'interrupted';
+  return isCancelled || isTakenOver || run.doneBy || run.isReplaced ? 0 : waitingSinceOf(record);
 }

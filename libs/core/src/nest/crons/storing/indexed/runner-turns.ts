@@ -3,11 +3,10 @@
  * Transactions that overlap would hold it for ever. So when it is overdue, further calls stand back until it has run. All nodes derive
  * these turns from the due time, and need no message. A turn only delays calls, so a wrong one costs no safety.
  */
-import type { CronRecord } from '@nest-cluster/protocol';
+import { waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { holdsWithin } from '../../../with-timeout.js';
 import { decoded } from '../records.js';
-import { dueAt } from '../schedule-counts.js';
 import type { IndexRequests } from './index-requests.js';
 import { storedOf } from './rows.js';
 
@@ -46,7 +45,9 @@ export class RunnerTurns {
     this.kept.delete(id);
     if (record === undefined || record.run?.owner) return;
     const kept =
-      known?.dueAt === dueAt(record) ? known : { id, dueAt: dueAt(record), holders: [], turnUntil: 0 };
+      known?.dueAt === waitingSinceOf(record)
+        ? known
+        : { id, dueAt: waitingSinceOf(record), holders: [], turnUntil: 0 };
     if (kept.holders.push(transactionId) > HOLDERS_MAX) kept.holders.shift();
     const [oldest = id] = this.kept.set(id, kept).keys();
     if (this.kept.size > KEPT_MAX) this.kept.delete(oldest);
@@ -85,7 +86,7 @@ export class RunnerTurns {
       const record = decoded(storedOf(await requests.read(kept.id)))?.record;
       if (record === undefined) return;
       if (!record.run?.owner) {
-        if (dueAt(record) !== kept.dueAt) return;
+        if (waitingSinceOf(record) !== kept.dueAt) return;
         const [[first] = []] = await requests.ask((index, signal) => index.due([query], signal));
         freeSince = first ? Math.min(freeSince, this.now()) : Infinity;
         const isBacklog = first !== undefined && !this.kept.has(first.id);

@@ -1,0 +1,48 @@
+/** What its share of a handler means for the scheduler of this node (Q13). Without `runOn: 'any'`, the share is the whole. */
+import { deferralOf, type JobShare } from '@nest-cluster/protocol';
+import type { JobRecords } from '../storing/job-records.js';
+
+/** A schedule may wait so long for another node before this one gets it, in milliseconds. */
+const ELSEWHERE_MS = 5_000;
+const WHOLE: JobShare = { index: 0, count: 1, since: Infinity };
+
+type Records = Pick<JobRecords, 'peek'> & {
+  readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince'>;
+};
+
+export class HandlerShare {
+  current = WHOLE;
+  /** When this node last began to run the handler, and since when schedules may have waited for a place by then. */
+  private began: { readonly at: number; readonly backlogSince: number } | undefined;
+
+  constructor(
+    private readonly records: Records,
+    private readonly now: () => number,
+  ) {}
+
+  /** A new node joins the backlog of the others. A later beginning ends an outage, which was no wait for a place. */
+  begin(): void {
+    const at = this.now();
+    this.began = { at, backlogSince: this.began ? at : Math.min(at, this.current.since) };
+  }
+
+  /** See `SchedulerConfig`. A wait for a place makes no tick late, on whichever node it was. */
+  findBacklogSince(): number | undefined {
+    const here = this.records.index?.backlogSince;
+    if (this.current.count === 1 || this.began === undefined) return here;
+    const since = (here ?? this.now()) - ELSEWHERE_MS;
+    return since < this.began.at ? this.began.backlogSince : since;
+  }
+
+  /** See `SchedulerConfig`. The index has reserved a waiting schedule for this node. */
+  measureDeferral(key: string): number {
+    try {
+      const record = this.records.peek(key)?.record;
+      if (record === undefined) return Infinity;
+      return this.records.index?.isActive && !record.run?.owner ? 0 : deferralOf(key, this.current);
+    } catch {
+      // The review reports a record that cannot be read.
+      return 0;
+    }
+  }
+}

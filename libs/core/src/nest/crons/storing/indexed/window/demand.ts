@@ -1,0 +1,27 @@
+/** What the parts of the window know about a handler, and what they ask of the index. */
+import type { DueQuery, IndexedSchedule } from '../../../../../ports/schedule-index.js';
+
+/** Twice the interval of reads, in milliseconds. */
+export const HORIZON_MS = 2_000;
+/** Beside those for its places, a handler holds at most so many schedules in each state. */
+export const SPARE = 500;
+
+/** What a handler needs now. */
+export interface Demand {
+  readonly isRunner: boolean;
+  /** Only manual runs start. */
+  readonly isPaused: boolean;
+  readonly concurrency: number;
+  /** Places for which this node has no due schedule. */
+  readonly freePlaces: number;
+  readonly keepFailedMs: number | undefined;
+  /** This node is one of `count` that run the handler side by side. */
+  readonly share: { readonly index: number; readonly count: number };
+}
+
+export interface Question {
+  readonly query: DueQuery;
+  /** Other nodes are not to get the same schedules. */
+  readonly reserves: boolean;
+  readonly take: (rows: readonly IndexedSchedule[]) => void;
+}

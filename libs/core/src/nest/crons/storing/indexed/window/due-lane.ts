@@ -1,0 +1,154 @@
+/**
+ * The schedules of one handler that this node will soon run, or delete. It holds one for each free place, and a stock that follows its
+ * pace. It asks for more only when it has room, so a backlog that does not move costs nothing (Q9).
+ */
+import type { IndexedSchedule } from '../../../../../ports/schedule-index.js';
+import { HORIZON_MS, SPARE, type Demand, type Question } from './demand.js';
+import type { HeldRows } from './held-rows.js';
+import { AHEAD_MS, RESERVED_MS } from './reservations.js';
+
+/** The stock lasts for about this time, in milliseconds. What a node has reserved, idle nodes cannot take. */
+const STOCK_MS = { alone: 2_000, reserved: 500 };
+/** The next read follows when this part of the stock is left. */
+const LOW = 1 / 4;
+
+export class DueLane {
+  /** The last read, if this node's own writes may add to its answer. */
+  private covered: { readonly until: number; readonly limit: number } | undefined;
+  /** Since when the index may have had more than this node has taken. */
+  private fullSince: number | undefined;
+  /** The number of rows at which more are read. */
+  private refillAt = 0;
+  private reserves = false;
+  /** The number of recent ends. It fades with the monotonic time since `at`. */
+  private readonly pace = { ends: 0, at: 0 };
+
+  constructor(
+    private readonly state: 'waiting' | 'givenUp',
+    private readonly held: HeldRows,
+  ) {}
+
+  /** The index may have more, and most of what was read has begun. */
+  get isLow(): boolean {
+    return this.fullSince !== undefined && this.size <= this.refillAt;
+  }
+
+  /** The next regular read may come too late for a schedule that was not admitted. */
+  get needsWake(): boolean {
+    return this.reserves || this.fullSince !== undefined;
+  }
+
+  private get size(): number {
+    return this.held[this.state].size;
+  }
+
+  /** A schedule has given up its place. */
+  noteEnd(): void {
+    this.pace.ends = this.measurePace() + 1;
+  }
+
+  /** A time in which this node could not run anything was no wait for a place. */
+  restart(): void {
+    this.fullSince &&= this.held.all.now();
+  }
+
+  /** Whether a schedule that this node has written enters without a read. It must not overtake those in the index. */
+  admits(dueAt: number): boolean {
+    const { covered, held } = this;
+    if (covered === undefined || dueAt > covered.until) return false;
+    if (this.size >= covered.limit || held.all.freeBytes <= 0) this.fullSince ??= held.all.now();
+    return this.fullSince === undefined;
+  }
+
+  /** `allowance`: the budget has room for so many more rows. */
+  ask(demand: Demand, allowance: number): Question | undefined {
+    const { held, state } = this;
+    const now = held.all.now();
+    const until = this.findHorizon(demand, now);
+    this.reserves = state === 'waiting' && until > 0 && demand.share.count > 1;
+    if (this.reserves || until < 0) this.covered = undefined;
+    if (until < 0) {
+      held.keepOnly(state, []);
+      return (this.fullSince = undefined);
+    }
+    if (this.reserves) for (const id of this.listOlder(RESERVED_MS)) held.remove(id);
+    // The ends of one round of long runs say nothing about the next ones, so they reserve no stock.
+    const base = this.reserves ? -demand.concurrency : demand.concurrency;
+    const wanted = Math.max(0, Math.min(Math.floor(this.measurePace()) + base, SPARE));
+    const stock = Math.min(
+      wanted,
+      allowance > 0 ? this.size + allowance : Math.min(this.size, demand.concurrency),
+    );
+    if (demand.freePlaces > 0 || (stock > 0 && this.size <= stock * LOW))
+      return this.reserves
+        ? this.askForMore(demand, stock, now)
+        : this.askForFirst(demand, stock, until, now);
+    this.fullSince ??= now;
+    this.refillAt = Infinity;
+    return undefined;
+  }
+
+  /** The answer replaces what this node holds. */
+  private askForFirst({ freePlaces }: Demand, stock: number, until: number, now: number): Question {
+    const { held, state } = this;
+    // Rows that are due and do not begin in a free place must not keep out the others.
+    const stuck = freePlaces > 0 && held.all.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
+    const limit = freePlaces + Math.min(stock + stuck, SPARE);
+    const known = held.listRevisions(state);
+    const take = (rows: readonly IndexedSchedule[]): void => {
+      held.keepOnly(state, rows);
+      const fresh = rows.filter(({ id, revision }) => known.get(id) !== revision);
+      this.enter(fresh, freePlaces, rows.length >= limit, now);
+      this.covered = { until, limit };
+      this.refillAt = this.size * LOW;
+    };
+    return { query: { handler: held.handler, state, until, limit, known }, reserves: false, take };
+  }
+
+  /** The answer adds to what this node holds. Schedules that are not due yet never keep out due ones. */
+  private askForMore({ freePlaces }: Demand, stock: number, now: number): Question {
+    const { held, state } = this;
+    const looksAhead = this.size < freePlaces + stock;
+    const limit = freePlaces + Math.max(0, stock - this.size);
+    const take = (rows: readonly IndexedSchedule[]): void => {
+      const isCut = rows.length >= limit;
+      this.enter(rows, freePlaces, isCut || !looksAhead, now);
+      this.refillAt = isCut ? this.size - rows.length * (1 - LOW) : this.size * LOW;
+    };
+    const until = looksAhead ? now + AHEAD_MS : now;
+    return { query: { handler: held.handler, state, until, limit }, reserves: true, take };
+  }
+
+  private enter(rows: readonly IndexedSchedule[], freePlaces: number, hasMore: boolean, now: number): void {
+    const { all } = this.held;
+    let entered = 0;
+    all.backlogSince = this.fullSince;
+    for (const row of rows) {
+      if (entered >= freePlaces && row.bytes.length > all.freeBytes) break;
+      this.held.put(this.state, row);
+      entered++;
+    }
+    all.backlogSince = undefined;
+    this.fullSince = hasMore || entered < rows.length ? (this.fullSince ?? now) : undefined;
+  }
+
+  /** The greatest due time that concerns this node; negative if none does. Manual runs have the due time 0. */
+  private findHorizon({ isRunner, isPaused, share, keepFailedMs = Infinity }: Demand, now: number): number {
+    if (!isRunner) return -1;
+    if (this.state === 'waiting') return isPaused ? 0 : now + HORIZON_MS;
+    return share.index === 0 ? now + HORIZON_MS - keepFailedMs : -1;
+  }
+
+  private listOlder(ms: number): string[] {
+    const before = this.held.all.mono() - ms;
+    return [...this.held[this.state]].filter(([, { since }]) => since < before).map(([id]) => id);
+  }
+
+  private measurePace(): number {
+    const { pace } = this;
+    const mono = this.held.all.mono();
+    pace.ends *= Math.exp(Math.min(0, pace.at - mono) / STOCK_MS[this.reserves ? 'reserved' : 'alone']);
+    pace.at = mono;
+    return pace.ends;
+  }
+}

@@ -1,0 +1,78 @@
+/** The rows of one handler that this node holds. Each is in one state, and each change reaches the copy of the records. */
+import type { IndexedSchedule, ScheduleState } from '../../../../../ports/schedule-index.js';
+import type { RecordListener } from '../../record-store.js';
+import { handlerKeyOf, type StoredRecord } from '../../records.js';
+import { storedOf } from '../rows.js';
+
+export interface HeldRow {
+  readonly state: ScheduleState;
+  readonly revision: number;
+  /** What it takes of the budget. A run needs its row anyway, so that takes nothing. */
+  readonly bytes: number;
+  /** Monotonic time at which it came. */
+  readonly since: number;
+  /** The incarnation that has claimed it. */
+  readonly owner: string | undefined;
+}
+
+/** What all handlers have in common. */
+export interface Holdings {
+  /** What is left of the budget. */
+  freeBytes: number;
+  /** Set while schedules enter that have waited outside since this time. */
+  backlogSince: number | undefined;
+  readonly mono: () => number;
+  readonly now: () => number;
+  readonly changed: RecordListener;
+}
+
+export class HeldRows {
+  readonly waiting = new Map<string, HeldRow>();
+  readonly running = new Map<string, HeldRow>();
+  readonly givenUp = new Map<string, HeldRow>();
+
+  constructor(
+    readonly handler: string,
+    readonly all: Holdings,
+  ) {}
+
+  find(id: string): HeldRow | undefined {
+    return this.running.get(id) ?? this.waiting.get(id) ?? this.givenUp.get(id);
+  }
+
+  listRevisions(state: ScheduleState): Map<string, number> {
+    const revisions = new Map<string, number>();
+    for (const [id, { revision }] of this[state]) revisions.set(id, revision);
+    return revisions;
+  }
+
+  put(state: ScheduleState, row: IndexedSchedule, stored?: StoredRecord): void {
+    const { id, revision } = row;
+    const former = this.find(id);
+    if (former?.revision === revision && former.state === state) return;
+    if (former) this.release(id, former);
+    const bytes = state === 'running' ? 0 : row.bytes.length;
+    const owner = stored?.record?.run?.owner ?? undefined;
+    this[state].set(id, { state, revision, bytes, since: this.all.mono(), owner });
+    this.all.freeBytes -= bytes;
+    if (former?.revision !== revision) this.all.changed(handlerKeyOf(id), stored ?? storedOf(row));
+  }
+
+  remove(id: string): void {
+    const held = this.find(id);
+    if (held === undefined) return;
+    this.release(id, held);
+    this.all.changed(handlerKeyOf(id), undefined);
+  }
+
+  keepOnly(state: ScheduleState, rows: readonly IndexedSchedule[]): void {
+    if (this[state].size === 0) return;
+    const found = new Set(rows.map(({ id }) => id));
+    for (const id of this[state].keys()) if (!found.has(id)) this.remove(id);
+  }
+
+  private release(id: string, { state, bytes }: HeldRow): void {
+    this[state].delete(id);
+    this.all.freeBytes += bytes;
+  }
+}

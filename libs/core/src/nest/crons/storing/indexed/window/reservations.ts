@@ -1,0 +1,18 @@
+/**
+ * How nodes that run a handler side by side get different schedules (Q13). A reservation changes only the place of a row in the order: its
+ * due time becomes the end of the reservation, in tenths of a second. That is far before all true due times, so the row still counts
+ * as due, comes first when its reservation has ended, and is run by nodes that know no reservations. The claim alone decides who runs it.
+ */
+import type { ScheduleReservation } from '../../../../../ports/schedule-index.js';
+
+/** Other nodes get a schedule that has not begun after this time, in milliseconds. */
+export const RESERVED_MS = 3_000;
+/** A schedule is reserved at most so long before it is due, in milliseconds. It exceeds the interval of reads. */
+export const AHEAD_MS = 1_200;
+const UNIT_MS = 100;
+
+export function reservationAt(now: number): ScheduleReservation {
+  const inUnits = (ms: number): number => Math.floor((now + ms) / UNIT_MS);
+  // A later end comes from a clock that is wrong, and does not count.
+  return { after: inUnits(0), dueAt: inUnits(RESERVED_MS), until: inUnits(2 * RESERVED_MS) };
+}

@@ -1,0 +1,242 @@
+/**
+ * The part of the index that this node holds in memory (Q9). The lanes of each handler say what they need. This class reads for all of
+ * them together, and passes on the outcomes of this node's writes.
+ */
+import { isUp } from '@nest-cluster/protocol';
+import type { Cancel } from '../../../../../ports/runtime.js';
+import {
+  UNMOVED_REVISION,
+  type ScheduleRow,
+  type ScheduleWrite,
+} from '../../../../../ports/schedule-index.js';
+import type { Cluster } from '../../../../cluster.js';
+import type { RecordListener } from '../../record-store.js';
+import { RECORD_BYTES_MAX } from '../../records.js';
+import type { IndexRequests, WriteOutcome } from '../index-requests.js';
+import { readableOf } from '../rows.js';
+import { HORIZON_MS, type Demand, type Question } from './demand.js';
+import { DueLane } from './due-lane.js';
+import { HeldRows, type Holdings } from './held-rows.js';
+import { reservationAt } from './reservations.js';
+import { RunningLane, type Owners } from './running-lane.js';
+
+/** The most that all handlers together hold, beside the schedules for their places. */
+const BYTES_MAX = 16 * 1024 * 1024;
+/**
+ * After a read, a message causes the next one only after the time `read`, and a further one for each `row`. Nodes that run a handler side
+ * by side add a random part of `node` for each other one, so together they read as often as one. In milliseconds.
+ */
+const REST_MS = { read: 20, row: 0.5, node: 40 };
+
+interface Handler {
+  readonly demand: () => Demand;
+  readonly held: HeldRows;
+  readonly waiting: DueLane;
+  readonly givenUp: DueLane;
+  readonly running: RunningLane;
+  /** The next read includes the claimed schedules. */
+  checksRuns: boolean;
+  timer: Cancel | undefined;
+}
+
+export class ScheduleWindow {
+  private readonly handlers = new Map<string, Handler>();
+  /** Those that take part in the next read. */
+  private readonly asking = new Set<Handler>();
+  private readonly holdings: Holdings;
+  private owners: Owners = { self: '', others: new Set() };
+  /** A read waits for its turn. */
+  private next: Promise<void> | undefined;
+  private restsUntil = 0;
+  private failures = 0;
+
+  constructor(
+    private readonly requests: IndexRequests,
+    private readonly cluster: Pick<Cluster, 'self' | 'nodes'>,
+    now: () => number,
+    changed: RecordListener,
+  ) {
+    const { mono } = requests.settings.runtime;
+    this.holdings = { freeBytes: BYTES_MAX, backlogSince: undefined, mono, now, changed };
+    requests.observe = (write, outcome) => this.takeOutcome(write, outcome);
+  }
+
+  /** Set while schedules enter that have waited outside since this time. */
+  get backlogSince(): number | undefined {
+    return this.holdings.backlogSince;
+  }
+
+  /** This node has become a runner of the handler. */
+  follow(name: string, demand: () => Demand): void {
+    const handler = this.handlers.get(name) ?? createHandler(new HeldRows(name, this.holdings), demand);
+    this.handlers.set(name, handler);
+    handler.waiting.restart();
+    handler.running.doubt('others');
+  }
+
+  isOnlyRunner(handler: string): boolean {
+    const demand = this.handlers.get(handler)?.demand();
+    return demand?.isRunner === true && demand.share.count === 1;
+  }
+
+  revisionOf(id: string): number | undefined {
+    return this.findHandler(id)?.held.find(id)?.revision;
+  }
+
+  /** Reads for all handlers. */
+  refresh(): Promise<void> {
+    if (this.handlers.size === 0) return Promise.resolve();
+    for (const handler of this.handlers.values()) {
+      handler.checksRuns = true;
+      this.asking.add(handler);
+    }
+    return this.readInTurn();
+  }
+
+  /** Another node has changed a schedule of this handler that may belong here. */
+  wake(name: string): void {
+    const handler = this.handlers.get(name);
+    if (handler === undefined) return;
+    handler.checksRuns = true;
+    this.readSoon(handler);
+  }
+
+  stop(): void {
+    for (const handler of this.handlers.values()) {
+      handler.timer?.();
+      handler.timer = undefined;
+    }
+  }
+
+  private findHandler(id: string): Handler | undefined {
+    return this.handlers.get(id.slice(0, id.indexOf('/')));
+  }
+
+  private readSoon(handler: Handler): void {
+    if (handler.timer) return;
+    const { runtime } = this.requests.settings;
+    const others = handler.demand().share.count - 1;
+    const turnMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
+    handler.timer = runtime.background(Math.max(0, this.restsUntil - runtime.mono()) + turnMs, () => {
+      handler.timer = undefined;
+      this.readQuietly(handler);
+    });
+  }
+
+  /** The regular read reports a failure. */
+  private readQuietly(handler: Handler): void {
+    this.asking.add(handler);
+    if (this.next === undefined) this.readInTurn().catch(() => undefined);
+  }
+
+  private readInTurn(): Promise<void> {
+    return (this.next ??= this.requests.inTurn(async () => {
+      this.next = undefined;
+      const questions = this.gatherQuestions();
+      for (const reserves of [false, true]) {
+        const alike = questions.filter((question) => question.reserves === reserves);
+        if (alike.length > 0) await this.read(alike, reserves);
+      }
+    }));
+  }
+
+  private gatherQuestions(): readonly Question[] {
+    const handlers = [...this.asking];
+    this.asking.clear();
+    if (handlers.some(({ checksRuns }) => checksRuns)) this.reviewOwners();
+    // The size of a row is known only after the read.
+    const allowance = Math.ceil(this.holdings.freeBytes / RECORD_BYTES_MAX / handlers.length);
+    return handlers.flatMap((handler) => {
+      const { waiting, givenUp, running, checksRuns } = handler;
+      const demand = handler.demand();
+      handler.checksRuns = false;
+      return [
+        waiting.ask(demand, allowance),
+        givenUp.ask(demand, allowance),
+        checksRuns ? running.ask(demand, this.owners) : undefined,
+      ].filter((question) => question !== undefined);
+    });
+  }
+
+  private reviewOwners(): void {
+    const { cluster, owners, requests } = this;
+    const self = cluster.self.incarnation;
+    const others = new Set(cluster.nodes.filter(isUp).map(({ incarnation }) => incarnation));
+    others.delete(self);
+    const hasLostNode = [...owners.others].some((owner) => !others.has(owner));
+    for (const { running } of this.handlers.values()) {
+      if (hasLostNode) running.doubt('others');
+      if (this.failures !== requests.failures) running.doubt('own');
+    }
+    this.owners = { self, others };
+    this.failures = requests.failures;
+  }
+
+  /** An index without reservations gives all nodes the same schedules, and their claims decide. */
+  private async read(questions: readonly Question[], reserves: boolean): Promise<void> {
+    const { mono, now } = this.holdings;
+    const queries = questions.map(({ query }) => query);
+    const answers = await this.requests.ask((index, signal) =>
+      reserves && index.reserve
+        ? index.reserve(queries, reservationAt(now()), signal)
+        : index.due(queries, signal),
+    );
+    for (const [at, { take }] of questions.entries()) take(answers[at] ?? []);
+    this.restsUntil =
+      mono() + REST_MS.read + answers.reduce((sum, { length }) => sum + length, 0) * REST_MS.row;
+  }
+
+  private takeOutcome(write: ScheduleWrite, outcome: WriteOutcome): void {
+    const { id, row } = write;
+    const handler = this.findHandler(id);
+    if (handler === undefined) return;
+    const { held, waiting, givenUp } = handler;
+    const state = held.find(id)?.state;
+    if (outcome.type === 'done') {
+      if (state && row?.state !== 'running') (state === 'givenUp' ? givenUp : waiting).noteEnd();
+      this.takeWritten(handler, write, outcome);
+    } else if (state === 'running') {
+      const current = outcome.type === 'conflict' ? outcome.current : undefined;
+      if (current && current.revision !== UNMOVED_REVISION) held.put(state, current, readableOf(current));
+      else if (outcome.type === 'conflict') held.remove(id);
+    } else if (state) {
+      // Only a read can tell whether the schedule still belongs here.
+      held.remove(id);
+      this.readSoon(handler);
+    }
+    if (state && (waiting.isLow || givenUp.isLow)) this.readQuietly(handler);
+  }
+
+  private admits(handler: Handler, { state, dueAt }: ScheduleRow): boolean {
+    return state === 'running' || handler[state].admits(dueAt);
+  }
+
+  private takeWritten(
+    handler: Handler,
+    { id, row }: ScheduleWrite,
+    { stored }: Extract<WriteOutcome, { readonly type: 'done' }>,
+  ): void {
+    if (row && this.admits(handler, row))
+      return handler.held.put(row.state, { id, revision: row.revision, bytes: row.bytes }, stored);
+    handler.held.remove(id);
+    if (
+      row?.state === 'waiting' &&
+      handler.waiting.needsWake &&
+      row.dueAt <= this.holdings.now() + HORIZON_MS
+    )
+      this.readSoon(handler);
+  }
+}
+
+function createHandler(held: HeldRows, demand: () => Demand): Handler {
+  const [waiting, givenUp] = [new DueLane('waiting', held), new DueLane('givenUp', held)];
+  return {
+    demand,
+    held,
+    waiting,
+    givenUp,
+    running: new RunningLane(held),
+    checksRuns: true,
+    timer: undefined,
+  };
+}
