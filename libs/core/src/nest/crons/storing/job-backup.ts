@@ -19,6 +19,7 @@ import {
   isCronRecord,
   isScheduleKey,
 } from './records.js';
+import { restoreRecord } from './restored-record.js';
 
 @Injectable()
 export class JobBackup implements RecordBackup {
@@ -64,15 +65,21 @@ export class JobBackup implements RecordBackup {
     const checkRoom = this.records.roomChecker();
     return (item) => {
       const { key } = item;
-      const current = this.isIndexed(key)
-        ? orUnreadable(key, () => decoded(this.fetched.get(item)))
-        : this.known(key);
-      const record = restored(current, recordOf(item), existing, this.clock.now());
+      const current = this.findCurrent(item);
+      const record = restoreRecord(current, recordOf(item), existing, this.clock.now());
       if (record === undefined || key === NOTICE_KEY) return 'kept';
       encoded(record);
       checkRoom(key, record);
       return current ? 'replaced' : 'added';
     };
+  }
+
+  /** A paused schedule that the cluster lacks cannot run early, and there may be millions. A requested run must wait for the entries. */
+  isUrgentPause(item: Item): boolean {
+    if (item.type !== 'job' || !isRecord(item.value) || item.value['isPaused'] !== true) return false;
+    const { askedAt, run } = recordOf(item);
+    const mayRun = !isScheduleKey(item.key) || this.findCurrent(item)?.isPaused === false;
+    return mayRun && askedAt === null && !run?.isManual;
   }
 
   async write(item: Item, existing: Existing): Promise<Outcome> {
@@ -81,10 +88,15 @@ export class JobBackup implements RecordBackup {
     const saved = recordOf(item);
     const record = await this.records.change(
       item.key,
-      (current) => restored(current, saved, existing, this.clock.now()),
+      (current) => restoreRecord(current, saved, existing, this.clock.now()),
       this.isIndexed(item.key),
     );
     return record ? 'written' : 'kept';
+  }
+
+  private findCurrent(item: Item): CronRecord | undefined {
+    const { key } = item;
+    return this.isIndexed(key) ? orUnreadable(key, () => decoded(this.fetched.get(item))) : this.known(key);
   }
 
   private isIndexed(key: string): boolean {
@@ -128,36 +140,6 @@ function orUnreadable(key: string, read: () => JobRegister | undefined): CronRec
       `the record of ${idOf(key)} cannot be read: ${messageOf(cause)}`,
     );
   }
-}
-
-/** Undefined if the record stays. A run in this cluster goes on, and a tick that it has claimed is not claimed again (C2). */
-function restored(
-  current: CronRecord | undefined,
-  saved: CronRecord,
-  existing: Existing,
-  now: number,
-): CronRecord | undefined {
-  if (current === undefined) return saved;
-  const { run, last, askedAt, isPaused, definition, isCancelled } = current;
-  const token = Math.max(current.token ?? 0, saved.token ?? 0);
-  const hasBegun = (run ?? last ?? askedAt) !== null;
-  // Each job gets an empty record as soon as the application starts.
-  const exists = !isCancelled && (hasBegun || isPaused || definition !== undefined);
-  // A frequent job runs before anyone can import its pause.
-  if (exists && existing === 'keep')
-    return saved.isPaused && !isPaused ? { ...current, isPaused: true } : undefined;
-  const isOtherSchedule =
-    definition !== undefined && (current.plan !== saved.plan || definition.at !== saved.definition?.at);
-  if (isCancelled || isOtherSchedule)
-    return { ...saved, token, run: run?.owner ? { ...run, isReplaced: true } : saved.run };
-  if (!hasBegun || ((run ?? askedAt) === null && saved.upTo > current.upTo)) return { ...saved, token };
-  return {
-    ...current,
-    ...(saved.definition && { definition: saved.definition }),
-    isPaused: saved.isPaused,
-    // Ticks during a pause do not run later.
-    upTo: Math.max(current.upTo, saved.upTo, isPaused ? now : 0),
-  };
 }
 
 /** No node will report the end of a saved run, so it counts as interrupted. */

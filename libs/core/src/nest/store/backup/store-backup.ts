@@ -1,6 +1,6 @@
 /**
  * Export and import (R8). An import reads its file twice. The first reading verifies it and keeps a digest of each batch. The second
- * one makes ordinary writes, and only of batches that have the same digest.
+ * one makes ordinary writes, and only of batches that have the same digest. Pauses are written before all else, wherever the file has them (R10).
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
@@ -50,6 +50,8 @@ export interface RecordBackup {
   prepare(items: readonly Item[]): Promise<void>;
   /** A function that is given all records in turn, and throws what their writes would throw. */
   checker(existing: Existing): (item: Item) => Forecast;
+  /** The item pauses work that could start during the import. Call it after `prepare`. */
+  isUrgentPause(item: Item): boolean;
   write(item: Item, existing: Existing): Promise<Outcome>;
 }
 
@@ -58,15 +60,20 @@ interface Plan extends Record<Forecast | 'total' | 'skipped', number> {
   readonly digests: string[];
   readonly keys: string[];
   readonly room: Room;
+  readonly pauses: Map<string, Item>;
 }
 
 /** A dry run lists so many keys. */
 const LISTED_KEYS = 100;
+/** Further pauses of single schedules are written in the order of the file. */
+const PAUSES_MAX = 10_000;
 
 @Injectable()
 export class StoreBackup {
   /** Set while Nest creates the providers. */
   jobs!: RecordBackup;
+  /** Called when a whole file has been imported. */
+  afterImport: (() => Promise<void>) | undefined;
   private readonly transient = new TransientKeys();
 
   constructor(
@@ -125,7 +132,7 @@ export class StoreBackup {
 
   async import(open: StoreImportSource, options: StoreImportOptions): Promise<StoreImportResult> {
     const request = readImportRequest(open, options);
-    const { digests, keys, room, total, skipped, added, replaced, kept, expired } = await this.verify(
+    const { digests, keys, room, pauses, total, skipped, added, replaced, kept, expired } = await this.verify(
       request,
     ).catch((error: unknown) => {
       throw explained('nothing was imported', error);
@@ -135,17 +142,20 @@ export class StoreBackup {
       return { ...result, written: added + replaced, kept, expired, dryRun: { replaced, keys } };
     try {
       options.onProgress?.({ ...result });
+      request.signal?.throwIfAborted();
+      await this.write([...pauses.values()], request.existing, room, result);
       for await (const items of this.readAgain(request, digests)) {
         request.signal?.throwIfAborted();
         for (const kind of ['entry', 'job'])
           await this.write(
-            items.filter(({ type }) => type === kind),
+            items.filter(({ type, key }) => type === kind && !(type === 'job' && pauses.has(key))),
             request.existing,
             room,
             result,
           );
         options.onProgress?.({ ...result });
       }
+      if (request.prefix === '') await this.afterImport?.();
     } catch (error) {
       const done = result.written + result.kept + result.expired + skipped;
       throw explained(`the import stopped after ${done} of ${total} items, and can be repeated`, error);
@@ -202,6 +212,7 @@ export class StoreBackup {
       digests: [],
       keys: [],
       room,
+      pauses: new Map(),
       total: 0,
       skipped: 0,
       added: 0,
@@ -222,6 +233,8 @@ export class StoreBackup {
             ? 'skipped'
             : (ofRecords.get(item) ?? check(item));
           plan[forecast]++;
+          const hasRoom = plan.pauses.size < PAUSES_MAX || !item.key.startsWith('schedule:');
+          if (hasRoom && this.jobs.isUrgentPause(item)) plan.pauses.set(item.key, item);
           if ((forecast === 'added' || forecast === 'replaced') && plan.keys.length < LISTED_KEYS)
             plan.keys.push(item.key);
         } catch (error) {
