@@ -9,6 +9,7 @@ declare -A package_of=(
   [ip]=iproute2
   [nsd]=nsd
   [curl]=curl
+  [jq]=jq
   [nft]=nftables
   [kubectl]=kubernetes-client
   [openssl]=openssl

@@ -81,6 +81,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['A disk fails', 'runbooks/disk-failure'],
     ['The engine is down', 'runbooks/engine-outage'],
     ['Restore a backup', 'runbooks/restore'],
+    ['Move to another backend', 'runbooks/move'],
   ],
   Reference: [
     ['Options', 'reference/options'],

@@ -83,7 +83,8 @@ function copyPackages(modules: string): void {
   const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
     dependencies: object;
   };
-  for (const name of Object.keys(dependencies))
+  // Disks need this package on Node 20.
+  for (const name of [...Object.keys(dependencies), 'better-sqlite3'])
     if (!name.startsWith('@nest-cluster/'))
       symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
 }

@@ -75,6 +75,8 @@ export class Shop {
   readonly replicas: Replica[] = [];
   /** The replicas to which the load balancer sends requests. */
   readonly serving: Replica[] = [];
+  /** Further variables of the replicas that start from now on. */
+  settings: Readonly<Record<string, string>> = {};
   private turn = 0;
 
   private constructor(
@@ -103,6 +105,10 @@ export class Shop {
       SHOP_JWT_SECRET: JWT_SECRET,
       ...more,
     });
+  }
+
+  get urls(): { readonly postgres: string; readonly redis: string } {
+    return { postgres: urlOf(this.postgres.port), redis: `redis://127.0.0.1:${this.redis.port}` };
   }
 
   async addReplicas(count: number): Promise<void> {
@@ -156,7 +162,7 @@ export class Shop {
   private async addReplica(): Promise<void> {
     const port = await freePort();
     const name = `r${this.replicas.length + 1}`;
-    const env = { ...this.env, PORT: String(port), SHOP_REPLICA: name };
+    const env = { ...this.env, ...this.settings, PORT: String(port), SHOP_REPLICA: name };
     const child = spawn(process.execPath, ['dist/main.js'], { cwd: this.folder, env });
     const replica = new Replica(name, `http://127.0.0.1:${port}`, child);
     this.replicas.push(replica);

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv, promisify } from 'node:util';
-import { readPages } from '../docs/pages.js';
+import { readBlocks } from '../docs/pages.js';
 import { PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { DemoNode } from '../support/demo-node.js';
 import { DnsServer } from '../support/dns-server.js';
@@ -29,8 +29,7 @@ afterEach(async () => {
 
 /** Returns the first code block after a heading. */
 function readBlock(page: string, heading: string): string {
-  const [, section = ''] = readPages(page).split(`# ${heading}\n`);
-  const code = /```\w+\n([^]*?)```/.exec(section)?.[1];
+  const [code] = readBlocks(page, heading);
   if (code === undefined) throw new Error(`${page} has no code under "${heading}"`);
   return code;
 }

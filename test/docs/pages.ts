@@ -8,6 +8,12 @@ export function readPages(...pages: readonly string[]): string {
   return pages.map((page) => readFileSync(join(DOCS, `${page}.md`), 'utf8')).join('\n');
 }
 
+/** Returns the code blocks from a heading on. */
+export function readBlocks(page: string, heading: string): string[] {
+  const [, section = ''] = readPages(page).split(`# ${heading}\n`);
+  return Array.from(section.matchAll(/```\w+\n([^]*?)```/g), ([, code = '']) => code);
+}
+
 export function listPages(...folders: readonly string[]): string[] {
   return folders.flatMap((folder) =>
     readdirSync(join(DOCS, folder)).map((file) => `${folder}/${file.replace('.md', '')}`),

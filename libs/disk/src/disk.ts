@@ -18,6 +18,7 @@ export function disk(options: DiskOptions): DiskProvider {
   if (typeof directory !== 'string' || directory.trim() === '')
     throw new TypeError("disk() needs the path of a directory, as in disk({ directory: '/data' })");
   return {
+    directory,
     openDisk: ({ cluster, nodes, threadEnv, isTemporary }) =>
       new ThreadDisk(
         { directory: isTemporary ? substituteFor(directory) : resolve(directory), cluster, nodes },

@@ -17,12 +17,12 @@ export class Reports {
   @CreateRequestContext()
   @ClusterCron('* * * * * *', { name: 'report', missed: 'each', attempts: 10, backoffMs: 100 })
   @SentryTraced()
-  async writeReport({ id, scheduledAt }: ClusterTick): Promise<void> {
+  async writeReport({ id, scheduledAt, token }: ClusterTick): Promise<void> {
     note('tickBegan');
     await this.orm.em.upsert(Ticks, { id });
     const previous = await this.store.get<number>('last-report');
     await this.store.set('last-report', scheduledAt);
-    note('tick', { value: scheduledAt, previous });
+    note('tick', { value: scheduledAt, previous, token });
   }
 
   @Cron('* * * * * *')

@@ -72,6 +72,8 @@ export interface Disk {
 
 /** What the option `store.disk` takes. `disk()` of `@nest-cluster/disk` creates it. */
 export interface DiskProvider {
+  /** @internal A node with an engine looks here for the data that it leaves behind. */
+  readonly directory?: string;
   /** @internal Called at each start of a node. `threadEnv` has no preloads of the application. */
   openDisk(node: {
     readonly cluster: string;

@@ -5,11 +5,13 @@ import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { EngineBackend } from './engine-backend.js';
 import { EngineStanding } from './engine-standing.js';
+import { LeftData } from './left-data.js';
 
 export const ENGINE: Feature = {
   providers: [
     EngineBackend,
     EngineStanding,
+    LeftData,
     {
       provide: EngineLockTable,
       inject: [RESOLVED_OPTIONS, RUNTIME],

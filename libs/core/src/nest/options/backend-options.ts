@@ -2,6 +2,8 @@
 import type { ClusterEngine } from '../../ports/cluster-engine.js';
 import type { Environment } from '../../ports/cluster-strategy.js';
 import type { Setting } from '../../ports/setting-reader.js';
+import { unquoted } from '../../ports/typed-value.js';
+import { isRecord } from '../../ports/unknown-value.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { OptionReader } from './option-reader.js';
 import { readEngine } from './read-engine.js';
@@ -52,6 +54,8 @@ export interface BackendSettings extends Required<Pick<ClusterOptions, 'sessionM
   readonly engine: ClusterEngine | undefined;
   /** Lines for the log about options of the mesh that are set beside an engine. */
   readonly unusedWithEngine: readonly string[];
+  /** The directory in which this node kept its data before it got an engine. */
+  readonly meshDirectory: string | undefined;
 }
 
 export class BackendReader extends OptionReader {
@@ -91,11 +95,18 @@ export class BackendReader extends OptionReader {
       sessionMs: this.integer(session, 1_000, 3_600_000, SESSION_MS),
       locks: this.choice(locks, ['exclusive', 'best-effort'], 'exclusive'),
       schedules: this.choice(this.at('schedules', 'CLUSTER_SCHEDULES'), ['mirrored', 'indexed'], 'mirrored'),
+      meshDirectory: this.hasEngine ? this.readMeshDirectory() : undefined,
       unusedWithEngine: Array.from(
         this.unused,
         (name) =>
           `${name} has no effect: it belongs to the mesh, and this node talks only to its engine (CLUSTER_ENGINE)`,
       ),
     };
+  }
+
+  private readMeshDirectory(): string | undefined {
+    const { given, variable } = super.at('store.disk', 'CLUSTER_STORE_DIRECTORY');
+    const directory = isRecord(given) ? given['directory'] : unquoted(this.variable(variable) ?? '');
+    return typeof directory === 'string' && directory !== '' ? directory : undefined;
   }
 }

@@ -78,6 +78,11 @@ export interface ClusterOptions {
    */
   readonly role?: NodeRole | 'client';
   /**
+   * This node starts no job, schedule or leader-only work, and their ticks stay owed. Set it on all nodes for a move, a restore or a copy
+   * of production. `CLUSTER_HOLD_WORK`, default false.
+   */
+  readonly holdWork?: boolean;
+  /**
    * Says that all nodes are processes of one user in one machine or container. They then need no `size`, and continue after a
    * crash of any of them. `CLUSTER_SINGLE_HOST`; default: true outside production if no secret, `size` or strategy is set.
    */

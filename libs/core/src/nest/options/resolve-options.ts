@@ -43,6 +43,7 @@ import { BackendReader, type BackendSettings } from './backend-options.js';
 type Decided =
   | 'cluster'
   | 'role'
+  | 'holdWork'
   | 'singleHost'
   | 'insecure'
   | 'bind'
@@ -169,6 +170,7 @@ export function readOptions(
     cluster: reader.text(reader.at('cluster', 'CLUSTER_NAME'), NAME_RULE, isName, defaultClusterName(env)),
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
     role,
+    holdWork: reader.flag(reader.at('holdWork', 'CLUSTER_HOLD_WORK'), false),
     singleHost,
     isSingleHostKnown:
       singleHost && reader.given(reader.at('singleHost', 'CLUSTER_SINGLE_HOST')) !== undefined,

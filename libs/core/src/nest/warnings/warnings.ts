@@ -13,6 +13,7 @@ import type { DialFailure } from '../../ports/transport.js';
 export type WarningCode =
   | 'CLUSTER_CLOCKS_DIFFER'
   | 'CLUSTER_COUNTS_ALONE'
+  | 'CLUSTER_DATA_LEFT_BEHIND'
   | 'CLUSTER_DATA_PORT_UNREACHABLE'
   | 'CLUSTER_DECISIONS_BLOCKED'
   | 'CLUSTER_DECISIONS_LOST'
@@ -51,7 +52,8 @@ export type WarningCode =
   | 'CLUSTER_STORE_NEARLY_FULL'
   | 'CLUSTER_STORE_INCOMPLETE'
   | 'CLUSTER_STORE_LAGS'
-  | 'CLUSTER_STORE_UNVERIFIED';
+  | 'CLUSTER_STORE_UNVERIFIED'
+  | 'CLUSTER_WORK_HELD';
 
 /** A current problem. */
 export interface ClusterWarning {

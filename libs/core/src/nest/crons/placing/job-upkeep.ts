@@ -17,7 +17,8 @@ import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
-import { OWN_CLUSTER, RUNTIME } from '../../tokens.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import type { JobMethod } from '../running/cron-job.js';
 import { CronJobs } from '../running/cron-jobs.js';
 import { JobPlacement } from './job-placement.js';
@@ -45,6 +46,7 @@ export class JobUpkeep {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     const review = (): void => {
       warnings.review();
@@ -79,8 +81,11 @@ export class JobUpkeep {
     const { placement, records } = this;
     const record = records.readable(key);
     const other = placement.findPredecessor(key);
-    if (record === undefined)
-      return other === undefined ? undefined : () => this.beginWait(key, other, timing);
+    if (record === undefined) {
+      if (other !== undefined) return () => this.beginWait(key, other, timing);
+      const isHeld = this.options.holdWork && placement.offersOf(key).some(isEnabled);
+      return isHeld ? () => this.beginHeld(key, timing) : undefined;
+    }
     if (record.follows !== undefined) {
       const theirs = placement.offersOf(record.follows);
       const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
@@ -91,6 +96,14 @@ export class JobUpkeep {
     if (key !== method && !placement.isOffered(key) && !record.run?.owner)
       return () => records.move(key, method);
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
+  }
+
+  /** Usually the node that runs a new job makes its record. Without one, no tick of the hold would be owed (R9). */
+  private async beginHeld(key: string, timing: Timing): Promise<void> {
+    const now = this.clock.now();
+    await this.records.change(key, (record) =>
+      record ? undefined : { ...emptyRecord(timing, now), createdAt: now },
+    );
   }
 
   /** The record keeps the ticks owed, in case that the two are different jobs. */

@@ -3,7 +3,8 @@ import { Inject, Injectable } from '@nestjs/common';
 import { isEnabled, ROLLING_MS, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { Cluster } from '../../cluster.js';
-import { OWN_CLUSTER, RUNTIME } from '../../tokens.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ScheduleSamples } from './schedule-samples.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
@@ -30,12 +31,15 @@ export class JobWarnings {
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     this.failed = new ScheduleSamples(status, runtime, true);
     this.first = new ScheduleSamples(status, runtime, false);
   }
 
   review(): void {
+    // Its own warning says why all work waits.
+    if (this.options.holdWork) return;
     const failing: string[] = [];
     const blocked: string[] = [];
     const delayed: string[] = [];
