@@ -8,7 +8,7 @@ type Backend = 'mesh' | 'engine';
 
 const SEEDS = [1, 2];
 /** The feature suites have no example of these. The other runs are long tests. */
-const IN_CI = /^a block|^a job of workers|^a deploy beside a run/;
+const IN_CI = /^a block|^a rename of|^a schedule that|^a job of workers|^a deploy beside a run/;
 
 async function findViolations(scenario: Scenario, backend: Backend, seed: number): Promise<string[]> {
   const stage = new JobStage({ backend, seed });

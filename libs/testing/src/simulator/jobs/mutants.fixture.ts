@@ -1,4 +1,4 @@
-/** Mutants of the rules C10 to C14. Each replaces one method, and its scenario must then find a violation. */
+/** Mutants of the rules C10 to C15. Each replaces one method, and its scenario must then find a violation. */
 import {
   createJob,
   type CronRecord,
@@ -108,6 +108,21 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     apply: replace('JobPlacement', 'findPredecessor', ({ args: [key] }) =>
       key === 'cron:a' ? undefined : 'cron:a',
     ),
+  },
+  {
+    fault: 'a renamed job repeats the ticks of its old name',
+    scenario: 'a rename of a class and its rollback',
+    apply: replace('JobUpkeep', 'endWait', ({ args: [key], original }) => original(key, undefined)),
+  },
+  {
+    fault: 'a job that waits for a possible rename owes no tick',
+    scenario: 'a new job that only looks like a rename',
+    apply: replace('JobUpkeep', 'beginWait', () => undefined),
+  },
+  {
+    fault: 'all runs of a crashed node are repeated together',
+    scenario: 'a schedule that crashes its nodes',
+    apply: replace('Quarantine', 'takePlace', () => true),
   },
   {
     fault: 'the wait for a place makes a tick late',

@@ -1,5 +1,5 @@
 /**
- * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C14). They run whole applications
+ * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C15). They run whole applications
  * in virtual time. A seed chooses their orders and durations, and each one checks what the application has seen.
  */
 import { ClusterCron, LeaderOnly, OnClusterSchedule, type ClusterCronOptions } from '@nest-cluster/core';
@@ -204,6 +204,79 @@ export const SCENARIOS = {
       await stage.start((name) => job(EACH_SECOND, { name }));
       await stage.cluster.advance(draw(3_000, 6_000));
       check(new Set(stage.ticks.map((tick) => tick.job)).size === 3, 'one of them does not run');
+    },
+  },
+  'a rename of a class and its rollback': {
+    rule: 'C11',
+    async run({ stage, draw, check }) {
+      const methods = (): Methods => [[ClusterCron(EACH_SECOND, { missed: 'each' })]];
+      await stage.start(methods);
+      for (const name of ['Renamed', 'Jobs']) {
+        stage.className = () => name;
+        await deploy({ stage, draw, check }, methods, stage.nodes);
+        check(stage.ticks.at(-1)?.job === `${name}.run`, `${name}.run does not run`);
+      }
+      const first = stage.ticks[0]?.scheduledAt ?? 0;
+      check(
+        stage.ticks.every(({ scheduledAt }, at) => scheduledAt === first + at * 1_000),
+        'a tick is lost, or has run twice',
+      );
+    },
+  },
+  'a new job that only looks like a rename': {
+    rule: 'C11',
+    async run(trial) {
+      const { stage, check } = trial;
+      const methods = (): Methods => [[ClusterCron('* * * * *', { missed: 'each' })]];
+      await stage.start(methods);
+      stage.className = () => 'Other';
+      await deploy(trial, methods, ['c']);
+      await stage.cluster.advance(100_000);
+      check(
+        stage.warnings('CLUSTER_JOB_BLOCKED').join().includes("formerNames: ['Jobs.run']"),
+        'no warning says what to declare',
+      );
+      await stage.cluster.skip(500_000);
+      await stage.cluster.advance(15_000);
+      const count = stage.ticks.filter((tick) => tick.job === 'Other.run').length;
+      check(count >= 10, `only ${count} of its ticks have run`);
+    },
+  },
+  'a schedule that crashes its nodes': {
+    rule: 'C15',
+    async run({ stage, draw, check }) {
+      const attempts = draw(2, 3);
+      const handlers = ['one', 'two'];
+      const running: { readonly node: string; readonly name: string; end(): void }[] = [];
+      stage.work = ({ node, name }) => new Promise<void>((end) => running.push({ node, name, end }));
+      await stage.start(() => handlers.map((name) => [OnClusterSchedule(name, { attempts })]), {
+        shutdownTimeoutMs: 500,
+      });
+      const at = stage.cluster.now + 3_000;
+      for (const [index, name] of ['a', 'b', 'poison', 'c', 'd'].entries())
+        await stage.call((crons) => crons.schedule(handlers[index % 2] ?? '', { name, at }));
+      for (let calmMs = 0; calmMs < 30_000; calmMs += 1_000) {
+        await stage.cluster.advance(1_000);
+        const runs = running.splice(0);
+        const { node } = runs.find(({ name }) => name === 'poison') ?? {};
+        for (const run of runs) if (run.node !== node) run.end();
+        if (node === undefined) continue;
+        // The others learn nothing of a stop behind a cut.
+        stage.cluster.split(
+          stage.nodes.filter((other) => other !== node),
+          [node],
+        );
+        await stage.cluster.node(node).stop();
+        stage.cluster.heal();
+        await stage.cluster.node(node).start();
+        calmMs = 0;
+      }
+      const left = (await stage.call((crons) => crons.listSchedules())).map(({ id }) => id).join();
+      check(left === 'one/poison', `these have not succeeded: ${left}`);
+      check(
+        stage.warnings('CLUSTER_JOB_FAILING').join().includes('one/poison'),
+        'no warning names the culprit',
+      );
     },
   },
   'schedules that wait for a place': {
