@@ -23,7 +23,7 @@ declare module '../../events/handler.decorators.js' {
 /**
  * Runs the method on one node, at each instant of a cron expression. It receives a `ClusterTick`. The node is the leader if the leader has
  * the job, and with `@LeaderOnly(name)` the leader of that election. A tick runs exactly once, unless its node fails or is cut off
- * meanwhile. A job never runs twice at the same time. Expression and options may be functions of the instance, which are called when the
+ * meanwhile. Runs overlap only if one ignores its aborted signal. Expression and options may be functions of the instance, which are called when the
  * application starts. Throws `CLUSTER_OPTIONS_INVALID`.
  */
 export function ClusterCron<Instance>(

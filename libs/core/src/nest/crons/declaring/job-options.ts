@@ -38,7 +38,7 @@ export interface ClusterRunOptions {
   readonly timeoutMs?: number | string;
   /**
    * A tick that is overdue by more than this many milliseconds is dropped. Default: a day, or a second with `missed: 'skip'`. If you
-   * set it, it also ends the repetitions of a tick.
+   * set it, it also ends late repetitions of a tick, unless it is too short for the first retry.
    */
   readonly threshold?: number | string;
   /** This node does not run the method. Default false. */
