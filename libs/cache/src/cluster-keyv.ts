@@ -23,6 +23,7 @@ import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
 import { MissBatches } from './miss-batches.js';
 import { Patience, PROBE_KEY } from './patience.js';
+import { WholeKeys } from './whole-keys.js';
 
 /** Options of a `ClusterKeyv`. */
 export interface ClusterKeyvOptions {
@@ -54,8 +55,9 @@ export class ClusterKeyv {
   /** Keyv 5 offers `iterator()` only for dialects that it knows, so this names one of them. */
   readonly opts: Record<string, unknown> = { dialect: 'redis', url: '' };
   /** Set by Keyv, which also adds it to the keys. `clear()` deletes only this namespace; without one, the whole cache. */
-  namespace?: string | undefined;
+  declare namespace?: string | undefined;
 
+  private readonly keys = new WholeKeys();
   private readonly logger = new TextLogger('ClusterKeyv');
   private readonly warnedAt = new Map<string, number>();
   /** @internal */
@@ -76,6 +78,11 @@ export class ClusterKeyv {
     options: ClusterKeyvOptions = {},
   ) {
     noteUnknown('ClusterKeyv', options, ['prefix', 'ack', 'bytesMax', 'entriesMax']);
+    Object.defineProperty(this, 'namespace', {
+      configurable: true,
+      get: () => this.keys.showNamespace(),
+      set: (namespace: string | undefined) => (this.keys.namespace = namespace),
+    });
     this.prefix = options.prefix ?? 'cache:';
     if (this.prefix !== '') this.claim(this.prefix);
     this.misses = new MissBatches(runtimeOf(store));
@@ -138,7 +145,7 @@ export class ClusterKeyv {
       if (!this.store.ready) await this.store.get(this.prefix);
       // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
       const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
-      const namespaces = isWhole ? [undefined] : [this.namespace, ...this.otherNamespaces];
+      const namespaces = isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces];
       const deleted = this.deleteAll(namespaces);
       if (this.writing.ack !== 'local') await deleted;
       else await this.awaitClear(namespaces, deleted);
@@ -147,7 +154,11 @@ export class ClusterKeyv {
   }
 
   /** Pairs of key and value, unordered. Keys contain the namespace, and Keyv removes it. */
-  async *iterator<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
+  iterator<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
+    return this.keys.iterate(namespace, (own) => this.listEntries<Value>(own));
+  }
+
+  private async *listEntries<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
     if (!this.store.ready) return;
     for (const key of await this.keysOf([namespace])) {
       const value = await this.store.get<Value>(key);
@@ -157,11 +168,13 @@ export class ClusterKeyv {
 
   /** This store emits no events. Each Keyv calls this once, before it sets its namespace. */
   on(): this {
-    if (this.hasKeyv) this.otherNamespaces.add(this.namespace);
+    if (this.hasKeyv) this.otherNamespaces.add(this.keys.namespace);
     this.hasKeyv = true;
     // Keyv sets the namespace next. Without a prefix, only that tells a backup which keys are cached.
     if (this.prefix === '')
-      queueMicrotask(() => this.namespace && this.store.markTransient(this.startOf(this.namespace)));
+      queueMicrotask(
+        () => this.keys.namespace && this.store.markTransient(this.startOf(this.keys.namespace)),
+      );
     return this;
   }
 
@@ -267,7 +280,7 @@ export class ClusterKeyv {
 
   /** Returns true if instances of Keyv with different namespaces use this adapter, and warns once. */
   private noteSharing(): boolean {
-    const isShared = this.otherNamespaces.size > Number(this.otherNamespaces.has(this.namespace));
+    const isShared = this.otherNamespaces.size > Number(this.otherNamespaces.has(this.keys.namespace));
     if (isShared && !this.hasWarnedOfSharing)
       this.logger.warn(
         'several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv',

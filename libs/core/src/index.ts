@@ -10,6 +10,7 @@ export type * from './ports/cluster-engine.js';
 export type * from './ports/schedule-index.js';
 export type * from './ports/engine-records.js';
 export type { ControlPlaneCounters } from './ports/control-plane.js';
+export type { Duration, WithDurations } from './ports/duration-options.js';
 export type { Durations } from './ports/durations.js';
 export type { ConflictingWrite, StoreCounters } from './ports/store-provider.js';
 export type { BusCounters, TopicCount } from './planes/index.js';

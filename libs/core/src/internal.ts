@@ -147,3 +147,10 @@ export { Takeovers } from './nest/store/takeovers.js';
 export { ISOLATED } from './nest/options/test-isolation.js';
 export { listOptions, votingConfig } from './nest/options/voting-options.js';
 export { readCronFields } from './nest/crons/timing/cron-fields.js';
+export {
+  checkHandler,
+  checkNames,
+  readCondition,
+  readTransaction,
+  timesOf,
+} from './nest/crons/declaring/job-options.js';

@@ -3,7 +3,7 @@
  * `unwatched`, which comes after all keys that the nodes follow.
  */
 import { setMaxListeners } from 'node:events';
-import type { ClusterEngine, EngineConnection } from '@nest-cluster/core';
+import type { ClusterEngine, EngineConnection, WithDurations } from '@nest-cluster/core';
 import { ConcurrencyLimit, EntryPubSub, leaseTiming, withAnySignal } from '@nest-cluster/core/engine';
 import type { Message } from './api/exchange.js';
 import { Gateway, type EtcdAccess } from './api/gateway.js';
@@ -21,11 +21,11 @@ const REQUESTS_MAX = 2;
  * Runs the whole cluster on etcd. Pass it as the option `engine` if a URL is not enough. Missing options come from
  * `CLUSTER_ETCD_*`. Invalid options stop the start of the node with `CLUSTER_OPTIONS_INVALID`.
  */
-export function etcdEngine(options: EtcdEngineOptions = {}): ClusterEngine {
+export function etcdEngine(options: WithDurations<EtcdEngineOptions> = {}): ClusterEngine {
   return { name: 'etcd', connect: async (cluster) => connectCluster(options, cluster) };
 }
 
-function connectCluster(options: EtcdEngineOptions, cluster: string): EngineConnection {
+function connectCluster(options: WithDurations<EtcdEngineOptions>, cluster: string): EngineConnection {
   const sockets = ownSockets(REQUESTS_MAX + 1);
   const settings = resolveEngine({ ...options, fetch: options.fetch ?? sockets.fetch }, process.env);
   const folder = folderOf(settings.prefix, cluster);

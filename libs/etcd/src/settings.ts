@@ -1,5 +1,5 @@
 /** Settings of discovery, leadership and the store with etcd: option, variable and default of each. */
-import type { Environment } from '@nest-cluster/core';
+import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readServerUrl, readSettings, type SettingReader, type Setting } from '@nest-cluster/core/engine';
 import type { EtcdFetch } from './api/exchange.js';
 import { post } from './api/post.js';
@@ -58,7 +58,7 @@ const PREFIX_RULE = 'text of at most 200 characters without spaces, and without 
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveEngine(
-  { url: given, ...options }: EtcdEngineOptions,
+  { url: given, ...options }: WithDurations<EtcdEngineOptions>,
   env: Environment,
 ): EtcdLeaseSettings {
   const url = readSettings(env, (reader) =>
@@ -72,7 +72,7 @@ export function resolveEngine(
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveLease(
-  options: EtcdLeaseOptions,
+  options: WithDurations<EtcdLeaseOptions>,
   env: Environment,
   factory = 'etcdLease',
 ): EtcdLeaseSettings {

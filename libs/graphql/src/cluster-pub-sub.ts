@@ -82,6 +82,8 @@ export class ClusterPubSub extends PubSubEngine {
       await callHandler(() => listener(payload));
     } catch (error) {
       this.logger.reportFailure(`a subscriber of ${trigger} failed`, error);
+      // A mock of the bus has no events.
+      this.bus.events?.emitFailure(error, 'listener', 'a subscriber of ClusterPubSub', trigger);
     }
   }
 }

@@ -1,7 +1,14 @@
 /** Client of Nest's microservices on the cluster's bus. */
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { ClientProxy, NatsRecord, type ReadPacket, type WritePacket } from '@nestjs/microservices';
-import { ClusterBus, ClusterError, type RequestOptions, type RequestTarget } from '@nest-cluster/core';
+import {
+  ClusterBus,
+  ClusterError,
+  type RequestOptions,
+  type RequestTarget,
+  type Duration,
+  type WithDurations,
+} from '@nest-cluster/core';
 import { noteUnknown, numberOf, RUNNING_BUSES, runtimeOf, TextLogger } from '@nest-cluster/core/internal';
 import { QUEUE_PREFIX, queueIn, topicOf, type Packet, type PatternTopics } from './packet.js';
 import { RemoteException } from './remote-exception.js';
@@ -33,13 +40,13 @@ const REFUSALS: readonly string[] = ['CLUSTER_NO_HANDLER', 'CLUSTER_BUSY', 'CLUS
 @Injectable()
 export class ClusterClient extends ClientProxy {
   private readonly logger = new TextLogger('ClusterClient');
-  private readonly options: ClusterClientOptions;
+  private readonly options: WithDurations<ClusterClientOptions>;
   private bus: () => ClusterBus;
 
   /** `ClientsModule` passes only the options. The client then uses the bus of its application. */
   constructor(
-    @Inject(ClusterBus) bus: ClusterBus<PatternTopics> | ClusterClientOptions = {},
-    @Optional() options: ClusterClientOptions = {},
+    @Inject(ClusterBus) bus: ClusterBus<PatternTopics> | WithDurations<ClusterClientOptions> = {},
+    @Optional() options: WithDurations<ClusterClientOptions> = {},
   ) {
     super();
     const isBus = 'request' in bus || 'publish' in bus;
@@ -52,7 +59,7 @@ export class ClusterClient extends ClientProxy {
    * A client with another target or timeout: `client.with({ target: LEADER }).send(pattern, data)`. Here, `target`
    * applies to events as well.
    */
-  with(options: ClusterClientOptions): Pick<ClientProxy, 'send' | 'emit'> {
+  with(options: WithDurations<ClusterClientOptions>): Pick<ClientProxy, 'send' | 'emit'> {
     const eventTarget = options.target ?? this.options.eventTarget;
     const client = new ClusterClient({ ...this.options, eventTarget, ...options });
     client.bus = this.bus;
@@ -151,7 +158,7 @@ export class ClusterClient extends ClientProxy {
   private async callAt(
     target: RequestTarget | typeof ANY_NODE,
     topic: string,
-    call: (target: RequestTarget, timeoutMs: number) => Promise<unknown>,
+    call: (target: RequestTarget, timeoutMs: Duration) => Promise<unknown>,
   ): Promise<unknown> {
     let left = this.options.timeoutMs ?? TIMEOUT_MS;
     if (target !== ANY_NODE) return call(target, left);

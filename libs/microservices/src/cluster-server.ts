@@ -152,7 +152,10 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     if (this.accepted.size >= ACCEPTED_MAX)
       throw new RequestRefusal('CLUSTER_BUSY', `${ACCEPTED_MAX} events run already; it did not run`);
     const [pattern, queue] = [patternIn(message.topic), queueIn(message.topic)];
-    const failed = (error: unknown): void => this.log.reportFailure(`a handler of ${pattern} failed`, error);
+    const failed = (error: unknown): void => {
+      this.log.reportFailure(`a handler of ${pattern} failed`, error);
+      this.bus.events.emitFailure(error, 'message', 'a handler', message.topic);
+    };
     const runs = this.routes
       .filter((route) => route.matches(pattern) && (queue === undefined || route.queue === queue))
       .map((route) => this.runEvent(route, structuredClone(packet), message).catch(failed));

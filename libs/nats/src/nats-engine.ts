@@ -1,5 +1,5 @@
 /** A whole cluster in NATS, on one connection for each node. Messages do not pass through a stream. */
-import type { ClusterEngine, EngineConnection, PubSub } from '@nest-cluster/core';
+import type { ClusterEngine, EngineConnection, PubSub, WithDurations } from '@nest-cluster/core';
 import { messageOf, orAborted, untilAborted, withAnySignal } from '@nest-cluster/core/engine';
 import { NatsRegistry } from './discovery/nats-registry.js';
 import { leasesIn } from './lease/nats-lease.js';
@@ -23,11 +23,11 @@ const RELEASES_KEPT_MS = 30_000;
  * Runs the whole cluster on NATS with JetStream. Pass it as the option `engine` if a URL or a connection is not enough. Missing
  * options come from `CLUSTER_NATS_*`. Invalid options stop the start of the node with `CLUSTER_OPTIONS_INVALID`.
  */
-export function natsEngine(options: NatsEngineOptions = {}): ClusterEngine {
+export function natsEngine(options: WithDurations<NatsEngineOptions> = {}): ClusterEngine {
   return { name: 'nats', connect: async (cluster) => connectCluster(options, cluster) };
 }
 
-function connectCluster(options: NatsEngineOptions, cluster: string): EngineConnection {
+function connectCluster(options: WithDurations<NatsEngineOptions>, cluster: string): EngineConnection {
   const settings = resolveEngine(options, process.env);
   const client = new NatsClient(settings, REQUEST_TIMEOUT_MS);
   const stream = new ClusterStream(client, settings.replicas);

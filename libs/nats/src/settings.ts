@@ -1,6 +1,6 @@
 /** Settings of `nats()`, `natsLease()` and `natsStore()`: option, variable and default of each. */
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { Environment } from '@nest-cluster/core';
+import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readServerUrl, readSettings, type SettingReader, type Setting } from '@nest-cluster/core/engine';
 
 /** Options of `nats()` and `natsStore()`. An option overrides its variable, and a variable overrides the default. */
@@ -69,13 +69,13 @@ const SERVERS_RULE = 'one or more addresses without credentials, such as nats://
 const SERVER = /^([a-z]+:\/\/)?[^\s/@]+$/;
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
-export function resolveLease(options: NatsLeaseOptions, env: Environment): NatsLeaseSettings {
+export function resolveLease(options: WithDurations<NatsLeaseOptions>, env: Environment): NatsLeaseSettings {
   return readSettings(env, (reader) => readLeaseSettings(reader, 'natsLease', options));
 }
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveEngine(
-  { url: given, ...options }: NatsEngineOptions,
+  { url: given, ...options }: WithDurations<NatsEngineOptions>,
   env: Environment,
 ): NatsLeaseSettings {
   const url = readSettings(env, (reader) =>
@@ -92,7 +92,7 @@ export function resolveEngine(
 function readLeaseSettings(
   reader: SettingReader,
   factory: string,
-  options: NatsLeaseOptions,
+  options: WithDurations<NatsLeaseOptions>,
 ): NatsLeaseSettings {
   const lease = { option: `${factory}.leaseMs`, variable: 'CLUSTER_NATS_LEASE_MS', given: options.leaseMs };
   return {

@@ -1,5 +1,5 @@
 /** Settings of discovery, leadership and the store by PostgreSQL: option, variable and default of each. */
-import type { Environment } from '@nest-cluster/core';
+import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readPastedUrl, readSettings, type Setting, type SettingReader } from '@nest-cluster/core/engine';
 import { isClient, type PostgresClient } from './client/client.js';
 
@@ -61,13 +61,16 @@ export function resolveStore(options: PostgresOptions, env: Environment): Postgr
 }
 
 /** Settings of `postgresLease()`. Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
-export function resolveLease(options: PostgresLeaseOptions, env: Environment): PostgresLeaseSettings {
+export function resolveLease(
+  options: WithDurations<PostgresLeaseOptions>,
+  env: Environment,
+): PostgresLeaseSettings {
   return readSettings(env, (reader) => readLeaseSettings(reader, 'postgresLease', options));
 }
 
 /** Settings of `postgresEngine()`. Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveEngine(
-  options: PostgresEngineOptions,
+  options: WithDurations<PostgresEngineOptions>,
   env: Environment,
 ): PostgresLeaseSettings & { readonly listenUrl: string | undefined } {
   const listen = {
@@ -84,7 +87,7 @@ export function resolveEngine(
 function readLeaseSettings(
   reader: SettingReader,
   group: string,
-  options: PostgresLeaseOptions,
+  options: WithDurations<PostgresLeaseOptions>,
 ): PostgresLeaseSettings {
   const leaseMs = {
     option: `${group}.leaseMs`,

@@ -108,6 +108,19 @@ describe('ClusterMetricsModule', () => {
     await app.close();
   });
 
+  it('shows a paused handler', async () => {
+    const registry = new Registry();
+    const jobs = { module: Reports, providers: [Reports] };
+    const { app, store } = await start(alone('one'), jobs, ClusterMetricsModule.forRoot({ registry }));
+    await store.whenReady();
+    await app.get(ClusterCrons).schedule('mail', { name: 'a', cron: '@daily' });
+    await app.get(ClusterCrons).pauseHandler('mail');
+    const text = await registry.metrics();
+    expect(valueOf(text, 'cluster_cron_paused{name="mail/[*]"}')).toBe('1');
+    expect(valueOf(text, 'cluster_cron_paused{name="report"}')).toBe('0');
+    await app.close();
+  });
+
   it('separates several applications in one process', async () => {
     const [first, second] = [new Registry(), new Registry()];
     const apps = await Promise.all(

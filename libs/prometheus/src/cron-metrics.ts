@@ -76,6 +76,18 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
       (await readings.now()).handlers.map(({ name, due }) => [{ name: `${name}/*` }, due] as const),
   });
   meters.gauge({
+    name: 'cluster_cron_paused',
+    help: '1 while a job or a whole handler is paused.',
+    labelNames: ['name'],
+    read: async () => {
+      const { cronStatus, handlers } = await readings.now();
+      return [
+        ...cronStatus.map(({ name, isPaused }) => [{ name }, Number(isPaused)] as const),
+        ...handlers.map(({ name, isPaused }) => [{ name: `${name}/*` }, Number(isPaused)] as const),
+      ];
+    },
+  });
+  meters.gauge({
     name: 'cluster_cron_schedules',
     help: 'Schedules that were made at run time. Unless they are indexed, the limit is 10,000 for all handlers together.',
     labelNames: ['name'],

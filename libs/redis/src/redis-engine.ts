@@ -1,5 +1,5 @@
 /** A whole cluster in Redis. A node has one connection for requests, and one for subscriptions. */
-import type { ClusterEngine, EngineConnection, PubSub } from '@nest-cluster/core';
+import type { ClusterEngine, EngineConnection, PubSub, WithDurations } from '@nest-cluster/core';
 import { CachedScript } from './cached-script.js';
 import { openerFor } from './clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
@@ -26,11 +26,14 @@ const COUNT_LISTENERS = `return redis.call('PUBLISH', ARGV[1], '')`;
  * Runs the whole cluster on Redis. Pass it as the option `engine` if a URL or a client is not enough. Missing options come from
  * `CLUSTER_REDIS_*`. Invalid options stop the start of the node with `CLUSTER_OPTIONS_INVALID`.
  */
-export function redisEngine(options: RedisLeaseOptions = {}): ClusterEngine {
+export function redisEngine(options: WithDurations<RedisLeaseOptions> = {}): ClusterEngine {
   return { name: 'redis', connect: (cluster) => connectCluster(options, cluster) };
 }
 
-async function connectCluster(options: RedisLeaseOptions, cluster: string): Promise<EngineConnection> {
+async function connectCluster(
+  options: WithDurations<RedisLeaseOptions>,
+  cluster: string,
+): Promise<EngineConnection> {
   const settings = resolveLease(options, process.env, 'redisEngine');
   const { prefix } = settings;
   const open = settings.open ?? (await openerFor(settings.url));

@@ -11,6 +11,7 @@ import {
   type LeadershipProvider,
   type LeaseRegister,
   type LeaseServer,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { openerFor } from './clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
@@ -23,13 +24,13 @@ import { TextLogger } from '@nest-cluster/core/engine';
  * The node that holds a lease in Redis leads. Works with any strategy. Missing options come from
  * `CLUSTER_REDIS_*`. The guarantee is `engine` for a single server, and `best-effort` if it has replicas.
  */
-export function redisLease(options: RedisLeaseOptions = {}): LeadershipProvider {
+export function redisLease(options: WithDurations<RedisLeaseOptions> = {}): LeadershipProvider {
   return registerLease('redis-lease', (cluster) => leaseServer(options, process.env, cluster));
 }
 
 /** Rejects if an option is invalid, or if no client is installed. */
 export async function leaseServer(
-  options: RedisLeaseOptions,
+  options: WithDurations<RedisLeaseOptions>,
   env: Environment,
   cluster: string,
 ): Promise<LeaseServer> {

@@ -1,5 +1,5 @@
 /** Settings of `redis()`, `redisLease()` and `redisStore()`: option, variable and default of each. */
-import type { Environment } from '@nest-cluster/core';
+import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readPastedUrl, readSettings, type SettingReader } from '@nest-cluster/core/engine';
 import { openerOf, type OpenClient, type RedisClient } from './clients.js';
 
@@ -41,7 +41,7 @@ export interface RedisLeaseSettings extends RedisSettings {
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveLease(
-  options: RedisLeaseOptions,
+  options: WithDurations<RedisLeaseOptions>,
   env: Environment,
   factory = 'redisLease',
 ): RedisLeaseSettings {

@@ -1,6 +1,6 @@
 /** The store interfaces of `express-session` and `@fastify/session`. */
 import { inspect } from 'node:util';
-import { ClusterError, type ClusterStore } from '@nest-cluster/core';
+import { ClusterError, type ClusterStore, type WithDurations } from '@nest-cluster/core';
 import {
   checkedMs,
   inBatches,
@@ -54,7 +54,7 @@ export class ClusterSessions extends Store {
   readonly #snapshots = new WeakMap<object, Snapshot>();
   readonly #saves = new RequestSaves();
 
-  constructor(store: ClusterStore, options: ClusterSessionsOptions = {}) {
+  constructor(store: ClusterStore, options: WithDurations<ClusterSessionsOptions> = {}) {
     super();
     if (typeof store?.read !== 'function')
       throw new ClusterError(

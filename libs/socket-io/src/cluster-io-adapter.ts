@@ -1,6 +1,6 @@
 import type { INestApplicationContext } from '@nestjs/common';
 import { IoAdapter } from '@nestjs/platform-socket.io';
-import { Cluster, ClusterBus } from '@nest-cluster/core';
+import { Cluster, ClusterBus, type WithDurations } from '@nest-cluster/core';
 import { invalidOption, isUnset, numberOf, TIMER_MAX_MS } from '@nest-cluster/core/internal';
 import type { Namespace, Server, ServerOptions } from 'socket.io';
 import { LinkedServer } from './linked-server.js';
@@ -27,7 +27,7 @@ export interface ClusterIoAdapterOptions {
 export class ClusterIoAdapter extends IoAdapter {
   private readonly servers: Servers;
 
-  constructor(app: INestApplicationContext, options?: ClusterIoAdapterOptions) {
+  constructor(app: INestApplicationContext, options?: WithDurations<ClusterIoAdapterOptions>) {
     super(app, options);
     const given = options?.requestsTimeout;
     const timeoutMs = isUnset(given) ? TIMEOUT_MS : (numberOf(given, 'milliseconds') ?? NaN);

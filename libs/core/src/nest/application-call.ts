@@ -9,7 +9,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { isObservable, Observable, tap, type Subscriber } from 'rxjs';
 import { inCleanContext } from '../ports/clean-context.js';
 import { NODE_RUNTIME } from '../ports/runtime.js';
-import { isPromiseLike } from '../ports/unknown-value.js';
+import { isObject, isPromiseLike } from '../ports/unknown-value.js';
 import { TextLogger } from './text-logger.js';
 
 /** An Observable is unsubscribed when the signal aborts. Signals are costly, so it is read only for an Observable. */
@@ -33,6 +33,39 @@ export function endOf(result: unknown, owner?: Abortable): Promise<void> | undef
   return new Promise((complete, error) => source.subscribe({ complete, error }));
 }
 
+/** Whether the work has only stopped as its signal asked. Node's functions wrap the reason in an `AbortError`. */
+export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
+  if (!signal.aborted) return false;
+  return error === signal.reason || (isObject(error) && Reflect.get(error, 'cause') === signal.reason);
+}
+
+/** Gets an error that no caller receives. */
+type Unheard = (error: unknown) => void;
+
+/** Knows whether a caller waits for it, because `await` calls `then` of a subclass. */
+class WatchedPromise<Value> extends Promise<Value> {
+  #hasCaller = false;
+
+  static override get [Symbol.species](): PromiseConstructor {
+    return Promise;
+  }
+
+  // oxlint-disable-next-line unicorn/no-thenable
+  override then<Done = Value, Failed = never>(
+    done?: ((value: Value) => Done | PromiseLike<Done>) | null,
+    failed?: ((error: unknown) => Failed | PromiseLike<Failed>) | null,
+  ): Promise<Done | Failed> {
+    this.#hasCaller = true;
+    return super.then(done, failed);
+  }
+
+  catchUnheard(unheard: Unheard): void {
+    void super.then(undefined, (error: unknown) =>
+      NODE_RUNTIME.soon(() => this.#hasCaller || unheard(error)),
+    );
+  }
+}
+
 /** Holds the Observable under a new lock or lease. */
 type Again = (source: Observable<unknown>) => Promise<Observable<unknown>>;
 
@@ -42,13 +75,14 @@ export function callHeld<Result>(
   owner: Abortable,
   again: Again,
   finish: () => void,
+  unheard?: Unheard,
 ): Result {
   const returned = (value: unknown): unknown => {
     if (!isObservable(value)) {
       finish();
       return value;
     }
-    const { values, ended } = holdObservable(value, owner.signal, again);
+    const { values, ended } = holdObservable(value, owner.signal, again, unheard);
     void ended.then(finish);
     return values;
   };
@@ -60,9 +94,15 @@ export function callHeld<Result>(
     const result = work();
     if (!isPromiseLike(result)) return returned(result) as Result;
     // Some query builders run their query at each call of `then`, so only this promise may call it.
-    const promise = Promise.resolve(result).then(returned, threw);
+    const promise = new WatchedPromise((resolve, reject) => {
+      Promise.resolve(result).then(returned, threw).then(resolve, reject);
+    });
     // Work that nothing awaits is aborted with its lease, and that must not end the process.
-    promise.catch(() => undefined);
+    promise.catchUnheard((error) => {
+      if (isAbortOf(owner.signal, error)) return;
+      new TextLogger('Cluster').reportFailure('leader work that nothing awaits failed', error);
+      unheard?.(error);
+    });
     return promise as Result;
   } catch (error) {
     return threw(error);
@@ -84,6 +124,7 @@ export function holdObservable(
   source: Observable<unknown>,
   signal: AbortSignal,
   again: Again,
+  unheard?: Unheard,
 ): HeldObservable {
   const early: ((subscriber: Subscriber<unknown>) => void)[] = [];
   let first: Subscriber<unknown> | undefined;
@@ -102,9 +143,12 @@ export function holdObservable(
       complete: () => pass((subscriber) => subscriber.complete()),
       error: (error: unknown) => {
         pass((subscriber) => subscriber.error(error));
+        // The signal of a lock also aborts at the release that follows this error.
+        if (signal.aborted) return;
         NODE_RUNTIME.soon(() => {
-          if (first === undefined && !signal.aborted)
-            new TextLogger('Cluster').reportFailure('an Observable without a subscriber failed', error);
+          if (first !== undefined) return;
+          new TextLogger('Cluster').reportFailure('an Observable without a subscriber failed', error);
+          unheard?.(error);
         });
       },
     });

@@ -5,6 +5,8 @@ import {
   type DynamicModule,
   type FactoryProvider,
   type ModuleMetadata,
+  type InjectionToken,
+  type Type,
 } from '@nestjs/common';
 import { DiscoveryModule, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
@@ -30,6 +32,7 @@ import { logNotes } from './options/option-reader.js';
 import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 import { ClusterStartModule } from './lifecycle/start.module.js';
+import type { WithDurations } from '../ports/duration-options.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -41,6 +44,21 @@ export interface ClusterModuleAsyncOptions extends Pick<ModuleMetadata, 'imports
   /** Returns options, or only a strategy. */
   readonly useFactory: OptionsFactory['useFactory'];
 }
+
+type Written = WithDurations<ClusterOptions> | StrategySource;
+
+/** A provider for `useClass` and `useExisting` of `ClusterModule.forRootAsync()`. */
+export interface ClusterOptionsFactory {
+  /** Returns options, or only a strategy. */
+  createClusterOptions(): Written | Promise<Written>;
+}
+
+type OptionsSource = Omit<ClusterModuleAsyncOptions, 'useFactory'> &
+  (
+    | Pick<FactoryProvider<Written | Promise<Written>>, 'useFactory'>
+    | { readonly useClass: Type<ClusterOptionsFactory> }
+    | { readonly useExisting: InjectionToken<ClusterOptionsFactory> }
+  );
 
 /**
  * Makes the application a node of a cluster. Provides `Cluster`, `ClusterEvents`, `ClusterDiscovery`,
@@ -74,25 +92,53 @@ export class ClusterModule {
    * result of `gossip()` and similar functions, an instance of your own, or a class. Nest instantiates a
    * class with the providers of `imports`.
    */
-  static forRoot(options?: ClusterModuleOptions): DynamicModule;
+  static forRoot(options?: WithDurations<ClusterModuleOptions>): DynamicModule;
   /** A strategy and further options. */
-  static forRoot(strategy: StrategySource, options?: ClusterModuleOptions): DynamicModule;
+  static forRoot(strategy: StrategySource, options?: WithDurations<ClusterModuleOptions>): DynamicModule;
   static forRoot(
-    first: StrategySource | ClusterModuleOptions = {},
-    second: ClusterModuleOptions = {},
+    first: StrategySource | WithDurations<ClusterModuleOptions> = {},
+    second: WithDurations<ClusterModuleOptions> = {},
   ): DynamicModule {
     const { imports = [], ...options } = isSource(first) ? { ...second, strategy: first } : first;
-    return clusterModule(imports, { provide: CLUSTER_OPTIONS, useFactory: () => hideSecrets(options) });
-  }
-
-  /** Options or a strategy from a factory with injected providers. */
-  static forRootAsync({ imports = [], inject = [], useFactory }: ClusterModuleAsyncOptions): DynamicModule {
     return clusterModule(imports, {
       provide: CLUSTER_OPTIONS,
-      inject,
-      useFactory: async (...injected) => hideSecrets(await useFactory(...injected)),
+      useFactory: () => hideSecrets(options as Given),
     });
   }
+
+  /** Options or a strategy from `useFactory`, or from the `ClusterOptionsFactory` that `useClass` or `useExisting` names. */
+  static forRootAsync(source: OptionsSource): DynamicModule;
+  /** Options or a strategy from a factory with injected providers. */
+  static forRootAsync(source: ClusterModuleAsyncOptions): DynamicModule;
+  static forRootAsync(source: OptionsSource): DynamicModule {
+    const { inject = [], useFactory, providers } = readSource(source);
+    return clusterModule(
+      source.imports ?? [],
+      {
+        provide: CLUSTER_OPTIONS,
+        inject,
+        useFactory: async (...injected) => hideSecrets((await useFactory(...injected)) as Given),
+      },
+      providers,
+    );
+  }
+}
+
+function readSource(
+  source: OptionsSource,
+): Pick<FactoryProvider<unknown>, 'inject' | 'useFactory'> & { readonly providers: Type[] } {
+  if ('useFactory' in source && source.useFactory)
+    return { inject: source.inject, useFactory: source.useFactory, providers: [] };
+  const providers = 'useClass' in source && source.useClass ? [source.useClass] : [];
+  const token = providers[0] ?? ('useExisting' in source ? source.useExisting : undefined);
+  const useFactory = (factory?: Partial<ClusterOptionsFactory>): unknown => {
+    if (typeof factory?.createClusterOptions === 'function') return factory.createClusterOptions();
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      'ClusterModule.forRootAsync() has no source of options; pass useFactory, or useClass or useExisting with a class that has the method createClusterOptions()',
+    );
+  };
+  return { inject: token === undefined ? [] : [token], useFactory, providers };
 }
 
 /** Each public provider with its internal token. */
@@ -101,6 +147,7 @@ const PARTS = FEATURES.flatMap(({ offers }) => (offers ? [offers] : []));
 function clusterModule(
   imports: NonNullable<ModuleMetadata['imports']>,
   options: OptionsFactory,
+  sources: readonly Type[] = [],
 ): DynamicModule {
   return {
     module: ClusterModule,
@@ -108,6 +155,7 @@ function clusterModule(
     imports: [DiscoveryModule, ClusterStartModule, ClusterDrainModule, ...imports],
     providers: [
       options,
+      ...sources,
       {
         provide: RESOLVED_OPTIONS,
         // The worker thread starts first, and loads its code while the key is derived from the secret.

@@ -1,5 +1,9 @@
 // The public API for Nest applications.
-export { ClusterModule, type ClusterModuleAsyncOptions } from './cluster.module.js';
+export {
+  ClusterModule,
+  type ClusterOptionsFactory,
+  type ClusterModuleAsyncOptions,
+} from './cluster.module.js';
 export type {
   BusSettings,
   CertificateOptions,
@@ -113,6 +117,7 @@ export {
   OnDecisionsLost,
   OnElectionAcquired,
   OnElectionLost,
+  OnHandlerFailed,
   OnLeaderChanged,
   OnLeadershipAcquired,
   OnLeadershipLost,
@@ -129,3 +134,4 @@ export {
 export { CLUSTER_OPTIONS } from './tokens.js';
 export type { HandlerOf, ScheduleDecorator, ScheduleOf } from './crons/declaring/typed-schedules.js';
 export type { MessageDecorator } from './bus/message.decorators.js';
+export { HandlerFailedEvent, type FailureSource } from './events/failure-event.js';

@@ -9,6 +9,7 @@ import {
   type Environment,
   type LeadershipProvider,
   type LeaseServer,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { leaseTiming } from '@nest-cluster/core/engine';
 import { Gateway, type EtcdAccess } from '../api/gateway.js';
@@ -20,12 +21,16 @@ import { EtcdRegister } from './etcd-register.js';
  * The node that holds a lease in etcd leads. Works with any strategy. Missing options come from
  * `CLUSTER_ETCD_*`. Invalid options stop the start of the node with `CLUSTER_OPTIONS_INVALID`.
  */
-export function etcdLease(options: EtcdLeaseOptions = {}): LeadershipProvider {
+export function etcdLease(options: WithDurations<EtcdLeaseOptions> = {}): LeadershipProvider {
   return registerLease('etcd-lease', (cluster) => etcdLeaseServer(options, process.env, cluster));
 }
 
 /** The leases of a cluster. Throws `CLUSTER_OPTIONS_INVALID`. */
-export function etcdLeaseServer(options: EtcdLeaseOptions, env: Environment, cluster: string): LeaseServer {
+export function etcdLeaseServer(
+  options: WithDurations<EtcdLeaseOptions>,
+  env: Environment,
+  cluster: string,
+): LeaseServer {
   const { connection, prefix, leaseMs } = resolveLease(options, env);
   const gateway = new Gateway(connection, leaseTiming(leaseMs).requestTimeoutMs);
   return leasesIn(gateway, folderOf(prefix, cluster), leaseMs);

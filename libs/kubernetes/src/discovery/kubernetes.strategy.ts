@@ -5,7 +5,13 @@
  * requests are retried with back-off. Rotated tokens are read again, an expired list is reloaded, and a
  * silent watch is closed. The next list makes up for missed events.
  */
-import type { ClusterStrategy, ContactPoint, StrategyContext, StrategyDefinition } from '@nest-cluster/core';
+import type {
+  ClusterStrategy,
+  ContactPoint,
+  StrategyContext,
+  StrategyDefinition,
+  WithDurations,
+} from '@nest-cluster/core';
 import {
   defineStrategy,
   POLLED_ONLY,
@@ -22,7 +28,7 @@ import { nodeNameOf } from './pod-name.js';
 import { readKubernetesSettings, type KubernetesOptions, type KubernetesSettings } from './settings.js';
 
 /** Finds the pods that match a label selector. Missing options come from `CLUSTER_KUBERNETES_*`. */
-export function kubernetes(options: KubernetesOptions = {}): StrategyDefinition {
+export function kubernetes(options: WithDurations<KubernetesOptions> = {}): StrategyDefinition {
   return defineStrategy(
     'kubernetes',
     (reader) => readKubernetesSettings(reader, options),

@@ -2,6 +2,7 @@
 import { isHost, type SettingReader } from '@nest-cluster/core/internal';
 import type { LoadKubeConfig } from '../api/kube-access.js';
 import { isNamespace, isObjectName } from '../api/names.js';
+import type { WithDurations } from '@nest-cluster/core';
 
 /** Options of `kubernetes()`. An option overrides its variable, and a variable overrides the default. */
 export interface KubernetesOptions {
@@ -71,7 +72,7 @@ const BASENAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
 
 export function readKubernetesSettings(
   reader: SettingReader,
-  options: KubernetesOptions,
+  options: WithDurations<KubernetesOptions>,
 ): KubernetesSettings {
   reader.expect('kubernetes', options, 'kubeConfig');
   const at = (name: keyof KubernetesOptions, variable: string) => ({

@@ -9,6 +9,7 @@ import {
   type Environment,
   type LeadershipProvider,
   type LeaseServer,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { leaseTiming, type BackgroundRuntime } from '@nest-cluster/core/internal';
 import { kubeConfigFrom } from '../api/kube-access.js';
@@ -22,7 +23,7 @@ import { resolveLease, type KubernetesLeaseOptions } from './settings.js';
  * create and update this one Lease, and another one for each election by name. Missing options come from
  * `CLUSTER_KUBERNETES_*`.
  */
-export function kubernetesLease(options: KubernetesLeaseOptions = {}): LeadershipProvider {
+export function kubernetesLease(options: WithDurations<KubernetesLeaseOptions> = {}): LeadershipProvider {
   return registerLease('kubernetes-lease', (cluster) => leaseServer(options, process.env, cluster));
 }
 
@@ -31,7 +32,7 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Leadershi
  * invalid.
  */
 export async function leaseServer(
-  options: KubernetesLeaseOptions,
+  options: WithDurations<KubernetesLeaseOptions>,
   env: Environment,
   cluster: string,
   runtime?: BackgroundRuntime,

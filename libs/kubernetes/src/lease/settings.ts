@@ -1,5 +1,5 @@
 /** Settings of leadership by a Kubernetes Lease: option, variable and default of each. */
-import type { Environment } from '@nest-cluster/core';
+import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readSettings, type SettingReader } from '@nest-cluster/core/internal';
 import type { LoadKubeConfig } from '../api/kube-access.js';
 import { isNamespace, isObjectName } from '../api/names.js';
@@ -38,7 +38,7 @@ const LEASE_SECONDS_MAX = 3_600;
 
 /** Throws `CLUSTER_OPTIONS_INVALID` with all problems. */
 export function resolveLease(
-  options: KubernetesLeaseOptions,
+  options: WithDurations<KubernetesLeaseOptions>,
   env: Environment,
   cluster: string,
 ): KubernetesLeaseSettings {
@@ -47,7 +47,7 @@ export function resolveLease(
 
 function readLease(
   reader: SettingReader,
-  options: KubernetesLeaseOptions,
+  options: WithDurations<KubernetesLeaseOptions>,
   cluster: string,
 ): KubernetesLeaseSettings {
   reader.expect('kubernetesLease', options, 'kubeConfig');

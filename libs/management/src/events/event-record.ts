@@ -60,6 +60,7 @@ export function eventData(event: ClusterEvent, reporter: string): EventData {
     case 'nameTaken':
       return { ...head, holder: nodeOf(event.holder) };
     case 'nameFreed':
+    case 'handlerFailed':
       return head;
     case 'quorumRaised':
       return { ...head, quorum: event.quorum, nodes: event.nodes, size: event.size };

@@ -9,6 +9,7 @@ import {
   type Environment,
   type LeadershipProvider,
   type LeaseServer,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { leaseTiming } from '@nest-cluster/core/engine';
 import { resolveLease, type NatsLeaseOptions } from '../settings.js';
@@ -21,12 +22,16 @@ import { NatsRegister } from './nats-register.js';
  * The node that holds a lease in NATS leads. Works with any strategy. Needs JetStream. Missing options come from
  * `CLUSTER_NATS_*`. Invalid options stop the start of the node with `CLUSTER_OPTIONS_INVALID`.
  */
-export function natsLease(options: NatsLeaseOptions = {}): LeadershipProvider {
+export function natsLease(options: WithDurations<NatsLeaseOptions> = {}): LeadershipProvider {
   return registerLease('nats-lease', (cluster) => natsLeaseServer(options, process.env, cluster));
 }
 
 /** The leases of a cluster. Throws `CLUSTER_OPTIONS_INVALID`. */
-export function natsLeaseServer(options: NatsLeaseOptions, env: Environment, cluster: string): LeaseServer {
+export function natsLeaseServer(
+  options: WithDurations<NatsLeaseOptions>,
+  env: Environment,
+  cluster: string,
+): LeaseServer {
   const settings = resolveLease(options, env);
   const client = new NatsClient(settings, leaseTiming(settings.leaseMs).requestTimeoutMs);
   const stream = new ClusterStream(client, settings.replicas);

@@ -1,5 +1,11 @@
 /** A whole cluster in PostgreSQL. A node has up to two connections for statements, and one for notifications. */
-import type { ClusterEngine, EngineConnection, EngineSpace, EngineSpaceName } from '@nest-cluster/core';
+import type {
+  ClusterEngine,
+  EngineConnection,
+  EngineSpace,
+  EngineSpaceName,
+  WithDurations,
+} from '@nest-cluster/core';
 import { ConcurrencyLimit, orAborted } from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { ignoreRefusal, inTime } from '../client/errors.js';
@@ -22,11 +28,14 @@ const INTACT_MS = `select (case when pg_last_wal_replay_lsn() is null
  * Runs the whole cluster on PostgreSQL. Pass it as the option `engine` if a URL or a client is not enough. The tables are created
  * at the start. Missing options come from `CLUSTER_POSTGRES_*`.
  */
-export function postgresEngine(options: PostgresEngineOptions = {}): ClusterEngine {
+export function postgresEngine(options: WithDurations<PostgresEngineOptions> = {}): ClusterEngine {
   return { name: 'postgres', connect: (cluster) => connectCluster(options, cluster) };
 }
 
-async function connectCluster(options: PostgresEngineOptions, cluster: string): Promise<EngineConnection> {
+async function connectCluster(
+  options: WithDurations<PostgresEngineOptions>,
+  cluster: string,
+): Promise<EngineConnection> {
   const settings = resolveEngine(options, process.env);
   const { access, listenUrl, leaseMs } = settings;
   const database = await openDatabase(access, 'own');

@@ -4,7 +4,12 @@
  * Failures: while the server does not respond, the leader leads until its lease expires, and no other node can take
  * over. This is logged once per change.
  */
-import { registerLease, type LeadershipProvider, type LeaseServer } from '@nest-cluster/core';
+import {
+  registerLease,
+  type LeadershipProvider,
+  type LeaseServer,
+  type WithDurations,
+} from '@nest-cluster/core';
 import type { Channel } from '../client/channel.js';
 import { openDatabase, type Database } from '../client/database.js';
 import { Schema } from '../client/schema.js';
@@ -23,7 +28,7 @@ const TWO_PRIMARIES =
  * The node that holds the lease in PostgreSQL leads. Works with any strategy. The table is created on first use.
  * Missing options come from `CLUSTER_POSTGRES_*`.
  */
-export function postgresLease(options: PostgresLeaseOptions = {}): LeadershipProvider {
+export function postgresLease(options: WithDurations<PostgresLeaseOptions> = {}): LeadershipProvider {
   return registerLease('postgres-lease', (cluster) =>
     leaseServer(resolveLease(options, process.env), cluster),
   );

@@ -3,7 +3,7 @@
  * leadership are real. The network is in memory, and tests can partition it. There are no sockets or worker
  * threads. Time is real, with short leases and probes, or virtual.
  */
-import type { ClusterOptions } from '@nest-cluster/core';
+import type { ClusterOptions, WithDurations } from '@nest-cluster/core';
 import {
   leadershipSettings,
   MemoryDisk,
@@ -63,8 +63,8 @@ export class ClusterTestingModule {
   }
 
   /** Starts all nodes. Resolves when they see each other and have a leader; in virtual time, at the date `now`. */
-  static async start(options: ClusterTestingOptions): Promise<ClusterTestingModule> {
-    const cluster = new ClusterTestingModule(options);
+  static async start(options: WithDurations<ClusterTestingOptions>): Promise<ClusterTestingModule> {
+    const cluster = new ClusterTestingModule(options as ClusterTestingOptions);
     const startedAt = cluster.now;
     const { nodes = 3 } = options;
     const names =

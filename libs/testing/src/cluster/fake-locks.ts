@@ -6,6 +6,7 @@ import {
   type Lock,
   type LockOptions,
   type LockStatus,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { bindLocks, holdObservable, lockRequestOf, slotKeyOf } from '@nest-cluster/core/internal';
 import { isObservable } from 'rxjs';
@@ -53,7 +54,7 @@ export class FakeLocks {
   async run<Result>(
     key: string | readonly string[],
     work: (lock: Lock) => Promise<Result> | Result,
-    options?: LockOptions,
+    options?: WithDurations<LockOptions>,
   ): Promise<Result> {
     const lock = await this.acquire(key, options);
     if (lock === null)
@@ -73,7 +74,10 @@ export class FakeLocks {
   }
 
   /** Like `ClusterLocks.acquire()`. */
-  async acquire(key: string | readonly string[], options: LockOptions = {}): Promise<Lock | null> {
+  async acquire(
+    key: string | readonly string[],
+    options: WithDurations<LockOptions> = {},
+  ): Promise<Lock | null> {
     const { keys, permits, waitMs, signal } = lockRequestOf(key, options);
     const slots = Array.from({ length: permits }, (_, slot) => keys.map((one) => slotKeyOf(one, slot)));
     let slot: number;

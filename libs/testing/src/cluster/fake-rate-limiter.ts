@@ -4,6 +4,8 @@ import {
   type ClusterRateLimiter,
   type RateLimitOptions,
   type RateLimitResult,
+  type Duration,
+  type WithDurations,
 } from '@nest-cluster/core';
 import { bindRateLimiter, checkedPause, checkRateKey, rateRequestOf } from '@nest-cluster/core/internal';
 
@@ -31,13 +33,13 @@ export class FakeRateLimiter {
   }
 
   /** Like `ClusterRateLimiter.take()`. */
-  async take(key: string, options: RateLimitOptions): Promise<void> {
+  async take(key: string, options: WithDurations<RateLimitOptions>): Promise<void> {
     const { allowed, retryAfterMs } = await this.tryTake(key, options);
     if (!allowed) throw new RateLimitError(key, retryAfterMs);
   }
 
   /** Like `ClusterRateLimiter.tryTake()`. */
-  async tryTake(key: string, options: RateLimitOptions): Promise<RateLimitResult> {
+  async tryTake(key: string, options: WithDurations<RateLimitOptions>): Promise<RateLimitResult> {
     rateRequestOf(key, options).signal?.throwIfAborted();
     const retryAfterMs = this.#refusals.get(key);
     if (retryAfterMs !== undefined) return { allowed: false, retryAfterMs };
@@ -46,7 +48,7 @@ export class FakeRateLimiter {
   }
 
   /** Only records the call in `pauses`. */
-  async pause(key: string, ms: number): Promise<void> {
+  async pause(key: string, ms: Duration): Promise<void> {
     this.pauses.push({ key, ms: checkedPause(key, ms) });
   }
 

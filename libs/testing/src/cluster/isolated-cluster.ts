@@ -1,6 +1,6 @@
 /** Options for nodes that only find each other: an in-memory network without sockets and worker threads. */
 import { randomUUID } from 'node:crypto';
-import type { ClusterOptions } from '@nest-cluster/core';
+import type { ClusterOptions, WithDurations } from '@nest-cluster/core';
 import { ISOLATED, leadershipSettings, MemoryNetwork } from '@nest-cluster/core/internal';
 import { MemoryEngine } from '../engine/index.js';
 
@@ -15,7 +15,9 @@ const MEMBERSHIP = { probeIntervalMs: 100, probeTimeoutMs: 60, suspicionMs: 400,
  * provider `CLUSTER_OPTIONS` with these options. They replace all options of the module, so pass those that
  * the test needs. With `schedules: 'indexed'` it has an engine in memory, so its schedules accept a transaction.
  */
-export function isolatedCluster(options: ClusterOptions = {}): ClusterOptions {
+export function isolatedCluster(given: WithDurations<ClusterOptions> = {}): ClusterOptions {
+  // The module reads the texts among the durations.
+  const options = given as ClusterOptions;
   const common: ClusterOptions = {
     cluster: `test-${randomUUID()}`,
     name: 'test',

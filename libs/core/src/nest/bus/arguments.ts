@@ -6,6 +6,7 @@ import { isRecord } from '../../ports/unknown-value.js';
 import { TOPIC_BYTES_MAX } from '../../planes/index.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { noteUnknown } from '../options/call-options.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 const GROUP_BYTES_MAX = 512;
 const TIMEOUT_MS = 5_000;
@@ -26,7 +27,7 @@ export interface RequestLimits {
 }
 
 /** Throws `CLUSTER_OPTIONS_INVALID`, like all functions here. */
-export function requestLimits(options: RequestOptions | undefined): RequestLimits {
+export function requestLimits(options: WithDurations<RequestOptions> | undefined): RequestLimits {
   checkOptions('a request', options, REQUEST_OPTIONS);
   const { timeoutMs: given = TIMEOUT_MS, signal } = options ?? {};
   const timeoutMs = numberOf(given, 'milliseconds');

@@ -32,7 +32,7 @@ export class BusLifecycle {
     @Inject(LocalNode) node: LocalNode,
   ) {
     explorer.register('message', (subscription, label, handle) =>
-      bus.handlers.add(topicHandler(subscription, leadership, label, bus.gate.guard(handle))),
+      bus.handlers.add(topicHandler(subscription, leadership, label, bus.gate.guard(handle), bus.events)),
     );
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
     explorer.register('forward', (subscription, label, _handle, target) =>

@@ -45,6 +45,7 @@ import { TextLogger } from '../text-logger.js';
 import { LocalNode } from '../node/local-node.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { MessageGate } from './message-gate.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -80,7 +81,8 @@ export class ClusterBus<Topics extends object = object> {
   private readonly leaderWait: LeaderWait;
 
   constructor(
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    /** @internal */
+    @Inject(OWN_EVENTS) readonly events: ClusterEvents,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(SharedLimits) limits: SharedLimits,
@@ -154,7 +156,7 @@ export class ClusterBus<Topics extends object = object> {
   request<Topic extends TopicOf<Topics>>(
     target: RequestTarget,
     topic: Topic,
-    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, RequestOptions>
+    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, WithDurations<RequestOptions>>
   ): Promise<AnswerOf<Topics, Topic>> {
     // Not `async`: one more promise would take some percent of the time of a request.
     try {
@@ -175,7 +177,7 @@ export class ClusterBus<Topics extends object = object> {
   stream<Topic extends TopicOf<Topics>>(
     target: RequestTarget,
     topic: Topic,
-    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, RequestOptions>
+    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, WithDurations<RequestOptions>>
   ): AsyncIterableIterator<AnswerOf<Topics, Topic>> {
     checkTopic(topic);
     const { timeoutMs, signal } = requestLimits(options);
@@ -193,7 +195,7 @@ export class ClusterBus<Topics extends object = object> {
    */
   ask<Topic extends TopicOf<Topics>>(
     topic: Topic,
-    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, RequestOptions>
+    ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, WithDurations<RequestOptions>>
   ): Promise<AskResult<AnswerOf<Topics, Topic>>> {
     return this.turn.run(async () => {
       checkTopic(topic);
@@ -228,7 +230,7 @@ export class ClusterBus<Topics extends object = object> {
     checkHandler(topic, handler);
     // The handler knows the type of the body.
     const handle = handler as (message: ClusterMessage) => unknown;
-    return this.handlers.add(topicHandler(subscription, this.leadership, 'a handler', handle));
+    return this.handlers.add(topicHandler(subscription, this.leadership, 'a handler', handle, this.events));
   }
 
   /** @internal Like `handle`, for an adapter with its own wildcards. Without a glob, it handles only the topic itself. */
@@ -239,7 +241,15 @@ export class ClusterBus<Topics extends object = object> {
     options: MessageHandlerOptions,
   ): () => void {
     const subscription = messageSubscription(topic, options);
-    return this.handlers.add({ ...topicHandler(subscription, this.leadership, 'a handler', handler), glob });
+    // The errors of an adapter's requests have passed Nest's exception filters.
+    const { failedRequest: _filtered, ...rest } = topicHandler(
+      subscription,
+      this.leadership,
+      'a handler',
+      handler,
+      this.events,
+    );
+    return this.handlers.add({ ...rest, glob });
   }
 
   /** Names of the live nodes that handle the topic, including this one. */

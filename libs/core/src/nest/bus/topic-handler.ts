@@ -1,5 +1,12 @@
 /** Calls a decorated method for the bus. A request to `LEADER` runs as leader work, or not at all (B3). */
-import { isStream, RequestRefusal, starGlob, type Received, type TopicHandler } from '../../planes/index.js';
+import {
+  isHousekeeping,
+  isStream,
+  RequestRefusal,
+  starGlob,
+  type Received,
+  type TopicHandler,
+} from '../../planes/index.js';
 import { codeOf, isPromiseLike } from '../../ports/unknown-value.js';
 import type { MessageSubscription } from './message.decorators.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -7,7 +14,8 @@ import { ClusterMessage } from './cluster-message.js';
 import { tracedHandler } from './traced-message.js';
 import { TextLogger } from '../text-logger.js';
 import { inCleanContext } from '../../ports/clean-context.js';
-import { endOf } from '../application-call.js';
+import { endOf, isAbortOf } from '../application-call.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
 
 const logger = new TextLogger('ClusterBus');
 
@@ -16,6 +24,7 @@ export function topicHandler(
   leadership: Leadership,
   label: string,
   handle: (message: ClusterMessage) => unknown,
+  events?: ClusterEvents,
 ): TopicHandler {
   return {
     topic,
@@ -30,18 +39,25 @@ export function topicHandler(
         ),
       ),
     failed: (received, error) => {
-      const { from } = received;
-      if (received.isAborted && error === received.signal.reason) return;
-      // A `@LeaderOnly()` method on another node than the leader. No caller waits, and the leader received
-      // the message, too.
-      if (codeOf(error) === 'CLUSTER_NOT_LEADER') return;
-      logger.reportFailure(`${label} failed on ${topic} from ${from.name}`, error);
+      if (!isFailure(received, error)) return;
+      logger.reportFailure(`${label} failed on ${topic} from ${received.from.name}`, error);
+      events?.emitFailure(error, 'message', label, received.topic);
+    },
+    failedRequest: (received, error) => {
+      if (isFailure(received, error) && !(error instanceof RequestRefusal) && !isHousekeeping(topic))
+        events?.emitFailure(error, 'request', label, received.topic);
     },
     overflowed: ({ name }, waiting) =>
       logger.warn(
         `${label} is too slow for ${topic} from ${name}: ${waiting} messages wait, newer ones are dropped until it catches up`,
       ),
   };
+}
+
+function isFailure(received: Received, error: unknown): boolean {
+  if (received.isAborted && isAbortOf(received.signal, error)) return false;
+  // A `@LeaderOnly()` method on another node than the leader, which received the message, too.
+  return codeOf(error) !== 'CLUSTER_NOT_LEADER';
 }
 
 /** A stream is sent from here, so that all of it is within the span and the leader work. */

@@ -10,6 +10,7 @@ import { JobStatus } from './reporting/job-status.js';
 import { JobUpkeep } from './placing/job-upkeep.js';
 import { JobWarnings } from './reporting/job-warnings.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
+import { JobListeners } from './reporting/job-listeners.js';
 
 export const CRONS: Feature = {
   providers: [
@@ -21,6 +22,7 @@ export const CRONS: Feature = {
     JobWarnings,
     JobUpkeep,
     LeaderCrons,
+    JobListeners,
     JobBackup,
   ],
   offers: [OWN_CRONS, ClusterCrons],

@@ -3,12 +3,16 @@
  * events in order, even if a listener causes the next event. An error in one listener is logged and does not
  * affect the others.
  */
-import { Injectable } from '@nestjs/common';
+import { Inject, Injectable, Optional } from '@nestjs/common';
 import { Subject, type Observable } from 'rxjs';
 import type { ClusterEvent, ClusterEventMap, ClusterEventType } from './cluster-event.js';
 import { Delivery } from './delivery.js';
 import { TextLogger } from '../text-logger.js';
 import { inCleanContext } from '../../ports/clean-context.js';
+import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { RUNTIME } from '../tokens.js';
+import { BURST, FailureBudget } from './failure-budget.js';
+import { HandlerFailedEvent, type FailureSource } from './failure-event.js';
 
 /** Events by their deprecated names. */
 interface FormerEventMap {
@@ -48,6 +52,11 @@ export class ClusterEvents {
   private readonly pending: ClusterEvent[] = [];
   private readonly calls = new WeakMap<ClusterEvent, ListenerCall>();
   private emitting = false;
+  private readonly failures = new FailureBudget((handler) =>
+    this.logger.warn(
+      `${handler} has failed ${BURST} times in a short time, so @OnHandlerFailed() gets one of its errors per second; check that this listener does not cause them`,
+    ),
+  );
 
   /**
    * All events. Completes when the application shuts down. Errors in subscribers are not caught, as usual
@@ -55,8 +64,10 @@ export class ClusterEvents {
    */
   readonly events$: Observable<ClusterEvent> = this.subject.asObservable();
 
+  constructor(@Optional() @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
+
   /**
-   * Calls the listener for each new event of the type, or of every type with `*`. If it returns a promise, the
+   * Calls the listener for each new event of the type, or of every type but `handlerFailed` with `*`. If it returns a promise, the
    * next event is delivered after it has settled. Subscribing the same
    * listener twice to one type has no effect. `label` names the listener in the log. Returns a function that
    * ends the subscription.
@@ -118,6 +129,13 @@ export class ClusterEvents {
     }
   }
 
+  /** @internal Passes on an error that was caught from the application's code. */
+  emitFailure(error: unknown, source: FailureSource, handler: string, subject?: string): void {
+    const isHeard = this.subject.observed || this.listeners.has('handlerFailed');
+    if (isHeard && this.failures.admitFailure(handler, this.runtime.mono()))
+      this.emit(new HandlerFailedEvent(error, source, handler, subject, this.runtime.wall()));
+  }
+
   /** @internal Ends every subscription. */
   close(): void {
     for (const listeners of this.listeners.values())
@@ -127,7 +145,9 @@ export class ClusterEvents {
   }
 
   private distribute(event: ClusterEvent): void {
-    for (const key of [event.type, ...(FORMER_TYPES[event.type] ?? []), '*']) {
+    // A listener of all events that throws would be called again for its own error.
+    const all = event.type === 'handlerFailed' ? [] : ['*'];
+    for (const key of [event.type, ...(FORMER_TYPES[event.type] ?? []), ...all]) {
       // A copy: a listener that subscribes during the delivery receives the next event first.
       const deliveries = Array.from(this.listeners.get(key)?.values() ?? []);
       for (const delivery of deliveries) delivery.deliver(event);
@@ -137,7 +157,10 @@ export class ClusterEvents {
 
   private deliveryListener(label: string, type: string) {
     return {
-      failed: (error: unknown) => this.logger.reportFailure(`${label} failed on ${type}`, error),
+      failed: (error: unknown, event: ClusterEvent) => {
+        this.logger.reportFailure(`${label} failed on ${type}`, error);
+        if (event.type !== 'handlerFailed') this.emitFailure(error, 'listener', label, event.type);
+      },
       overflowed: (waiting: number) =>
         this.logger.error(
           `${label} is too slow for ${type}: ${waiting} events wait, newer ones are dropped until it catches up`,

@@ -16,7 +16,7 @@ export class Delivery<Event> {
 
   constructor(
     private readonly listener: (event: Event) => unknown,
-    private readonly queueListener: DeliveryListener,
+    private readonly queueListener: DeliveryListener<Event>,
   ) {}
 
   deliver(event: Event): void {
@@ -51,14 +51,14 @@ export class Delivery<Event> {
         ended.then(
           () => this.settled(),
           (error: unknown) => {
-            if (!this.closed || error !== this.closing.signal.reason) this.queueListener.failed(error);
+            if (!this.closed || error !== this.closing.signal.reason) this.queueListener.failed(error, event);
             this.settled();
           },
         );
         return;
       }
     } catch (error) {
-      this.queueListener.failed(error);
+      this.queueListener.failed(error, event);
     }
     this.busy = false;
   }
@@ -81,8 +81,8 @@ export class Delivery<Event> {
   }
 }
 
-export interface DeliveryListener {
-  failed(error: unknown): void;
+export interface DeliveryListener<Event = unknown> {
+  failed(error: unknown, event: Event): void;
   /** The queue is full with `waiting` events. Newer ones are dropped until it is empty. */
   overflowed(waiting: number): void;
   /** The queue is empty again; `missed` events were dropped. */

@@ -33,10 +33,13 @@ export interface HandlerInstances {
   built(instance: object): void;
 }
 
-/** Handles events of one type, or every event with `*`. */
+/** Handles events of one type, or every event but `handlerFailed` with `*`. */
 export function OnClusterEvent(type: ListenedType): MethodDecorator {
   return handles({ type });
 }
+
+/** A job, a handler, a listener or leader work threw on this node: `HandlerFailedEvent`. Errors of this method are only logged. */
+export const OnHandlerFailed = (): MethodDecorator => handles({ type: 'handlerFailed' });
 
 /** Another node is up: `NodeUpEvent`. */
 export const OnNodeUp = (): MethodDecorator => handles({ type: 'nodeUp' });

@@ -95,6 +95,8 @@ export class HandlerExplorer implements HandlerInstances {
   private readonly kinds = new Map<string, Connect<never>>();
   private readonly inspectors: Inspector[] = [];
   hasHandlers = false;
+  /** A second name by which a pattern can select the event. */
+  findAlias: (event: ClusterEvent) => string | undefined = () => undefined;
 
   constructor(
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
@@ -232,7 +234,9 @@ export class HandlerExplorer implements HandlerInstances {
     const matches = keyMatcher(pattern);
     const listener = (event: ClusterEvent) => {
       const subject = subjectOf(event);
-      return subject === undefined || matches(subject) ? handle(event) : undefined;
+      if (subject === undefined || matches(subject)) return handle(event);
+      const alias = this.findAlias(event);
+      return alias !== undefined && matches(alias) ? handle(event) : undefined;
     };
     const end = this.events.subscribe(type, listener, label);
     const queue = this.events.findQueue(type, listener);

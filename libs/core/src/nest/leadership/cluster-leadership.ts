@@ -165,6 +165,10 @@ export class ClusterLeadership extends Leadership {
     this.events.emit(new LeadershipLostEvent(token, reason, this.runtime.wall()), call);
   }
 
+  protected override reportError(error: unknown): void {
+    this.events.emitFailure(error, 'leaderWork', 'leader work');
+  }
+
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {
     this.node?.running?.data.leads?.(leader?.incarnation as Incarnation | undefined, leader?.token ?? 0);
     // `reportAcquired` has logged that this node leads.

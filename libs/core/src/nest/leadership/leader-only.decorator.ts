@@ -29,6 +29,7 @@ import { handles, subscriptionsOf } from '../events/handler.decorators.js';
 import { flagOption, invalidOption } from '../options/call-options.js';
 import { copyIdentity, declareMethod, metadataOf } from '../methods.js';
 import { currentWork } from './current-work.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
@@ -53,12 +54,12 @@ type Method = (this: object, ...args: unknown[]) => unknown;
  * With a name, the method runs on the leader of the election with this name (`ClusterLeadership.election`). Each
  * name has its own leader, and signal and token are those of `election(name)`.
  */
-export function LeaderOnly(options?: LeaderOnlyOptions): MethodDecorator;
+export function LeaderOnly(options?: WithDurations<LeaderOnlyOptions>): MethodDecorator;
 /** Runs the method on the leader of the election with this name only. */
-export function LeaderOnly(election: string, options?: LeaderOnlyOptions): MethodDecorator;
+export function LeaderOnly(election: string, options?: WithDurations<LeaderOnlyOptions>): MethodDecorator;
 export function LeaderOnly(
-  first: string | LeaderOnlyOptions = {},
-  second: LeaderOnlyOptions = {},
+  first: string | WithDurations<LeaderOnlyOptions> = {},
+  second: WithDurations<LeaderOnlyOptions> = {},
 ): MethodDecorator {
   const [election, options] = typeof first === 'string' ? [first, second] : [undefined, first];
   return (target, key, descriptor) => {
@@ -92,7 +93,7 @@ export function bindLeadership(instance: object, leadership: ClusterLeadership):
 
 function forwardOf(
   method: Method,
-  { forward, timeoutMs, errors = [] }: LeaderOnlyOptions,
+  { forward, timeoutMs, errors = [] }: WithDurations<LeaderOnlyOptions>,
 ): ForwardSubscription | undefined {
   if (!flagOption('forward of @LeaderOnly()', forward, false)) return undefined;
   if (!Array.isArray(errors) || !errors.every((type) => typeof type === 'function'))

@@ -8,6 +8,7 @@ import type { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
 import { declarationOf, markOf, metadataOf, type Declaration } from '../methods.js';
+import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 /** Options of `@LeaderOnly()`. */
 export interface LeaderOnlyOptions {
@@ -40,7 +41,7 @@ export interface Forwarder {
 /** A method whose calls are sent to the leader. */
 export interface ForwardSubscription {
   readonly type: 'forward';
-  readonly timeoutMs: number | undefined;
+  readonly timeoutMs: Duration | undefined;
   /** The method below `@LeaderOnly()`. The decorators above it have run at the caller. */
   readonly method: (this: object, ...args: unknown[]) => unknown;
   readonly errors: NonNullable<LeaderOnlyOptions['errors']>;
@@ -65,7 +66,11 @@ const MESSAGE_HANDLER = 1;
 const ELECTION = 'nest-cluster:election';
 
 /** Without an election, the method belongs to the leader of the cluster. */
-export function markLeaderOnly({ marks }: Declaration, options: LeaderOnlyOptions, election?: string): void {
+export function markLeaderOnly(
+  { marks }: Declaration,
+  options: WithDurations<LeaderOnlyOptions>,
+  election?: string,
+): void {
   noteUnknown('@LeaderOnly()', options, [
     'otherwise',
     'forward',

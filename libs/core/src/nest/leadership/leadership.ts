@@ -79,6 +79,8 @@ export abstract class Leadership {
   protected abstract reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void;
   /** Reports the end of a term of this node. */
   protected abstract reportLost(token: number, reason: LossReason, call?: ListenerCall): void;
+  /** Reports an error of leader work that no caller receives. */
+  protected abstract reportError(error: unknown): void;
   /** Reports another leader, or none. */
   protected abstract reportLeader(leader: LeaderView | null, previous: LeaderView | null): void;
 
@@ -248,7 +250,13 @@ export abstract class Leadership {
     const again = (source: Observable<unknown>): Promise<Observable<unknown>> =>
       this.runAsLeader(() => source);
     const result = runWork(this, piece, () =>
-      callHeld(() => work(piece.signal, piece.token), piece, again, finish),
+      callHeld(
+        () => work(piece.signal, piece.token),
+        piece,
+        again,
+        finish,
+        (error) => this.reportError(error),
+      ),
     );
     return { isDone: true, result };
   }

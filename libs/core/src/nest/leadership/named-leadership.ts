@@ -41,6 +41,10 @@ export class NamedLeadership extends Leadership {
     this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
   }
 
+  protected override reportError(error: unknown): void {
+    this.events.emitFailure(error, 'leaderWork', 'leader work', this.election);
+  }
+
   protected override reportLeader(leader: LeaderView | null, previous: LeaderView | null): void {
     this.events.emit(new ElectionChangedEvent(this.election, leader, previous, this.runtime.wall()));
   }

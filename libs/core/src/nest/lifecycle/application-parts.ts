@@ -35,7 +35,7 @@ export class ApplicationParts {
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.hooks = new HooksReminder(warnings, runtime);
-    node.register('reminder', { closing: () => this.hooks.stop() });
+    node.register('reminder', { opened: () => this.remindOfHooks(), closing: () => this.hooks.stop() });
   }
 
   /** Connects the handlers. Throws `CLUSTER_HANDLER_INVALID` for a handler that could never be called. */
@@ -43,8 +43,8 @@ export class ApplicationParts {
     this.explorer.explore();
   }
 
-  /** The application has started, and can enable its shutdown hooks now. */
-  started(): void {
+  /** The bootstrap hooks have ended, so the application can enable its shutdown hooks now. */
+  private remindOfHooks(): void {
     if (this.options.role === 'client') return;
     if (this.explorer.hasHandlers || this.leaderOnly.isUsed) this.hooks.start();
   }

@@ -40,7 +40,6 @@ export class ClusterRuntime implements OnApplicationShutdown {
     this.starting = this.start();
     try {
       await this.starting;
-      this.application.started();
     } catch (error) {
       if (this.node.shutdown.hasBegun) return this.node.shutdown.cutShort();
       await this.close();

@@ -13,7 +13,7 @@ import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
 import { LocalNode } from '../node/local-node.js';
 import { StoreAccess } from '../store/store-access.js';
-import { OWN_CLUSTER, RUNTIME } from '../tokens.js';
+import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { traced } from '../tracing/traced.js';
 import { settlesWithin } from '../with-timeout.js';
 import { LockClaim } from './lock-claim.js';
@@ -23,6 +23,8 @@ import { requestOf, type LockOptions, type LockRequest } from './lock-options.js
 import { PermitLines } from './permit-line.js';
 import { Lock } from './lock.js';
 import { holdObservable } from '../application-call.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 export type { LockOptions };
 
@@ -83,6 +85,7 @@ export class ClusterLocks {
     @Inject(LocalNode) node: LocalNode,
     @Inject(StoreAccess) store: StoreAccess,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+    @Inject(OWN_EVENTS) private readonly events?: ClusterEvents,
   ) {
     this.handovers = new LockHandovers(decisions, store);
     this.lines = new PermitLines(decisions);
@@ -104,14 +107,17 @@ export class ClusterLocks {
   run<Result>(
     key: string | readonly string[],
     work: (lock: Lock) => Promise<Result> | Result,
-    options: LockOptions = {},
+    options: WithDurations<LockOptions> = {},
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
       const perform = async (lock: Lock): Promise<Result> => {
         const result = await work(lock);
         if (!isObservable(result)) return result;
-        const { values, ended } = holdObservable(result, lock.signal, (source) =>
-          this.run(key, () => source, options),
+        const { values, ended } = holdObservable(
+          result,
+          lock.signal,
+          (source) => this.run(key, () => source, options),
+          (error) => this.events?.emitFailure(error, 'observable', 'work under a lock', String(key)),
         );
         resolve(values as Result);
         await ended;
@@ -124,7 +130,7 @@ export class ClusterLocks {
   private hold<Result>(
     key: string | readonly string[],
     work: (lock: Lock) => Promise<Result>,
-    options: LockOptions,
+    options: WithDurations<LockOptions>,
   ): Promise<Result> {
     return this.call(key, options, async (claim) => {
       const lock = await traced('lock wait', {}, () => this.wait(claim));
@@ -144,7 +150,7 @@ export class ClusterLocks {
    * Waits for the lock on one key or several. Resolves with null if it is not free in time. The caller must release it. Rejects with
    * `CLUSTER_NO_GUARANTEE`, `CLUSTER_NO_LEADER` and `CLUSTER_STOPPED`.
    */
-  acquire(key: string | readonly string[], options: LockOptions = {}): Promise<Lock | null> {
+  acquire(key: string | readonly string[], options: WithDurations<LockOptions> = {}): Promise<Lock | null> {
     return new Promise((resolve, reject) => {
       // The call lasts until the release, so that a shutdown waits for the holder as it does for the function of `run`.
       const hold = async (claim: LockClaim): Promise<void> => {
@@ -216,7 +222,7 @@ export class ClusterLocks {
 
   private call<Result>(
     key: string | readonly string[],
-    options: LockOptions,
+    options: WithDurations<LockOptions>,
     act: (claim: LockClaim) => Promise<Result>,
   ): Promise<Result> {
     const { decisions } = this;

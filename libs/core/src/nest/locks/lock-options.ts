@@ -4,6 +4,7 @@ import { checkKey } from '../../planes/index.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { checkedMs, invalidOption, noteUnknown } from '../options/call-options.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 /** Options for locks. */
 export interface LockOptions {
@@ -46,7 +47,10 @@ const KEYS_MAX = 1_000;
 /** The first call in the queue waits for each slot. */
 const PERMITS_MAX = 1_000;
 
-export function requestOf(given: string | readonly string[], options: LockOptions): LockRequest {
+export function requestOf(
+  given: string | readonly string[],
+  options: WithDurations<LockOptions>,
+): LockRequest {
   const keys = keysOf(given);
   noteUnknown('a lock', options, OPTIONS);
   const { waitMs = WAIT_MS, ttlMs = TTL_MS, holdMinMs: least = 0, holdMaxMs: most, signal } = options;

@@ -4,6 +4,7 @@
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterLocks, type LockOptions } from './cluster-locks.js';
 import { requestOf } from './lock-options.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 const USE: ProviderUse<ClusterLocks> = {
   decorator: '@WithLock()',
@@ -20,7 +21,7 @@ const USE: ProviderUse<ClusterLocks> = {
  */
 export function WithLock<Args extends never[]>(
   key: string | readonly string[] | ((...args: Args) => string | readonly string[]),
-  options?: LockOptions,
+  options?: WithDurations<LockOptions>,
 ): MethodDecorator {
   // Wrong permits stop the start. Programs of earlier releases may have other wrong options on a method that they never call.
   if (options?.permits !== undefined) requestOf(typeof key === 'function' ? 'any' : key, options);
@@ -42,7 +43,7 @@ async function runWithMock(
   locks: Partial<ClusterLocks>,
   key: string | readonly string[],
   work: () => unknown,
-  options: LockOptions | undefined,
+  options: WithDurations<LockOptions> | undefined,
 ): Promise<unknown> {
   let hasRun = false;
   const noted = (): unknown => {

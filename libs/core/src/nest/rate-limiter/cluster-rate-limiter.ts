@@ -18,6 +18,9 @@ import {
   type RateRequest,
 } from './rate-options.js';
 import { RateQueue } from './rate-queue.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import { OWN_EVENTS } from '../tokens.js';
+import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 /** The answer of `tryTake()`. */
 export interface RateLimitResult {
@@ -64,6 +67,8 @@ export class ClusterRateLimiter {
     @Inject(RateEntries) private readonly entries: RateEntries,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(LocalNode) node: LocalNode,
+    /** @internal */
+    @Inject(OWN_EVENTS) readonly events?: ClusterEvents,
   ) {
     this.followShutdown(node);
   }
@@ -72,7 +77,7 @@ export class ClusterRateLimiter {
    * Resolves when it is this call's turn. Rejects with a `RateLimitError` as soon as that is more than `waitMs` away. Rejects like a
    * conditional write if the cluster cannot decide.
    */
-  async take(key: string, options: RateLimitOptions): Promise<void> {
+  async take(key: string, options: WithDurations<RateLimitOptions>): Promise<void> {
     const request = rateRequestOf(key, options);
     const waitMs = this.isLeaving ? 0 : request.waitMs;
     const retryAfterMs = await traced('rate limit wait', {}, () => this.askForTurn(request, waitMs));
@@ -80,13 +85,13 @@ export class ClusterRateLimiter {
   }
 
   /** Takes a turn if one is free now. A refused call uses nothing. Rejects like a conditional write if the cluster cannot decide. */
-  async tryTake(key: string, options: RateLimitOptions): Promise<RateLimitResult> {
+  async tryTake(key: string, options: WithDurations<RateLimitOptions>): Promise<RateLimitResult> {
     const retryAfterMs = await this.askForTurn(rateRequestOf(key, options), 0);
     return { allowed: retryAfterMs === 0, retryAfterMs };
   }
 
   /** Gives no turn for `ms` milliseconds, on any node, for example after a response with status 429. It never shortens another pause. */
-  pause(key: string, ms: number): Promise<void> {
+  pause(key: string, ms: Duration): Promise<void> {
     return this.decisions.turn.run(async () => this.entries.pauseKey(key, checkedPause(key, ms)));
   }
 

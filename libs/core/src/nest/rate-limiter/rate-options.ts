@@ -6,6 +6,7 @@ import { numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { checkedMs, invalidOption, noteUnknown } from '../options/call-options.js';
 import type { Rate } from './rate-state.js';
+import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 /** A rate that all nodes share. The `limit`, `intervalMs` and `burst` of the latest call for a key apply to all its calls. */
 export interface RateLimitOptions {
@@ -38,7 +39,7 @@ const OPTIONS = ['limit', 'intervalMs', 'burst', 'cost', 'waitMs', 'localLimit',
 const WAIT_MS = 30_000;
 const YEAR_MS = 366 * 24 * 3_600_000;
 
-export function rateRequestOf(key: string, options: RateLimitOptions): RateRequest {
+export function rateRequestOf(key: string, options: WithDurations<RateLimitOptions>): RateRequest {
   checkRateKey(key);
   if (!isRecord(options as unknown))
     throw invalidOption('the rate', options, 'an object such as { limit: 10, intervalMs: 1_000 }');
@@ -66,7 +67,7 @@ export function rateRequestOf(key: string, options: RateLimitOptions): RateReque
 }
 
 /** Returns the duration in whole milliseconds. */
-export function checkedPause(key: string, ms: number): number {
+export function checkedPause(key: string, ms: Duration): number {
   checkRateKey(key);
   return Math.ceil(checkedMs('the pause', ms, 0, YEAR_MS));
 }

@@ -4,6 +4,7 @@ import { holdObservable } from '../application-call.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterRateLimiter } from './cluster-rate-limiter.js';
 import { rateRequestOf, type RateLimitOptions } from './rate-options.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 const USE: ProviderUse<ClusterRateLimiter> = {
   decorator: '@WithRateLimit()',
@@ -19,7 +20,7 @@ const USE: ProviderUse<ClusterRateLimiter> = {
  */
 export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[]>(
   key: string | ((...args: KeyArgs) => string),
-  options: RateLimitOptions | ((...args: OptionArgs) => RateLimitOptions),
+  options: WithDurations<RateLimitOptions> | ((...args: OptionArgs) => WithDurations<RateLimitOptions>),
 ): MethodDecorator {
   // Wrong settings stop the start, and not the first call.
   if (typeof options !== 'function') rateRequestOf(typeof key === 'function' ? 'any' : key, options);
@@ -37,6 +38,7 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
         result,
         signal,
         (source) => runInTurn(() => source) as Promise<Observable<unknown>>,
+        (error) => limiter.events?.emitFailure?.(error, 'observable', 'work under a rate limit'),
       ).values;
     };
     return runInTurn(method);

@@ -30,7 +30,7 @@ import type {
 import { StoreBackup } from './backup/store-backup.js';
 import { taken } from './ephemeral-store-entries.js';
 import { choiceOf, viewOf, type PartitionChoice, type PartitionView } from './partition-view.js';
-import { checked, checkedMode, checkedRevision, checkedTtl, hasCondition } from './store-input.js';
+import { checked, checkedMode, checkedRevision, readTtl, hasCondition } from './store-input.js';
 import type {
   StoreConditionalOptions,
   StoreDeleteOptions,
@@ -45,8 +45,9 @@ import { UNCHANGED, Updates } from './updates.js';
 import { noteUnknown, flagOption } from '../options/call-options.js';
 import { remainingTtl } from './kept-ttl.js';
 import { conditionFailed } from './conditional-store.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
-const SET_OPTIONS = ['ttl', 'keepTtl', 'ack', 'lifetime', 'if'];
+const SET_OPTIONS = ['ttl', 'ttlMs', 'keepTtl', 'ack', 'lifetime', 'if'];
 
 /**
  * The replicated in-memory store of the cluster. Inject it anywhere. Reads are local and cost no message. A
@@ -81,17 +82,17 @@ export class ClusterStore extends ReadableStore {
    * - `CLUSTER_MINORITY`: this node sees no quorum, and `minority` is `read-only`
    * - `CLUSTER_OBSERVER`: observers cannot write
    */
-  set(key: string, value: unknown, options?: StoreSetOptions): Promise<void>;
+  set(key: string, value: unknown, options?: WithDurations<StoreSetOptions>): Promise<void>;
   /**
    * Stores a copy of the value if the condition holds, and resolves with its revision. The leader decides. Rejects with
    * `CLUSTER_CONDITION_FAILED`, `CLUSTER_NO_LEADER` and `CLUSTER_NO_GUARANTEE` (nothing was written), and with
    * `CLUSTER_QUORUM_UNAVAILABLE` (it may have been written, and `read()` shows it).
    */
-  set(key: string, value: unknown, options: StoreConditionalOptions): Promise<number>;
+  set(key: string, value: unknown, options: WithDurations<StoreConditionalOptions>): Promise<number>;
   set(
     key: string,
     value: unknown,
-    options?: StoreSetOptions | StoreConditionalOptions,
+    options?: WithDurations<StoreSetOptions> | WithDurations<StoreConditionalOptions>,
   ): Promise<number | void> {
     return this.turn.spend(this.write(key, value, options));
   }
@@ -99,12 +100,12 @@ export class ClusterStore extends ReadableStore {
   private write(
     key: string,
     value: unknown,
-    options?: StoreSetOptions | StoreConditionalOptions,
+    options?: WithDurations<StoreSetOptions> | WithDurations<StoreConditionalOptions>,
   ): Promise<number | void> {
     // Not `async`, because that has a measurable cost for frequent writes.
     try {
       noteUnknown('store.set()', options, SET_OPTIONS);
-      const { ttl, keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
+      const { keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
       if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false))
         return this.writeKeepingTtl(key, value, { ...options, keepTtl: false });
       if (hasCondition(options)) {
@@ -113,7 +114,7 @@ export class ClusterStore extends ReadableStore {
             'CLUSTER_OPTIONS_INVALID',
             'an entry with a lifetime cannot have a condition',
           );
-        return this.writeIf(key, value, checkedTtl(ttl), checkedRevision(expected));
+        return this.writeIf(key, value, readTtl(options), checkedRevision(expected));
       }
       const provider = this.access.running();
       if (lifetime !== undefined) {
@@ -123,7 +124,7 @@ export class ClusterStore extends ReadableStore {
       }
       this.checkOrdinary(key);
       const stored = this.budget.admit(key, value);
-      const ttlMs = checkedTtl(ttl);
+      const ttlMs = readTtl(options);
       const level = checked(ack);
       const writes = this.writes.current;
       if (this.access.mustDeferWrite(!writes.writesWithoutCopy))
@@ -176,12 +177,12 @@ export class ClusterStore extends ReadableStore {
   update<Value>(
     key: string,
     change: (value: Value | undefined) => Value,
-    options: Pick<StoreSetOptions, 'ttl' | 'keepTtl'> = {},
+    options: WithDurations<Pick<StoreSetOptions, 'ttl' | 'ttlMs' | 'keepTtl'>> = {},
   ): Promise<Value> {
     return this.turn.run(async () => {
-      noteUnknown('store.update()', options, ['ttl', 'keepTtl']);
+      noteUnknown('store.update()', options, ['ttl', 'ttlMs', 'keepTtl']);
       const expiry = {
-        ttlMs: checkedTtl(options.ttl),
+        ttlMs: readTtl(options),
         keepsTtl: flagOption('keepTtl', options.keepTtl, false),
       };
       return traced('store update', {}, () =>
@@ -337,7 +338,7 @@ export class ClusterStore extends ReadableStore {
         'CLUSTER_OPTIONS_INVALID',
         'an entry with a lifetime has no ttl to keep; remove keepTtl',
       );
-    const ttlMs = checkedTtl(options.ttl);
+    const ttlMs = readTtl(options);
     const stored = this.budget.admit(key, value);
     if (hasCondition(options)) {
       const expected = checkedRevision(options.if);
@@ -352,7 +353,7 @@ export class ClusterStore extends ReadableStore {
       ));
     if (this.access.mustDefer) await this.get(key);
     const leftMs = remainingTtl(this.keySpace.lastWrite(key), this.runtime.wall()) ?? ttlMs;
-    return this.write(key, stored, { ...options, ttl: leftMs || undefined });
+    return this.write(key, stored, { ...options, ttl: leftMs || undefined, ttlMs: undefined });
   }
 
   private writeIf(key: string, value: unknown, ttlMs: number, expected: StoreRevision): Promise<number> {
@@ -375,4 +376,4 @@ export class ClusterStore extends ReadableStore {
   }
 }
 
-type AnySetOptions = StoreSetOptions & Partial<StoreConditionalOptions>;
+type AnySetOptions = WithDurations<StoreSetOptions & Partial<StoreConditionalOptions>>;

@@ -7,6 +7,8 @@ import type { ApplicationChange, ApplicationValue, LastWrite } from '../../ports
 import type { StoreSetOptions } from './store-options.js';
 import { choiceOf } from '../../ports/typed-value.js';
 import { Subject } from 'rxjs';
+import { noteUnknown } from '../options/call-options.js';
+import type { WithDurations } from '../../ports/duration-options.js';
 
 export class EphemeralStoreEntries {
   /**
@@ -50,7 +52,13 @@ export class EphemeralStoreEntries {
   }
 
   /** Throws `CLUSTER_KEY_TAKEN` if another node has the key, or if it `isStored` without a lifetime. */
-  set(key: string, value: unknown, isStored: boolean, { ttl, ack, lifetime }: StoreSetOptions = {}): void {
+  set(
+    key: string,
+    value: unknown,
+    isStored: boolean,
+    { ttl, ttlMs, ack, lifetime }: WithDurations<StoreSetOptions> = {},
+  ): void {
+    noteUnknown('a write with a lifetime', { ttlMs }, []);
     if (choiceOf(lifetime, ['node']) === undefined || ttl !== undefined || ack !== undefined)
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',

@@ -18,8 +18,9 @@ import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
 import { notReady } from './store-wait.js';
 import { KeyIndexes } from './key-indexes.js';
 import { StoreBudget } from './store-budget.js';
-import { flagOption, noteUnknown } from '../options/call-options.js';
+import { flagOption, noteUnknown, readMs } from '../options/call-options.js';
 import { numberOf } from '../../ports/typed-value.js';
+import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 const READ_OPTIONS = ['wait'];
 
@@ -61,15 +62,17 @@ export abstract class ReadableStore {
    * Resolves once this node has the store. Rejects with `CLUSTER_STORE_NOT_READY` after `timeoutMs`
    * milliseconds, and with `CLUSTER_STOPPED` when the application closes first. Default: no limit.
    */
-  whenReady(timeoutMs?: number): Promise<void> {
-    return this.turn.spend(this.access.whenReady(numberOf(timeoutMs, 'milliseconds') ?? timeoutMs));
+  whenReady(timeoutMs?: Duration): Promise<void> {
+    return this.turn.spend(
+      this.access.whenReady(typeof timeoutMs === 'string' ? readMs('timeoutMs', timeoutMs) : timeoutMs),
+    );
   }
 
   /**
    * A copy of the value, which the caller may change; undefined without an entry. A node that still copies the store
    * waits for it, and rejects with `CLUSTER_STORE_NOT_READY` after `wait`.
    */
-  get<Value = unknown>(key: string, options?: StoreReadOptions): Promise<Value | undefined> {
+  get<Value = unknown>(key: string, options?: WithDurations<StoreReadOptions>): Promise<Value | undefined> {
     noteUnknown('store.get()', options, READ_OPTIONS);
     const { provider } = this.access;
     if (options?.wait === undefined && this.access.mustDefer)
@@ -177,7 +180,7 @@ export abstract class ReadableStore {
     return this.keySpace.read(key)?.copy() as Value | undefined;
   }
 
-  private async getLater<Value>(key: string, given: number | boolean): Promise<Value | undefined> {
+  private async getLater<Value>(key: string, given: Duration | boolean): Promise<Value | undefined> {
     const wait = numberOf(given, 'milliseconds') ?? flagOption('wait', given, false);
     if (wait === false) throw notReady();
     await this.whenReady(wait === true ? undefined : wait);

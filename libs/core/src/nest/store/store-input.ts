@@ -3,14 +3,22 @@ import { ClusterError, type AckLevel, type RecoveryMode } from '@nest-cluster/pr
 import type { StoreRevision } from '../../ports/store-provider.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { choiceOf, numberOf } from '../../ports/typed-value.js';
-import { invalidOption } from '../options/call-options.js';
+import { invalidOption, noteUnknown, readMs } from '../options/call-options.js';
+import type { Duration } from '../../ports/duration-options.js';
 
 export const TTL_MS_MAX = 2 ** 43;
 
-export function checkedTtl(given: number | undefined): number {
+/** 0 means never. Released programs may pass `ttlMs` beside `ttl`, or as 0, so neither is an error. */
+export function readTtl(options: { readonly ttl?: Duration; readonly ttlMs?: Duration } | undefined): number {
+  if (options?.ttl === undefined) return checkedTtl('ttlMs', options?.ttlMs || undefined);
+  if (options.ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs: options.ttlMs }, []);
+  return checkedTtl('ttl', options.ttl);
+}
+
+function checkedTtl(name: string, given: Duration | undefined): number {
   if (given === undefined) return 0;
-  const ttl = numberOf(given, 'milliseconds') ?? NaN;
-  if (!(ttl > 0 && ttl <= TTL_MS_MAX)) throw invalidOption('ttl', given, 'a positive number of milliseconds');
+  const ttl = readMs(name, given);
+  if (!(ttl > 0 && ttl <= TTL_MS_MAX)) throw invalidOption(name, given, 'a positive number of milliseconds');
   // Rounds up, because 0 means never.
   return Math.ceil(ttl);
 }

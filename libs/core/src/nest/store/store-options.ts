@@ -24,6 +24,8 @@ export interface StoreWriteOptions {
 export interface StoreSetOptions extends StoreWriteOptions {
   /** Time after which the entry expires, in milliseconds. Default: never. */
   readonly ttl?: number;
+  /** The same as `ttl`, in milliseconds, under the name that locks and sessions use. Default: never. */
+  readonly ttlMs?: number;
   /** An existing entry keeps its expiry, and `ttl` applies only to a new one. Default false. */
   readonly keepTtl?: boolean;
   /**
@@ -46,6 +48,8 @@ export interface StoreConditionalOptions {
   readonly if: StoreRevision;
   /** Time after which the leader deletes the entry, in milliseconds. Default: never. */
   readonly ttl?: number;
+  /** The same as `ttl`, in milliseconds, under the name that locks and sessions use. Default: never. */
+  readonly ttlMs?: number;
   /** An existing entry keeps its expiry, and `ttl` applies only to a new one. Default false. */
   readonly keepTtl?: boolean;
 }

@@ -248,6 +248,7 @@ export class StoreReporter implements StoreProviderListener {
   /** Reports only errors of the resolver, not its results. */
   conflict(key: string, siblings: number, threw: unknown): void {
     if (threw === undefined) return;
+    this.events.emitFailure(threw, 'resolver', 'the resolver', key);
     this.warnings.raise(
       'CLUSTER_RESOLVER_FAILED',
       `the resolver threw on ${key}, ${siblings} concurrent writes: ${messageOf(threw)}; the latest write won. ` +

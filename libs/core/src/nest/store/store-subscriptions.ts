@@ -11,8 +11,9 @@ import { Delivery } from '../events/delivery.js';
 import { keyMatcher } from '../key-pattern.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
 
 /** Events for listeners of `ClusterStore.subscribe`. */
 export type StoreEvent = StoreWrittenEvent | StoreDeletedEvent | StoreMissedEvent;
@@ -33,7 +34,10 @@ export class StoreSubscriptions {
   private readonly patterns = new Map<string, Group>();
   private count = 0;
 
-  constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
+  constructor(
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+  ) {}
 
   get size(): number {
     return this.count;
@@ -100,7 +104,10 @@ export class StoreSubscriptions {
   private deliveryTo(pattern: string, listener: StoreListener): Delivery<StoreEvent> {
     const label = `listener ${listener.name || '(anonymous)'} for ${pattern}`;
     const delivery = new Delivery<StoreEvent>(listener, {
-      failed: (error) => this.logger.reportFailure(`${label} failed`, error),
+      failed: (error) => {
+        this.logger.reportFailure(`${label} failed`, error);
+        this.events.emitFailure(error, 'listener', label, pattern);
+      },
       overflowed: (waiting) =>
         this.logger.error(
           `${label} is too slow: ${waiting} changes wait, newer ones are dropped until it catches up`,

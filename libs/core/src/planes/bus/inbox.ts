@@ -200,6 +200,7 @@ export class Inbox {
 
   private threw(handler: TopicHandler, message: Received, error: unknown): void {
     if (message.request === undefined) return handler.failed(message, error);
+    handler.failedRequest?.(message, error);
     if (this.isOver(message)) return;
     this.refuse(message, error);
   }

@@ -20,6 +20,8 @@ export interface TopicHandler {
   handle(message: Received): unknown;
   /** It threw, and no caller waits for an answer. */
   failed(message: Received, error: unknown): void;
+  /** It threw on a request, whose caller gets only the text of the error, or has stopped waiting. */
+  readonly failedRequest?: (message: Received, error: unknown) => void;
   /** It is too slow: `waiting` messages of this sender wait, and newer ones are dropped until it has caught up. */
   overflowed(from: NodeInfo, waiting: number): void;
 }

@@ -40,6 +40,12 @@ it.each<[object, string]>([
   [{ at: '2030-01-01T08:00' }, 'a text such as'],
   [{ at: '2030-02-30T08:00Z' }, 'a text such as'],
   [{ cron: '@daily', timeZone: 'Mars' }, 'Mars'],
+  [{ every: '1M' }, 'use cron'],
+  [{ every: '1 year' }, 'use cron'],
+  [{ delay: '3M' }, 'use at'],
+  [{ delay: -1 }, 'at least 0 ms'],
+  [{ delay: 2e12 }, 'ten years'],
+  [{ delay: 1, endAt: 2e12 }, 'runs once'],
   [{ every: 999 }, 'at least 1000 ms'],
   [{ every: '1h', cron: '@daily' }, 'either'],
   [{ every: '1h', timeZone: 'Europe/Warsaw' }, 'left out with every'],
@@ -57,4 +63,13 @@ it('a handler has no slash, which separates it from the names of its schedules',
 
 it('retries stands for attempts', () => {
   expect(didYouMean('retries', ['missed', 'attempts'])).toBe('; did you mean attempts?');
+});
+
+it.each([
+  { delay: '2w' },
+  { delay: '2 Weeks' },
+  { at: ' "2030-01-15T00:00Z" ' },
+  { at: '2030-01-15T00:00Z', delay: 1 },
+])('%j is two weeks after the new year', (times) => {
+  expect(timesOf('seat', { name: 'a', ...times }, Date.UTC(2030, 0)).at).toBe(Date.UTC(2030, 0, 15));
 });

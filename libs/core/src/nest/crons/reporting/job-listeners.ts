@@ -1,0 +1,30 @@
+/** Brings the events of schedules to the listeners of their handler, and all failed runs to the listeners of errors. */
+import { Inject, Injectable } from '@nestjs/common';
+import type { ClusterEvents } from '../../events/cluster-events.js';
+import { HandlerExplorer } from '../../events/handler.explorer.js';
+import { OWN_EVENTS } from '../../tokens.js';
+import { CronJobs } from '../running/cron-jobs.js';
+import { handlerKeyOf, keyOf } from '../storing/records.js';
+
+@Injectable()
+export class JobListeners {
+  constructor(
+    @Inject(CronJobs) private readonly jobs: CronJobs,
+    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(HandlerExplorer) explorer: HandlerExplorer,
+  ) {
+    explorer.findAlias = (event) => ('job' in event ? this.findHandler(event.job) : undefined);
+    events.subscribe('cronFailed', ({ job, error }) => {
+      const handler = this.findHandler(job);
+      if (handler === undefined) events.emitFailure(error, 'job', job);
+      else events.emitFailure(error, 'schedule', handler, job.slice(handler.length + 1));
+    });
+  }
+
+  /** Undefined for a job, whose name may also contain a slash. */
+  private findHandler(id: string): string | undefined {
+    const { all } = this.jobs;
+    const [handler = id] = id.split('/', 1);
+    return handler !== id && all.has(handlerKeyOf(handler)) && !all.has(keyOf(id)) ? handler : undefined;
+  }
+}

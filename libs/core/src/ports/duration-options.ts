@@ -1,0 +1,15 @@
+/** Types for durations that an application passes. The interfaces of options keep their numbers, because programs calculate with them. */
+
+/** Milliseconds, or a text such as `30s`, `15m`, `12h`, `7d` or `2w`. */
+export type Duration = number | string;
+
+/** These options, in which each duration may also be a text such as `30s`. */
+export type WithDurations<Options> = {
+  [Name in keyof Options]: Name extends `${string}Ms` | `${string}Seconds` | 'ttl'
+    ? Options[Name] | string
+    : Name extends 'wait' | 'waitForQuorum'
+      ? Options[Name] | `${number}${string}`
+      : Name extends 'leadership' | 'membership' | 'store' | 'options'
+        ? Options[Name] | WithDurations<Options[Name]>
+        : Options[Name];
+};

@@ -1,0 +1,16 @@
+import { Injectable } from '@nestjs/common';
+import { ClusterMessage, OnClusterMessage, type MessageDecorator } from '@nest-cluster/core';
+
+export interface Topics {
+  'tax.add': { body: { net: number }; answer: number };
+}
+
+export const OnMessage: MessageDecorator<Topics> = OnClusterMessage;
+
+@Injectable()
+export class Taxes {
+  @OnMessage('tax.add')
+  add({ body }: ClusterMessage<{ net: number }>): number {
+    return body.net * 1.25;
+  }
+}
