@@ -72,6 +72,28 @@ describe('the jobs on the page', () => {
     await opened.says('#schedule-handlers', 'seat 57 schedules');
   });
 
+  it('show a long name in full, and the stack of the last error', async () => {
+    const name = `order${'0123456789'.repeat(12)}`;
+    await node.ask('crons', 'schedule', 'seat', { name, at: Date.now(), data: { fails: true } });
+    const opened = await stage.visit(
+      `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?state=failed`,
+    );
+    const row = opened.page.locator(`[data-key="true seat/${name}"]`);
+    await row.locator('.opener').click();
+    expect(await row.innerText()).toMatch(/the seat is locked\s+at .*jobs-node\.mjs:\d+/);
+    for (const width of [375, 1366]) {
+      await opened.page.setViewportSize({ width, height: 900 });
+      const hidden = await row
+        .locator('.opener')
+        .evaluate(
+          (opener: { scrollWidth: number; clientWidth: number }) => opener.scrollWidth - opener.clientWidth,
+        );
+      expect([hidden, await opened.clipped()]).toEqual([0, []]);
+      await opened.screenshot(`long-name-${width}`);
+    }
+    await node.ask('crons', 'cancel', 'seat', name);
+  });
+
   it('are changed many at a time, beyond the page and within the filter', async () => {
     const opened = await stage.visit(
       `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?handler=seat`,

@@ -15,6 +15,7 @@ import { GroupsController } from './groups/groups.controller.js';
 import { BodyReader } from './http/body-reader.js';
 import { RequestGuard } from './routing/request.guard.js';
 import { RequestHook } from './http/request-hook.js';
+import { KeyMask } from './access/key-mask.js';
 import { SessionBypass } from './http/session-bypass.js';
 import { UnknownRouteController } from './routing/unknown-route.controller.js';
 import { CronsController } from './crons/crons.controller.js';
@@ -144,6 +145,7 @@ function managementModule(
       BodyReader,
       RequestHook,
       SessionBypass,
+      KeyMask,
       PageAnnouncer,
       NodeRpc,
       OwnView,

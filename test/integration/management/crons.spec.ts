@@ -16,7 +16,10 @@ describe.each(ADAPTERS)('scheduled jobs on %s', (adapter) => {
   let calls: readonly DocumentedApi[];
 
   beforeAll(async () => {
-    nodes = await startNodes(2, adapter, { imports: [{ module: Reports, providers: [Reports] }] });
+    nodes = await startNodes(2, adapter, {
+      imports: [{ module: Reports, providers: [Reports] }],
+      management: { readOnlyToken: 'reader' },
+    });
     calls = nodes.map(({ origin, document }) => new DocumentedApi(origin, document));
   });
   afterAll(() => Promise.all(nodes.map((node) => node.close())));
@@ -38,6 +41,18 @@ describe.each(ADAPTERS)('scheduled jobs on %s', (adapter) => {
       return found.every((job) => job?.['last'] !== null) ? found : undefined;
     });
     for (const job of jobs) expect(job).toMatchObject({ name: 'report/year', running: null, last });
+  });
+
+  it('have the stack of their last error, except for the read-only token', async () => {
+    await act('run');
+    await until('the stack names the method', async () =>
+      JSON.stringify((await shown())[0]).includes('Reports.send'),
+    );
+    const answer = await calls[0]?.call('GET', '/cluster/crons', {
+      headers: { 'x-cluster-token': 'reader' },
+    });
+    expect(answer?.text).toContain('the printer is on fire');
+    expect(answer?.text).not.toContain('stack');
   });
 
   it('are paused and resumed', async () => {

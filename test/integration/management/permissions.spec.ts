@@ -1,5 +1,6 @@
 /** The management routes under the access rules of an application: its guards, the read-only token, and the log of changes. */
 import { Logger, SetMetadata, UnauthorizedException, UseGuards, type ExecutionContext } from '@nestjs/common';
+import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterBus, ClusterCrons, ClusterEvents, type ManagementActionEvent } from '@nest-cluster/core';
 import { ClusterManagementModule } from '@nest-cluster/management';
 import { DocumentedApi, send } from '../../support/documented-api.js';
@@ -140,6 +141,29 @@ describe.each(ADAPTERS)('permissions on %s', (adapter) => {
       await readWrite(await follow({ ...READER, 'last-event-id': /id: (.*)/.exec(text)?.[1] ?? '' })),
     ).not.toContain(SECRET);
   });
+
+  it.each(['cache:', 'pages/'])(
+    'hides the keys of the cache %s from the read-only token, in lists, searches and events',
+    async (prefix) => {
+      const { store, origin } = await start({ management: { readOnlyToken: 'reader' } });
+      const full = { 'x-cluster-token': TOKEN };
+      const read = async (path: string, headers = READER): Promise<string> =>
+        (await answered(send(origin, 'GET', `/cluster/${path}`, { headers }))).text;
+      const { body } = await fetch(`${origin}/cluster/events`, { headers: READER });
+      await new ClusterKeyv(store, { prefix }).set(`${SECRET}:user`, 'ada');
+      expect(await read('keys', full)).toContain(SECRET);
+      expect(JSON.parse(await read(`keys?prefix=${prefix}a`))).toMatchObject({ total: 0 });
+      const lists = [await read('keys'), await read(`keys?prefix=${prefix}&separators=:`)];
+      await answered(send(origin, 'DELETE', `/cluster/keys/${prefix}${SECRET}:user`, { headers: full }));
+      let events = '';
+      for await (const chunk of body ?? [])
+        if (/"key\.delete".*\n\n/.test((events += Buffer.from(chunk).toString()))) break;
+      for (const text of [...lists, events, await read('history')]) {
+        expect(text).toContain(`${prefix}#`);
+        expect(text).not.toContain(SECRET);
+      }
+    },
+  );
 
   it('logs and emits each change and export, with its target and caller', async () => {
     const { app, origin } = await start({ prepare: requireLogin });

@@ -12,7 +12,7 @@ import {
 import { incomingOf, type HttpRequest } from '../http/http.js';
 import { INTERNAL, problemOf } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { maskSessionId } from './session-ids.js';
+import { KeyMask } from './key-mask.js';
 
 export interface Intent {
   readonly action: ManagementAction;
@@ -32,6 +32,7 @@ export class AuditLog {
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
@@ -72,7 +73,7 @@ export class AuditLog {
     const { action, target, details, caller, error } = event;
     const user = caller.user === null ? '' : ` by ${JSON.stringify(caller.user)}`;
     const more = Object.keys(details).length === 0 ? '' : ` ${JSON.stringify(details)}`;
-    const line = `${action} ${JSON.stringify(maskSessionId(target))}${user} from ${caller.address}${more}`;
+    const line = `${action} ${JSON.stringify(this.mask.maskKey(target))}${user} from ${caller.address}${more}`;
     if (error === null) this.logger.log(line);
     else this.logger.warn(`${line} failed with ${error}`);
     this.events.emit(event);

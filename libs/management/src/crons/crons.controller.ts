@@ -6,6 +6,7 @@ import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/htt
 import { nameOf, oneOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest, notFound } from '../http/problem.js';
+import { maySeeValues } from '../http/request-access.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { cronOperations } from '../openapi/operations.js';
@@ -36,7 +37,7 @@ export interface CronResponse {
   readonly last: CronStatus['last'];
   /** `failed` means that its last run has failed. `blocked` means that it is due, and no node runs it. */
   readonly state: 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
-  /** The last runs, latest first. */
+  /** The last runs, latest first. The read-only token gets no `stack`. */
   readonly history: CronStatus['history'];
   /** Number of runs in a row that have failed. */
   readonly failures: number;
@@ -62,8 +63,8 @@ export class CronsController {
   list(@Req() request: HttpRequest, @Res() response: HttpResponse): void {
     const others = oneOf(request, 'all', ['true', 'false']) === 'true' ? this.crons.leaderOnly() : [];
     answer(response, 200, [
-      ...this.crons.list().map(responseOf),
-      ...others.map((job) => ({ ...responseOf(job), recorded: false })),
+      ...this.crons.list().map((job) => responseOf(job, request)),
+      ...others.map((job) => ({ ...responseOf(job, request), recorded: false })),
     ]);
   }
 
@@ -105,7 +106,7 @@ export function stateOf({
   return failures > 0 || problem === 'failing' ? 'failed' : 'scheduled';
 }
 
-export function responseOf(status: CronStatus): CronResponse {
+export function responseOf(status: CronStatus, request: HttpRequest): CronResponse {
   const {
     id: name,
     expression,
@@ -142,8 +143,8 @@ export function responseOf(status: CronStatus): CronResponse {
     running: run,
     last,
     state: stateOf(status),
-    // A stack names files of the server, which are not for clients.
-    history: history.map(({ stack: _stack, ...run }) => run),
+    // A stack names files of the server, which are not for the read-only token.
+    history: maySeeValues(request) ? history : history.map(({ stack: _stack, ...run }) => run),
     failures,
     nodes,
     recorded: true,

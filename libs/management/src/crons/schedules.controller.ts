@@ -55,7 +55,7 @@ export class SchedulesController {
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const found = await findSchedules(this.crons, searchOf(request));
     const schedules = found.schedules.map((status) => ({
-      ...responseOf(status),
+      ...responseOf(status, request),
       at: status.at,
       data: maySeeValues(request) ? previewOf(status.data) : null,
     }));

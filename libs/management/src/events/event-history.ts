@@ -5,6 +5,7 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { Cluster, ClusterEvents, type ClusterEvent, type ClusterEventType } from '@nest-cluster/core';
 import { isRecord, NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { KeyMask } from '../access/key-mask.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
 import { eventData, type EventData } from './event-record.js';
@@ -44,6 +45,7 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(EventHub) hub: EventHub,
     @Inject(JobEvents) private readonly jobs: JobEvents,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.since = runtime.wall();
@@ -78,7 +80,7 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
   }
 
   private keep(event: ClusterEvent): void {
-    const data = eventData(event, this.cluster.isStarted ? this.cluster.self.name : '');
+    const data = eventData(event, this.cluster.isStarted ? this.cluster.self.name : '', this.mask);
     if (event.type === 'managementAction') {
       this.keepAction(data);
       return this.rpc.publishNews('action', data);

@@ -6,6 +6,7 @@ import type { ServerResponse } from 'node:http';
 import { Inject, Injectable, type BeforeApplicationShutdown } from '@nestjs/common';
 import { Cluster, ClusterEvents } from '@nest-cluster/core';
 import { NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { KeyMask } from '../access/key-mask.js';
 import { unavailable } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { EventClient } from './event-client.js';
@@ -27,6 +28,7 @@ export class EventHub implements BeforeApplicationShutdown {
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
@@ -69,10 +71,10 @@ export class EventHub implements BeforeApplicationShutdown {
   private listen(): EventRing {
     this.lingering?.();
     this.lingering = undefined;
-    const ring = (this.ring ??= new EventRing());
+    const ring = (this.ring ??= new EventRing(this.mask));
     this.unsubscribe ??= this.events.subscribe(
       '*',
-      (event) => this.publishEvent(eventData(event, this.name())),
+      (event) => this.publishEvent(eventData(event, this.name(), this.mask)),
       'the management events',
     );
     return ring;

@@ -1,7 +1,7 @@
 /** An event for clients: limited in size, and valid JSON for any value in the store. */
 import type { ClusterEvent, NodeInfo } from '@nest-cluster/core';
 import { messageOf } from '@nest-cluster/core/internal';
-import { maskSessionId } from '../access/session-ids.js';
+import type { KeyMask } from '../access/key-mask.js';
 import { plainValue } from '../http/plain-value.js';
 
 /** Maximum length of a value in an event, in characters of JSON. Clients must read longer ones by key. */
@@ -12,7 +12,7 @@ const ERROR_CHARS_MAX = 200;
 /** Fields of the event. `type`, `at` and the reporting node are always included. */
 export type EventData = Readonly<Record<string, unknown>>;
 
-export function eventData(event: ClusterEvent, reporter: string): EventData {
+export function eventData(event: ClusterEvent, reporter: string, mask: KeyMask): EventData {
   const head = { type: event.type, at: event.at, teller: reporter };
   switch (event.type) {
     case 'nodeUp':
@@ -73,7 +73,7 @@ export function eventData(event: ClusterEvent, reporter: string): EventData {
       return { ...head, topic: event.topic, node: event.from, missed: event.missed };
     case 'managementAction': {
       const { action, target, details, caller, error } = event;
-      return { ...head, action, target: maskSessionId(target), details, caller, error };
+      return { ...head, action, target: mask.maskKey(target), details, caller, error };
     }
     case 'cronMissed':
       return { ...head, job: event.job, missed: event.missed, since: event.since };

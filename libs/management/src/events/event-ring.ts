@@ -4,7 +4,7 @@
  * never mistaken for current ones.
  */
 import { randomBytes } from 'node:crypto';
-import { maskSessionId } from '../access/session-ids.js';
+import type { KeyMask } from '../access/key-mask.js';
 
 /** Maximum number of events. */
 export const EVENTS_MAX = 1_000;
@@ -22,6 +22,8 @@ export class EventRing {
   private readonly events: RingEvent[] = [];
   private last = 0;
 
+  constructor(private readonly mask: KeyMask) {}
+
   /** Id of the newest event. Without events, an id before the first one. */
   get lastId(): string {
     return `${this.name}-${this.last}`;
@@ -30,7 +32,7 @@ export class EventRing {
   add(type: string, data: Readonly<Record<string, unknown>>): RingEvent {
     const id = `${this.name}-${++this.last}`;
     const text = frame(type, data, id);
-    const key = typeof data['key'] === 'string' ? maskSessionId(data['key']) : data['key'];
+    const key = typeof data['key'] === 'string' ? this.mask.maskKey(data['key']) : data['key'];
     const event = {
       id,
       text,

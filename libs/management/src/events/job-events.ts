@@ -5,6 +5,7 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { Cluster, type ClusterEvent, type ClusterEvents, type ClusterEventType } from '@nest-cluster/core';
 import { isRecord, OWN_EVENTS, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { KeyMask } from '../access/key-mask.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
 import { eventData, type EventData } from './event-record.js';
@@ -29,6 +30,7 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(EventHub) hub: EventHub,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     rpc.onNews('jobEvents', (batch) => {
@@ -57,7 +59,7 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
 
   private collectEvent(event: ClusterEvent): void {
     this.cancelBatch ??= this.runtime.background(BATCH_MS, () => this.sendBatch());
-    if (this.batch.length < BATCH_MAX) this.batch.push(eventData(event, this.cluster.self.name));
+    if (this.batch.length < BATCH_MAX) this.batch.push(eventData(event, this.cluster.self.name, this.mask));
     else this.omitted++;
   }
 

@@ -327,7 +327,11 @@ const cronProperties = {
   ),
   last: orNull(object(runEnd)),
   state: choice(...JOB_STATES),
-  history: list(object({ ...runEnd, startedAt: orNull(milliseconds), attempt: orNull(whole()) })),
+  history: list(
+    withOptional(object({ ...runEnd, startedAt: orNull(milliseconds), attempt: orNull(whole()) }), {
+      stack: text('the beginning of the stack of the latest error; not for the read-only token'),
+    }),
+  ),
   failures: whole('number of runs in a row that have failed'),
   nodes: list(text('name of a node that can run it')),
   recorded: flag('false for a @Cron() method with @LeaderOnly()'),

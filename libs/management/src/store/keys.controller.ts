@@ -15,7 +15,7 @@ import { StorePages } from './store-pages.js';
 import { plainValue } from '../http/plain-value.js';
 import { conditionOf, tagOf } from '../http/preconditions.js';
 import { AuditLog } from '../access/audit-log.js';
-import { maskSessionIds, mayMatchSessions } from '../access/session-ids.js';
+import { KeyMask } from '../access/key-mask.js';
 import { maySeeValues } from '../http/request-access.js';
 import { keyPage } from '../paging/key-page.js';
 import { folderPage, SEPARATORS } from '../paging/folder-page.js';
@@ -39,6 +39,7 @@ export class KeysController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterStore) private readonly store: ClusterStore,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(BodyReader) private readonly bodies: BodyReader,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {
@@ -55,7 +56,9 @@ export class KeysController {
     if (separators !== undefined && !SEPARATORS.test(separators))
       throw badRequest('separators must be 1 to 8 ASCII characters, such as :/');
     const masked =
-      !maySeeValues(request) && mayMatchSessions(prefix) ? maskSessionIds(this.store.keys()) : undefined;
+      !maySeeValues(request) && this.mask.mayMatchSecrets(prefix)
+        ? this.mask.maskKeys(this.store.keys())
+        : undefined;
     if (separators !== undefined)
       return answer(
         response,

@@ -2,7 +2,7 @@
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { Cluster, ClusterStore, type ChangedEntry, type PartitionChoice } from '@nest-cluster/core';
 import { BodyReader } from '../http/body-reader.js';
-import { maskSessionIdsIn } from '../access/session-ids.js';
+import { KeyMask } from '../access/key-mask.js';
 import { maySeeValues } from '../http/request-access.js';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
@@ -48,6 +48,7 @@ export class PartitionsController {
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(PartitionReports) private readonly book: PartitionReports,
+    @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(BodyReader) private readonly bodies: BodyReader,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {}
@@ -72,7 +73,7 @@ export class PartitionsController {
       here,
       sides: sides.map(({ side, ...changes }) => ({ side: names.get(side) ?? side, ...changes })),
     };
-    answer(response, 200, maySeeValues(request) ? difference : maskSessionIdsIn(difference));
+    answer(response, 200, maySeeValues(request) ? difference : this.mask.maskKeysIn(difference));
   }
 
   @Get(':id/changes')

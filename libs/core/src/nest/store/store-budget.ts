@@ -82,6 +82,10 @@ export class StoreBudget {
     this.caches.set(prefix, open);
   }
 
+  get cachePrefixes(): Iterable<string> {
+    return this.caches.keys();
+  }
+
   kindOf(key: string): DataKind {
     return kindOf(key, this.caches.keys());
   }

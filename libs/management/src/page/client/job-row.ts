@@ -1,4 +1,4 @@
-/** One job or schedule in one line. A click on its name opens its data, its error and its last runs. */
+/** One job or schedule in one line. A click on its name opens its data, its error with the stack, and its last runs. */
 import type { CronResponse } from '@nest-cluster/management';
 import { arrange, button, element, setText, show } from './dom.js';
 import { counted, duration, named } from './format.js';
@@ -37,6 +37,7 @@ export function jobRow(
     { class: 'details', hidden: true },
     line('small timing'),
     line('error'),
+    line('stack'),
     line('data'),
     element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': `Runs of ${name}` }, table),
   );
@@ -76,6 +77,7 @@ export function fillJobRow(
 ): void {
   const { history, next, running, recorded, nodes } = job;
   const [latest] = history;
+  const failed = history.find(({ stack }) => stack !== undefined);
   const find = (selector: string): HTMLElement => row.querySelector(selector) as HTMLElement;
   const timing = job.at ? `once, ${dateTime(job.at)}` : `${job.expression} ${job.timeZone}`;
   const upcoming =
@@ -106,6 +108,7 @@ export function fillJobRow(
       job.failures > 0
         ? `${job.failures > 1 ? `${job.failures} failed runs in a row` : 'Failed'}: ${error}`
         : '',
+    '.stack': failed ? `${failed.error ?? ''}\n${failed.stack}` : '',
     '.data': job.data ?? '',
   };
   for (const [selector, text] of Object.entries(texts)) setText(find(selector), text);
@@ -116,6 +119,7 @@ export function fillJobRow(
   show(find('.pause'), !isHandlerPaused);
   show(find('.danger'), takesAction(job, 'cancel'));
   find('.last').classList.toggle('bad', job.failures > 0);
+  show(find('.stack'), failed !== undefined);
   show(find('.scroll'), history.length > 0);
   find('.marks').replaceChildren(
     ...history
