@@ -19,14 +19,16 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { part: quick, shard: 1/1 }
-          - { part: system, shard: 1/2 }
-          - { part: system, shard: 2/2 }
+          - { part: quick, shard: 1/1, node: 20 }
+          - { part: system, shard: 1/2, node: 20 }
+          - { part: system, shard: 2/2, node: 20 }
+          - { part: system, shard: 1/2, node: 24 }
+          - { part: system, shard: 2/2, node: 24 }
     runs-on: ubuntu-latest
     timeout-minutes: 40
     # The system tests install packages of Debian, and create network namespaces.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

@@ -56,7 +56,6 @@ jobs:
       - run: npm ci
       - run: npm run check
       - run: npm run build:packages
-      # npm accepts the provenance only if each manifest names the repository of this run.
-      - run: npm pkg set --workspaces repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+      - run: node scripts/prepare-release.mjs "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       # A version that is published already is skipped, so that a run that failed halfway can be repeated.
       - run: npx changeset publish --no-git-tag

@@ -1,0 +1,61 @@
+// Rewrites the manifests and READMEs of the libraries for a registry: node scripts/prepare-release.mjs <address of the repository>
+// The result is not for a commit. The sources know no address, and Changesets would raise the major version of a package with each minor
+// one of its peer.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const CORE = '@nest-cluster/core';
+const root = fileURLToPath(new URL('..', import.meta.url));
+const repository = (process.argv[2] ?? '').replace(/(\.git)?\/?$/, '');
+if (!/^https?:\/\/[^\s/@]+\/[^\s#?()]+$/.test(repository)) {
+  console.error(
+    'Pass the web address of the repository, without credentials: node scripts/prepare-release.mjs https://<host>/<owner>/<name>',
+  );
+  process.exit(2);
+}
+
+for (const name of readdirSync(join(root, 'libs'))) {
+  const directory = `libs/${name}`;
+  const [manifestFile, readmeFile] = ['package.json', 'README.md'].map((file) => join(root, directory, file));
+  const manifest = JSON.parse(readFileSync(manifestFile, 'utf8'));
+  writeFileSync(manifestFile, `${JSON.stringify(rewriteManifest(manifest, directory), null, 2)}\n`);
+  writeFileSync(readmeFile, rewriteReadme(readFileSync(readmeFile, 'utf8'), directory, manifest.version));
+}
+
+/**
+ * As a dependency, core could be installed twice, and Nest could not inject the providers of one copy into the classes of the other.
+ *
+ * @type {(manifest: { dependencies?: Record<string, string>, peerDependencies?: Record<string, string> }, directory: string) => object}
+ */
+function rewriteManifest(manifest, directory) {
+  const { [CORE]: range, ...dependencies } = manifest.dependencies ?? {};
+  return {
+    ...manifest,
+    ...(range && { dependencies, peerDependencies: { [CORE]: range, ...manifest.peerDependencies } }),
+    // npm accepts the provenance only if this is the repository of the workflow.
+    repository: { type: 'git', url: `git+${repository}.git`, directory },
+    homepage: `${repository}#readme`,
+    bugs: { url: `${repository}/issues` },
+  };
+}
+
+/**
+ * Links lead to the tag, so that the page of each version has its own manual.
+ *
+ * @type {(text: string, directory: string, version: string) => string}
+ */
+function rewriteReadme(text, directory, version) {
+  return text
+    .replace(/The package is not published yet\.[^]*?and run:/, 'In your application, run:')
+    .replace(' --skip-install', '')
+    .replace(
+      /\[Install\]\([^)]+\) `([^`]+)`\s+from git or from its tarball/,
+      'Install this package with `npm install $1`',
+    )
+    .replace(
+      /(!?)(\[[^\]]*\])\((?!https?:|#)([^)\s]+)\)/g,
+      (_link, image, label, path) =>
+        `${image}${label}(${repository}/${image ? 'raw' : 'blob'}/v${version}/${posix.join(directory, path)})`,
+    );
+}
