@@ -3,19 +3,15 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Scope } from '../integration/engines/nodes.js';
+import { PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { freePort, freePorts } from '../support/free-port.js';
 import { linesOf } from '../support/lines.js';
 import { createRepository } from '../support/installed-application.js';
 import { until } from '../support/until.js';
 
 const MINUTES = 60_000;
-/** On Node 20, better-sqlite3 would download its binary, or the headers of Node, from outside of the registry. */
-const COMPILE = {
-  npm_config_build_from_source: 'true',
-  npm_config_nodedir: join(process.execPath, '../..'),
-  CFLAGS: '-O0',
-  CXXFLAGS: '-O0',
-};
+const scope = Scope.ofEachTest();
 const page = readFileSync(join(__dirname, '../../docs/start/getting-started.md'), 'utf8');
 const blocks = Array.from(page.matchAll(/^```(?:sh|ts)\n([^]*?)^```$/gm), ([, code = '']) => code);
 
@@ -26,17 +22,20 @@ afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 it(
   'leads to three nodes that go on when one is killed, and when all have stopped',
   async () => {
-    const [create = '', module = '', start = '', use = '', fail = '', restart = '', stop = ''] = blocks;
+    const [create = '', module = '', start = '', use = '', fail = '', ...onEngine] = blocks;
+    const [connect = '', count = '', restart = '', stop = ''] = onEngine;
+    const server = scope.own(await PostgresServer.start());
     const repository = createRepository(join(workshop, 'repository'));
     const port = await freePorts(3);
     const here = (commands: string) =>
       commands
         .replace('git+<url of this repository>', repository)
+        .replace(/postgres:\/\/\S+/, urlOf(server.port))
         .replace(/\b300([123])\b/g, (_, node: string) => `${port + Number(node) - 1}`);
     const env = { ...process.env, NO_COLOR: '1', CLUSTER_GOSSIP_PORT: `${await freePort()}` };
     const shell = spawn('bash', ['-m'], {
       cwd: workshop,
-      env: { ...env, ...COMPILE, npm_config_yes: 'true' },
+      env: { ...env, npm_config_yes: 'true' },
     });
     const gone = new Promise((resolve) => shell.once('close', resolve));
     const log = linesOf(shell);
@@ -44,12 +43,17 @@ it(
     const enter = (commands: string) => shell.stdin.write(`{\n${here(commands)}} </dev/null\n`);
     let from = 0;
     const seen = (text: string) => log.slice(from).filter((line) => line.includes(text)).length;
+    const startNodes = async (commands: string): Promise<void> => {
+      from = log.length;
+      enter(commands);
+      await until('all nodes listen', () => seen('Nest application successfully started') === 3, 2 * MINUTES);
+      await until('all nodes are green', () => seen('the cluster is green') >= 3);
+    };
     try {
       enter(`${create}echo created\n`);
       await until('the application is created', () => log.at(-1) === 'created', 5 * MINUTES);
       writeFileSync(join(workshop, 'shop/src/visits.module.ts'), module);
-      enter(start);
-      await until('all nodes are up', () => seen('the cluster is green: 3 of 3 nodes') === 3, 2 * MINUTES);
+      await startNodes(start);
       await until('a node leads', () => seen('this node leads') === 1);
       enter(use);
       await until('the nodes count together', () => seen('"visits":2') === 1);
@@ -59,11 +63,12 @@ it(
       await until('another node counts on', () => seen('"visits":3') === 1);
       const next = async () => (await fetch(`http://localhost:${port}/visits`)).text();
       await until('the new process counts on', async () => (await next()).includes('"visits":4'));
-      from = log.length;
-      enter(restart);
-      await until('all nodes are back', () => seen('the cluster is green: 3 of 3 nodes') >= 3, 2 * MINUTES);
+      await startNodes(connect);
+      enter(`${count}echo\n`);
+      await until('the count begins in the database', () => seen('"visits":1') === 1);
+      await startNodes(restart);
       enter(`${stop}wait\necho; echo stopped\n`);
-      await until('the count has survived', () => seen('"visits":5') === 1);
+      await until('the count has survived', () => seen('"visits":2') === 1);
       await until('all nodes have ended', () => log.includes('stopped'));
     } finally {
       shell.stdin.end('kill $(jobs -p)\nwait\n');
