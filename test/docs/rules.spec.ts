@@ -33,9 +33,9 @@ const idsIn = (page: string, pattern: RegExp): string[] =>
   Array.from(readFileSync(join(ROOT, 'docs/internals', page), 'utf8').matchAll(pattern), ([, id = '']) => id);
 
 it('all rules that code and tests name exist', () => {
-  const rules = new Set([...idsIn('rules.md', /^\| ([A-Z]\d) /gm), ...idsIn('store.md', /\*\*(I\d)\*\*/g)]);
+  const rules = new Set([...idsIn('rules.md', /^\| ([A-Z]\d+) /gm), ...idsIn('store.md', /\*\*(I\d+)\*\*/g)]);
   const families = new Set(Array.from(rules, (id) => id.charAt(0)));
-  const named = new RegExp(`\\b[${[...families].join('')}]\\d\\b`, 'g');
+  const named = new RegExp(`\\b[${[...families].join('')}]\\d{1,2}\\b`, 'g');
   const unknown = ['libs', 'apps', 'test', 'bench', 'scripts'].flatMap((top) =>
     [...filesIn(join(ROOT, top))].flatMap((path) =>
       Array.from(proseOf(path, readFileSync(path, 'utf8')).matchAll(named), ([id]) => id)
@@ -43,6 +43,6 @@ it('all rules that code and tests name exist', () => {
         .map((id) => `${relative(ROOT, path)}: ${id}`),
     ),
   );
-  expect(rules.size).toBeGreaterThan(60);
+  expect(rules.size).toBeGreaterThan(140);
   expect(unknown).toEqual([]);
 });
