@@ -37,9 +37,22 @@ const HEAVY = [
   'test/integration/management/(?!rest[.]).*',
 ];
 
+/** These repeat on further systems what CI tries on PostgreSQL and Redis, or repeat strategies with real processes. CI keeps their conformance. */
+const FURTHER_SYSTEMS = [
+  'test/integration/engines/(etcd|nats)-(faults|operation)',
+  'test/integration/kubernetes-(discovery-faults|lease-edits|lease-faults)',
+  'test/(cluster/demo-strategies|hosts/epmd)',
+];
+
 /** The first tier that matches a path has its spec. */
 const PATHS = {
-  long: ['test/long/.*', 'test/chaos/[^/]*', 'test/package/(git|image)', 'test/browser/scale'],
+  long: [
+    ...FURTHER_SYSTEMS,
+    'test/long/.*',
+    'test/chaos/[^/]*',
+    'test/package/(git|image)',
+    'test/browser/scale',
+  ],
   system: [...SERVERS, 'test/(application|browser|cluster|hosts|package)/.*'],
   virtual: HEAVY,
   quick: ['(libs|apps)/[^/]*/src/.*', 'test/(boundaries|chaos|docs|integration|smoke)/.*'],

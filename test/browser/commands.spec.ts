@@ -6,7 +6,10 @@ import { focused, KEYBOARD, MOUSE } from '../support/input-device.js';
 import { answer, call, fieldOf, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
-describe.each([MOUSE, KEYBOARD])('commands on the page, by $name', (hand) => {
+describe.each([
+  { hand: MOUSE, mark: '' },
+  { hand: KEYBOARD, mark: ' (long)' },
+])('commands on the page, by $hand.name$mark', ({ hand }) => {
   const stage = PageHarness.prepare();
   let cluster: DemoCluster;
 

@@ -165,13 +165,13 @@ describe('the page', () => {
   });
 
   it.each([
-    ['light', 1400],
-    ['dark', 1400],
-    ['light', 375],
-    ['dark', 375],
-    ['light', 768],
-    ['dark', 768],
-  ] as const)('is accessible in %s at %d pixels', async (colorScheme, width) => {
+    { colorScheme: 'light', width: 1400, mark: '' },
+    { colorScheme: 'dark', width: 1400, mark: ' (long)' },
+    { colorScheme: 'light', width: 375, mark: ' (long)' },
+    { colorScheme: 'dark', width: 375, mark: '' },
+    { colorScheme: 'light', width: 768, mark: ' (long)' },
+    { colorScheme: 'dark', width: 768, mark: ' (long)' },
+  ] as const)('is accessible in $colorScheme at $width pixels$mark', async ({ colorScheme, width }) => {
     await call(node(1), 'PUT', '/keys/greeting', { text: 'hello' });
     const opened = await stage.open(node(1), 'Store', { colorScheme, viewport: { width, height: 800 } });
     const { page } = opened;

@@ -64,7 +64,7 @@ function engine(register: LeaseRegister = new MemoryLeaseServer().register()): C
 
 describe.each([
   ['own votes', (): ClusterOptions => ({})],
-  ['a lease in an engine', engine],
+  ['a lease in an engine (long)', engine],
 ])('with %s', (_, options) => {
   afterEach(() => cluster.close());
 

@@ -215,7 +215,10 @@ describe.each([
   ['a delete takes effect once, before or after a simultaneous takeover', deletes],
   ['a clear takes effect once, before or after a simultaneous takeover', clears],
 ])('%s (K6)', (_rule, history) => {
-  it.each(SEEDS)('seed %i', async (seed) => expect(await run(history, seed)).toEqual([]));
+  it.each(SEEDS.map((seed) => ({ seed, mark: seed > 1 ? ' (long)' : '' })))(
+    'seed $seed$mark',
+    async ({ seed }) => expect(await run(history, seed)).toEqual([]),
+  );
 });
 
 const catchUp = Takeovers.prototype['catchUp'];

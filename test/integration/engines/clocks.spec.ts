@@ -5,6 +5,8 @@ import { describeEngines } from './engines.js';
 
 const HOUR_MS = 3_600_000;
 
+const MARKS = { etcd: ' (long)', NATS: ' (long)' };
+
 describeEngines(({ start, optionsAt }) => {
   afterEach(() => jest.restoreAllMocks());
 
@@ -37,4 +39,4 @@ describeEngines(({ start, optionsAt }) => {
       await server.close();
     }
   });
-});
+}, MARKS);

@@ -26,6 +26,8 @@ const OTHER_CLIENTS: Readonly<Record<string, readonly Access[]>> = {
   ],
 };
 
+const MARKS = { etcd: ' (long)', NATS: ' (long)' };
+
 describeEngines(({ name, start, optionsAt }) => {
   it('recovers with each client, and leaves no connection open', async () => {
     const { port } = scope.own(await start());
@@ -62,4 +64,4 @@ describeEngines(({ name, start, optionsAt }) => {
     await node.stop();
     await until('all are closed', () => address.connections.open === 0);
   });
-});
+}, MARKS);

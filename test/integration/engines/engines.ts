@@ -98,6 +98,11 @@ export const ENGINES: readonly Engine[] = [
   },
 ];
 
-export function describeEngines(define: (engine: Engine) => void): void {
-  for (const engine of ENGINES) engine.describe(engine.name, () => define(engine));
+/** `marks` has a further part of the title for some engines, which moves their tests to another tier. */
+export function describeEngines(
+  define: (engine: Engine) => void,
+  marks: Readonly<Record<string, string>> = {},
+): void {
+  for (const engine of ENGINES)
+    engine.describe(engine.name + (marks[engine.name] ?? ''), () => define(engine));
 }

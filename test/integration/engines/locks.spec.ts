@@ -35,6 +35,8 @@ async function increment({ store }: TestNode): Promise<number> {
   return value;
 }
 
+const MARKS = { etcd: ' (long)', NATS: ' (long)' };
+
 describeEngines(({ name, start, urlAt, engineOf }) => {
   const engineAt = (port: number): ClusterEngine => engineOf({ url: urlAt(port), ...SHORT_LEASE });
 
@@ -118,4 +120,4 @@ describeEngines(({ name, start, urlAt, engineOf }) => {
       return true;
     });
   });
-});
+}, MARKS);
