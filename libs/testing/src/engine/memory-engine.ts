@@ -26,6 +26,8 @@ export interface MemoryEngineOptions {
   readonly textMax?: number;
   /** `best-effort` stands for an engine that can have two primaries, such as Redis with a replica. Default `engine`. */
   readonly guarantee?: 'engine' | 'best-effort';
+  /** Returns milliseconds since 1970. Revisions then follow this clock, as on PostgreSQL and Redis. Default: they count from 1, as on etcd. */
+  readonly revisionClock?: () => number;
 }
 
 /** Keeps whole clusters in the memory of one process. Pass it as `engine` to all nodes of a test. */
@@ -41,7 +43,7 @@ export class MemoryEngine implements ClusterEngine {
   private isUp = true;
 
   constructor(private readonly options: MemoryEngineOptions = {}) {
-    this.server = new MemoryServer(options.runtime ?? inBackground(NODE_RUNTIME));
+    this.server = new MemoryServer(options.runtime ?? inBackground(NODE_RUNTIME), options.revisionClock);
   }
 
   /** The open connections, in the order of their creation. */

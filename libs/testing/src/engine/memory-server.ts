@@ -17,6 +17,8 @@ interface Space {
   readonly entries: Map<string, StoreEngineEntry>;
   readonly history: StoreEngineChange[];
   revision: number;
+  /** The revision before the first change in `history`. */
+  trimmed: number;
   /** The last revision that it has kept of each earlier era. */
   readonly kept: Map<string | undefined, number>;
 }
@@ -84,10 +86,17 @@ export class MemoryServer {
   private readonly holds = new Map<string, ScheduleHolds>();
   private starts = 0;
 
-  constructor(readonly runtime: Pick<Runtime, 'mono' | 'after'>) {}
+  constructor(
+    readonly runtime: Pick<Runtime, 'mono' | 'after'>,
+    private readonly revisionClock: () => number = () => 0,
+  ) {}
 
   get era(): string {
     return `server ${this.starts}`;
+  }
+
+  private get clockRevision(): number {
+    return Math.floor(this.revisionClock() * 1_000);
   }
 
   startWith(data: ServerData): void {
@@ -99,8 +108,13 @@ export class MemoryServer {
 
   copyData(): ServerData {
     const spaces = new Map<string, Space>();
-    for (const [name, { entries, history, revision, kept }] of this.data.spaces)
-      spaces.set(name, { entries: new Map(entries), history: [...history], revision, kept: new Map(kept) });
+    for (const [name, { entries, history, kept, ...revisions }] of this.data.spaces)
+      spaces.set(name, {
+        entries: new Map(entries),
+        history: [...history],
+        kept: new Map(kept),
+        ...revisions,
+      });
     const schedules = new Map(Array.from(this.data.schedules, ([cluster, rows]) => [cluster, new Map(rows)]));
     const records = new Map(Array.from(this.data.records, ([cluster, all]) => [cluster, new Map(all)]));
     return this.noteKept({
@@ -132,7 +146,8 @@ export class MemoryServer {
     const space = this.data.spaces.get(name) ?? {
       entries: new Map(),
       history: [],
-      revision: 0,
+      revision: this.clockRevision,
+      trimmed: 0,
       kept: new Map(),
     };
     this.data.spaces.set(name, space);
@@ -153,9 +168,9 @@ export class MemoryServer {
 
   /** Undefined if some of them are no longer known. */
   changesAfter(name: string, after: number): readonly StoreEngineChange[] | undefined {
-    const { history, revision } = this.space(name);
-    const count = revision - after;
-    return count < 0 || count > history.length ? undefined : history.slice(history.length - count);
+    const { history, revision, trimmed } = this.space(name);
+    if (after > revision || after < trimmed) return undefined;
+    return history.slice(history.findLastIndex((change) => change.revision <= after) + 1);
   }
 
   writeEntry(
@@ -170,10 +185,12 @@ export class MemoryServer {
       const wasDeleted = this.changesAfter(name, known)?.some((change) => change.key === key) ?? true;
       if (wasDeleted) return { type: 'conflict', revision: undefined, latest: space.revision };
     }
-    const revision = ++space.revision;
+    const revision = Math.max(space.revision, this.clockRevision) + 1;
+    space.revision = revision;
     if (bytes === null) space.entries.delete(key);
     else space.entries.set(key, { key, bytes, revision });
-    if (space.history.push({ key, bytes, revision }) > HISTORY_MAX) space.history.shift();
+    if (space.history.push({ key, bytes, revision }) > HISTORY_MAX)
+      space.trimmed = space.history.shift()?.revision ?? 0;
     this.changes.publish(name, { key, bytes, revision });
     return { type: 'written', revision, era: this.era };
   }

@@ -1,0 +1,121 @@
+/** The recipes of the guides on jobs and schedules. Each process gets classes of its own, because deploys change their decorators. */
+import {
+  ClusterCron,
+  ClusterCrons,
+  LeaderOnly,
+  OnClusterSchedule,
+  OnCronFailed,
+  OnCronInterrupted,
+  OnCronMissed,
+  type ClusterTick,
+  type CronFailedEvent,
+  type CronInterruptedEvent,
+  type CronMissedEvent,
+} from '@nest-cluster/core';
+import { Injectable, type Type } from '@nestjs/common';
+import type { Tick } from '../story/notes.js';
+import { JOBS, type Job } from '../story/story.js';
+import type { Runs } from './runs.js';
+import type { Surroundings } from './surroundings.js';
+
+export function expressionOf(periodMs: number): string {
+  return `*/${periodMs / 1_000} * * * * *`;
+}
+
+export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs): Type[] {
+  const { periodMs, api, concurrency } = story.setup;
+  if (isApi && api === 'lacksJobs') return [];
+  const options = { ...story.options, disabled: isApi };
+  const { runOn: _runOn, ...onLeader } = options;
+  const { threshold: _threshold, ...ofHandler } = onLeader;
+  const sweep = `sweep${code.methodRenames}`;
+
+  class Report {
+    @ClusterCron(expressionOf(code.isHalved ? 2 * periodMs : periodMs), {
+      ...options,
+      name: `report${code.renames}`,
+      formerNames: Array.from({ length: code.renames }, (_, index) => `report${index}`),
+      disabled: isApi || code.isDisabled,
+    })
+    write(tick: ClusterTick): Promise<void> {
+      return runs.run('report', tick);
+    }
+  }
+
+  class Cleanup {
+    @ClusterCron(expressionOf(periodMs), options)
+    [sweep](tick: ClusterTick): Promise<void> {
+      return runs.run('cleanup', tick);
+    }
+  }
+
+  class Billing {
+    @ClusterCron(expressionOf(periodMs), { ...onLeader, name: 'billing' })
+    @LeaderOnly('billing')
+    charge(tick: ClusterTick): Promise<void> {
+      return runs.run('billing', tick);
+    }
+  }
+
+  class Digest {
+    @OnClusterSchedule('digest', ofHandler)
+    send(tick: ClusterTick): Promise<void> {
+      return runs.run('digest', tick);
+    }
+  }
+
+  class Timer {
+    @OnClusterSchedule('timer', { ...ofHandler, concurrency })
+    release(tick: ClusterTick): Promise<void> {
+      return runs.run('timer', tick);
+    }
+  }
+
+  @Injectable()
+  class Poll {
+    constructor(private readonly crons: ClusterCrons) {}
+
+    @OnClusterSchedule('poll', ofHandler)
+    poll(tick: ClusterTick): Promise<void> {
+      return runs.run('poll', tick, () =>
+        this.crons.schedule('poll', { name: tick.name, at: now() + periodMs }),
+      );
+    }
+  }
+
+  const classes: Record<Job, Type> = {
+    report: Report,
+    cleanup: Cleanup,
+    billing: Billing,
+    digest: Digest,
+    timer: Timer,
+    poll: Poll,
+  };
+  return JOBS.filter((job) => story.recipes.includes(job)).map((job) => classes[job]);
+}
+
+export function defineAlerts({ note }: Surroundings): Type {
+  class Alerts {
+    @OnCronMissed()
+    noteMissed({ job, since, missed }: CronMissedEvent): void {
+      note({ type: 'missed', ...tickOf(job, since), count: missed });
+    }
+
+    @OnCronFailed()
+    noteFailed({ job, scheduledAt, isRepeated }: CronFailedEvent): void {
+      note({ type: 'failed', ...tickOf(job, scheduledAt), isRepeated });
+    }
+
+    @OnCronInterrupted()
+    noteInterrupted({ job, scheduledAt, isRepeated }: CronInterruptedEvent): void {
+      note({ type: 'interrupted', ...tickOf(job, scheduledAt), isRepeated });
+    }
+  }
+  return Alerts;
+}
+
+function tickOf(name: string, dueAt: number): Tick {
+  const job = JOBS.find((each) => name.toLowerCase().startsWith(each));
+  if (job === undefined) throw new Error(`an event names the unknown job ${name}`);
+  return { job, key: job === 'timer' ? name.slice('timer/'.length) : '', dueAt };
+}

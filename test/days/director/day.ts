@@ -1,0 +1,100 @@
+/** Takes an application through a calm morning, the acts of its story, and an evening in which it must catch up. */
+import { Journal } from '../ledger/journal.js';
+import { isSettled } from '../ledger/ledger.js';
+import type { Stage } from '../story/stage.js';
+import { SERIES, type Series, type Story } from '../story/story.js';
+import { Acts, STATUS_MS } from './acts.js';
+import { Fleet } from './fleet.js';
+import { Users } from './users.js';
+
+/** The longest wait in the page on guarantees is 90 s. Retries and the end of warnings follow it. */
+const EVENING_MAX_MS = 240_000;
+const MORNING_MAX_MS = 30_000;
+const REVIEW_MS = 5_000;
+
+export class Day {
+  readonly journal: Journal;
+  private readonly fleet: Fleet;
+  private readonly users: Users;
+  private readonly acts: Acts;
+  private phase: 'morning' | 'business' | 'evening' | 'over' = 'morning';
+
+  constructor(
+    private readonly stage: Stage,
+    private readonly story: Story,
+  ) {
+    this.journal = new Journal(story);
+    this.fleet = new Fleet(stage, story, this.journal);
+    this.users = new Users(stage, this.fleet, this.journal, story);
+    this.acts = new Acts(stage, this.fleet, this.users, story);
+  }
+
+  async live(): Promise<Journal> {
+    const traffic = this.sendTraffic();
+    try {
+      await this.spendMorning();
+      for (const act of this.story.acts) {
+        await this.acts.perform(act);
+        await this.stage.wait(act.thenMs);
+      }
+      await this.spendEvening();
+    } catch (error) {
+      this.noteError(error);
+    }
+    this.phase = 'over';
+    await traffic;
+    return this.journal;
+  }
+
+  readonly noteError = (error: unknown): void => {
+    this.fleet.note({ type: 'broke', text: String(error instanceof Error ? error.stack : error) });
+  };
+
+  private async sendTraffic(): Promise<void> {
+    while (this.phase !== 'over') {
+      for (const { process } of this.fleet.serving) process.send({ type: 'look' });
+      if (this.phase === 'business' && this.stage.now >= this.acts.quietUntil)
+        do this.users.callAny();
+        while (this.users.random() < 0.2);
+      await this.stage.wait(STATUS_MS * this.users.random());
+    }
+  }
+
+  private async spendMorning(): Promise<void> {
+    const { setup, recipes } = this.story;
+    for (let index = 0; index < setup.size; index++)
+      this.fleet.start({ isApi: index === 0 && setup.api !== 'none' });
+    await this.acts.awaitGreen();
+    if (recipes.includes('digest')) await this.users.insist('declare');
+    if (recipes.includes('poll')) await this.users.insist('startPoll');
+    this.phase = 'business';
+    // A new job does not catch up on earlier ticks, so none is owed before its first run.
+    const hasRun = (job: Series): boolean => this.journal.list('began').some((run) => run.job === job);
+    await this.fleet.waitFor(
+      () => SERIES.filter((job) => recipes.includes(job)).every(hasRun),
+      MORNING_MAX_MS,
+    );
+    await this.stage.wait(setup.periodMs * this.users.random());
+    this.fleet.note({ type: 'morning' });
+  }
+
+  private async spendEvening(): Promise<void> {
+    const { stage, fleet, users, acts, journal } = this;
+    await acts.awaitGreen();
+    this.phase = 'evening';
+    await stage.wait(Math.max(0, acts.troubledUntil - stage.now));
+    fleet.orderAll({ type: 'hurry' });
+    await Promise.all(
+      fleet.replicas.flatMap((replica) =>
+        [...new Set(users.verbs)].map((verb) => users.insist(verb, replica)),
+      ),
+    );
+    fleet.note({ type: 'evening' });
+    const deadline = stage.now + EVENING_MAX_MS;
+    do {
+      await users.insist('tidy');
+      await stage.wait(REVIEW_MS);
+    } while (!isSettled(journal) && stage.now < deadline);
+    await Promise.all(fleet.replicas.map((replica) => users.insist('audit', replica)));
+  }
+}

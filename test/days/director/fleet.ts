@@ -1,0 +1,123 @@
+/** The platform of a day. It starts and ends processes, and knows of them what their notes say. */
+import type { Journal } from '../ledger/journal.js';
+import type { Code, Fact, Launch, Note, Order } from '../story/notes.js';
+import type { Stage, StageProcess } from '../story/stage.js';
+import type { Ending, Story } from '../story/story.js';
+
+export interface Replica extends Launch {
+  readonly process: StageProcess;
+  phase: 'starting' | 'open' | 'stopping' | 'gone';
+  status?: Note<'status'>;
+  blockedUntil: number;
+}
+
+const LOOK_MS = 100;
+/** The time between SIGTERM and SIGKILL, and the wait before a failed start is repeated. */
+const GRACE_MS = 30_000;
+const BACKOFF_MS = 5_000;
+
+export class Fleet {
+  code: Code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false };
+  /** A new process gets this order too. */
+  private standingOrder: Order | undefined;
+  /** The latest process of each machine. */
+  private readonly byHost = new Map<number, Replica>();
+  private onRun: ((note: Note<'began'>, replica: Replica) => void) | undefined;
+  private pids = 0;
+  private hosts = 0;
+
+  constructor(
+    private readonly stage: Stage,
+    private readonly story: Story,
+    private readonly journal: Journal,
+  ) {}
+
+  get replicas(): Replica[] {
+    return [...this.byHost.values()];
+  }
+
+  /** Those to which a load balancer sends requests. */
+  get serving(): Replica[] {
+    return this.replicas.filter(
+      ({ phase, blockedUntil }) => phase === 'open' && blockedUntil <= this.stage.now,
+    );
+  }
+
+  get isGreen(): boolean {
+    return this.replicas.every(({ phase, status }) => phase === 'open' && status?.state === 'green');
+  }
+
+  note(fact: Fact, pid = 0): void {
+    this.journal.add({ ...fact, at: this.stage.now, pid });
+  }
+
+  start(
+    { isApi, host = ++this.hosts }: { readonly isApi: boolean; readonly host?: number },
+    code = this.code,
+  ): void {
+    const { story } = this;
+    const pid = ++this.pids;
+    const name = `${isApi ? 'api' : 'worker'}-${story.setup.keepsNames ? 1 : pid}@host${host}`;
+    const launch = { pid, name, host, isApi, code, story };
+    this.note({ type: 'launched', name, isApi, ...code }, pid);
+    const process = this.stage.launch(launch, (note) => this.follow(replica, note));
+    const replica: Replica = { ...launch, process, phase: 'starting', blockedUntil: 0 };
+    this.byHost.set(host, replica);
+    if (this.standingOrder) process.send(this.standingOrder);
+  }
+
+  /** Ends whichever process runs on this machine by now. */
+  async end({ host }: Replica, how: Ending): Promise<void> {
+    const replica = this.byHost.get(host);
+    this.byHost.delete(host);
+    if (replica === undefined || replica.phase === 'gone') return;
+    const isGone = (): boolean => replica.phase === 'gone';
+    if (how === 'stop' && replica.phase === 'open') {
+      replica.phase = 'stopping';
+      this.note({ type: 'stopping' }, replica.pid);
+      replica.process.end(how);
+      if (await this.waitFor(isGone, GRACE_MS)) return;
+    }
+    replica.process.end(how === 'stop' ? 'kill' : how);
+    await this.waitFor(isGone, GRACE_MS);
+  }
+
+  block(replica: Replica, ms: number): void {
+    replica.blockedUntil = Math.max(replica.blockedUntil, this.stage.now + ms);
+    this.note({ type: 'blocked', until: replica.blockedUntil }, replica.pid);
+    replica.process.block(ms);
+  }
+
+  orderAll(order: Order): void {
+    this.standingOrder = order;
+    for (const { process } of this.replicas) process.send(order);
+  }
+
+  /** Resolves as soon as a run begins; with a key, a run of that timer. */
+  async findRunner(patienceMs: number, key?: string): Promise<Replica | void> {
+    const found = new Promise<Replica>((resolve) => {
+      this.onRun = (note, replica) => (key ?? note.key) === note.key && resolve(replica);
+    });
+    const runner = await Promise.race([found, this.stage.wait(patienceMs)]);
+    await this.stage.wait(0);
+    return runner;
+  }
+
+  async waitFor(holds: () => boolean, patienceMs: number): Promise<boolean> {
+    const deadline = this.stage.now + patienceMs;
+    while (!holds() && this.stage.now < deadline) await this.stage.wait(LOOK_MS);
+    return holds();
+  }
+
+  private follow(replica: Replica, note: Note): void {
+    this.journal.add(note);
+    if (note.type === 'opened') replica.phase = 'open';
+    if (note.type === 'status') replica.status = note;
+    if (note.type === 'began') this.onRun?.(note, replica);
+    if (note.type !== 'exited') return;
+    replica.phase = 'gone';
+    void this.stage
+      .wait(BACKOFF_MS)
+      .then(() => this.byHost.get(replica.host) === replica && this.start(replica, replica.code));
+  }
+}

@@ -1,0 +1,63 @@
+/** What was acknowledged is there: in a store that has become ready, under a lock, in a session, and on all nodes in the evening. */
+import { hasEngine } from '../story/story.js';
+import type { Findings } from './finding.js';
+import { groupBy, type Journal, type Request } from './journal.js';
+
+const PLACES = { ready: 'a ready store', locked: 'the holder of a lock', audit: 'the store in the evening' };
+/** Connected nodes have the same entries within this time. */
+const SPREAD_MS = 1_000;
+
+export function* findLostWrites(journal: Journal): Findings {
+  const counts = journal.listRequests('count');
+  const writes = journal.listRequests('set', 'deposit');
+  const deletes = groupBy(journal.listRequests('delete'), ({ key }) => key);
+  for (const { when, since, at, pid, count, keys } of journal.list('saw')) {
+    const isApart =
+      when === 'ready' && !hasEngine(journal.story.setup) && journal.was('disturbed', since - SPREAD_MS, at);
+    const excuse = isApart ? 'startInPartition' : undefined;
+    const before = when === 'ready' ? since - SPREAD_MS : since;
+    const present = new Set(keys);
+    if (when !== 'locked' && count < findHighest(counts, before))
+      yield { fault: `${PLACES[when]} lacks an update`, evidence: { at, pid, count }, excuse };
+    for (const { key, verb, doneAt } of writes) {
+      if (doneAt >= before || (when === 'locked' && verb !== 'deposit')) continue;
+      const removals = deletes.get(key) ?? [];
+      if (!present.has(key) && !removals.some((removal) => removal.at <= at))
+        yield { fault: `${PLACES[when]} lacks an entry`, evidence: { at, pid, key }, excuse };
+      if (present.has(key) && removals.some((removal) => removal.result === true && removal.doneAt < before))
+        yield { fault: `${PLACES[when]} has a deleted entry`, evidence: { at, pid, key }, excuse };
+    }
+  }
+}
+
+export function* findWrongCounts(journal: Journal): Findings {
+  const counts = journal.listRequests('count');
+  const seen = new Set<unknown>();
+  for (const call of counts.filter(({ doneAt }) => doneAt < Infinity)) {
+    if (seen.has(call.result) || Number(call.result) <= findHighest(counts, call.at))
+      yield { fault: 'an update is lost', evidence: call };
+    if (Number(call.result) > counts.filter(({ at }) => at <= call.doneAt).length)
+      yield { fault: 'an update counts twice', evidence: call };
+    seen.add(call.result);
+  }
+}
+
+export function* findWrongSessions(journal: Journal): Findings {
+  for (const calls of groupBy(journal.listRequests('login', 'logout', 'visit'), ({ key }) => key).values()) {
+    const loginAt = calls.find(({ verb }) => verb === 'login')?.doneAt ?? Infinity;
+    const logouts = calls.filter(({ verb }) => verb === 'logout');
+    for (const visit of calls.filter(({ verb, at }) => verb === 'visit' && at > loginAt)) {
+      if (visit.result === false && !logouts.some(({ at }) => at <= visit.doneAt))
+        yield { fault: 'a session is lost', evidence: visit };
+      if (visit.result === true && logouts.some(({ at, doneAt }) => at > loginAt && doneAt < visit.at))
+        yield { fault: 'a session outlives its logout', evidence: visit };
+    }
+  }
+}
+
+function findHighest(counts: readonly Request[], before: number): number {
+  return counts.reduce(
+    (most, { doneAt, result }) => (doneAt < before ? Math.max(most, Number(result)) : most),
+    0,
+  );
+}

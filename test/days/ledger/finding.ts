@@ -1,0 +1,23 @@
+/** What a rule finds, and all that can excuse it. An excuse needs a sentence of the manual, and a test looks for that sentence. */
+
+export const EXCUSES = {
+  paused: ['guides/jobs.md', 'Ticks during the pause are dropped.'],
+  disabled: ['guides/jobs.md', 'Ticks are dropped once a deploy has disabled it on all nodes.'],
+  blockedLeader: ['reference/guarantees.md', 'Code that a paused leader had begun may continue later.'],
+  blockedHolder: ['reference/guarantees.md', 'Code that a paused holder had begun may continue later.'],
+  startInPartition: [
+    'reference/guarantees.md',
+    'If it reaches only the smaller side of a partition, it gets the rest when the partition ends.',
+  ],
+} as const;
+
+export type Excuse = keyof typeof EXCUSES;
+
+export interface Finding {
+  /** The same words for each fault of a kind. */
+  readonly fault: string;
+  readonly evidence: object;
+  readonly excuse?: Excuse | undefined;
+}
+
+export type Findings = Iterable<Finding>;

@@ -1,0 +1,76 @@
+/** The notes of a day, and the questions that several rules ask of them. */
+import type { Fact, Note, Verb } from '../story/notes.js';
+import { describeFields, type Story } from '../story/story.js';
+
+/** A call that was refused or never answered may still take effect at any time, so its `doneAt` is `Infinity`. */
+export type Request = Note<'called'> & { readonly doneAt: number; readonly result: unknown };
+
+export class Journal {
+  readonly notes: Note[] = [];
+  readonly outcomes = new Map<number, Note<'answered' | 'refused'>>();
+  private readonly byType = new Map<Fact['type'], Note[]>();
+
+  constructor(readonly story: Story) {}
+
+  get morning(): number {
+    return this.list('morning')[0]?.at ?? Infinity;
+  }
+
+  get evening(): number {
+    return this.list('evening')[0]?.at ?? Infinity;
+  }
+
+  /** The processes that still run. */
+  get survivors(): Note<'launched'>[] {
+    return this.list('launched').filter(({ pid }) => this.findExit(pid) === Infinity);
+  }
+
+  add(note: Note): void {
+    const alike = this.byType.get(note.type) ?? [];
+    this.byType.set(note.type, alike);
+    // The notes of real processes arrive out of order.
+    for (const notes of [this.notes, alike])
+      notes.splice(notes.findLastIndex(({ at }) => at <= note.at) + 1, 0, note);
+    if (note.type === 'answered' || note.type === 'refused') this.outcomes.set(note.id, note);
+  }
+
+  list<Type extends Fact['type']>(type: Type, pid?: number): readonly Note<Type>[];
+  list(type: Fact['type'], pid?: number): readonly Note[] {
+    const notes = this.byType.get(type) ?? [];
+    return pid === undefined ? notes : notes.filter((note) => note.pid === pid);
+  }
+
+  listRequests(...verbs: readonly Verb[]): Request[] {
+    return this.list('called')
+      .filter(({ verb }) => verbs.includes(verb))
+      .map((call) => {
+        const outcome = this.outcomes.get(call.id);
+        const answer = outcome?.type === 'answered' ? outcome : undefined;
+        return { doneAt: answer?.at ?? Infinity, result: answer?.result, ...call };
+      });
+  }
+
+  findExit(pid: number): number {
+    return this.list('exited', pid)[0]?.at ?? Infinity;
+  }
+
+  /** Whether this process, or any, was in that condition at some time of the span. */
+  was(type: 'blocked' | 'disturbed', from: number, to: number, pid?: number): boolean {
+    return this.list(type, pid).some(({ at, until }) => at <= to && until >= from);
+  }
+
+  /** Times are shown as seconds since the start of the day. */
+  describe(fields: object): string {
+    const start = this.notes[0]?.at ?? 0;
+    return describeFields(fields).replace(/\b\d{13}\b/g, (time) => String((Number(time) - start) / 1_000));
+  }
+}
+
+export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
+  }
+  return groups;
+}

@@ -1,0 +1,90 @@
+/** The command `npm run days`. */
+import { randomInt } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { Day } from './director/day.js';
+import type { Journal } from './ledger/journal.js';
+import { describeFaults, judgeDay } from './ledger/ledger.js';
+import { drawStory, shrinkStory } from './story/draw-story.js';
+import { describeStory, type Story } from './story/story.js';
+import { VirtualStage } from './virtual/virtual-stage.js';
+
+const USAGE = `Runs generated days of an application in virtual time.
+
+  --seed <n,...>  the first seed, or several (default: a random one)
+  --days <n>      the number of days from each of them (default: 1)
+  --shrink        prints the shortest story that has the first fault of a day
+  --notes         prints the story, and all that the application has seen`;
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: 'string', default: String(randomInt(1_000_000_000)) },
+    days: { type: 'string', default: '1' },
+    shrink: { type: 'boolean' },
+    notes: { type: 'boolean' },
+    help: { type: 'boolean' },
+  },
+});
+
+async function liveDay(story: Story): Promise<Journal> {
+  const stage = new VirtualStage(story.setup);
+  const day = new Day(stage, story);
+  process.on('uncaughtException', day.noteError);
+  try {
+    return await day.live();
+  } finally {
+    stage.close();
+    process.off('uncaughtException', day.noteError);
+  }
+}
+
+async function shrinkDay(seed: number, fault: string): Promise<Journal> {
+  const fails = async (story: Story): Promise<boolean> =>
+    judgeDay(await liveDay(story)).some((found) => found.fault === fault && !found.excuse);
+  return liveDay(await shrinkStory(seed, fails));
+}
+
+function printDay(journal: Journal): void {
+  const { story, notes } = journal;
+  if (values.notes)
+    for (const { at, pid, ...fact } of notes) console.log(journal.describe({ at, pid, ...fact }));
+  if (values.notes || values.shrink) console.log(describeStory(story).join('\n'));
+  for (const line of describeFaults(journal))
+    console.log(`seed ${story.setup.seed}, ${story.setup.backend}: ${line}`);
+}
+
+async function liveDays(seeds: readonly number[]): Promise<void> {
+  const tally = new Map<string, number[]>();
+  let [failed, livedMs] = [0, 0];
+  for (const seed of seeds) {
+    const journal = await liveDay(drawStory(seed));
+    const findings = judgeDay(journal);
+    for (const { fault, excuse } of findings) {
+      const kind = excuse ? `excused as ${excuse}` : fault;
+      tally.set(kind, [...(tally.get(kind) ?? []), seed]);
+    }
+    const fault = findings.find(({ excuse }) => !excuse)?.fault;
+    if (fault || values.notes) printDay(fault && values.shrink ? await shrinkDay(seed, fault) : journal);
+    failed += Number(fault !== undefined);
+    livedMs += (journal.notes.at(-1)?.at ?? 0) - (journal.notes[0]?.at ?? 0);
+  }
+  for (const [kind, found] of tally) console.log(`${found.length} × ${kind} (${found.slice(0, 8).join()})`);
+  const { user, system } = process.cpuUsage();
+  const [lived, cost] = [livedMs / 1e3, (user + system) / 1e6].map((sum) => (sum / seeds.length).toFixed(2));
+  console.log(
+    `${failed} of ${seeds.length} days from seed ${seeds[0]} have a fault. A day lasted ${lived} s, and took ${cost} s of processor time.`,
+  );
+  process.exitCode = Number(failed > 0);
+}
+
+if (values.help || !/^\d{1,9}(,\d{1,9})*$/.test(values.seed) || !/^[1-9]\d{0,5}$/.test(values.days)) {
+  console.log(USAGE);
+  process.exitCode = values.help ? 0 : 2;
+} else {
+  // Without a listener, each node warns that the shutdown hooks are off.
+  process.on('SIGTERM', () => process.exit(143));
+  await liveDays(
+    values.seed
+      .split(',')
+      .flatMap((first) => Array.from({ length: Number(values.days) }, (_, index) => Number(first) + index)),
+  );
+}

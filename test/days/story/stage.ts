@@ -1,0 +1,21 @@
+/** Where a day takes place: in virtual time, or with real processes and a real server. */
+import type { Launch, Note, Order } from './notes.js';
+import type { Ending, Outage } from './story.js';
+
+export interface StageProcess {
+  send(order: Order): void;
+  /** The note `exited` follows. */
+  end(how: Ending): void;
+  block(ms: number): void;
+  /** A silent cut holds all traffic back. Another one breaks the connections. */
+  cut(ms: number, isSilent: boolean): void;
+}
+
+export interface Stage {
+  readonly now: number;
+  wait(ms: number): Promise<void>;
+  launch(launch: Launch, write: (note: Note) => void): StageProcess;
+  slowDown(latencyMs: number, ms: number): void;
+  /** Disturbs the engine, or the disks of a mesh. No stored data is lost. */
+  disturbStorage(how: Outage, ms: number): void;
+}
