@@ -1,6 +1,7 @@
 /** Every public name and member has a docstring with units and defaults, which users read in their editor. */
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { DEFAULTS } from '@nest-cluster/core/internal';
 import ts from 'typescript';
 
 const LIBS = join(__dirname, '../../libs');
@@ -52,7 +53,7 @@ function needsDocs(member: ts.Symbol): boolean {
 }
 
 /**
- * Times need a unit. Optional options need a default, what they replace, or what happens if they are unset. The options in a group,
+ * Times need a unit. Optional options need a stated default. The options in a group,
  * such as `Partial<BusSettings>`, have defaults of their own.
  */
 function isComplete(owner: string, member: ts.Symbol): boolean {
@@ -62,7 +63,7 @@ function isComplete(owner: string, member: ts.Symbol): boolean {
   const isGroup = declaration !== undefined && /\bPartial</.test(declaration.getText());
   const isOption = owner.endsWith('Options') && (member.flags & ts.SymbolFlags.Optional) !== 0 && !isGroup;
   const hasUnit = !member.name.endsWith('Ms') || /milliseconds|\bms\b/.test(text);
-  return hasUnit && (!isOption || /\b(?:default|unset|without|instead of|replaces)\b/i.test(text));
+  return hasUnit && (!isOption || /\bdefault\b/i.test(text));
 }
 
 function undocumented(name: string, symbol: ts.Symbol): string[] {
@@ -86,4 +87,36 @@ it.each(PACKAGES)('every public name of @nest-cluster/%s has a docstring', (lib)
     return file === undefined || isDeprecated(symbol) ? [] : undocumented(symbol.name, target);
   });
   expect(silent).toEqual([]);
+});
+
+/** Reads `default 10000`, `Default: 1 MiB` or a value in backticks. */
+function readDefault(member: ts.Symbol): string | undefined {
+  const text = ts.displayPartsToString(member.getDocumentationComment(checker));
+  const [, value, unit] = /default:?\s+`?(\d[\d,]*(?:\.\d+)?|[\w-]+)( MiB)?/i.exec(text) ?? [];
+  return unit ? String(Number(value) * 2 ** 20) : value?.replaceAll(',', '');
+}
+
+// The default name of the cluster applies only if the application's package has none.
+const { cluster: _fallback, ...MODULE_DEFAULTS } = DEFAULTS;
+
+it.each([
+  ['core', 'ClusterOptions', MODULE_DEFAULTS],
+  ['core', 'StoreLimits', DEFAULTS.store],
+  ['core', 'BusSettings', DEFAULTS.bus],
+  ['protocol', 'LeadershipOptions', DEFAULTS.leadership],
+  ['protocol', 'MembershipOptions', DEFAULTS.membership],
+])('the docstrings of %s: %s state the defaults that the code has', (lib, name, defaults) => {
+  const declaration = program
+    .getSourceFiles()
+    .filter(({ fileName }) => fileName.includes(`/libs/${lib}/`))
+    .flatMap(({ statements }) => statements.filter(ts.isInterfaceDeclaration))
+    .find((each) => each.name.text === name);
+  const members = declaration && checker.getSymbolAtLocation(declaration.name)?.members;
+  const options = Object.entries(defaults).flatMap(([option, value]: [string, unknown]) => {
+    const member = members?.get(ts.escapeLeadingUnderscores(option));
+    if (member === undefined || typeof value === 'object') return [];
+    return { option, actual: JSON.stringify(value).replaceAll('"', ''), stated: readDefault(member) };
+  });
+  expect(options).not.toEqual([]);
+  expect(options.filter(({ actual, stated }) => actual !== stated)).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** `docs/reference/errors.md` explains every error code, every warning, and every logged warning that does not say what to do. */
+/** `docs/reference/errors.md` explains every error code, every warning, and every logged warning . */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
@@ -36,14 +36,11 @@ const MADE_ELSEWHERE: Readonly<Record<string, string>> = {
   'leadership.refusal().message);': 'the election … needs a quorum',
   what: 'the store of this node stopped; restart the process',
   failure: ' was not cached',
+  'locked);': 'some tables of the cluster lack the grants of its others',
   'text);':
     'Redis may delete the entries of the store and the schedules when its memory is full: set maxmemory-policy',
   '`${message} (${code})`': 'CLUSTER_NOT_GREEN',
 };
-
-/** A clause that begins with an order, or that names the variable which the reader needs. */
-const REMEDY =
-  /(?:^|[;:.] )(?:add|call|create|give|install|make|mark|move|pass|raise|remove|restart|return|send|set|subscribe|wait) |CLUSTER_ROLE=/i;
 
 /** The message with `…` for each inserted value. */
 const textOf = (logged: string): string =>
@@ -58,7 +55,7 @@ const isExplained = (part: string): boolean =>
     (text) => text.includes(part) || text.split('…').some((each) => each.length > 10 && part.includes(each)),
   );
 
-it('explains each message that is logged as a warning or error, unless it says what to do', () => {
+it('explains each message that is logged as a warning or error', () => {
   const messages = [...sources()].flatMap((path) =>
     Array.from(readFileSync(path, 'utf8').matchAll(LOGGED), ([, logged = '']) => ({
       path: relative(ROOT, path),
@@ -66,5 +63,5 @@ it('explains each message that is logged as a warning or error, unless it says w
     })),
   );
   expect(messages.length).toBeGreaterThan(40);
-  expect(messages.filter(({ text }) => !REMEDY.test(text) && !isExplained(longestPartOf(text)))).toEqual([]);
+  expect(messages.filter(({ text }) => !isExplained(longestPartOf(text)))).toEqual([]);
 });

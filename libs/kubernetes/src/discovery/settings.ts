@@ -43,7 +43,7 @@ export interface KubernetesOptions {
    */
   readonly watchSilenceMs?: number;
   /**
-   * Provides address and credentials of the API, instead of the pod's service account or `KUBECONFIG`. Called
+   * Provides address and credentials of the API. Default: the pod's service account or `KUBECONFIG`. Called
    * again when the server rejects them or does not respond.
    */
   readonly kubeConfig?: LoadKubeConfig;

@@ -55,7 +55,7 @@ export interface ListOptions {
   readonly sizeMin: number;
   /** Most voters. */
   readonly votersMax: number;
-  /** Duration of the lease if another system keeps it, in milliseconds (V7). Unset with the nodes' own votes. */
+  /** Duration of the lease if another system keeps it, in milliseconds (V7). Default: the nodes vote themselves. */
   readonly engineLeaseMs?: (() => number) | undefined;
 }
 

@@ -50,7 +50,7 @@ export interface RunOptions extends SettingsOverrides {
   readonly showsMessages?: boolean;
   /** Adds a store to every node. Default: none. */
   readonly store?: StoreImplementation | undefined;
-  /** Uses combined faults, and checkers without exceptions. */
+  /** Uses combined faults, and checkers without exceptions. Default false. */
   readonly strict?: boolean;
   /** Gives every node a disk. Default: false. */
   readonly disk?: boolean;

@@ -112,12 +112,12 @@ export interface ClusterOptions {
   /**
    * Secret shared by all nodes. It authenticates and encrypts links. With several secrets, the first one
    * encrypts and all decrypt, so a rolling restart can replace it. `CLUSTER_SECRET`, comma-separated, or a
-   * file named by `CLUSTER_SECRET_FILE`. Without a secret the node binds to loopback only.
+   * file named by `CLUSTER_SECRET_FILE`. Default: none, and the node binds to loopback only.
    */
   readonly secret?: string | readonly string[];
   /**
    * Mutual TLS instead of a secret, each in PEM. Files: `CLUSTER_TLS_CA_FILE`, `CLUSTER_TLS_CERT_FILE`,
-   * `CLUSTER_TLS_KEY_FILE`.
+   * `CLUSTER_TLS_KEY_FILE`. Default: none.
    */
   readonly certificates?: CertificateOptions;
   /**
@@ -192,11 +192,11 @@ export interface ClusterOptions {
    * `worker`.
    */
   readonly thread?: 'worker' | 'main';
-  /** Replaces TCP. Only with `thread: 'main'`; for tests. */
+  /** Replaces TCP. Only with `thread: 'main'`; for tests. Default: TCP. */
   readonly transport?: Transport | TransportFactory;
-  /** Replaces the clocks, timers and random numbers of Node. Only with `thread: 'main'`; for tests. */
+  /** Replaces the clocks, timers and random numbers of Node. Only with `thread: 'main'`; for tests. Default: Node's own. */
   readonly runtime?: Runtime;
-  /** A provider that elects the leader instead of the nodes, or settings: `CLUSTER_LEASE_MS`, `CLUSTER_RENEW_MS`, `CLUSTER_STALL_MS`, `CLUSTER_CANDIDATE`, `CLUSTER_STABLE_VIEW_MS`. */
+  /** A provider that elects the leader instead of the nodes, or settings: `CLUSTER_LEASE_MS`, `CLUSTER_RENEW_MS`, `CLUSTER_STALL_MS`, `CLUSTER_CANDIDATE`, `CLUSTER_STABLE_VIEW_MS`. Default: the nodes or their `engine` elect the leader. */
   readonly leadership?: LeadershipProvider | LeadershipSettings;
   /** See `MembershipOptions`; `CLUSTER_MEMBERSHIP_PROBE_INTERVAL_MS` and so on. */
   readonly membership?: Partial<MembershipOptions> & {

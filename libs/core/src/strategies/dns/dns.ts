@@ -32,8 +32,8 @@ export interface DnsOptions {
   /** Control port of all nodes, for `A` and `AAAA`. `CLUSTER_DNS_PORT`, default: the same as this node's. */
   readonly port?: number;
   /**
-   * DNS servers to use instead of the system's, each as `address` or `address:port`. Also used for the hosts
-   * in SRV records. `CLUSTER_DNS_SERVERS`, comma-separated.
+   * DNS servers to use, each as `address` or `address:port`. Also used for the hosts
+   * in SRV records. `CLUSTER_DNS_SERVERS`, comma-separated. Default: the system's.
    */
   readonly servers?: string | readonly string[];
 }

@@ -58,7 +58,7 @@ export interface ClusterCronOptions extends ClusterRunOptions {
   readonly runOn?: 'leader' | 'any';
   /** Time zone of the expression, such as `Europe/Warsaw`. Default `UTC`. */
   readonly timeZone?: string;
-  /** Instead of `timeZone`: minutes ahead of UTC. */
+  /** Instead of `timeZone`: minutes ahead of UTC. Default: `timeZone` applies. */
   readonly utcOffset?: number;
   /**
    * This node starts no tick for this many milliseconds after its own start. Ticks that become due meanwhile count as `missed`.
