@@ -11,6 +11,7 @@ import { benchDistant } from './distant/main.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchRepeat, benchTicks, benchTimers } from './jobs/main.mjs';
 import { benchCrowd, benchSpread } from './jobs/spread.mjs';
+import { benchOrders } from './jobs/orders.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
@@ -25,6 +26,7 @@ const BENCHES = {
   repeat: benchRepeat,
   spread: benchSpread,
   crowd: benchCrowd,
+  orders: benchOrders,
   stored: benchStored,
   distant: benchDistant,
   requests: benchRequests,

@@ -30,6 +30,19 @@ serve({
     for (let first = 0; first < count; first += batch)
       await scheduler.addBatch(Array.from({ length: batch }, (_, at) => timerOf(dueAt, first + at)));
   },
+  async placeOrders(ms) {
+    const { Client } = await import('pg');
+    const client = new Client(url);
+    await client.connect();
+    await client.query('create table if not exists orders (id serial primary key)');
+    const placeOrder = async () => {
+      await client.query('begin');
+      const { rows } = await client.query('insert into orders default values returning id');
+      await scheduler.addInTransaction(timerOf(Date.now() + 3_600_000, rows[0].id), client);
+      await client.query('commit');
+    };
+    return callLoad(placeOrder, { lanes: 1, ms }).finally(() => client.end());
+  },
   startTicks: async () => void (await scheduler.startTicks?.()),
   pause: async () => void (await scheduler.pause()),
   resume: async () => void (await scheduler.resume()),

@@ -23,6 +23,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   Guides: [
     ['Scheduled jobs', 'guides/jobs'],
     ['Schedules at run time', 'guides/schedules'],
+    ['Schedules in your transaction', 'guides/transactions'],
     ['Leadership', 'guides/leadership'],
     ['Elections by name', 'guides/elections'],
     ['Locks', 'guides/locks'],

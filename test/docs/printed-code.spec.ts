@@ -9,6 +9,7 @@ const fence = (code: string): string => `\`\`\`ts\n${code}\`\`\``;
 it.each([
   ['guides/jobs', 'nightly-report.ts'],
   ['guides/jobs', 'nightly-report.spec.ts'],
+  ['guides/transactions', 'transactions.spec.ts'],
   ['guides/leadership', 'poller-example.ts'],
   ['guides/locks', 'wallets-example.ts'],
   ['guides/websockets', 'socket-io-example.ts'],

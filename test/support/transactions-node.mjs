@@ -1,17 +1,28 @@
 // Makes and cancels schedules in a transaction of each client in the folder CLIENTS, and prints the names that are left.
+// Without CLUSTER_ENGINE, it uses an engine in memory.
 import 'reflect-metadata';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { NestFactory } from '@nestjs/core';
 import { ClusterCrons, ClusterModule } from '@nest-cluster/core';
+import { isolatedCluster } from '@nest-cluster/testing';
 
 const { openClients } = await import(pathToFileURL(join(process.env.CLIENTS, 'transactions.mjs')).href);
-const root = { module: class App {}, imports: [ClusterModule.forRoot({ schedules: 'indexed' })] };
+const options = { schedules: 'indexed' };
+const root = {
+  module: class App {},
+  imports: [ClusterModule.forRoot(process.env.CLUSTER_ENGINE ? options : isolatedCluster(options))],
+};
 const crons = (await NestFactory.createApplicationContext(root, { logger: false })).get(ClusterCrons);
 const at = Date.now() + 3_600_000;
 const rollback = new Error('roll back');
 const left = {};
-for (const [handler, transact] of Object.entries(await openClients(process.env.CLUSTER_ENGINE))) {
+const { pools, transactions } = await openClients(process.env.DATABASE_URL);
+for (const [name, transaction] of Object.entries(pools)) {
+  const answer = await crons.schedule('pg', { name, at }, { transaction }).then(() => 'made', String);
+  if (!answer.includes('is not open')) left[`the pool ${name}`] = answer;
+}
+for (const [handler, transact] of Object.entries(transactions)) {
   for (const ending of ['commit', 'rollback']) {
     await crons.schedule(handler, { name: `cancelled? ${ending}`, at });
     await transact(async (transaction) => {

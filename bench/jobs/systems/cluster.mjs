@@ -30,6 +30,8 @@ export async function open({ hasTicks, noteRun, concurrency = CONCURRENCY }) {
     isReady: (size) => cluster.state === 'green' && cluster.size.current === size && store.ready,
     isLeader: () => cluster.self.leader,
     addTimer: (data) => crons.schedule('timers', { name: data.name, at: data.dueAt, data }),
+    addInTransaction: (data, transaction) =>
+      crons.schedule('timers', { name: data.name, at: data.dueAt, data }, { transaction }),
     // Earlier builds have only `list`.
     hasTimers: async () => (await (crons.listSchedules ?? crons.list).call(crons, { limit: 1 })).length > 0,
     pause: () => crons.pauseHandler('timers'),

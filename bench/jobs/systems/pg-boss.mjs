@@ -20,6 +20,11 @@ export async function open({ url, hasTicks, hangs, noteRun }) {
   });
   return {
     addTimer,
+    addInTransaction: (data, client) =>
+      boss.send(name, data, {
+        startAfter: new Date(data.dueAt),
+        db: { executeSql: (sql, values) => client.query(sql, values) },
+      }),
     addBatch: (all) => boss.insert(all.map((data) => ({ name, data, startAfter: new Date(data.dueAt) }))),
     startTicks: addTick,
     hasTimers: async () => (await boss.getQueueSize(name, { before: 'completed' })) > 0,

@@ -1,4 +1,4 @@
-// For each client, a function that runs `work` in a transaction, and rolls it back if `work` throws.
+// For each client, a function that runs `work` in a transaction, and rolls it back if `work` throws. `pools` are no transactions.
 import { MikroORM } from '@mikro-orm/postgresql';
 import { PrismaPg } from '@prisma/adapter-pg';
 import prisma from '@prisma/client';
@@ -8,6 +8,7 @@ import knex from 'knex';
 import { CamelCasePlugin, Kysely, PostgresDialect } from 'kysely';
 import pg from 'pg';
 import postgres from 'postgres';
+import { Sequelize } from 'sequelize';
 import { DataSource } from 'typeorm';
 
 export async function openClients(url) {
@@ -29,7 +30,26 @@ export async function openClients(url) {
       client.release();
     }
   };
-  return {
+  const sequelize = new Sequelize(url, { logging: false });
+  const pools = {
+    pg: pool,
+    postgres: postgres(url),
+    typeOrm,
+    manager: typeOrm.manager,
+    mikroOrm: mikroOrm.em.fork(),
+    knex: knex({ client: 'pg', connection: url }),
+    prismaClient,
+    kysely,
+    drizzle: drizzlePg(pool),
+    sequelize,
+  };
+  const transactions = {
+    sequelize: (work) => sequelize.transaction(work),
+    'sequelize-function': (work) =>
+      sequelize.transaction((transaction) =>
+        work((sql, bind) => sequelize.query(sql, { bind, transaction })),
+      ),
+    'mikro-orm-injected': (work) => mikroOrm.em.transactional(() => work(mikroOrm.em)),
     pg: withPg,
     function: (work) =>
       withPg((client) => work(async (sql, values) => (await client.query(sql, values)).rows)),
@@ -43,4 +63,5 @@ export async function openClients(url) {
     'drizzle-pg': (work) => drizzlePg(pool).transaction(work),
     'drizzle-postgres': (work) => drizzlePostgresJs(postgres(url)).transaction(work),
   };
+  return { pools, transactions };
 }

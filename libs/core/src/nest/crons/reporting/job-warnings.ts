@@ -71,7 +71,7 @@ export class JobWarnings {
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
         delayed.push(
-          `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang`,
+          `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang. If none runs, end the transactions that hold them`,
         );
       const old = isPaused ? this.placement.findOldNode(handlerKeyOf(name)) : undefined;
       if (old !== undefined)
