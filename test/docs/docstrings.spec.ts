@@ -96,14 +96,15 @@ function readDefault(member: ts.Symbol): string | undefined {
   return unit ? String(Number(value) * 2 ** 20) : value?.replaceAll(',', '');
 }
 
-// The default name of the cluster applies only if the application's package has none.
-const { cluster: _fallback, ...MODULE_DEFAULTS } = DEFAULTS;
+// These defaults depend on the application's package, on the address, and on the lease.
+const { cluster: _cluster, port: _port, ...MODULE_DEFAULTS } = DEFAULTS;
+const { renewMs: _renewMs, ...LEADERSHIP_DEFAULTS } = DEFAULTS.leadership;
 
 it.each([
   ['core', 'ClusterOptions', MODULE_DEFAULTS],
   ['core', 'StoreLimits', DEFAULTS.store],
   ['core', 'BusSettings', DEFAULTS.bus],
-  ['protocol', 'LeadershipOptions', DEFAULTS.leadership],
+  ['protocol', 'LeadershipOptions', LEADERSHIP_DEFAULTS],
   ['protocol', 'MembershipOptions', DEFAULTS.membership],
 ])('the docstrings of %s: %s state the defaults that the code has', (lib, name, defaults) => {
   const declaration = program
