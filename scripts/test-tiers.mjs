@@ -32,7 +32,7 @@ const HEAVY = [
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'test/boundaries/api',
   'test/docs/(docstrings|examples|features|guide-tests|on-an-engine|schedules|sessions|what-fits)',
-  'test/integration/(backup|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
+  'test/integration/(backup|cache-bursts|moves|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
   'test/integration/(application-code|clean-shutdown|engine-requests|http-errors|leader-only-transports|mocks|transports-shutdown)',
   'test/integration/management/(?!rest[.]).*',
 ];

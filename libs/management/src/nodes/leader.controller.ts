@@ -45,7 +45,10 @@ export class LeaderController {
   @Operation(leaderOperations.readiness)
   readiness(@Res() response: HttpResponse): void {
     const { token } = this.leadership;
-    if (this.leadership.isLeader()) return answer(response, 200, { leader: true, token });
+    // Behind such a load balancer, an operator must still reach a cluster that holds its work.
+    const { holdsWork, hasLease } = this.leadership;
+    if (holdsWork === true ? hasLease : this.leadership.isLeader())
+      return answer(response, 200, { leader: true, token });
     const name = this.leadership.leader?.name;
     const who = name === undefined ? 'there is no known leader' : `${name} leads`;
     throw new Problem(503, 'CLUSTER_NOT_LEADER', `this node does not lead; ${who}`);

@@ -4,7 +4,7 @@ import type { MessageBus, TakePart } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';
-import type { Leadership } from '../leadership/leadership.js';
+import { HOLDS_WORK, type Leadership } from '../leadership/leadership.js';
 
 export interface LeaderAsk {
   readonly topic: string;
@@ -16,7 +16,7 @@ export interface LeaderAsk {
 }
 
 export interface LeaderSearch {
-  readonly leadership: Pick<Leadership, 'leader'>;
+  readonly leadership: Pick<Leadership, 'leader'> & { readonly holdsWork?: boolean };
   readonly wait: LeaderWait;
   /** This node leaves, and no leader will take the request (N6). */
   readonly isHopeless: () => boolean;
@@ -55,7 +55,7 @@ export async function requestLeader(
         noHandler ??
         new ClusterError(
           'CLUSTER_NOT_LEADER',
-          `${topic} did not run: ${to && bus().isStarting(to) ? `the bootstrap hooks of the leader ${to.name} did not end` : 'there was no leader'} within ${timeoutMs} ms`,
+          `${topic} did not run: ${to && bus().isStarting(to) ? `the bootstrap hooks of the leader ${to.name} did not end` : 'there was no leader'} within ${timeoutMs} ms${leadership.holdsWork === true ? `; ${HOLDS_WORK}` : ''}`,
         )
       );
     const wasNamed = named !== undefined;

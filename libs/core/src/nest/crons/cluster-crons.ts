@@ -438,7 +438,7 @@ export class ClusterCrons<Schedules = unknown> {
           { ...this.status.of(key), schedule: null },
           this.clock.now(),
         );
-        return change(empty);
+        return change({ ...empty, createdAt: empty.upTo });
       });
       if (hasMoved) await this.changeRecord(key, (record) => record && change(record));
     });

@@ -49,7 +49,11 @@ export class Elections {
         this.current?.feed(inputOf(key, register)),
       );
     node.register('elections', {
-      enter: (self, running) => this.start(candidateOf(self, running, node, options)),
+      enter: (self, running) =>
+        this.start({
+          ...candidateOf(self, running, node, options),
+          ...(options.holdWork && { candidate: false }),
+        }),
       handOver: (timeoutMs) => this.release(timeoutMs),
       stop: () => this.stop(),
     });
@@ -111,7 +115,7 @@ export class Elections {
   }
 
   private enter(leadership: NamedLeadership, driver: ElectionDriver, self: LeadershipSelf): void {
-    this.offers.offerElection(leadership.election);
+    if (!this.options.holdWork) this.offers.offerElection(leadership.election);
     const engine = this.node.running?.leadership.forElection?.(leadership.election);
     if (engine !== undefined) return void this.standAt(engine, leadership, self);
     const provider = new RegisterElection(

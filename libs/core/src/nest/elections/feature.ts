@@ -3,11 +3,12 @@ import { Elections } from './elections.js';
 import { LeaderOffers } from './leader-offers.js';
 import { LeaderWarnings } from './leader-warnings.js';
 import { StartingCandidate } from './starting-candidate.js';
+import { WorkHold } from './work-hold.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { DEFAULTS } from '../options/defaults.js';
 
 export const ELECTIONS: Feature = {
-  providers: [Elections, LeaderOffers, LeaderWarnings, StartingCandidate],
+  providers: [Elections, LeaderOffers, LeaderWarnings, StartingCandidate, WorkHold],
   options: (reader) => ({
     rebalanceAfterMs: reader.integer(
       reader.at('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),

@@ -1,6 +1,7 @@
 /**
  * A node takes no jobs until its bootstrap hooks have ended, and they may never end. It therefore leaves each election to a started
- * candidate (L7). Without one it leads, because its hooks may need a leader (N10).
+ * candidate (L7). Without one it leads, because its hooks may need a leader (N10). A node that holds its work does the same for as
+ * long as it runs (R9).
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { NodeInfo } from '@nest-cluster/protocol';
@@ -13,6 +14,7 @@ import type { RunningNode } from '../node/node-part.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { LeaderOffers } from './leader-offers.js';
+import { WorkHold } from './work-hold.js';
 
 const REVIEW_MS = 250;
 /** Nodes that start together end their hooks at different times, which should not change the leader. In milliseconds. */
@@ -42,12 +44,15 @@ export class StartingCandidate {
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
+    @Inject(WorkHold) private readonly hold: WorkHold,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     node.register('starting candidate', {
-      enter: (_self, running) => node.isOpen || this.reviewLater(running),
-      opened: () => this.stop(),
+      enter: (_self, running) => (node.isOpen && !leadership.holdsWork) || this.reviewLater(running),
+      opened: () => {
+        if (!leadership.holdsWork) this.stop();
+      },
       release: () => this.stop(),
     });
   }
@@ -61,7 +66,9 @@ export class StartingCandidate {
 
   private review(running: RunningNode): void {
     const { leadership, offers } = this;
-    const started = otherCandidates(running).filter((node) => !running.data.bus.isStarting(node));
+    const started = otherCandidates(running).filter(
+      (node) => !running.data.bus.isStarting(node) && !this.hold.holdsWork(node.incarnation),
+    );
     leadership.deferToOthers(started.length > 0);
     this.reviewTerm(leadership, started[0]);
     for (const [name, election] of leadership.entered)
@@ -79,14 +86,14 @@ export class StartingCandidate {
       patienceMs: PATIENCE_MS,
     };
     this.overstays.set(election, overstay);
-    if (started === undefined || !election.isLeader()) return void (overstay.since = undefined);
+    if (started === undefined || !election.hasLease) return void (overstay.since = undefined);
     const now = this.runtime.mono();
     overstay.since ??= now;
     if (election.isWorking) overstay.workedAt = now;
     const idleSince = Math.max(overstay.since, overstay.workedAt);
     if (now < Math.min(idleSince + overstay.patienceMs, overstay.since + WORK_MS)) return;
     overstay.patienceMs = Math.min(2 * overstay.patienceMs, PATIENCE_MAX_MS);
-    const why = `because its bootstrap hooks still run and ${started.name} has started`;
+    const why = `because ${election.holdsWork ? 'it holds its work' : 'its bootstrap hooks still run'} and ${started.name} has started`;
     if (election.isWorking)
       this.logger.warn(
         `this node aborts its leader work after an hour, ${why}; move longer work under a lock, or out of the hooks`,

@@ -65,6 +65,7 @@ export class ClusterLeadership extends Leadership {
   ) {
     super(runtime);
     if (options === undefined) return;
+    this.holdsWork = options.holdWork;
     // During a failover between hosts, a quick refusal lets the client try another node.
     const isAlone = (): boolean => options.singleHost || node?.running?.plane.view().expected === 1;
     this.patienceMs = (isFirst) => (isFirst || isAlone() ? options.store.writeTimeoutMs : 0);
@@ -100,6 +101,7 @@ export class ClusterLeadership extends Leadership {
       );
     }
     const election = new NamedLeadership(name, this.events, this.runtime);
+    election.holdsWork = this.holdsWork;
     election.patienceMs = this.patienceMs;
     this.entered.set(name, election);
     this.candidacies?.enter(election);
@@ -145,7 +147,7 @@ export class ClusterLeadership extends Leadership {
 
   /** @internal */
   override endLeaderWork(timeoutMs: number): Promise<void> {
-    this.handsOver = this.isLeader();
+    this.handsOver = this.hasLease;
     return super.endLeaderWork(timeoutMs);
   }
 

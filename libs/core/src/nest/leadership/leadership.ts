@@ -32,6 +32,7 @@ import { messageOf } from '../../ports/unknown-value.js';
 const CALLS_MS = 2_000;
 /** Further calls do not wait for an election. */
 const WAITING_CALLS_MAX = 1_000;
+export const HOLDS_WORK = 'this node does no leader work while it has holdWork (CLUSTER_HOLD_WORK)';
 const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'this node does not lead'));
 
 /**
@@ -43,6 +44,8 @@ export abstract class Leadership {
   readonly turn: TurnBudget;
   /** @internal The jobs and handlers of this node that belong to this election. */
   readonly jobs = new Set<{ readonly hasRun: boolean }>();
+  /** @internal The application sees no term of this node. It may still lead, because locks and conditional writes need that (R9). */
+  holdsWork = false;
   protected readonly logger = new TextLogger('ClusterLeadership');
   private readonly renewals: RenewalWatch;
   private readonly unsettled = new UnsettledTerms();
@@ -84,8 +87,13 @@ export abstract class Leadership {
   /** Reports another leader, or none. */
   protected abstract reportLeader(leader: LeaderView | null, previous: LeaderView | null): void;
 
-  /** True while this node holds the lease. False before the start. */
+  /** True while this node holds the lease. False before the start, and with the option `holdWork`. */
   isLeader(): boolean {
+    return !this.holdsWork && this.hasLease;
+  }
+
+  /** @internal Like `isLeader()`, but also true if this node leads only for the cluster itself. */
+  get hasLease(): boolean {
     const { provider, term } = this;
     if (provider === undefined || term === undefined || term.isOver) return false;
     // The next term may have begun before this thread received the end of the last one (L3).
@@ -198,7 +206,8 @@ export abstract class Leadership {
   }
 
   private get isUndecided(): boolean {
-    if (!this.isStarted || !this.mayLead || this.isEndingWork || !this.takesCalls) return false;
+    if (!this.isStarted || !this.mayLead || this.holdsWork || this.isEndingWork || !this.takesCalls)
+      return false;
     return (!this.isLeader() || this.isSuspended) && (this.leader === null || this.isLastLeader);
   }
 
@@ -290,6 +299,7 @@ export abstract class Leadership {
 
   /** @internal The error for callers when this node does not lead. */
   refusal(): ClusterError {
+    if (this.holdsWork) return new ClusterError('CLUSTER_NOT_LEADER', HOLDS_WORK);
     const name = this.isLastLeader ? undefined : this.leader?.name;
     const who = name === undefined ? 'there is no known leader' : `${name} leads`;
     return new ClusterError('CLUSTER_NOT_LEADER', `this node does not lead; ${who}`);
@@ -409,6 +419,7 @@ export abstract class Leadership {
         this.reports?.review();
       },
     );
+    if (this.holdsWork) return;
     this.reports = new TermReports(
       term,
       {

@@ -21,6 +21,7 @@ export class NamedLeadership extends Leadership {
   }
 
   override refusal(): ClusterError {
+    if (this.holdsWork) return super.refusal();
     if (this.providerName === REGISTERS && this.guarantee === 'best-effort')
       return new ClusterError(
         'CLUSTER_NO_GUARANTEE',

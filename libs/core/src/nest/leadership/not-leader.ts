@@ -4,7 +4,7 @@
  */
 import { HttpException, IntrinsicException } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import type { Leadership } from './leadership.js';
+import { HOLDS_WORK, type Leadership } from './leadership.js';
 import { exportOf } from '../options/optional-package.js';
 
 const CODE = 'CLUSTER_NOT_LEADER';
@@ -42,7 +42,8 @@ class NotLeaderInGraphql extends IntrinsicException {
 }
 
 type Asked =
-  | (Pick<Leadership, 'leader'> & Partial<Pick<Leadership, 'refusal' | 'isSuspended' | 'isLastLeader'>>)
+  | (Pick<Leadership, 'leader'> &
+      Partial<Pick<Leadership, 'refusal' | 'isSuspended' | 'isLastLeader' | 'holdsWork'>>)
   | undefined;
 
 /**
@@ -73,7 +74,7 @@ function describe(leadership: Asked): { readonly message: string; readonly leade
     leader === null
       ? 'only the leader handles this request, and there is no leader'
       : `only the leader handles this request: ${leader}`;
-  return { message, leader };
+  return { message: leadership?.holdsWork === true ? HOLDS_WORK : message, leader };
 }
 
 function refusal(leadership: Asked, what: string): ClusterError {
@@ -88,6 +89,7 @@ function whoLeads(leadership: Asked): string {
       'its instance belongs to no application that imports ClusterModule. ' +
       'In a unit test, bind it to fakeLeadership() of @nest-cluster/testing'
     );
+  if (leadership.holdsWork === true) return HOLDS_WORK;
   const name = leadership.leader?.name;
   if (name === undefined) return 'this node does not lead, and there is no known leader';
   return leadership.isSuspended === true

@@ -26,7 +26,7 @@ export class LeaderHandover {
     node.register('handover', {
       // Links keep their order, so a peer that responds knows that this node leaves.
       drain: (timeoutMs) =>
-        leadership.isLeader() &&
+        leadership.hasLease &&
         timeoutMs > 0 &&
         bus.ask(LEAVING_TOPIC, undefined, { timeoutMs: Math.min(timeoutMs, NEWS_MS) }),
     });

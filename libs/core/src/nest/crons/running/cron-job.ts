@@ -76,6 +76,8 @@ export interface JobParts extends OwnerParts {
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;
+  /** The job stays closed, as on a node that is still starting (R9). */
+  readonly holdsWork?: boolean;
   readonly quarantine: Quarantine;
 }
 
@@ -214,7 +216,7 @@ export class CronJob {
   startForHook(): void {
     const { name, incarnation } = this.parts.cluster.self;
     this.self = { node: name, owner: incarnation };
-    this.runsForHook = !this.method.isDisabled;
+    this.runsForHook = !this.method.isDisabled && !this.parts.holdsWork;
     this.review();
   }
 
@@ -223,7 +225,7 @@ export class CronJob {
     const { isDisabled, initialDelayMs } = this.method;
     this.close();
     this.self = { node: name, owner: incarnation };
-    if (isDisabled) return;
+    if (isDisabled || this.parts.holdsWork) return;
     if (initialDelayMs === 0) return this.setOpen(true);
     this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () =>
       this.setOpen(true),

@@ -13,7 +13,8 @@ import { electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js'
 import type { Leadership } from '../../leadership/leadership.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
-import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../../tokens.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { CronInterruptedEvent, CronMissedEvent } from '../reporting/cron-event.js';
 import { CronJob, type JobListener, type JobMethod } from './cron-job.js';
@@ -48,6 +49,7 @@ export class CronJobs {
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     this.quarantine = new Quarantine(runtime, () => this.reviewAll());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
@@ -106,7 +108,17 @@ export class CronJobs {
     const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
       method,
-      { records, placement, leadership, cluster, clock, node, runtime, quarantine },
+      {
+        records,
+        placement,
+        leadership,
+        cluster,
+        clock,
+        node,
+        runtime,
+        quarantine,
+        holdsWork: this.options.holdWork,
+      },
       this.listener(),
     );
     this.jobs.set(key, job);

@@ -110,8 +110,8 @@ export class VoterLifecycle implements Standing {
   private giveUpSeat(timeoutMs: number): Promise<unknown> | undefined {
     this.registers.wishSeat('never');
     if (!this.status.isNeeded) return undefined;
-    const limitMs = Math.min(timeoutMs, this.leadership.isLeader() ? LEADER_LEAVES_MS : Infinity);
-    const isLost = ({ state }: ClusterView): boolean => state === 'red' && !this.leadership.isLeader();
+    const limitMs = Math.min(timeoutMs, this.leadership.hasLease ? LEADER_LEAVES_MS : Infinity);
+    const isLost = ({ state }: ClusterView): boolean => state === 'red' && !this.leadership.hasLease;
     return this.until(limitMs, (view) => !this.status.isNeeded || this.status.isStalled || isLost(view));
   }
 
@@ -159,7 +159,7 @@ export class VoterLifecycle implements Standing {
       this.node.running?.facts.voters?.length &&
       this.status.isStalled &&
       leader &&
-      !this.leadership.isLeader()
+      !this.leadership.hasLease
     )
       return `only the leader knows for which voters it waits; call ${leader.name}`;
     if (this.node.running?.plane.view().state !== 'red')
