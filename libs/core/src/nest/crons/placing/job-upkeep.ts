@@ -66,7 +66,7 @@ export class JobUpkeep {
     };
     records.subscribe(reviewNow);
     placement.subscribe((key) => {
-      if (key !== undefined && placement.isOffered(key)) reviewNow(key);
+      if (key !== undefined && placement.offersOf(key).some(isEnabled)) reviewNow(key);
       else for (const each of jobs.all.keys()) reviewNow(each);
     });
   }
@@ -89,8 +89,8 @@ export class JobUpkeep {
     if (record.follows !== undefined) {
       const theirs = placement.offersOf(record.follows);
       const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
-      const isRenamed = record.follows === method || !placement.isOffered(record.follows);
-      if (isRenamed || hasBoth || other === undefined || !theirs.some(isEnabled))
+      const isRenamed = record.follows === method || !theirs.some(isEnabled);
+      if (isRenamed || hasBoth || other === undefined)
         return () => this.endWait(key, isRenamed ? record.follows : undefined);
     }
     if (key !== method && !placement.isOffered(key) && !record.run?.owner)
