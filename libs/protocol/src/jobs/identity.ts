@@ -5,8 +5,11 @@ import type { NodeOffer } from './placement.js';
 
 /** A job, as all nodes declare and record it. */
 export interface KnownJob {
+  /** The key of its record. */
   readonly key: string;
+  /** One for each node that has it. */
   readonly offers: readonly NodeOffer[];
+  /** Undefined until a node has taken it. */
   readonly record: CronRecord | undefined;
 }
 
@@ -17,13 +20,14 @@ const REMEMBERED_MS = 86_400_000;
 /** Most kinds of a record, and most nodes of a kind. */
 const REMEMBERED_MAX = 16;
 
+/** Whether the node may run the method, now or after its start. */
 export const isEnabled = ({ state }: NodeOffer): boolean => state !== 'disabled';
 const firstStartOf = (offers: readonly NodeOffer[]): number =>
   Math.min(...offers.map(({ node }) => node.startedAt));
 
 /** The key of the job that runs in place of this one for now, because this one may be its new name. */
 export function findPredecessor(job: KnownJob, others: Iterable<KnownJob>, now: number): string | undefined {
-  const since = firstStartOf(job.offers);
+  const since = firstStartOf(job.offers.filter(isEnabled));
   if (since <= now - ROLLING_MS) return undefined;
   if (job.record !== undefined) return job.record.follows;
   for (const other of others)

@@ -10,6 +10,7 @@ export interface JobOffer {
   readonly label: string;
   /** Empty for a handler. */
   readonly expression: string;
+  /** Time zone of the expression. */
   readonly timeZone: string;
   /** `closed`: the node starts or shuts down. */
   readonly state: 'open' | 'closed' | 'disabled';
@@ -27,7 +28,9 @@ export interface JobOffer {
   readonly isSpread?: boolean | undefined;
 }
 
+/** An offer, as the other nodes see it. */
 export interface NodeOffer extends JobOffer {
+  /** The node that has made it. */
   readonly node: NodeInfo;
   /** The base name of the node; empty if it has none. */
   readonly base: string;
@@ -39,11 +42,13 @@ export interface NodeOffer extends JobOffer {
 export interface RunHandover {
   /** The incarnations that have seen it. */
   readonly witnesses: ReadonlySet<string>;
+  /** It ran one of them without the lease. */
   readonly stoodIn: boolean;
 }
 
 /** The node that asks, and its method. */
 export interface PlacementRequest {
+  /** The key of the method. */
   readonly key: string;
   /** Its incarnation. */
   readonly self: string;
@@ -57,6 +62,7 @@ export interface PlacementRequest {
 
 /** What that node knows of the cluster. */
 export interface PlacementView {
+  /** One for each node that has the method. */
   readonly offers: readonly NodeOffer[];
   /** `mayOffer`: it may have the job without having said so. `isLate`: it is still starting, and jobs wait for it no longer (L7). */
   readonly leader: {
@@ -64,6 +70,7 @@ export interface PlacementView {
     readonly mayOffer: boolean;
     readonly isLate: boolean;
   } | null;
+  /** Undefined unless a node has just left runs behind. */
   readonly handover: RunHandover | undefined;
   /** A node of version 0.2 has the method, and would not leave a run to the youngest node. */
   readonly hasOldNode: boolean;
@@ -73,6 +80,7 @@ export interface PlacementView {
 
 /** `leader` runs the method under the lease, and `standIn` without it. */
 export interface Placement {
+  /** With `none`, the node starts no run. */
   readonly role: 'leader' | 'standIn' | 'none';
   /** For how many milliseconds the node leaves a due tick to others, and a run that is to be repeated. */
   readonly delayMs: { readonly tick: number; readonly run: number };

@@ -86,7 +86,7 @@ export class JobUpkeep {
       const isHeld = this.options.holdWork && placement.offersOf(key).some(isEnabled);
       return isHeld ? () => this.beginHeld(key, timing) : undefined;
     }
-    if (record.follows !== undefined) {
+    if (record.follows !== undefined && placement.offersOf(key).some(isEnabled)) {
       const theirs = placement.offersOf(record.follows);
       const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
       const isRenamed = record.follows === method || !theirs.some(isEnabled);
