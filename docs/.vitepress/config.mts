@@ -34,6 +34,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Write conflicts', 'guides/conflicts'],
     ['Messages', 'guides/messages'],
     ['Members and events', 'guides/events'],
+    ['Error tracking', 'guides/errors'],
     ['Testing', 'guides/testing'],
   ],
   Adapters: [

@@ -19,7 +19,7 @@ export class Charges {
     if (!response.ok) throw new Error(`the provider answered ${response.status}`); // retried
   }
 
-  @OnCronFailed('charge/*')
+  @OnCronFailed('charge')
   report({ job, attempt, isRepeated }: CronFailedEvent): void {
     if (!isRepeated) this.givenUp.push(`${job} after attempt ${attempt}`);
   }

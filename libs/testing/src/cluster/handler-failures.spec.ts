@@ -1,4 +1,4 @@
-/** The event for errors of the application's code. */
+/** The event for errors of the application's code (N14). */
 import {
   ClusterBus,
   ClusterCron,
