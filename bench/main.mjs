@@ -45,7 +45,7 @@ const BENCHES = {
 };
 
 /** The parts that run if none is named. */
-const USUAL = ['ticks', 'repeat', 'timers', 'stored', 'requests', 'distant', 'calls', 'sharing', 'disk'];
+const USUAL = ['orders', 'spread', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
 /** More than this is worse than another build, because ratios differ from run to run. */
 const WORSE = 1.2;
 const COLUMNS = [50, 26, 44, 17, 7];
@@ -59,7 +59,7 @@ const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   --profile          prints the costliest functions for timers, application, calls, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
   --check            fails if a row costs ${WORSE} times as much as in a build beside it
-  --write            replaces the figures in docs/benchmarks.md`;
+  --write            replaces the figures in docs/benchmarks.md and in the README`;
 
 const { parts, options } = readArguments();
 const behind = [];

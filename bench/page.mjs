@@ -4,8 +4,10 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { ROOT } from './builds.mjs';
+import { listHeadlines } from './headlines.mjs';
 
 const PAGE = join(ROOT, 'docs/benchmarks.md');
+const README = join(ROOT, 'README.md');
 const sectionOf = (part) => new RegExp(`(?<=<!-- bench ${part} -->)[^]*?(?=<!-- end -->)`);
 
 export const hasSection = (part) => sectionOf(part).test(readFileSync(PAGE, 'utf8'));
@@ -21,8 +23,16 @@ ${tableOf(rows.filter(({ isNoisy }) => !isNoisy))}
 Release ${version}, measured with \`npm run bench -- ${part}${quick ? ' --quick' : ''}\` on ${availableParallelism()} cores (${cpus()[0].model}) with Node ${process.versions.node}.
 
 `;
-  const page = readFileSync(PAGE, 'utf8').replace(sectionOf(part), () => section);
-  writeFileSync(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
+  await replaceSection(PAGE, part, section);
+  const page = readFileSync(PAGE, 'utf8');
+  const headlines = listHeadlines((name) => sectionOf(name).exec(page)?.[0] ?? '');
+  await replaceSection(README, 'headlines', `\n\n${headlines}\n\n`);
+}
+
+/** @type {(file: string, part: string, section: string) => Promise<void>} */
+async function replaceSection(file, part, section) {
+  const text = readFileSync(file, 'utf8').replace(sectionOf(part), () => section);
+  writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }));
 }
 
 /** A row is either one comparison, or one system with `columns` of its own. */

@@ -22,7 +22,7 @@ export async function benchSpread(options, row) {
       columns: {
         'runs a second on 1 replica': one.rate.toFixed(0),
         'on 8': eight.rate.toFixed(0),
-        ratio: (eight.rate / one.rate).toFixed(1),
+        'speed-up': (eight.rate / one.rate).toFixed(1),
         'processor time for a run': micros(eight.allMicros),
       },
     });

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterBus, ClusterLocks } from '@nest-cluster/core';
+import { listPages, readPages } from './pages.js';
+import { AppModule } from './printed/readme-module.js';
 import { ReportsModule } from './readme-example.js';
 import { coordinate } from './readme-coordination-example.js';
 import { example } from './readme-messages-example.js';
@@ -12,6 +14,37 @@ const README = readFileSync(join(__dirname, '../../README.md'), 'utf8');
 it('contains code that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'readme-example.ts'), 'utf8');
   expect(README).toContain(`\`\`\`ts\n${code}\`\`\``);
+});
+
+it('begins with a job that runs once, and a listener that acts only on the leader', async () => {
+  const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    now: '2030-06-01T01:59:59Z',
+    application: AppModule,
+  });
+  try {
+    printed.mockClear();
+    await cluster.advance(2_000);
+    const follower = cluster.nodes.find((node) => node !== cluster.leader);
+    await follower?.stop();
+    await follower?.start();
+    await cluster.advance(2_000);
+    expect(printed.mock.calls).toEqual([['sending the invoices'], [`${follower?.name} has joined`]]);
+  } finally {
+    await cluster.close();
+    printed.mockRestore();
+  }
+});
+
+it('quotes the transaction of the guide, which runs with the real TypeORM', () => {
+  const [, code = 'no transaction'] = /```ts\n(await this\.dataSource[^]*?)\n```/.exec(README) ?? [];
+  expect(readPages('guides/transactions')).toContain(code.replace(/^/gm, '    '));
+});
+
+it('lists each page of the manual', () => {
+  const pages = listPages('start', 'guides', 'patterns', 'deploy', 'operate', 'runbooks', 'reference');
+  expect(pages.filter((page) => !README.includes(`(docs/${page}.md)`))).toEqual([]);
 });
 
 it('links to a script that is compiled here', () => {

@@ -1,0 +1,15 @@
+/** The recipes for PostgreSQL and Redis agree with "Choose a setup". */
+import { readPages } from './pages.js';
+
+const [, SETUP = ''] =
+  /## Any number of nodes on an engine[^]*?```dotenv\n([^`]*)/.exec(readPages('start/choose-a-setup')) ?? [];
+const VARIABLES: readonly string[] = SETUP.match(/^CLUSTER_\w+/gm) ?? [];
+
+it.each([
+  ...['cloud-run', 'compose', 'heroku', 'kubernetes', 'one-url', 'platforms'].map((name) => `deploy/${name}`),
+  '../libs/postgres/README',
+  '../libs/redis/README',
+])('%s has each variable of the recommended setup', (page) => {
+  expect(VARIABLES).toContain('CLUSTER_ENGINE');
+  expect(VARIABLES.filter((variable) => !readPages(page).includes(variable))).toEqual([]);
+});
