@@ -21,7 +21,18 @@ const TOO_LARGE =
   'ordinary entry of the store, and only its key here';
 
 export type SpaceName =
-  'counts' | 'crons' | 'glob' | 'group' | 'hold' | 'index' | 'jobs' | 'leader' | 'limits' | 'store' | 'topic';
+  | 'counts'
+  | 'crons'
+  | 'glob'
+  | 'group'
+  | 'hold'
+  | 'index'
+  | 'jobs'
+  | 'leader'
+  | 'limits'
+  | 'store'
+  | 'topic'
+  | 'departures';
 
 /** An entry of this node or of another live one. */
 export interface SeenEntry {
