@@ -6,3 +6,4 @@ export { ALL_LOCKS_BAR, barOf } from './keys.js';
 export { sizeOf as registerBytes } from './register-table.js';
 export { FILL_MAX, kindOf, RATE_PREFIX, SCHEDULES_MAX, WEB_SESSION_PREFIX } from './room.js';
 export { ALL_KEYS } from './keys.js';
+export { countCallsAhead, queueViewOf } from './queue-view.js';

@@ -9,6 +9,7 @@ import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { Expiries } from './expiries.js';
 import type { Register, RegisterChange, RegisterOutcome } from './message.js';
+import { showQueue } from './queue-view.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
 import { fillMaxOf, isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
@@ -75,7 +76,7 @@ export class Operations {
     if (this.answersAttempt(asked)) return;
     switch (operation.type) {
       case 'read':
-        return this.conclude(asked, 'done', register);
+        return this.conclude(asked, 'done', register ?? this.readQueue(asked));
       case 'renew': {
         if (register?.revision !== operation.revision) return this.conclude(asked, 'conflict', register);
         this.expiries.renew(operation.key, register, now.mono);
@@ -151,6 +152,13 @@ export class Operations {
     for (let next = this.answers.shift(); next !== undefined; next = this.answers.shift())
       this.answer(next.from, next.id, UNKNOWN);
     for (const { from, id } of this.waiters.clear()) this.answer(from, id, NO_LEADER);
+  }
+
+  private readQueue({ from, operation }: Asked): Register | undefined {
+    const value = showQueue(operation.key, from, this.waiters);
+    return value === undefined
+      ? undefined
+      : { value, ttlMs: 0, revision: this.context.table.current.version };
   }
 
   /** After a stop, more entries may have expired than the first ticks delete (R7). */

@@ -45,6 +45,15 @@ export class Waiters {
     return counts;
   }
 
+  listFirst(key: string, count: number): Waiter[] {
+    const first: Waiter[] = [];
+    for (const waiter of this.byKey.get(key) ?? []) {
+      if (first.length === count) break;
+      if (this.live.get(idOf(waiter)) === waiter) first.push(waiter);
+    }
+    return first;
+  }
+
   add(waiter: Waiter): void {
     this.live.set(idOf(waiter), waiter);
     this.queue(waiter);

@@ -3,8 +3,6 @@
  * the leader.
  */
 import {
-  ALL_LOCKS_BAR,
-  barOf,
   ClusterError,
   createRegisters,
   REGISTER_DEFAULTS,
@@ -24,6 +22,7 @@ import {
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { RegisterDriver, type RegisterNews } from './register-driver.js';
+import { surveySlots } from './slot-survey.js';
 import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
 import {
   callRegister,
@@ -250,16 +249,8 @@ export class Registers implements PlaneMachine, RegisterTable {
     this.life?.driver.feed({ type: 'cancel', id });
   }
 
-  /** Reads the copy, which may be outdated. Only the leader knows the queue behind its first call. */
-  async surveySlots({ queue, slots, claimed, tickets }: SlotQuestion): Promise<SlotSurvey> {
-    const first = this.peek(queue)?.value;
-    const isFree = (name: string): boolean =>
-      !(this.peek(name) ?? this.peek(barOf(name)) ?? this.peek(ALL_LOCKS_BAR));
-    return {
-      free: slots.flatMap((name, slot) => (!claimed.has(slot) && isFree(name) ? slot : [])),
-      doubtful: [...slots.keys()],
-      ahead: tickets.map((ticket) => (ticket === first ? 0 : Infinity)),
-    };
+  surveySlots(question: SlotQuestion): Promise<SlotSurvey> {
+    return surveySlots(this, question);
   }
 
   /** Only the leader knows that. */
