@@ -206,12 +206,17 @@ export class Decider {
 
   /** Sends the changes of this turn. */
   flush(): void {
+    if (!this.waits) return;
+    this.sendChanges();
+    this.releaseAnswers();
+  }
+
+  sendChanges(): void {
     const { outbox, context, term, version, sent: after } = this;
     if (outbox.length === 0) return;
     this.outbox = [];
     context.send(this.followers.reading, { type: 'changes', term, after, version, changes: outbox });
     this.sent = version;
-    this.releaseAnswers();
   }
 
   /** Answers operations whose changes a quorum has. */

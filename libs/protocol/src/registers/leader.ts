@@ -5,8 +5,10 @@
  *   idle       surveying
  *   surveying  surveying        fetching, or deciding                                 surveying                      idle
  *   fetching   surveying                                deciding        surveying     surveying                      idle
- *   deciding   surveying                                                              deciding       surveying       idle
+ *   deciding   surveying                                                              deciding       paused          idle
+ *   paused     surveying                                                                                             idle
  *
+ * `paused`: it surveys again when the lease is renewed.
  * `outdated`: a replica has promised a later term. The next term of this leader is above it. A leader fetches several states if
  * they are of different branches, and surveys again when it meets such a state later (V5).
  */
@@ -36,6 +38,7 @@ interface Surveyed extends Term {
 
 type LeaderState =
   | { readonly type: 'idle' }
+  | (Term & { readonly type: 'paused'; readonly repeatAt: number })
   | (Term & { readonly type: 'surveying'; readonly survey: Survey; readonly repeatAt: number })
   | (Surveyed & { readonly type: 'fetching'; readonly source: Incarnation })
   | (Term & { readonly type: 'deciding'; readonly decider: Decider });
@@ -66,6 +69,7 @@ export class RegisterLeader {
 
   get nextDeadline(): number {
     const { state } = this;
+    if (state.type === 'paused') return state.repeatAt;
     if (state.type === 'surveying') return Math.min(state.survey.nextDeadline, state.repeatAt);
     return state.type === 'deciding' ? state.decider.nextDeadline : Infinity;
   }
@@ -125,6 +129,7 @@ export class RegisterLeader {
   }
 
   execute(asked: Asked): void {
+    this.pauseAfterTerm();
     const { decider } = this;
     if (decider === undefined) this.answer(asked.from, asked.id, NO_LEADER);
     else decider.execute(asked);
@@ -184,7 +189,10 @@ export class RegisterLeader {
   }
 
   tick(): void {
+    this.pauseAfterTerm();
     const { state, context } = this;
+    if (state.type === 'paused')
+      return context.config.leads(state.token) ? this.start(state.token) : this.pause(state);
     if (state.type === 'deciding') return state.decider.tick();
     if (state.type === 'surveying' && state.repeatAt <= context.now.mono) this.repeatSurvey(state);
     this.review();
@@ -209,6 +217,20 @@ export class RegisterLeader {
     // Another system gives its lease to any node, also to one that is cut off from the voters (V7).
     if (survey.isBlocked && context.seats.list && context.config.list?.engineLeaseMs)
       context.emit({ type: 'stepDown' });
+  }
+
+  /** A new term without the lease would take the number of the successor, whose followers would then all copy its state (K7). */
+  private pause({ token, term }: Term): void {
+    this.decider?.sendChanges();
+    this.end();
+    this.state = { type: 'paused', token, term, repeatAt: this.context.now.mono + REPEAT_MS };
+  }
+
+  /** A further change might reach only some replicas before the survey of the successor (K7). */
+  private pauseAfterTerm(): void {
+    const { state, context } = this;
+    if (state.type === 'deciding' && context.leader === undefined && !context.config.leads(state.token))
+      this.pause(state);
   }
 
   private collectStates(surveyed: Surveyed): void {
@@ -272,7 +294,14 @@ export class RegisterLeader {
     // A copy that the survey did not wait for must not replace this state.
     this.replica.end();
     // The lease may only be late. Otherwise, membership reports the next leader.
-    const decider = new Decider(this.context, token, term, this.answer, () => this.start(token), isDoubtful);
+    const decider = new Decider(
+      this.context,
+      token,
+      term,
+      this.answer,
+      () => this.pause({ token, term }),
+      isDoubtful,
+    );
     this.state = { type: 'deciding', token, term, decider };
   }
 }

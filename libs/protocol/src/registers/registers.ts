@@ -7,6 +7,7 @@ import { Calls } from './calls.js';
 import { Comparisons } from './comparisons.js';
 import { RegisterContext } from './context.js';
 import { DiskReports } from './disk-reports.js';
+import { EarlyInvitation } from './early-invitation.js';
 import { FirstCopy } from './first-copy.js';
 import { Persistence } from './persistence.js';
 import { RegisterLeader } from './leader.js';
@@ -30,6 +31,7 @@ class Registers implements RegisterMachine {
   private readonly diskReports: DiskReports;
   /** Answers of a leader of protocol 5, which counts this node before its commit (R1). */
   private readonly early: (readonly [Incarnation, RegisterMessageOf<'answer'>])[] = [];
+  private readonly invitation: EarlyInvitation;
   private firstCopy: FirstCopy | undefined;
   private wasBlocked = false;
 
@@ -44,6 +46,7 @@ class Registers implements RegisterMachine {
     this.calls = new Calls(this.context, this.leader);
     this.comparisons = new Comparisons(this.context);
     this.diskReports = new DiskReports(this.context);
+    this.invitation = new EarlyInvitation(this.context);
     this.reports = new StatusReports(this.context);
   }
 
@@ -141,6 +144,7 @@ class Registers implements RegisterMachine {
         context.roster.loaded.delete(input.incarnation);
         if (context.since === 'nothing') context.since = 'peerLost';
         this.firstCopy?.onLinkClosed(input.incarnation);
+        this.invitation.onLinkClosed(input.incarnation);
         replica.onLinkClosed(input.incarnation);
         leader.onLinkClosed(input.incarnation);
         return calls.onLinkClosed(input.incarnation);
@@ -175,8 +179,11 @@ class Registers implements RegisterMachine {
         if (input.leader === context.self) leader.start(input.token);
         // A leader that steps down keeps its lease for a moment, and acknowledges what is under way.
         else if (input.leader !== undefined) leader.end();
-        if (input.leader !== undefined && context.peers.has(input.leader))
+        if (input.leader !== undefined && context.peers.has(input.leader)) {
           replica.answerSurvey(input.leader, input.token);
+          for (const message of this.invitation.takeMessages(input.leader, input.token))
+            this.receive(input.leader, message);
+        }
         return calls.setLeader(input.leader);
       case 'message':
         return this.receive(input.from, input.message);
@@ -207,6 +214,7 @@ class Registers implements RegisterMachine {
     const { leader, replica, context } = this;
     if (!context.peers.has(from) || !hasPlausibleNumbers(message, context.now.wall)) return;
     this.firstCopy?.receive(from, message);
+    this.invitation.keepMessage(from, message);
     switch (message.type) {
       case 'survey':
         return replica.answerSurvey(from, message.term);
