@@ -32,6 +32,7 @@ const HEAVY = [
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'libs/testing/src/cluster/(handler-failures|schedule-times)',
   'test/integration/nest-habits',
+  'libs/testing/src/cluster/(distant-permits|leader-handlers|permanent-work|ready-store)',
   'test/boundaries/api',
   'test/docs/(docstrings|examples|features|guide-tests|on-an-engine|schedules|sessions|what-fits)',
   'test/integration/(backup|cache-bursts|moves|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',

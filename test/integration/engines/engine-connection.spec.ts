@@ -63,6 +63,17 @@ describeEngines(({ name: engine, start, urlAt, engineOf }) => {
     expect([ended, heard]).toEqual([[], ['one']]);
   });
 
+  it('tells how high the next revision of a lock will be, also before the first one (G2)', async () => {
+    const [space, signal] = [(await connect()).space('locks'), signalOf(scope)];
+    for (const key of ['a', 'b']) {
+      const head = await space.head(signal);
+      const before = (await space.readClock?.(signal)) ?? head.revision;
+      const { revision = NaN } = await space.write({ key, bytes, expected: 'absent' }, signal);
+      expect(revision).toBeGreaterThanOrEqual(before);
+      expect(revision).toBeLessThanOrEqual((await space.readClock?.(signal)) ?? head.revision + 10);
+    }
+  });
+
   it('keeps the spaces apart, and reports one era for each', async () => {
     const [a, signal] = [await connect(), signalOf(scope)];
     for (const name of ['store', 'members', 'locks'] as const) {
