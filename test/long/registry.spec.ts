@@ -1,0 +1,197 @@
+/** The steps of the release workflow publish to a registry on loopback, and a new application on Node 24 installs from it. */
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { Scope } from '../integration/engines/nodes.js';
+import { PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
+import { freePort } from '../support/free-port.js';
+import { NPM_SETTINGS } from '../support/installed-application.js';
+import { linesOf } from '../support/lines.js';
+import { packedFolder, run } from '../support/packing.js';
+import { until } from '../support/until.js';
+
+type Variables = Readonly<Record<string, string>>;
+
+const ROOT = join(__dirname, '../..');
+const MINUTES = 60_000;
+const PAYMENTS = `import { Injectable, Module } from '@nestjs/common';
+import { ClusterCrons, ClusterTick, HandlerFailedEvent, OnClusterSchedule, OnHandlerFailed, type ScheduleDecorator } from '@nest-cluster/core';
+import * as Sentry from '@sentry/node';
+
+Sentry.init({
+  dsn: 'http://key@127.0.0.1/1',
+  transport: (options) =>
+    Sentry.createTransport(options, async ({ body }) => {
+      console.log('tracked on', process.version, String(body).replaceAll('\\n', ' '));
+      return {};
+    }),
+});
+
+interface Schedules {
+  charge: { order: number };
+}
+const OnSchedule: ScheduleDecorator<Schedules> = OnClusterSchedule;
+
+@Injectable()
+class Payments {
+  constructor(private readonly crons: ClusterCrons<Schedules>) {}
+
+  async onApplicationBootstrap(): Promise<void> {
+    await this.crons.schedule('charge', { name: 'first', delay: '1s', data: { order: 7 } });
+  }
+
+  async neverCalled(): Promise<void> {
+    // @ts-expect-error The published types refuse wrong data.
+    await this.crons.schedule('charge', { name: 'wrong', delay: '1s', data: { order: '7' } });
+  }
+
+  @OnSchedule('charge', { attempts: 1 })
+  charge({ data }: ClusterTick<Schedules['charge']>): void {
+    throw new Error('declined order ' + data.order);
+  }
+
+  @OnHandlerFailed()
+  report({ error }: HandlerFailedEvent): void {
+    Sentry.captureException(error);
+  }
+}
+
+@Module({ providers: [Payments] })
+export class PaymentsModule {}
+`;
+
+const scope = Scope.ofEachTest();
+let workshop: string;
+let node24: Variables;
+
+beforeAll(() => {
+  workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-registry-'));
+  const node = `runtime@npm:node-linux-${process.arch}@24`;
+  run(workshop, 'npm', ['install', '--prefix', 'tools', '--no-bin-links', node], NPM_SETTINGS);
+  node24 = {
+    ...NPM_SETTINGS,
+    PATH: join(workshop, 'tools/node_modules/runtime/bin') + delimiter + process.env['PATH'],
+  };
+}, 5 * MINUTES);
+afterAll(() => rmSync(workshop, { recursive: true, force: true }));
+
+/** Returns the lines that the program prints. */
+function startProgram(cwd: string, args: readonly string[], env: Variables = {}): readonly string[] {
+  const child = spawn('node', args, { cwd, env: { ...process.env, ...node24, ...env } });
+  const gone = once(child, 'close');
+  scope.own({
+    async close(): Promise<void> {
+      child.kill('SIGKILL');
+      await gone;
+    },
+  });
+  return linesOf(child);
+}
+
+/** The registry has no uplink, so it knows only what this test publishes. */
+async function startRegistry(): Promise<string> {
+  const folder = join(workshop, 'registry');
+  cpSync(join(__dirname, 'registry'), folder, { recursive: true });
+  run(folder, 'npm', ['ci', '--ignore-scripts'], node24);
+  const listen = `127.0.0.1:${await freePort()}`;
+  const packages = { '@nest-cluster/*': { access: '$all', publish: '$all' } };
+  const settings = {
+    listen,
+    packages,
+    storage: 'storage',
+    uplinks: {},
+    web: { enable: false },
+    log: { type: 'stdout', level: 'error' },
+  };
+  writeFileSync(join(folder, 'config.yaml'), JSON.stringify(settings));
+  startProgram(folder, ['node_modules/.bin/verdaccio', '--config', 'config.yaml']);
+  await until('the registry answers', async () => (await fetch(`http://${listen}/-/ping`)).ok, 2 * MINUTES);
+  return `http://${listen}/`;
+}
+
+/** Runs the steps that follow the build, in a copy that has this build. */
+function publishRelease(registry: string): void {
+  const checkout = join(workshop, 'checkout');
+  cpSync(join(packedFolder(workshop), 'source'), checkout, { recursive: true });
+  // Packing has changed the manifests.
+  run(ROOT, 'bash', [
+    '-c',
+    'cp -r --parents package.json package-lock.json .changeset libs/*/package.json "$0"',
+    checkout,
+  ]);
+  const npmrc = join(workshop, 'publisher.npmrc');
+  writeFileSync(
+    npmrc,
+    `@nest-cluster:registry=${registry}\n${registry.replace('http:', '')}:_authToken=${randomUUID()}\n`,
+  );
+  const env = {
+    PATH: node24['PATH'] ?? '',
+    CI: 'true',
+    GITHUB_SERVER_URL: 'https://git.example',
+    GITHUB_REPOSITORY: 'owner/name',
+    npm_config_registry: registry,
+    npm_config_userconfig: npmrc,
+  };
+  cpSync(join(ROOT, 'node_modules/.bin/changeset'), join(checkout, 'node_modules/.bin/changeset'));
+  // Only a hosted workflow can sign a provenance. The registry in each manifest outranks all settings of this machine.
+  run(
+    checkout,
+    'npm',
+    [
+      'pkg',
+      'set',
+      '--workspaces',
+      '--json',
+      `publishConfig=${JSON.stringify({ access: 'public', registry })}`,
+    ],
+    env,
+  );
+  const workflow = readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8');
+  const [, steps = ''] = workflow.split('- run: npm run build:packages\n');
+  for (const [, command = ''] of steps.matchAll(/- run: (.*)/g)) run(checkout, 'bash', ['-c', command], env);
+}
+
+it(
+  'a new application has one core after `nest add`, and the error of its typed schedule reaches Sentry',
+  async () => {
+    const registry = await startRegistry();
+    publishRelease(registry);
+
+    const shop = join(workshop, 'shop');
+    const options = ['-p', 'npm', '--skip-git', '--skip-install', '--no-observe'];
+    run(workshop, 'npx', ['--yes', '@nestjs/cli@12', 'new', 'shop', ...options], node24);
+    writeFileSync(join(shop, '.npmrc'), `@nest-cluster:registry=${registry}\n`);
+    run(shop, 'npm', ['install', 'pg', '@nestjs/terminus', '@sentry/node'], node24);
+    run(shop, 'npx', ['nest', 'add', '@nest-cluster/core'], node24);
+    const { packages } = JSON.parse(readFileSync(join(shop, 'package-lock.json'), 'utf8')) as {
+      packages: Record<string, object>;
+    };
+    expect(Object.keys(packages).filter((path) => /@nest-cluster\/[^/]+$/.test(path))).toEqual(
+      ['core', 'postgres', 'protocol', 'terminus'].map((name) => `node_modules/@nest-cluster/${name}`),
+    );
+    expect(packages['node_modules/@nest-cluster/terminus']).toHaveProperty([
+      'peerDependencies',
+      '@nest-cluster/core',
+    ]);
+
+    run(shop, 'npx', ['nest', 'generate', 'module', 'payments', '--flat'], node24);
+    writeFileSync(join(shop, 'src/payments.module.ts'), PAYMENTS);
+    run(shop, 'npm', ['run', 'build'], node24);
+    const server = scope.own(await PostgresServer.start());
+    const PORT = String(await freePort());
+    const log = startProgram(shop, ['dist/main.js'], { PORT, CLUSTER_ENGINE: urlOf(server.port) });
+    await until(
+      'Sentry has the error',
+      () => log.some((line) => /^tracked on v24.*"value":"declined order 7"/.test(line)),
+      2 * MINUTES,
+    );
+    await until(
+      'the adapter answers',
+      async () => (await fetch(`http://127.0.0.1:${PORT}/health/cluster/ready`)).ok,
+    );
+  },
+  20 * MINUTES,
+);
