@@ -1,5 +1,7 @@
 /** The command `npm run days`. */
 import { randomInt } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Day } from './director/day.js';
 import type { Journal } from './ledger/journal.js';
@@ -13,7 +15,8 @@ const USAGE = `Runs generated days of an application in virtual time.
   --seed <n,...>  the first seed, or several (default: a random one)
   --days <n>      the number of days from each of them (default: 1)
   --shrink        prints the shortest story that has the first fault of a day
-  --notes         prints the story, and all that the application has seen`;
+  --notes         prints the story, and all that the application has seen
+  --keep <folder> writes those of each day with a fault to a file`;
 
 const { values } = parseArgs({
   options: {
@@ -21,6 +24,7 @@ const { values } = parseArgs({
     days: { type: 'string', default: '1' },
     shrink: { type: 'boolean' },
     notes: { type: 'boolean' },
+    keep: { type: 'string' },
     help: { type: 'boolean' },
   },
 });
@@ -44,9 +48,15 @@ async function shrinkDay(seed: number, fault: string): Promise<Journal> {
 }
 
 function printDay(journal: Journal): void {
-  const { story, notes } = journal;
-  if (values.notes)
-    for (const { at, pid, ...fact } of notes) console.log(journal.describe({ at, pid, ...fact }));
+  const { story } = journal;
+  if (values.keep) {
+    mkdirSync(values.keep, { recursive: true });
+    writeFileSync(
+      join(values.keep, `${story.setup.seed}.txt`),
+      [...describeStory(story), ...journal.describeNotes()].join('\n'),
+    );
+  }
+  if (values.notes) console.log(journal.describeNotes().join('\n'));
   if (values.notes || values.shrink) console.log(describeStory(story).join('\n'));
   for (const line of describeFaults(journal))
     console.log(`seed ${story.setup.seed}, ${story.setup.backend}: ${line}`);

@@ -27,7 +27,6 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
   if (isApi && api === 'lacksJobs') return [];
   const options = { ...story.options, disabled: isApi };
   const { runOn: _runOn, ...onLeader } = options;
-  const { threshold: _threshold, ...ofHandler } = onLeader;
   const sweep = `sweep${code.methodRenames}`;
 
   class Report {
@@ -58,14 +57,14 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
   }
 
   class Digest {
-    @OnClusterSchedule('digest', ofHandler)
+    @OnClusterSchedule('digest', options)
     send(tick: ClusterTick): Promise<void> {
       return runs.run('digest', tick);
     }
   }
 
   class Timer {
-    @OnClusterSchedule('timer', { ...ofHandler, concurrency })
+    @OnClusterSchedule('timer', { ...options, concurrency })
     release(tick: ClusterTick): Promise<void> {
       return runs.run('timer', tick);
     }
@@ -75,7 +74,7 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
   class Poll {
     constructor(private readonly crons: ClusterCrons) {}
 
-    @OnClusterSchedule('poll', ofHandler)
+    @OnClusterSchedule('poll', options)
     poll(tick: ClusterTick): Promise<void> {
       return runs.run('poll', tick, () =>
         this.crons.schedule('poll', { name: tick.name, at: now() + periodMs }),

@@ -59,6 +59,10 @@ export class Journal {
     return this.list(type, pid).some(({ at, until }) => at <= to && until >= from);
   }
 
+  describeNotes(): string[] {
+    return this.notes.map(({ at, pid, ...fact }) => this.describe({ at, pid, ...fact }));
+  }
+
   /** Times are shown as seconds since the start of the day. */
   describe(fields: object): string {
     const start = this.notes[0]?.at ?? 0;

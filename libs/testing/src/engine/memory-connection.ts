@@ -36,6 +36,10 @@ export function memorySpace({ server, line, cluster }: Access, part: EngineSpace
         revision: server.space(name).revision,
         era: server.era,
       })),
+    ...(server.clockRevision > 0 && {
+      readClock: (signal) =>
+        line.request({ part, type: 'read', key: '' }, signal, () => server.clockRevision),
+    }),
     read: (key, signal) =>
       line.request({ part, type: 'read', key }, signal, () => {
         const entry = server.space(name).entries.get(key);

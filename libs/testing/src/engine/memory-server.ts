@@ -95,7 +95,7 @@ export class MemoryServer {
     return `server ${this.starts}`;
   }
 
-  private get clockRevision(): number {
+  get clockRevision(): number {
     return Math.floor(this.revisionClock() * 1_000);
   }
 

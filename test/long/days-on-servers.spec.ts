@@ -1,0 +1,54 @@
+/** New generated days with real processes. `DAYS_SEED` sets the first seed, and `DAYS_ON_SERVERS` their number on each server. */
+import { randomInt } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Day } from '../days/director/day.js';
+import { describeFaults } from '../days/ledger/ledger.js';
+import { RealStage } from '../days/real/real-stage.js';
+import { drawStory } from '../days/story/draw-story.js';
+import { describeStory, RECIPES, type Story } from '../days/story/story.js';
+import { ENGINES } from '../integration/engines/engines.js';
+import { DAYS, DAYS_MS } from '../support/days.js';
+
+const first = Number(process.env['DAYS_SEED'] ?? randomInt(1_000_000_000));
+const length = Number(process.env['DAYS_ON_SERVERS'] ?? 2);
+const RESULTS = join(__dirname, '../../test-results');
+
+/** Real time is dear, so a day has all recipes, and no long waits. */
+function drawShortStory(seed: number): Story {
+  const story = drawStory(seed, seed % 2 === 0 ? 'engine' : 'indexed');
+  const acts = story.acts.map((act) => ({
+    ...act,
+    ms: Math.min(act.ms, 25_000),
+    thenMs: Math.min(act.thenMs, 10_000),
+  }));
+  return { ...story, recipes: RECIPES, acts };
+}
+
+for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
+  engine.describe(`generated days on ${engine.name}`, () => {
+    it.each(Array.from({ length }, (_, index) => first + index))(
+      'gets the work of seed %i done',
+      async (seed) => {
+        const story = drawShortStory(seed);
+        const server = await engine.start();
+        const stage = new RealStage(story.setup, {
+          program: join(DAYS, 'real/node.js'),
+          server,
+          urlAt: engine.urlAt,
+        });
+        try {
+          const journal = await new Day(stage, story).live();
+          mkdirSync(RESULTS, { recursive: true });
+          writeFileSync(
+            join(RESULTS, `day-${engine.name}-${seed}.txt`),
+            [...describeStory(story), ...journal.describeNotes()].join('\n'),
+          );
+          expect(describeFaults(journal)).toEqual([]);
+        } finally {
+          await stage.close().finally(() => server.close());
+        }
+      },
+      DAYS_MS,
+    );
+  });

@@ -1,0 +1,34 @@
+/** Runs generated days in a process of their own, where they take a fraction of their time under Jest. */
+import { execFile } from 'node:child_process';
+import { cpSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { programOfRelease } from './release.js';
+
+const root = join(__dirname, '../..');
+export const DAYS = join(root, 'test/days/dist');
+export const DAYS_MS = 1_200_000;
+
+/** Resolves with all that `npm run days` prints. */
+export function runDays(args: string, folder = DAYS): Promise<string> {
+  const command = ['--max-semi-space-size=64', join(folder, 'main.js'), ...args.split(' ')];
+  return new Promise((resolve) => {
+    execFile(
+      process.execPath,
+      command,
+      { env: {}, timeout: DAYS_MS, killSignal: 'SIGKILL' },
+      (_, output, errors) => resolve(output + errors),
+    );
+  });
+}
+
+/** Copies the days to where they import a release, and returns that folder. */
+export function copyDaysToRelease(commit: string): string {
+  const release = dirname(programOfRelease(commit, 'days.ts', ['session', 'testing']));
+  const folder = join(release, 'days');
+  cpSync(DAYS, folder, { recursive: true });
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+  // The engine in memory of 0.3.0 has no revisions that follow the clock.
+  for (const file of ['memory-engine.js', 'memory-server.js'])
+    cpSync(join(root, 'libs/testing/dist/engine', file), join(release, 'libs/testing/dist/engine', file));
+  return folder;
+}
