@@ -26,6 +26,7 @@ export class Application {
       ...given,
       cluster: 'shop',
       name: world.name,
+      ...(world.code.isHeld && { holdWork: true }),
       ...(isIndexed && { schedules: 'indexed' }),
     };
     const providers = [

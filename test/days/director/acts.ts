@@ -7,6 +7,7 @@ import type { Users } from './users.js';
 
 type ActOf<Type extends Act['type']> = Extract<Act, { type: Type }>;
 
+const FLAP_MS = 50;
 const GREEN_MS = 300_000;
 /** The status of a process is at most this old. */
 export const STATUS_MS = 2_000;
@@ -36,6 +37,8 @@ export class Acts {
       }
       case 'block':
         return this.block([await this.find(act.who)], ms);
+      case 'flap':
+        return this.flap(await this.find(act.who), ms);
       case 'suspend':
         this.block(fleet.replicas, ms);
         return stage.wait(ms);
@@ -54,7 +57,10 @@ export class Acts {
       case 'restartAll':
         return this.restart(fleet.replicas, act.how, ms, act.withEngine);
       case 'deploy':
-        return this.deploy(act);
+        await this.deploy(act);
+        if (act.change !== 'hold') return;
+        await stage.wait(act.thenMs);
+        return this.deploy({ ...act, change: 'nothing' });
       case 'stepDown':
         return void this.users.call('stepDown', await this.find('leader'));
       case 'quiet':
@@ -98,6 +104,14 @@ export class Acts {
       this.fleet.block(replica, ms);
       this.noteDisturbance(ms, replica.pid);
     }
+  }
+
+  /** Connections break again and again, so that requests take effect and lose their answers. */
+  private async flap({ process, pid }: Replica, ms: number): Promise<void> {
+    const { stage, users } = this;
+    this.noteDisturbance(ms + FLAP_MS, pid);
+    for (const until = stage.now + ms; stage.now < until; await stage.wait(40 * FLAP_MS * users.random()))
+      process.cut(FLAP_MS, false);
   }
 
   private async restart(
@@ -160,5 +174,6 @@ function changeCode(code: Code, change: Change): Code {
     isHalved: code.isHalved !== (change === 'expression'),
     // The next deploy enables the job again.
     isDisabled: !code.isDisabled && change === 'disabled',
+    isHeld: change === 'hold',
   };
 }

@@ -17,7 +17,7 @@ const GRACE_MS = 30_000;
 const BACKOFF_MS = 5_000;
 
 export class Fleet {
-  code: Code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false };
+  code: Code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false, isHeld: false };
   /** A new process gets this order too. */
   private standingOrder: Order | undefined;
   /** The latest process of each machine. */

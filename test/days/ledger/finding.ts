@@ -2,7 +2,11 @@
 
 export const EXCUSES = {
   paused: ['guides/jobs.md', 'Ticks during the pause are dropped.'],
-  disabled: ['guides/jobs.md', 'Ticks are dropped once a deploy has disabled it on all nodes.'],
+  disabled: [
+    'guides/jobs.md',
+    'The ticks of that time do not run, and `@OnCronMissed()` reports them when you enable the job again.',
+  ],
+  newJob: ['guides/jobs.md', 'A new job does not catch up on earlier ticks.'],
   blockedLeader: ['reference/guarantees.md', 'Code that a paused leader had begun may continue later.'],
   blockedHolder: ['reference/guarantees.md', 'Code that a paused holder had begun may continue later.'],
   startInPartition: [

@@ -119,11 +119,26 @@ function findSpans(journal: Journal, hasCode: (launch: Note<'launched'>) => bool
     });
 }
 
+/** A renamed method is a new job unless it has run beside the old one. The span lasts from the last run of that to its own first. */
+function findNewJobs(journal: Journal): Span[] {
+  const workers = journal.list('launched').filter(({ isApi }) => !isApi);
+  const runs = journal.list('began').filter(({ job }) => job === 'cleanup');
+  return workers.flatMap(({ methodRenames, at, pid }, index): Span[] => {
+    if (methodRenames === (workers[index - 1]?.methodRenames ?? 0)) return [];
+    const greenAt = journal.list('status', pid).find(({ state }) => state === 'green')?.at ?? Infinity;
+    if (workers.slice(0, index).some((old) => journal.findExit(old.pid) > greenAt)) return [];
+    return [
+      [runs.findLast((run) => run.pid < pid)?.dueAt ?? at, runs.find((run) => run.pid >= pid)?.at ?? at],
+    ];
+  });
+}
+
 function findLastStep(journal: Journal): number {
   return (journal.list('began').findLast(({ job }) => job === 'report')?.dueAt ?? 0) - 1;
 }
 
 function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | undefined {
+  if (job === 'cleanup') return isWithin(findNewJobs(journal), dueAt) ? 'newJob' : undefined;
   if (job !== 'report') return undefined;
   if (journal.survivors.some(({ isDisabled }) => isDisabled) && dueAt > findLastStep(journal))
     return 'disabled';

@@ -11,6 +11,8 @@ export interface Code {
   readonly isHalved: boolean;
   /** No node has `report` enabled. */
   readonly isDisabled: boolean;
+  /** The option `holdWork`. */
+  readonly isHeld: boolean;
 }
 
 /** What a process is started with. */

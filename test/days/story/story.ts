@@ -49,13 +49,13 @@ export interface Setup {
 export type Target = 'leader' | 'runner' | number;
 /** A process that vanishes has lost its host, so nothing closes its connections. */
 export type Ending = 'stop' | 'kill' | 'vanish';
-export type Change = 'nothing' | 'name' | 'method' | 'expression' | 'disabled';
+export type Change = 'nothing' | 'name' | 'method' | 'expression' | 'disabled' | 'hold';
 export type Outage = 'restart' | 'stall' | 'full';
 export type Trouble = 'throw' | 'hang' | 'linger';
 
 export type Deed =
   | { readonly type: 'cut'; readonly who: Target; readonly isSilent: boolean }
-  | { readonly type: 'block'; readonly who: Target }
+  | { readonly type: 'block' | 'flap'; readonly who: Target }
   | { readonly type: 'slow'; readonly latencyMs: number }
   | { readonly type: 'outage'; readonly how: Outage }
   | { readonly type: 'trouble'; readonly how: Trouble }
@@ -69,7 +69,7 @@ export type Deed =
     }
   | { readonly type: 'stepDown' | 'quiet' | 'pause' | 'poison' | 'suspend' };
 
-/** It lasts for `ms`, and the next act follows after `thenMs`. The first five deeds go on meanwhile, so that faults overlap. */
+/** It lasts for `ms`, and the next act follows after `thenMs`. Cuts, blocks, latency, outages and trouble go on meanwhile, so that faults overlap. */
 export type Act = Deed & { readonly ms: number; readonly thenMs: number };
 
 export interface Story {

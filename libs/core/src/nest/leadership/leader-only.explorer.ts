@@ -1,5 +1,6 @@
 /** Binds leader-only methods to the leadership of their application (N3). */
 import { Inject, Injectable } from '@nestjs/common';
+import { subscriptionsOf } from '../events/handler.decorators.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { methodsOf, prototypeOf } from '../methods.js';
 import { ClusterLeadership } from './cluster-leadership.js';
@@ -15,20 +16,24 @@ export class LeaderOnlyExplorer {
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(ClusterLeadership) leadership: ClusterLeadership,
   ) {
+    // A job enters its election by itself, unless it is disabled.
+    const enterElection = (method: object): void => {
+      if (!subscriptionsOf(method).some(({ type }) => type === 'cron')) electionOf(method, leadership);
+    };
     explorer.inspect({
       type: (type) => {
         const parameters: unknown = Reflect.getMetadata('design:paramtypes', type);
         if (type !== LeaderOnlyExplorer && Array.isArray(parameters))
           this.isUsed ||= parameters.includes(ClusterLeadership);
         // This node is a candidate in the elections of request-scoped classes before their first instance exists.
-        for (const [, method] of methodsOf(Reflect.get(type, 'prototype'))) electionOf(method, leadership);
+        for (const [, method] of methodsOf(Reflect.get(type, 'prototype'))) enterElection(method);
       },
       instance: (instance) => {
         for (const [, method] of methodsOf(prototypeOf(instance))) {
           if (!isLeaderOnly(method)) continue;
           this.isUsed = true;
           bindLeadership(instance, leadership);
-          electionOf(method, leadership);
+          enterElection(method);
         }
       },
     });

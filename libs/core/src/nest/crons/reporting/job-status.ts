@@ -137,9 +137,10 @@ export class JobStatus {
         const isStuck = counts.running === 0 && (waitingSince ?? Infinity) < now - OVERDUE_MS;
         const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);
         const own = this.local.all.get(method);
-        const runners = own?.method.isLeaderOnly
-          ? nodes.filter((node) => node === own.leader)
-          : this.placement.listRunners(method);
+        const runners =
+          own?.method.isLeaderOnly && !own.method.isDisabled
+            ? nodes.filter((node) => node === own.leader)
+            : this.placement.listRunners(method);
         return {
           name: idOf(method),
           nodes,

@@ -59,7 +59,8 @@ export class CronJobs {
         : hash('sha1', Function.prototype.toString.call(method)).slice(0, SOURCE_CHARS);
       return this.add(
         { ...settings, label, source, handle, isLeaderOnly: isLeaderOnly(method) },
-        electionOf(method, leadership) ?? leadership,
+        // If a node that never runs the job won its election, no node would run it.
+        settings.isDisabled ? leadership : (electionOf(method, leadership) ?? leadership),
       );
     });
     node.register('jobs', {
