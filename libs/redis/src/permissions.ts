@@ -2,6 +2,7 @@
 
 /** Arguments after the key with which a command has no effect. Most are invalid in a way that Redis notices after the permission. */
 const WITHOUT_EFFECT = {
+  HDEL: `'\\255'`,
   HSET: `'', '', ''`,
   SET: `'', '?'`,
   XADD: `'?', '', ''`,
@@ -13,7 +14,8 @@ type Write = readonly [command: keyof typeof WITHOUT_EFFECT, key: string];
 
 /**
  * Lua that ends the script unless the user may make these writes. Each key is an expression. Redis 6 cannot be asked, so the commands
- * are tried there. A tried `ZREM` counts as the first write of the script, after which Redis no longer checks its memory.
+ * are tried there. A delete counts as the first write of the script, after which Redis no longer checks its memory. So `ZREM` must come
+ * after that check, and `HDEL` is not tried: without it, a script only leaves a field that does no harm.
  */
 export function requireWrites(...writes: readonly Write[]): string {
   const calls = writes.map(([command, key]) => `{ '${command}', ${key}, ${WITHOUT_EFFECT[command]} }`);
@@ -22,7 +24,7 @@ for _, call in ipairs({ ${calls.join(', ')} }) do
   local isRefused
   if redis.acl_check_cmd then
     isRefused = not redis.acl_check_cmd(unpack(call))
-  else
+  elseif call[1] ~= 'HDEL' then
     local reply = redis.pcall(unpack(call))
     isRefused = type(reply) == 'table' and string.find(reply.err or '', 'user executing the script')
   end

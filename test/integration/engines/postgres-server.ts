@@ -49,6 +49,11 @@ export async function execute(port: number, sql: string): Promise<readonly Recor
   }
 }
 
+/** Resolves with a backup of the whole database. */
+export async function dump(url: string): Promise<string> {
+  return (await promisify(execFile)(at('pg_dump'), [url], { maxBuffer: 2 ** 28 })).stdout;
+}
+
 /** Leads to a port that may change. */
 export class Proxy {
   private readonly sockets = new Set<Socket>();

@@ -35,7 +35,12 @@ local policy = string.match(infoOf('memory'), 'maxmemory_policy:(%a+)') or 'vola
 `;
 
 /** A record without its date would outlive it. */
-const MAY_WRITE = requireWrites(['HSET', 'KEYS[1]'], ['HSET', 'KEYS[2]'], ['SET', 'KEYS[3]']);
+const MAY_WRITE = requireWrites(
+  ['HSET', 'KEYS[1]'],
+  ['HDEL', 'KEYS[1]'],
+  ['HSET', 'KEYS[2]'],
+  ['SET', 'KEYS[3]'],
+);
 
 /** The result has the value and the time to live of each. A missing record has the time -2. */
 export const READ = `${PRIMARY}${EXPIRY}

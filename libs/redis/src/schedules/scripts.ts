@@ -44,6 +44,7 @@ end
  * Ids without a handler are no schedules: nodes need them to notice a loss.
  */
 const WRITES = `
+${requireWrites(['HDEL', 'records'])}
 local probe = redis.pcall('HSETNX', records, '\\255', '')
 local isFull = type(probe) == 'table'
 ${ON_PRIMARY}${MAY_WRITE}

@@ -235,8 +235,9 @@ export class SessionRecords {
     const { engine, requests } = this.access;
     try {
       const missing = await requests.read((signal) => engine.check(signal));
+      const wasAnnounced = typeof this.permission === 'string';
       this.permission = missing === undefined ? 'granted' : { missing };
-      this.budget.limits.announceRecords(missing === undefined);
+      if (wasAnnounced !== (missing === undefined)) this.budget.limits.announceRecords(missing === undefined);
       if (missing === undefined && this.hasWarned)
         this.logger.log('only the engine holds new web sessions now');
       this.cancelReview ??= this.planReview(missing === undefined ? 0 : REVIEW_MS);
