@@ -1,6 +1,6 @@
 /** A cache must not be slower than no cache. So a request waits only briefly for the engine, and not at all while that is silent. */
 import type { ClusterStore } from '@nest-cluster/core';
-import { codeOf, nextTurn, runtimeOf, type Cancel } from '@nest-cluster/core/internal';
+import { codeOf, nextTurn, runtimeOf, WaitClock, type Cancel } from '@nest-cluster/core/internal';
 
 /** Longest wait for a change, in milliseconds. The engine counts as silent if it answers nothing in this time. */
 const WAIT_MS = 500;
@@ -19,12 +19,16 @@ export class Patience {
   private readonly waits = new Set<Wait>();
   /** Numbers of the changes that nobody waits for any more, by key. */
   private readonly unconfirmed = new Map<string, number>();
+  private readonly clock: WaitClock;
   private timer: Cancel | undefined;
   private answeredAt = -Infinity;
   private isSilent = false;
   private isProbing = false;
 
-  private constructor(private readonly store: ClusterStore) {}
+  private constructor(private readonly store: ClusterStore) {
+    const { mono, background } = runtimeOf(store);
+    this.clock = new WaitClock({ mono, after: background });
+  }
 
   static of(store: ClusterStore): Patience {
     let patience = byStore.get(store);
@@ -126,19 +130,24 @@ export class Patience {
   }
 
   private wait(end: () => void): Cancel {
-    const wait = { until: runtimeOf(this.store).mono() + WAIT_MS, end };
+    const wait = { until: this.clock.mono() + WAIT_MS, end };
     this.waits.add(wait);
+    this.clock.beginWait();
     this.timer ??= runtimeOf(this.store).background(WAIT_MS, () => this.endWaits());
-    return () => void this.waits.delete(wait);
+    return () => this.removeWait(wait);
+  }
+
+  private removeWait(wait: Wait): void {
+    if (this.waits.delete(wait)) this.clock.endWait();
   }
 
   private endWaits(): void {
     const runtime = runtimeOf(this.store);
     // The timer stays set meanwhile, so a wait that begins here starts no second one.
     for (const wait of this.waits) {
-      const leftMs = wait.until - runtime.mono();
+      const leftMs = wait.until - this.clock.mono();
       if (leftMs > 0) return void (this.timer = runtime.background(leftMs, () => this.endWaits()));
-      this.waits.delete(wait);
+      this.removeWait(wait);
       this.noteLateness();
       wait.end();
     }
@@ -146,13 +155,13 @@ export class Patience {
   }
 
   private noteAnswer(): void {
-    this.answeredAt = runtimeOf(this.store).mono();
+    this.answeredAt = this.clock.mono();
     this.isSilent = false;
   }
 
   /** An engine that answers others is only busy. The wait then slows down those who write in a loop. */
   private noteLateness(): void {
-    this.isSilent = runtimeOf(this.store).mono() - this.answeredAt >= WAIT_MS;
+    this.isSilent = this.clock.mono() - this.answeredAt >= WAIT_MS;
   }
 
   private count(key: string, change: number): void {

@@ -154,3 +154,4 @@ export {
   readTransaction,
   timesOf,
 } from './nest/crons/declaring/job-options.js';
+export { WaitClock } from './ports/wait-clock.js';

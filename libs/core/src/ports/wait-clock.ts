@@ -30,6 +30,16 @@ export class WaitClock {
     if (--this.waits === 0) this.stopPulse();
   }
 
+  /** Settles like the work, which counts as a wait. */
+  async waitFor<Result>(work: Promise<Result>): Promise<Result> {
+    this.beginWait();
+    try {
+      return await work;
+    } finally {
+      this.endWait();
+    }
+  }
+
   /** Calls `act` when this clock has advanced by `ms`. */
   after(ms: number, act: () => void): Cancel {
     const due = this.mono() + ms;
@@ -46,7 +56,8 @@ export class WaitClock {
     return () => cancel();
   }
 
-  private measureBlocks(): number {
+  /** The milliseconds that this clock has left out so far. */
+  measureBlocks(): number {
     return this.blockedMs + Math.max(0, this.timers.mono() - (this.pulse?.lateAt ?? Infinity));
   }
 

@@ -4,6 +4,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, RATE_PREFIX, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { inBackground } from '../../ports/runtime.js';
 import { codeOf, isRecord, messageOf } from '../../ports/unknown-value.js';
+import { WaitClock } from '../../ports/wait-clock.js';
 import type { Cluster } from '../cluster.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { Decisions } from '../coordination/decisions.js';
@@ -49,6 +50,7 @@ export class RateEntries {
   private hasWarned = false;
   /** How long the last writes took, in milliseconds. */
   private writeMs = 0;
+  private readonly waits: WaitClock;
   private clockWait: Promise<unknown> | undefined;
 
   constructor(
@@ -56,7 +58,9 @@ export class RateEntries {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(Decisions) private readonly decisions: Decisions,
-  ) {}
+  ) {
+    this.waits = new WaitClock(inBackground(decisions.runtime));
+  }
 
   /** How long before a turn its reservation must begin, in milliseconds. */
   get aheadMs(): number {
@@ -142,14 +146,14 @@ export class RateEntries {
   }
 
   private async changeState(key: string, change: (state: RateState) => RateState | undefined): Promise<void> {
-    const { runtime } = this.decisions;
-    const since = runtime.mono();
-    await this.store.changeEntry(
+    const since = this.waits.mono();
+    const writing = this.store.changeEntry(
       entryKeyOf(key),
       (value) => change(this.readState(key, value)),
       (state) => Math.max(0, endOfState(state) - this.clock.now()) + this.clock.measureLead() + SPARE_MS,
     );
-    this.writeMs = Math.max(runtime.mono() - since, this.writeMs / 2);
+    await this.waits.waitFor(writing);
+    this.writeMs = Math.max(this.waits.mono() - since, this.writeMs / 2);
     if (this.hasWarned) this.logger.log('the cluster decides the rate limits again');
     this.hasWarned = false;
   }

@@ -15,7 +15,8 @@ import { Decisions, type Decided } from '../coordination/decisions.js';
 import { HeldLease } from '../coordination/held-lease.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
-import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { inBackground, NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { WaitClock } from '../../ports/wait-clock.js';
 import { Subject } from 'rxjs';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { EntryCalls } from './entry-calls.js';
@@ -47,7 +48,12 @@ export class ConditionalEntries {
     @Inject(SharedLimits) limits: SharedLimits,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.calls = new EntryCalls(decisions, limits, options.store.writeTimeoutMs);
+    this.calls = new EntryCalls(
+      decisions,
+      limits,
+      options.store.writeTimeoutMs,
+      new WaitClock(inBackground(runtime)),
+    );
     decisions.registers.listeners.set(SPACE, ({ change, previous }) => this.follow(change, previous));
   }
 

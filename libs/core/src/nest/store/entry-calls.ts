@@ -4,6 +4,7 @@
  */
 import { ClusterError, REGISTER_DEFAULTS, type RegisterOperation } from '@nest-cluster/protocol';
 import { codeOf } from '../../ports/unknown-value.js';
+import type { WaitClock } from '../../ports/wait-clock.js';
 import type { Decided, Decisions } from '../coordination/decisions.js';
 import type { SharedLimits } from '../warnings/shared-limits.js';
 import { WriteWindow } from './write-window.js';
@@ -21,11 +22,13 @@ export class EntryCalls {
     private readonly decisions: Pick<Decisions, 'execute' | 'runtime'>,
     private readonly limits: Pick<SharedLimits, 'refused'>,
     timeoutMs: number,
+    /** Keeps a blocked event loop out of the pace of the links. */
+    private readonly clock?: WaitClock,
   ) {
     this.window = new WriteWindow(
       timeoutMs,
       () => (this.isFailing ? Infinity : WINDOW_BYTES),
-      decisions.runtime,
+      clock ?? decisions.runtime,
     );
   }
 
@@ -58,8 +61,10 @@ export class EntryCalls {
       if (place.granted === undefined && this.waiting === 0) return send();
       // An earlier operation may have its place, and not be sent yet.
       this.waiting++;
+      this.clock?.beginWait();
       void (place.granted ?? Promise.resolve()).then(() => {
         this.waiting--;
+        this.clock?.endWait();
         send();
       });
     });

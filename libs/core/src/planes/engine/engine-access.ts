@@ -51,7 +51,7 @@ export class EngineAccess {
   /** The last error of each task that has not succeeded since. */
   readonly problems = new Map<EngineTask, string>();
   private readonly ending = new AbortController();
-  private readonly timeouts: RequestTimeouts;
+  readonly timeouts: RequestTimeouts;
 
   constructor(
     readonly name: string,

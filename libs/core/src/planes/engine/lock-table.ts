@@ -71,7 +71,7 @@ export class EngineLockTable implements RegisterTable {
   }
 
   begin(operation: RegisterOperation, timeoutMs: number, call: Call): number {
-    const { driver } = this.running().locks;
+    const { locks } = this.running();
     const { key } = operation;
     const id = ++this.lastId;
     if (!STORED.test(key))
@@ -84,7 +84,8 @@ export class EngineLockTable implements RegisterTable {
       call.settle({ type: 'refused', reason: 'full' });
     else {
       this.calls.set(id, { key, value: operation.type === 'write' ? operation.value : undefined, call });
-      driver.feed({ type: 'call', id, operation, timeoutMs });
+      locks.reportBlocks();
+      locks.driver.feed({ type: 'call', id, operation, timeoutMs });
     }
     return id;
   }

@@ -21,10 +21,13 @@ export type LocksNews = Extract<EngineLocksEffect, { type: 'settle' | 'wake' | '
 const TASK = 'use the locks';
 /** So many reads cost less than a listing of all locks. */
 const SINGLE_READS_MAX = 8;
+/** Shorter blocks of the event loop add up first, in milliseconds, because each report visits all locks that wait. */
+const BLOCK_MS_MIN = 50;
 
 export class LocksDriver {
   readonly machine: EngineLocks;
   readonly driver: MachineDriver<EngineLocksInput, EngineLocksEffect>;
+  private blockedMs = 0;
   private readonly space: EraSpace;
   /** The head before the last listing, if that found no lock. */
   private emptyAt: Partial<StoreEngineHead> | undefined;
@@ -81,14 +84,23 @@ export class LocksDriver {
     );
   }
 
+  /** Comes before each input by which the machine judges the load of the engine (G9). */
+  reportBlocks(): void {
+    const ms = this.access.timeouts.clock.measureBlocks() - this.blockedMs;
+    if (ms < BLOCK_MS_MIN) return;
+    this.blockedMs += ms;
+    this.driver.feed({ type: 'blocked', ms });
+  }
+
   private carryOut(effect: EngineLocksEffect): void {
     const { access, space, driver } = this;
     switch (effect.type) {
       case 'read':
       case 'write':
-        return void access
-          .execute(TASK, space, decodeLock, effect)
-          .then((answer) => driver.feed({ type: 'answered', key: effect.key, answer }));
+        return void access.execute(TASK, space, decodeLock, effect).then((answer) => {
+          this.reportBlocks();
+          driver.feed({ type: 'answered', key: effect.key, answer });
+        });
       case 'sweep':
         return void access.execute(TASK, space, decodeLock, effect.write);
       case 'list':

@@ -81,6 +81,8 @@ export class EngineLocks {
     switch (input.type) {
       case 'call':
         return this.beginCall(input.id, input.operation, input.timeoutMs);
+      case 'blocked':
+        return context.window.noteBlock(input.ms, now.mono);
       case 'cancel':
         locks.get(input.key)?.removeCall(input.id);
         return this.advanceLock(input.key);

@@ -67,6 +67,8 @@ export type EngineLocksInput =
       readonly operation: RegisterOperation;
       readonly timeoutMs: number;
     }
+  /** The event loop of this node was blocked for so many further milliseconds while requests were under way. */
+  | { readonly type: 'blocked'; readonly ms: number }
   | { readonly type: 'cancel'; readonly id: number; readonly key: string }
   /** Only a node that has joined takes or renews a lock (G7). */
   | { readonly type: 'admit'; readonly isAdmitted: boolean }

@@ -33,6 +33,11 @@ export class RequestWindow {
     else this.failedAt = mono;
   }
 
+  /** That time was not the engine's, so it does not count as a wait. */
+  noteBlock(ms: number, mono: number): void {
+    for (const [key, since] of this.backlog) this.backlog.set(key, Math.min(since + ms, mono));
+  }
+
   /** The lock that has waited longest, if there is room for its request. */
   takeNext(): string | undefined {
     if (this.backlog.size === 0 || this.open >= REQUESTS_MAX) return undefined;
