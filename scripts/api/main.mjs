@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
 import { namesOf } from './names.mjs';
-import { Uses } from './uses.mjs';
+import { declareBareTypes, Uses } from './uses.mjs';
 
 const { check, release } = parseArgs({
   options: { check: { type: 'boolean' }, release: { type: 'boolean' } },
@@ -79,9 +79,13 @@ function report(file, text) {
     fail(`api/${file} is outdated: run npm run api, and review the difference`);
 }
 
+const released = readFileSync(join(folder, 'released.txt'), 'utf8').split(/\r?\n/).filter(Boolean);
+const bareTypes = join(scratch, 'bare-types.d.mts');
+writeFileSync(bareTypes, declareBareTypes(released, entries));
+
 // One program for all packages: most of the time goes into the typings of Nest.
 const compilerState = CompilerState.create(configOf(entries[0]), {
-  additionalEntryPoints: entries.map(({ file }) => file),
+  additionalEntryPoints: [...entries.map(({ file }) => file), bareTypes],
 });
 for (const entry of entries) {
   const messageCallback = (message) => void (message.handled = message.logLevel !== 'error');
@@ -96,8 +100,7 @@ for (const entry of entries) {
 const names = await namesOf(root);
 report('names.txt', `${names.join('\n')}\n`);
 
-const uses = new Uses(compilerState.program, entries);
-const released = readFileSync(join(folder, 'released.txt'), 'utf8').split(/\r?\n/).filter(Boolean);
+const uses = new Uses(compilerState.program, entries, bareTypes);
 const gone = released.filter((line) => !names.includes(line) && !uses.has(line));
 if (gone.length > 0)
   fail(`A release offered these. Restore them, as deprecated aliases if need be:\n  ${gone.join('\n  ')}`);

@@ -11,15 +11,32 @@ const { SymbolFlags, TypeFlags, ModifierFlags } = ts;
 const STEPS_MAX = 8;
 const LEAVES = TypeFlags.StringLike | TypeFlags.NumberLike | TypeFlags.BooleanLike | TypeFlags.Null;
 
+/**
+ * Source that names each released type without arguments. If a type has become generic, released programs get its defaults.
+ * @param {string[]} paths @param {{ name: string, file: string }[]} entries
+ */
+export function declareBareTypes(paths, entries) {
+  const roots = new Set(paths.map((path) => path.split(' ', 3).join(' ')));
+  const members = [...roots].flatMap((root) => {
+    const [entry, type, kind] = root.split(' ');
+    const file = entries.find(({ name }) => name === entry)?.file.replace(/\.d\.ts$/, '.js');
+    return file && kind === 'type' ? [`'${root}': import(${JSON.stringify(file)}).${type};`] : [];
+  });
+  return `export interface BareTypes { ${members.join('\n')} }`;
+}
+
 export class Uses {
+  #bare = new Map();
   #checker;
   #roots = new Map();
   #exported = new Set();
 
-  /** @param {ts.Program} program @param {{ name: string, file: string }[]} entries */
-  constructor(program, entries) {
+  /** @param {ts.Program} program @param {{ name: string, file: string }[]} entries @param {string} bareTypes */
+  constructor(program, entries, bareTypes) {
     const checker = program.getTypeChecker();
     this.#checker = checker;
+    for (const { name, type } of program.getSourceFile(bareTypes).statements[0].members)
+      this.#bare.set(name.text, checker.getTypeFromTypeNode(type));
     for (const { name, file } of entries)
       for (const named of checker.getExportsOfModule(
         checker.getSymbolAtLocation(program.getSourceFile(file)),
@@ -42,7 +59,9 @@ export class Uses {
   /** @param {string} path */
   has(path) {
     const words = path.split(' ');
-    let types = [this.#roots.get(words.splice(0, 3).join(' '))].filter(Boolean);
+    const root = words.splice(0, 3).join(' ');
+    if (!this.#roots.has(root)) return false;
+    let types = [...new Set([this.#roots.get(root), this.#bare.get(root)])].filter(Boolean);
     for (const word of words)
       types = types
         .flatMap((type) => this.#steps(type, () => true))
@@ -78,6 +97,7 @@ export class Uses {
     const checker = this.#checker;
     if (!enters(type) || !enters(type.getNonNullableType())) return [];
     if (type.isUnionOrIntersection()) return type.types.flatMap((part) => this.#steps(part, enters));
+    if (type.isTypeParameter() && type.getConstraint()?.flags & TypeFlags.String) return [['is:string']];
     if (type.flags & TypeFlags.Unknown)
       return ['string', 'number', 'boolean', 'null'].map((leaf) => [`is:${leaf}`]);
     if (type.isStringLiteral()) return [[`is:'${encodeURI(type.value)}'`]];
@@ -111,8 +131,22 @@ export class Uses {
     return [
       ...Array.from({ length: parameters.length - required + 1 }, (_, more) => [`takes:${required + more}`]),
       ...parameters.map((parameter, at) => [`(${at + 1})`, this.#checker.getTypeOfSymbol(parameter)]),
+      ...this.#spreadTuple(signature),
       ['returns', signature.getReturnType()],
     ];
+  }
+
+  /** A rest parameter whose type is a tuple stands for one parameter for each of its elements. */
+  #spreadTuple({ declaration, parameters }) {
+    if (!declaration.parameters.at(-1)?.dotDotDotToken) return [];
+    const tuple = this.#checker.getTypeOfSymbol(parameters.at(-1));
+    if (!this.#checker.isTupleType(tuple)) return [];
+    return this.#checker
+      .getTypeArguments(tuple)
+      .flatMap((element, at) => [
+        [`(${parameters.length + at})`, element],
+        ...(at + 1 >= tuple.target.minLength ? [[`takes:${parameters.length + at}`]] : []),
+      ]);
   }
 }
 

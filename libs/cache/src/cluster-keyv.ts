@@ -81,7 +81,9 @@ export class ClusterKeyv {
     Object.defineProperty(this, 'namespace', {
       configurable: true,
       get: () => this.keys.showNamespace(),
-      set: (namespace: string | undefined) => (this.keys.namespace = namespace),
+      set: (namespace: string | undefined) => {
+        this.keys.namespace = namespace;
+      },
     });
     this.prefix = options.prefix ?? 'cache:';
     if (this.prefix !== '') this.claim(this.prefix);

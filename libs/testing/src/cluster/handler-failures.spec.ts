@@ -102,7 +102,7 @@ it.each<[string, string, string | undefined, () => unknown]>([
 
 it('leaves out leader work whose caller gets the error, or that stops with its lease', async () => {
   await start();
-  await expect((async () => void (await get(Shop).lead()))()).rejects.toBe(error);
+  await expect((async () => [await get(Shop).lead()])()).rejects.toBe(error);
   const leadership = get(ClusterLeadership);
   void get(Shop).lead(() => {
     const { signal } = leadership;
