@@ -21,7 +21,7 @@ describe.each([
   let update: { failures: string[]; errors: string[] };
 
   beforeAll(async () => {
-    shop = await Shop.prepare(nest, backend);
+    shop = await Shop.prepare(nest, backend, backend === 'engine' ? { CLUSTER_SCHEDULES: 'indexed' } : {});
     await shop.addReplicas(3);
     await customer.visitAccount(shop.nextReplica(), 'POST');
     tenants = new Tenants(shop);
@@ -62,6 +62,15 @@ describe.each([
     expect(audited.some(({ id }) => String(id).includes('declined'))).toBe(true);
     expect(audited.filter(({ id }) => !rows.has(id))).toEqual([]);
   });
+
+  if (backend === 'engine')
+    it('ships each order that was committed, and no other (Q10)', async () => {
+      const orders = await shop.readIds('orders');
+      const listShipped = (): unknown[] => distinct(shop.readNotes('shipped'), 'id');
+      await until('all are shipped', () => listShipped().length >= orders.size);
+      expect(new Set(listShipped())).toEqual(orders);
+      expect(orders.size).toBeGreaterThan(0);
+    });
 
   it('runs work under a lock as the tenant of its caller', () => {
     const counted = shop.readNotes('counted');

@@ -118,6 +118,15 @@ describe("transactions with if: 'absent' (Q14)", () => {
     expect(runs).toBe(2);
   });
 
+  it('stand back only briefly while the node gets no connection', async () => {
+    await cluster.finish(keep(0, undefined, 100).then(() => keep(0, new MemoryTransaction())));
+    await cluster.advance(1_200);
+    cluster.engine.fault = ({ part }) => (part === 'schedules' ? { delayMs: 3_000 } : undefined);
+    const since = cluster.now;
+    expect(await cluster.finish(keep(0, new MemoryTransaction()))).toBe(false);
+    expect(cluster.now - since).toBeLessThan(700);
+  });
+
   it('cause a warning if they hold a due schedule for minutes (C13)', async () => {
     await cluster.finish(keep(0, undefined, 100).then(() => keep(0, new MemoryTransaction())));
     await cluster.skip(300_000);

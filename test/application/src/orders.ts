@@ -34,6 +34,8 @@ export class OrdersController {
       await this.store.set(`order:${id}`, true, { ttl: 60_000 });
       await this.crons.schedule('remind', { name: id, at: Date.now() + 100, data: id });
       note('scheduled', { id });
+      if (process.env['CLUSTER_SCHEDULES'] === 'indexed')
+        await this.crons.schedule('ship', { name: id, at: Date.now() }, { transaction: this.orm.em });
       if (declined !== undefined) throw new UnprocessableEntityException('The card was declined.');
     });
   }
@@ -62,6 +64,11 @@ export class OrderHandlers {
   async remindCustomer({ data: id }: ClusterTick<string>): Promise<void> {
     await this.orm.em.count(Orders, { id });
     note('reminded', { id });
+  }
+
+  @OnClusterSchedule('ship')
+  shipOrder({ name: id }: ClusterTick): void {
+    note('shipped', { id });
   }
 
   @OnNodeUp()

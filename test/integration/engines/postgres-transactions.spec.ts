@@ -142,7 +142,8 @@ describePostgres('schedules in racing transactions', () => {
         const far = all.filter(([, { at }]) => at === FAR).map(([name]) => name);
         await until('the due ones have run', async () => (await listNames()).length <= far.length);
         expect([runs.toSorted(), await listNames()]).toEqual([due.toSorted(), far.toSorted()]);
-        expect(Math.min(due.length, far.length)).toBeGreaterThan(3 * rounds);
+        expect(due.length).toBeGreaterThan(CALLERS * rounds);
+        expect(far.length).toBeGreaterThan(CALLERS);
       }, 120_000);
 
   it('cost one statement for a new name, and refuse what is no transaction', async () => {

@@ -5,7 +5,7 @@
  */
 import { waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
-import { holdsWithin } from '../../../with-timeout.js';
+import { holdsWithin, within } from '../../../with-timeout.js';
 import { decoded } from '../records.js';
 import type { IndexRequests } from './index-requests.js';
 import { storedOf } from './rows.js';
@@ -14,6 +14,8 @@ import { storedOf } from './rows.js';
 const TURN_MS = { starts: [1_000, 4_000, 8_000], every: 16_000, length: 2_000 };
 /** A runner that leaves a free schedule for this time is full, paused or absent. In milliseconds. */
 const CLAIM_MS = 500;
+/** Without an answer in this time, the calls that stand back may occupy all connections of a pooler. In milliseconds. */
+const ANSWER_MS = 500;
 const LOOK_MS = 50;
 /** The number of schedules that are remembered, and of the transactions for each. */
 const KEPT_MAX = 1_000;
@@ -80,14 +82,16 @@ export class RunnerTurns {
   /** Resolves when the schedule has run, or when it waits for something else than transactions. */
   private async watchTurn(kept: Kept): Promise<void> {
     const { requests } = this;
+    const inTime = <Answer>(answer: Promise<Answer>): Promise<Answer> =>
+      within(ANSWER_MS, answer, () => new Error('no answer'), requests.settings.runtime);
     const handler = kept.id.slice(0, kept.id.indexOf('/'));
     const query = { handler, state: 'waiting', until: Math.ceil(kept.dueAt), limit: 1 } as const;
     for (let freeSince = Infinity; this.now() < kept.turnUntil;) {
-      const record = decoded(storedOf(await requests.read(kept.id)))?.record;
+      const record = decoded(storedOf(await inTime(requests.read(kept.id))))?.record;
       if (record === undefined) return;
       if (!record.run?.owner) {
         if (waitingSinceOf(record) !== kept.dueAt) return;
-        const [[first] = []] = await requests.ask((index, signal) => index.due([query], signal));
+        const [[first] = []] = await inTime(requests.ask((index, signal) => index.due([query], signal)));
         freeSince = first ? Math.min(freeSince, this.now()) : Infinity;
         const isBacklog = first !== undefined && !this.kept.has(first.id);
         if (isBacklog || this.now() > freeSince + CLAIM_MS) return;
