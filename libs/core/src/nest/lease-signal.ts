@@ -26,3 +26,18 @@ export function leaseSignal({ signal }: AbortController, review: () => void): Ab
   });
   return Object.defineProperties(signal, REVIEWING);
 }
+
+/** Work whose signal is made when it is first read. Signals are costly, and short work rarely looks at its own. */
+export class LeasedWork {
+  private made: AbortSignal | undefined;
+
+  constructor(
+    readonly token: number,
+    private readonly controller: AbortController,
+    private readonly review: () => void,
+  ) {}
+
+  get signal(): AbortSignal {
+    return (this.made ??= leaseSignal(this.controller, this.review));
+  }
+}

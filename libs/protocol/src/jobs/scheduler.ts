@@ -75,6 +75,8 @@ class Scheduler implements SchedulerMachine {
   private readonly outdated = new Set<string>();
   /** Active names that only record a result, and have no place. */
   private readonly recording = new Set<string>();
+  /** The active machines that have a deadline. */
+  private readonly retrying = new Set<JobMachine>();
   private readonly polled = new Set<string>();
   private readonly timed = new Map<string, number>();
   /** Timed names that are left to other nodes until then. */
@@ -120,7 +122,7 @@ class Scheduler implements SchedulerMachine {
     if (this.canReview) return 0;
     const { mono, wall } = this.now;
     let next = Math.min(this.pollAt, mono + (this.heap[0]?.at ?? Infinity) - wall);
-    for (const job of this.active.values()) next = Math.min(next, job.nextDeadline());
+    for (const job of this.retrying) next = Math.min(next, job.nextDeadline());
     return next;
   }
 
@@ -128,7 +130,8 @@ class Scheduler implements SchedulerMachine {
     if (input.type === 'changed') return this.wake(name);
     const job = this.active.get(name);
     if (job === undefined) return;
-    this.checkLead();
+    // While others wait, this step claims nothing.
+    if (this.ready.size === 0) this.checkLead();
     // A record that is always due must not keep its place while others wait.
     this.mayClaim = this.leads && this.ready.size === 0 && (this.hasPlace || !this.recording.has(name));
     this.drive(name, job, input);
@@ -219,6 +222,8 @@ class Scheduler implements SchedulerMachine {
     } catch (error) {
       this.effects.push({ type: 'unreadable', name, error });
     }
+    if (!job.isIdle && job.nextDeadline() < Infinity) this.retrying.add(job);
+    else this.retrying.delete(job);
     if (!job.isIdle) return void this.active.set(name, job);
     this.active.delete(name);
     this.config.quarantine?.leavePlace(name);

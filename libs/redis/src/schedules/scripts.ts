@@ -41,7 +41,8 @@ end
 /**
  * `ARGV[1]`: the writes as `packed()` joins them. Calls `execute` for each, and sets `results` to a digit for each: 1 if it was written,
  * 0 if not, and 2 if there is no room. A full server refuses only new schedules, so that those which it has can run and make room.
- * Ids without a handler are no schedules: nodes need them to notice a loss.
+ * Ids without a handler are no schedules: nodes need them to notice a loss. Each command has a cost of its own, so `write` gathers
+ * their arguments until `flush`, which must come before they outgrow the stack of Lua.
  */
 const WRITES = `
 ${requireWrites(['HDEL', 'records'])}
@@ -49,22 +50,34 @@ local probe = redis.pcall('HSETNX', records, '\\255', '')
 local isFull = type(probe) == 'table'
 ${ON_PRIMARY}${MAY_WRITE}
 if isFull and not string.find(probe.err, 'OOM ', 1, true) then return redis.error_reply('NOPERM HSETNX has failed: ' .. probe.err) end
-local function placeOf(id, value)
-  local handler, name = string.match(id, '^([^/]*/)(.*)$')
-  local state, due, isFailing = string.match(value, '^%d+ (%a) (%d+) (%d) ')
-  return state and handler .. state .. due .. name, isFailing == '1'
+local function callOf(command, key) return { command, key, size = 2 } end
+local setRecords, addIds, addPlaces = callOf('HSET', records), callOf('ZADD', ids), callOf('ZADD', queues)
+local dropRecords, dropIds, dropPlaces = callOf('HDEL', records), callOf('ZREM', ids), callOf('ZREM', queues)
+local function append(call, first, second)
+  local size = call.size
+  call[size + 1] = first
+  if second then call[size + 2] = second end
+  call.size = size + (second and 2 or 1)
+end
+local function flush()
+  for _, call in ipairs({ setRecords, addIds, addPlaces, dropPlaces, dropIds, dropRecords }) do
+    if call.size > 2 then redis.call(unpack(call, 1, call.size)) end
+    call.size = 2
+  end
 end
 local function write(id, expected, value)
   local stored = redis.call('HGET', records, id)
-  if expected ~= (stored and (string.match(stored, '^(%d+) ') or '1') or '-') then return '0' end
+  local revision, oldState, oldDue, wasFailing = string.match(stored or '', '^(%d+) (%a) (%d+) (%d) ')
+  if expected ~= (revision or stored and (string.match(stored, '^(%d+) ') or '1') or '-') then return '0' end
   if isFull and not stored and string.sub(id, 1, 1) ~= '/' then return '2' end
-  local before, wasFailing = placeOf(id, stored or '')
-  local after, isFailing = placeOf(id, value)
-  if after then redis.call('HSET', records, id, value) else redis.call('HDEL', records, id) end
-  if not stored then redis.call('ZADD', ids, '0', id) elseif not after then redis.call('ZREM', ids, id) end
-  if before and before ~= after then redis.call('ZREM', queues, before) end
-  if after and before ~= after then redis.call('ZADD', queues, '0', after) end
-  if isFailing then redis.call('ZADD', failing, '0', id) elseif wasFailing then redis.call('ZREM', failing, id) end
+  local handler, name = string.match(id, '^([^/]*/)(.*)$')
+  local state, due, isFailing = string.match(value, '^%d+ (%a) (%d+) (%d) ')
+  local before, after = oldState and handler .. oldState .. oldDue .. name, state and handler .. state .. due .. name
+  if after then append(setRecords, id, value) else append(dropRecords, id) end
+  if not stored then append(addIds, '0', id) elseif not after then append(dropIds, id) end
+  if before and before ~= after then append(dropPlaces, before) end
+  if after and before ~= after then append(addPlaces, '0', after) end
+  if isFailing == '1' then redis.call('ZADD', failing, '0', id) elseif wasFailing == '1' then redis.call('ZREM', failing, id) end
   return '1'
 end
 local function writeAll(execute)
@@ -74,7 +87,9 @@ local function writeAll(execute)
     local valueAt = idAt + idLength
     at = valueAt + valueLength
     results[#results + 1] = execute(string.sub(writes, idAt, valueAt - 1), expected, string.sub(writes, valueAt, at - 1), #results)
+    if #results % 512 == 0 then flush() end
   end
+  flush()
   return table.concat(results)
 end
 `;
@@ -92,6 +107,7 @@ readClock()
 return { writeAll(function (id, expected, value, index)
   local key = ARGV[2 * index + 2]
   if revisionOf(redis.call('HGET', KEYS[1], key) or '') ~= ARGV[2 * index + 3] or write(id, expected, value) ~= '1' then return '0' end
+  flush()
   change(key, function (revision)
     redis.call('HDEL', KEYS[1], key)
     redis.call('HSET', KEYS[1], '', revision)

@@ -3,7 +3,7 @@
  * long term does not accumulate listeners. The lease is released only after all work has ended (L4, L9).
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import { leaseSignal } from '../lease-signal.js';
+import { LeasedWork, leaseSignal } from '../lease-signal.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 
 /** One piece of leader work: token and signal. */
@@ -78,8 +78,7 @@ export class LeaderTerm {
 
   begin(): LeaderWork {
     const controller = new AbortController();
-    this.watch(controller);
-    const work = { token: this.token, signal: controller.signal };
+    const work = new LeasedWork(this.token, controller, () => this.review());
     this.running.set(work, controller);
     return work;
   }
@@ -121,9 +120,11 @@ export class LeaderTerm {
   }
 
   private watch(controller: AbortController): void {
-    leaseSignal(controller, () => {
-      if (!this.isAborted && !this.isHeld()) this.suspend();
-    });
+    leaseSignal(controller, () => this.review());
+  }
+
+  private review(): void {
+    if (!this.isAborted && !this.isHeld()) this.suspend();
   }
 
   private abort(why: string): void {

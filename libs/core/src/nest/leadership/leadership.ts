@@ -241,11 +241,12 @@ export abstract class Leadership {
     return [...this.jobs].some(({ hasRun }) => hasRun);
   }
 
-  /** @internal Like `runAsLeader`, but returns the function's own result, error or promise. */
+  /** @internal Like `runAsLeader`, but returns the function's own result, error or promise. A `run` of a job gets the signal of the whole term. */
   attempt<Result>(
     work: (signal: AbortSignal, token: number) => Result,
-    isCall = false,
+    kind: 'work' | 'call' | 'run' = 'work',
   ): LeaderAttempt<Result> {
+    const isCall = kind === 'call';
     const { provider, term } = this;
     if (term === undefined || term.isClosed || !this.isLeader()) return { isDone: false };
     // Checked last: the held lease must belong to this token.
@@ -260,7 +261,7 @@ export abstract class Leadership {
       this.runAsLeader(() => source);
     const result = runWork(this, piece, () =>
       callHeld(
-        () => work(piece.signal, piece.token),
+        () => work((kind === 'run' ? term : piece).signal, piece.token),
         piece,
         again,
         finish,
@@ -273,7 +274,7 @@ export abstract class Leadership {
   /** @internal Like `attempt`, for work for which a client waits. A handover lets it finish before it aborts the rest. */
   serve<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
     if (!this.takesCalls && !currentWork(this)) return { isDone: false };
-    return this.attempt(work, true);
+    return this.attempt(work, 'call');
   }
 
   /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */

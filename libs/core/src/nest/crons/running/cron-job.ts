@@ -5,9 +5,7 @@
 import {
   ClusterError,
   createScheduler,
-  mayStandIn,
   mayStartTicks,
-  isUp,
   timingOf,
   hasPlan,
   leavingRecord,
@@ -32,13 +30,15 @@ import { codeOf, describeError, stackOf } from '../../../ports/unknown-value.js'
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import type { Leadership } from '../../leadership/leadership.js';
-import { traced } from '../../tracing/traced.js';
-import { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
+import { isTracing, traced } from '../../tracing/traced.js';
+import { type ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import { HandlerShare } from '../placing/handler-share.js';
 import type { JobPlacement } from '../placing/job-placement.js';
 import type { JobRecords } from '../storing/job-records.js';
 import type { Quarantine } from './quarantine.js';
+import { watchLease } from './lease-watch.js';
+import { createTick } from './run-tick.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { dataOf, idOf } from '../storing/records.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
@@ -125,6 +125,8 @@ export class CronJob {
   private timer: { readonly at: number; readonly cancel: Cancel } | undefined;
   private opening: Cancel | undefined;
   private isOpen = false;
+  /** Free places are filled at the end of this turn. */
+  private isFilling = false;
   /** The last answer to the scheduler. It reviews all records when the answer changes to true. */
   private wasRunner = false;
   /** A bootstrap hook has asked for a run, and may be waiting for it. Only manual runs start (N10). */
@@ -355,8 +357,8 @@ export class CronJob {
     const isRunner =
       role === 'leader'
         ? !leadership.isSuspended && mayStartTicks(cluster)
-        : role === 'standIn' && this.reachesQuorum();
-    return isRunner && clock.isSure(() => cluster.nodes.filter(isUp).length - 1);
+        : role === 'standIn' && this.owners.reachesQuorum();
+    return isRunner && clock.isSure(() => this.owners.countUp() - 1);
   }
 
   private place(): Placement {
@@ -369,14 +371,6 @@ export class CronJob {
     });
   }
 
-  private reachesQuorum(): boolean {
-    const { cluster } = this.parts;
-    const trusted = cluster.nodes.filter(
-      ({ up, role, status }) => up && role === 'member' && status !== 'suspect',
-    );
-    return mayStandIn(cluster, trusted.length);
-  }
-
   private noteAwake(mono: number): void {
     const ms = mono - this.awakeAt;
     this.awakeAt = mono;
@@ -385,6 +379,16 @@ export class CronJob {
 
   private tell(key: string, input: JobInput): void {
     this.feed({ type: 'job', name: key, input });
+    if (this.isFilling || this.timer?.at !== 0 || this.method.timing || !this.parts.records.index?.isActive)
+      return;
+    // The next claims then reach the index in one request with the results. A timer would come too late for that.
+    this.isFilling = true;
+    this.parts.runtime.turnEnd(() => {
+      this.isFilling = false;
+      this.timer?.cancel();
+      this.timer = undefined;
+      this.feed({ type: 'tick' });
+    });
   }
 
   private feed(input: SchedulerInput): void {
@@ -432,7 +436,7 @@ export class CronJob {
     const { name: key } = effect;
     switch (effect.type) {
       case 'write':
-        return void this.write(effect).then((outcome) => this.tell(key, { type: 'answered', outcome }));
+        return this.write(effect);
       case 'decided':
         this.counts.missed += effect.change.missed?.count ?? 0;
         return this.listener.decided(this.nameRecord(key), effect.change);
@@ -450,13 +454,14 @@ export class CronJob {
     }
   }
 
-  private async write({ name: key, record, revision, isResult }: Effect<'write'>): Promise<JobOutcome> {
-    try {
-      return await this.parts.records.write(key, record, revision, isResult ? 'result' : 'claim');
-    } catch (error) {
-      if (!isResult) this.failed(key, error);
-      return { type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' };
-    }
+  private write({ name: key, record, revision, isResult }: Effect<'write'>): void {
+    const answer = (outcome: JobOutcome): void => this.tell(key, { type: 'answered', outcome });
+    this.parts.records
+      .write(key, record, revision, isResult ? 'result' : 'claim')
+      .then(answer, (error: unknown) => {
+        if (!isResult) this.failed(key, error);
+        answer({ type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' });
+      });
   }
 
   private async run(effect: Effect<'run'>): Promise<void> {
@@ -465,6 +470,7 @@ export class CronJob {
     const ended = inCleanContext(() => this.work(run, effect));
     this.runs.set(key, { run, ended });
     const outcome = await ended;
+    run.stopWatch?.();
     this.noteAwake(this.parts.runtime.mono());
     await this.parts.records.passWrites();
     this.runs.delete(key);
@@ -504,17 +510,18 @@ export class CronJob {
     try {
       await run.unlessAborted(this.parts.records.receiveWrites(effect.name));
     } catch (error) {
-      if (!run.signal.aborted) this.failed(effect.name, error);
+      if (!run.isAborted) this.failed(effect.name, error);
       return { result: 'notStarted' };
     }
     if (!this.takesRuns || effect.run.owner !== this.self.owner || this.isOvertaken(effect))
       return { result: 'notStarted' };
     const perform = (token: number, review: () => void): Promise<RunOutcome> =>
       run.perform(
-        (signal) => {
-          const calling: CallingRun = { token, signal, key: effect.name, claim: effect.run, run };
-          return runWork(this, calling, () => this.call(effect, token, signal));
+        (work) => {
+          const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
+          return runWork(this, calling, () => this.call(effect, work));
         },
+        token,
         this.method.timeoutMs,
         review,
       );
@@ -526,24 +533,19 @@ export class CronJob {
             const stepsDown = !leadership.isSuspended && leadership.holds(token);
             run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
           };
-          lease.addEventListener('abort', review);
+          run.stopWatch = watchLease(lease, review);
           return perform(token, review);
-        });
+        }, 'run');
     if (led?.isDone) return led.result;
-    if (this.place().role !== 'standIn' || !this.reachesQuorum()) return { result: 'notStarted' };
+    if (this.place().role !== 'standIn' || !this.owners.reachesQuorum()) return { result: 'notStarted' };
     const review = (): void => {
-      if (!this.reachesQuorum())
+      if (!this.owners.reachesQuorum())
         run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
     };
-    const stopReviews = runtime.every(REVIEW_MS, review);
-    // A method that never ends must not keep the process running.
-    run.signal.addEventListener('abort', stopReviews);
-    const count = Number(!this.method.runsOnAny);
-    this.standInRuns += count;
-    return perform(0, review).finally(() => {
-      this.standInRuns -= count;
-      stopReviews();
-    });
+    run.stopWatch = runtime.every(REVIEW_MS, review);
+    if (this.method.runsOnAny) return perform(0, review);
+    this.standInRuns++;
+    return perform(0, review).finally(() => this.standInRuns--);
   }
 
   /** The pause of a handler and a former record are no part of the claimed record, so the claim may have missed them. */
@@ -558,28 +560,14 @@ export class CronJob {
     return idOf(this.method.timing ? this.method.key : key);
   }
 
-  private call({ name: key, run, record }: Effect<'run'>, leaderToken: number, signal: AbortSignal): unknown {
-    const { scheduledAt, missed, attempt, isManual } = run;
-    const token = Math.max(leaderToken, record.token ?? 0);
-    const schedule = record.definition && {
-      name: key.slice(this.method.key.length + 1),
-      data: dataOf({ definition: definitionOfRun(record) }),
-    };
-    const job = idOf(this.method.key);
-    const tick = new ClusterTick(
-      job,
-      scheduledAt,
-      missed,
-      attempt,
-      isManual,
-      token,
-      signal,
-      schedule,
-      idOf(key),
-    );
+  private call({ name: key, run, record }: Effect<'run'>, work: LeaderWork): unknown {
+    const tick = createTick(this.method.key, key, record, run, work);
+    const { job, scheduledAt, isManual } = tick;
     if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
+    const handle = (): unknown => endOf(this.method.handle(tick), tick);
+    if (!isTracing()) return handle();
     // The name of a schedule is data of the application.
     const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
-    return traced(`cron ${job}`, { attributes, parent: '' }, () => endOf(this.method.handle(tick), tick));
+    return traced(`cron ${job}`, { attributes, parent: '' }, handle);
   }
 }

@@ -1,7 +1,7 @@
 /** One call of a job's method: its signal, its timeout, and what its end means. The first cause of an abort decides. */
 import { ClusterError, type RunResult } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
-import { leaseSignal } from '../../lease-signal.js';
+import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 
@@ -16,6 +16,8 @@ const GRACE_MS = 1_000;
 export class JobRun {
   /** False once the method has ended without an abort, or has cancelled its own schedule. Its later calls are like any other. */
   ownsSchedule = true;
+  /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
+  stopWatch: (() => void) | undefined;
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;
   private isAbandoned = false;
@@ -23,8 +25,8 @@ export class JobRun {
 
   constructor(private readonly runtime: Runtime) {}
 
-  get signal(): AbortSignal {
-    return this.controller.signal;
+  get isAborted(): boolean {
+    return this.aborted !== undefined;
   }
 
   abort(result: 'moved' | 'interrupted' | 'failed', error: unknown): void {
@@ -32,6 +34,7 @@ export class JobRun {
     this.aborted = { result, error };
     inCleanContext(() => this.controller.abort(error));
     this.rejectWait?.(error);
+    this.stopWatch?.();
   }
 
   /** Settles like `before`, or rejects when the run is aborted. A listener on the signal would cost several times as much. */
@@ -49,14 +52,14 @@ export class JobRun {
 
   /** Never rejects. `review` aborts the run if this node has lost the right to it. */
   async perform(
-    method: (signal: AbortSignal) => unknown,
+    method: (work: LeasedWork) => unknown,
+    token: number,
     timeoutMs: number,
     review: () => void,
   ): Promise<RunOutcome> {
-    const signal = leaseSignal(this.controller, review);
     const call = async (): Promise<RunOutcome> => {
       try {
-        await method(signal);
+        await method(new LeasedWork(token, this.controller, review));
         return { result: this.isAbandoned ? 'moved' : 'done' };
       } catch (error) {
         review();

@@ -3,7 +3,7 @@
  * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. That proves no life, so the wait
  * has a limit.
  */
-import { isUp, type CronRun } from '@nest-cluster/protocol';
+import { isUp, mayStandIn, type CronRun } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { Cluster } from '../../cluster.js';
 import type { LocalNode } from '../../node/local-node.js';
@@ -33,8 +33,16 @@ interface Absence {
   state: 'unknown' | 'awaited' | 'gone';
 }
 
+interface NodeCounts {
+  /** The view of the cluster from which they come. */
+  readonly view: object | undefined;
+  readonly up: number;
+  readonly trusted: number;
+}
+
 export class RunOwners {
   private readonly missing = new Map<string, Absence>();
+  private counted: NodeCounts | undefined;
 
   constructor(
     private readonly parts: OwnerParts,
@@ -59,6 +67,25 @@ export class RunOwners {
       nodes.some((node) => node.name === run.node && isUp(node));
     const isAwaited = !hasStopped && now < absence.since + BLOCK_MS && this.mayBeBlocked(owner, run, absence);
     return isAwaited || now < absence.since + leastMs;
+  }
+
+  /** Whether this node may own runs without a lease (C9). */
+  reachesQuorum(): boolean {
+    return mayStandIn(this.parts.cluster, this.countNodes().trusted);
+  }
+
+  countUp(): number {
+    return this.countNodes().up;
+  }
+
+  /** Each run asks several times, and its cost must not grow with the cluster. */
+  private countNodes(): NodeCounts {
+    const { cluster, node } = this.parts;
+    const view = cluster.hasJoined ? node.running?.plane.view() : undefined;
+    if (view !== undefined && view === this.counted?.view) return this.counted;
+    const up = cluster.nodes.filter(isUp);
+    const trusted = up.filter(({ role, status }) => role === 'member' && status !== 'suspect');
+    return (this.counted = { view, up: up.length, trusted: trusted.length });
   }
 
   private mayBeBlocked(owner: string, run: CronRun, absence: Absence): boolean {

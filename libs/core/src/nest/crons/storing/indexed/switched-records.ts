@@ -96,11 +96,23 @@ export class SwitchedRecords implements RecordStore {
     return this.indexed.read(key);
   }
 
-  async write(
+  write(
     key: string,
     record: CronRecord | null,
     revision: number | undefined,
     purpose: WritePurpose = 'call',
+  ): Promise<Written> {
+    const changesRow = this.isSwitched && purpose !== 'call' && (revision ?? 0) > 0 && isScheduleKey(key);
+    return changesRow
+      ? this.indexed.write(key, record, revision, purpose)
+      : this.findAndWrite(key, record, revision, purpose);
+  }
+
+  private async findAndWrite(
+    key: string,
+    record: CronRecord | null,
+    revision: number | undefined,
+    purpose: WritePurpose,
   ): Promise<Written> {
     const { indexed } = this;
     const { engine } = this.parts;
