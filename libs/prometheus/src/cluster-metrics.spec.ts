@@ -90,6 +90,7 @@ describe('ClusterMetricsModule', () => {
     await store.whenReady();
     const crons = app.get(ClusterCrons);
     await crons.schedule('nobody', { name: 'a', cron: '@daily' });
+    await crons.schedule('late', { name: 'a', delay: 0 });
     await crons.run('report');
     while (crons.list()[0]?.succeededAt === null) await new Promise((resolve) => setImmediate(resolve));
     const text = await registry.metrics();
@@ -103,6 +104,8 @@ describe('ClusterMetricsModule', () => {
     expect(valueOf(text, 'cluster_cron_blocked{name="nobody/[*]"}')).toBe('1');
     expect(valueOf(text, 'cluster_cron_waiting_seconds{name="report"}')).toBe('0');
     expect(valueOf(text, 'cluster_cron_schedules{name="nobody/[*]"}')).toBe('1');
+    expect(valueOf(text, 'cluster_cron_due_schedules{name="nobody/[*]"}')).toBe('0');
+    expect(valueOf(text, 'cluster_cron_due_schedules{name="late/[*]"}')).toBe('1');
     const succeededAt = valueOf(text, 'cluster_cron_last_success_timestamp_seconds{name="report"}');
     expect(Number(succeededAt)).toBeGreaterThan(1_000_000_000);
     await app.close();

@@ -60,7 +60,7 @@ export class OrderHandlers {
     note('written');
   }
 
-  @OnClusterSchedule('remind')
+  @OnClusterSchedule('remind', { runOn: 'any' })
   async remindCustomer({ data: id }: ClusterTick<string>): Promise<void> {
     await this.orm.em.count(Orders, { id });
     note('reminded', { id });

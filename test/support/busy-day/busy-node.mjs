@@ -43,6 +43,10 @@ class Jobs {
     round.reminded.push(data);
   }
 
+  digest({ data }) {
+    round.reminded.push(data);
+  }
+
   missed({ from, missed }) {
     fault(`missed ${missed} messages of ${from}`);
   }
@@ -50,6 +54,7 @@ class Jobs {
 for (const [method, decorator] of Object.entries({
   tick: core.ClusterCron('*/2 * * * * *', { name: 'tick' }),
   remind: core.OnClusterSchedule('remind'),
+  digest: core.OnClusterSchedule('digest', { runOn: 'any', concurrency: 2 }),
   missed: core.OnMessagesMissed('news'),
 }))
   decorator(Jobs.prototype, method, Object.getOwnPropertyDescriptor(Jobs.prototype, method));
@@ -131,9 +136,9 @@ async function readPage() {
   throw { code: 'missed' };
 }
 
-async function remindLater() {
+async function remindLater(handler) {
   const name = newKey('reminder');
-  await crons.schedule('remind', { name, at: Date.now() + 1_000, data: name });
+  await crons.schedule(handler, { name, at: Date.now() + 1_000, data: name });
   round.scheduled.push(name);
 }
 
@@ -159,7 +164,8 @@ const STEADY = {
   'exact throttler': [1, () => throttle(exactThrottler, 'login')],
   message: [10, async () => bus.publish('news', { by: self, number: ++sent })],
   request: [1, () => bus.request(anyOther(), 'who')],
-  schedule: [1, remindLater],
+  schedule: [1, () => remindLater('remind')],
+  'spread schedule': [1, () => remindLater('digest')],
   session: [2, visit],
 };
 

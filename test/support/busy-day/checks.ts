@@ -26,6 +26,7 @@ const SERVED = [
   'exact throttler',
   'request',
   'schedule',
+  'spread schedule',
   'session',
 ];
 
