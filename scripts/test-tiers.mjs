@@ -28,7 +28,7 @@ const HEAVY = [
   'libs/protocol/src/(store/(malicious-messages|state/log)|leadership/malicious-node|membership/(chaos|members/partitions))',
   'libs/core/src/(nest/(crons/running/cron-job|leadership/current-work|store/backup/record-splitter)|wire/links/link-server)',
   'libs/testing/src/conformance/(optional-test|quorum-lease[.]conformance)',
-  'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts)',
+  'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts|spread-schedules)',
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'libs/testing/src/cluster/(handler-failures|schedule-times)',
   'test/integration/nest-habits',

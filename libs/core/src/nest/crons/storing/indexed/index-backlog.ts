@@ -7,8 +7,8 @@ import { NEVER, readableOf } from './rows.js';
 
 /** A count may stop here, because other statements wait behind it. */
 const COUNTED_MAX = 250_000;
-/** The time until the next count, for each schedule that was counted, in milliseconds. */
-const ROW_MS = 0.1;
+/** The time until the next count, for each handler and each schedule that was counted, in milliseconds. */
+const REST_MS = { handler: 50, row: 0.1 };
 /** Most rows that are read of one handler. */
 const READ_MAX = 100;
 
@@ -71,15 +71,17 @@ export class IndexBacklog {
     const names = new Set(late.map(({ handler }) => handler));
     for (const handler of counted.keys()) if (!names.has(handler)) counted.delete(handler);
     const asked = late.filter(({ handler }) => mono >= this.countAt || !counted.has(handler));
-    if (asked.length === 0) return;
-    const upTo = (limit: number): DueQuery[] => asked.map((query) => ({ ...query, limit }));
-    const numbers = await requests.ask(
-      async (index, signal) =>
-        index.countDue?.(upTo(COUNTED_MAX), signal) ??
-        (await index.due(upTo(READ_MAX), signal)).map(({ length }) => length),
-    );
-    for (const [at, { handler }] of asked.entries()) counted.set(handler, numbers[at] ?? 0);
-    const rows = numbers.reduce((sum, count) => sum + Math.min(count, COUNTED_MAX), 0);
-    this.countAt = Math.max(this.countAt, mono + rows * ROW_MS);
+    let restMs = 0;
+    // One request for all handlers would hold up the claims and calls behind it.
+    for (const query of asked) {
+      const [count = 0] = await requests.ask(
+        async (index, signal) =>
+          index.countDue?.([{ ...query, limit: COUNTED_MAX }], signal) ??
+          (await index.due([{ ...query, limit: READ_MAX }], signal)).map(({ length }) => length),
+      );
+      counted.set(query.handler, count);
+      restMs += REST_MS.handler + Math.min(count, COUNTED_MAX) * REST_MS.row;
+    }
+    this.countAt = Math.max(this.countAt, mono + restMs);
   }
 }

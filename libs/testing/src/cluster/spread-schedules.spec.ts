@@ -6,7 +6,7 @@ import {
   type ClusterScheduleOptions,
   type ScheduleIndex,
 } from '@nest-cluster/core';
-import { aborted, JobStage, type SeenTick } from '../../libs/testing/src/cluster/jobs.fixture.js';
+import { aborted, JobStage, type SeenTick } from './jobs.fixture.js';
 
 type Setup = 'a mesh' | 'an engine' | 'the index' | 'an index without the optional parts';
 const ANY = { runOn: 'any', concurrency: 2 } as const;
@@ -154,6 +154,39 @@ for (const setup of ['a mesh', 'an engine', 'the index', 'an index without the o
       expect(runsOn('c').length).toBeGreaterThan(0);
     });
   });
+
+describe('reservations (Q13)', () => {
+  it.each([
+    ['end', 0, true],
+    ['never end, as a mutant', 60_000, false],
+  ])('that %s decide whether the stock of a hung node runs', async (_, earlier, runs) => {
+    await start('the index', ANY);
+    for (const index of indexes()) {
+      const reserve = index.reserve!.bind(index);
+      index.reserve = (queries, range, signal) =>
+        reserve(queries, { ...range, after: range.after - earlier }, signal);
+    }
+    stage.work = (tick) =>
+      tick.node !== 'c' && runsOn(tick.node).length > 10 ? aborted(tick) : lasting(20)(tick);
+    await make(90, { delay: 2_000 });
+    await stage.cluster.advance(7_000);
+    expect(names().length === 90).toBe(runs);
+  });
+
+  it('do not strand a claim whose answer was lost', async () => {
+    await start('the index', ANY);
+    const { engine } = stage.cluster;
+    await make(1, { delay: 2_000 });
+    engine.fault = ({ part, type, key }) => {
+      if (part !== 'schedules' || type !== 'write' || key !== 'mail/n0') return undefined;
+      engine.fault = () => undefined;
+      return { loses: 'answer' };
+    };
+    await stage.until(() => names().length > 0);
+    expect(stage.ticks).toMatchObject([{ attempt: 1 }]);
+    expect({ ...stage.ticks[0] }.signal).toBeInstanceOf(AbortSignal);
+  });
+});
 
 describe('a backlog in the index (Q9)', () => {
   it.each([
