@@ -60,14 +60,14 @@ export class JobUpkeep {
       release: () => this.timer?.(),
     });
     // A record moves only between two runs, and a node may be gone again before the next review.
-    const reviewNow = (key?: string): void => {
-      const job = jobs.all.get(key ?? '') ?? jobs.renamed.get(key ?? '');
+    const reviewNow = (key: string): void => {
+      const job = jobs.all.get(key) ?? jobs.renamed.get(key);
       if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun) this.review(job.method);
     };
     records.subscribe(reviewNow);
     placement.subscribe((key) => {
-      if (key !== undefined && placement.offersOf(key).some(isEnabled)) reviewNow(key);
-      else for (const each of jobs.all.keys()) reviewNow(each);
+      for (const own of jobs.all.keys())
+        if (key === undefined || key === own || key === records.readable(own)?.follows) reviewNow(own);
     });
   }
 
@@ -81,12 +81,10 @@ export class JobUpkeep {
     const { placement, records } = this;
     const record = records.readable(key);
     const other = placement.findPredecessor(key);
-    if (record === undefined) {
-      if (other !== undefined) return () => this.beginWait(key, other, timing);
-      const isHeld = this.options.holdWork && placement.offersOf(key).some(isEnabled);
-      return isHeld ? () => this.beginHeld(key, timing) : undefined;
-    }
-    if (record.follows !== undefined && placement.offersOf(key).some(isEnabled)) {
+    const isWanted = placement.offersOf(key).some(isEnabled);
+    const waits = isWanted && (other !== undefined || this.options.holdWork);
+    if (record === undefined) return waits ? () => this.beginWait(key, other, timing) : undefined;
+    if (record.follows !== undefined && isWanted) {
       const theirs = placement.offersOf(record.follows);
       const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
       const isRenamed = record.follows === method || !theirs.some(isEnabled);
@@ -98,19 +96,12 @@ export class JobUpkeep {
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
   }
 
-  /** Usually the node that runs a new job makes its record. Without one, no tick of the hold would be owed (R9). */
-  private async beginHeld(key: string, timing: Timing): Promise<void> {
+  /** Usually the runner of a new job makes its record. Without one, no tick would be owed during a possible rename or a hold (R9). */
+  private async beginWait(key: string, follows: string | undefined, timing: Timing): Promise<void> {
     const now = this.clock.now();
-    await this.records.change(key, (record) =>
-      record ? undefined : { ...emptyRecord(timing, now), createdAt: now },
-    );
-  }
-
-  /** The record keeps the ticks owed, in case that the two are different jobs. */
-  private async beginWait(key: string, follows: string, timing: Timing): Promise<void> {
-    const now = this.clock.now();
-    await this.records.write(key, { ...emptyRecord(timing, now), createdAt: now, follows }, undefined);
-    this.logger.warn(`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`);
+    const record = { ...emptyRecord(timing, now), createdAt: now, ...(follows && { follows }) };
+    await this.records.write(key, record, undefined);
+    if (follows) this.logger.warn(`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`);
   }
 
   /** `from`: the job has replaced that one, and goes on after its ticks. A rollback then waits in the same way. */
