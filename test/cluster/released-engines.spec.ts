@@ -1,4 +1,4 @@
-/** A loaded cluster of the release 524300c6 that runs on one URL rolls to the current build, and back. */
+/** A loaded cluster of a release that runs on one URL rolls to the current build, and back. */
 import type { CronStatus } from '@nest-cluster/core';
 import { ENGINES } from '../integration/engines/engines.js';
 import {
@@ -22,14 +22,22 @@ const FORTH = ['old0>new3', 'old1>new4', 'old2>new5'];
 const BACK = ['new3>old0b', 'new4>old1b', 'new5>old2b'];
 
 for (const engine of ENGINES)
-  engine.describe(`a loaded cluster of the release 524300c6 on ${engine.name}`, () => {
+  engine.describe(`a loaded cluster of a release on ${engine.name}`, () => {
     it.each([
-      { way: `to the current build${engine.name === 'PostgreSQL' ? '' : ' (long)'}`, steps: FORTH },
-      { way: 'to the current build and back (long)', steps: [...FORTH, ...BACK] },
+      {
+        release: 'ab6dca9f',
+        way: `to the current build${engine.name === 'PostgreSQL' ? '' : ' (long)'}`,
+        steps: FORTH,
+      },
+      ...['524300c6', 'ab6dca9f'].map((release) => ({
+        release,
+        way: 'to the current build and back (long)',
+        steps: [...FORTH, ...BACK],
+      })),
     ])(
-      'rolls $way',
-      async ({ steps }) => {
-        const released = programOfRelease('524300c6', 'loaded-node.mjs', ADAPTERS);
+      'rolls from $release $way',
+      async ({ release, steps }) => {
+        const released = programOfRelease(release, 'loaded-node.mjs', ADAPTERS);
         const server = await engine.start();
         const env = { CLUSTER_ENGINE: engine.urlAt(server.port) };
         const nodes = () => [...running.values()];

@@ -54,7 +54,8 @@ async function expectOneHistory(old: StoreDriver, current: StoreDriver, prefix: 
 describe.each([
   { release: 'eb46a5f0', protocol: 5, hasDisks: false, mark: ' (long)' },
   { release: 'b6baa18c', protocol: 6, hasDisks: true, mark: ' (long)' },
-  { release: '524300c6', protocol: 7, hasDisks: true, mark: '' },
+  { release: '524300c6', protocol: 7, hasDisks: true, mark: ' (long)' },
+  { release: 'ab6dca9f', protocol: 7, hasDisks: true, mark: '' },
 ])('a loaded cluster of the release $release$mark', ({ release, protocol, hasDisks }) => {
   const diskOf = (slot: number): Record<string, string> =>
     hasDisks ? { CLUSTER_STORE_DIRECTORY: directoryOf(slot) } : {};

@@ -17,7 +17,7 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter((each) =
   /Redis|PostgreSQL/.test(each.name),
 ))
   describe(`${name}`, () => {
-    it.each(['eb46a5f0', 'b6baa18c', '524300c6'])(
+    it.each(['eb46a5f0', 'b6baa18c', '524300c6', 'ab6dca9f'])(
       'wakes a node of %s, and is woken by it',
       async (commit) => {
         const url = urlAt(scope.own(await start()).port);

@@ -1,0 +1,49 @@
+/** Programs keep working: the feature specs and the manual's examples of each release pass with this build, on both backends. */
+import { readPages } from '../docs/pages.js';
+import { DIFFERENCES } from './released-behaviour/differences.js';
+import { RUN_MS, runReleasedSpecs } from './released-behaviour/released-specs.js';
+
+const RELEASES = ['524300c6', 'ab6dca9f'];
+const PARTS = {
+  features: 'libs/testing/src/cluster/[^/]*',
+  adapters: [
+    'libs/(graphql|locks|microservices|session|terminus)/src/[^/]*',
+    'libs/throttler/src/cluster-throttler-storage',
+    'test/integration/(cache.*|socket-io.*|throttler|web-sessions|leader-only-transports|transports-shutdown)',
+  ].join('|'),
+  operation:
+    'test/integration/(application-code|backup|clean-shutdown|cron-fields|engine-option|http-errors|isolat.*|mocks|management/.*)',
+  // Those that are left out compare the text of the old manual with the sources, or need servers.
+  examples:
+    'test/docs/(?!(deployment|docstrings|engines|links|printed-code|rest-api|rules|shell-calls|sql-lease|troubleshooting)[.])[^/]*',
+};
+
+describe.each(RELEASES)('the specs of %s', (release) => {
+  const listed = DIFFERENCES.filter(({ releases }) => releases.includes(release)).flatMap(
+    ({ tests }) => tests,
+  );
+
+  it.each(Object.entries(PARTS))(
+    'pass for its %s',
+    (part, specs) => {
+      const outcomes = runReleasedSpecs(release, specs);
+      const failed = outcomes.filter(({ failure }) => failure !== undefined);
+      process.stdout.write(
+        `${release}, ${part}: ${outcomes.length - failed.length} of ${outcomes.length} pass\n`,
+      );
+      const broken = failed.filter(({ test }) => !listed.some((pattern) => pattern.test(test)));
+      const needless = listed.filter(
+        (pattern) =>
+          outcomes.some(({ test }) => pattern.test(test)) && !failed.some(({ test }) => pattern.test(test)),
+      );
+      expect({ broken, needless }).toEqual({ broken: [], needless: [] });
+      expect(outcomes.length).toBeGreaterThan(50);
+    },
+    RUN_MS,
+  );
+});
+
+it('names each corrected result on the upgrade page', () => {
+  const page = readPages('upgrading').replaceAll(/\s+/g, ' ');
+  expect(DIFFERENCES.filter((each) => 'corrected' in each && !page.includes(each.corrected))).toEqual([]);
+});

@@ -1,0 +1,91 @@
+/** Runs specs of a release, as it has them, against the sources of this checkout. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+
+const root = join(__dirname, '../../..');
+const PRODUCT = /^libs\/[^/]+\/src\/.*(?<!\.spec|\.fixture)\.c?ts$/;
+export const RUN_MS = 900_000;
+
+export interface Outcome {
+  /** The path of the spec without its ending, and the full name of the test. Only the path if the spec cannot be loaded. */
+  readonly test: string;
+  readonly failure: string | undefined;
+}
+
+interface Report {
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly status: string;
+    readonly message: string;
+    readonly assertionResults: readonly { fullName: string; status: string; failureMessages: string[] }[];
+  }[];
+}
+
+/** `specs` matches whole paths without their ending. */
+export function runReleasedSpecs(commit: string, specs: string): readonly Outcome[] {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'nest-cluster-release-')));
+  try {
+    unpackRelease(commit, folder);
+    const output = join(folder, 'report.json');
+    const args = [
+      '-i',
+      '-c',
+      join(__dirname, 'jest.config.mjs'),
+      '--json',
+      '--outputFile',
+      output,
+      '--forceExit',
+    ];
+    const { error } = spawnSync(
+      process.execPath,
+      [join(root, 'node_modules/jest/bin/jest.js'), ...args, `/(${specs})[.]spec[.]ts$`],
+      {
+        cwd: folder,
+        env: { ...process.env, RELEASE: folder },
+        stdio: ['ignore', 'ignore', 'inherit'],
+        timeout: RUN_MS,
+      },
+    );
+    if (!existsSync(output)) throw new Error('Jest has written no report', { cause: error });
+    return outcomesOf(JSON.parse(readFileSync(output, 'utf8')) as Report, folder);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Specs import their own package by relative paths, so each source of the release becomes a link to today's. */
+function unpackRelease(commit: string, folder: string): void {
+  execFileSync('git', ['archive', '-o', join(folder, 'source.tar'), commit], { cwd: root });
+  execFileSync('tar', ['xf', 'source.tar'], { cwd: folder });
+  for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!PRODUCT.test(path)) continue;
+    rmSync(join(folder, path));
+    if (existsSync(join(root, path))) symlinkSync(join(root, path), join(folder, path));
+  }
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+}
+
+function outcomesOf({ testResults }: Report, folder: string): readonly Outcome[] {
+  return testResults.flatMap(({ name, status, message, assertionResults }) => {
+    const path = relative(folder, name).replace('.spec.ts', '');
+    const outcomes = assertionResults
+      .filter((result) => result.status !== 'pending')
+      .map(({ fullName, failureMessages: [failure] }) => ({
+        test: `${path}: ${fullName}`,
+        failure: failure && stripVTControlCharacters(failure),
+      }));
+    const hasFailedOutside = status === 'failed' && outcomes.every(({ failure }) => failure === undefined);
+    return hasFailedOutside ? [{ test: path, failure: stripVTControlCharacters(message) }] : outcomes;
+  });
+}
