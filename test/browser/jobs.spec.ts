@@ -72,28 +72,6 @@ describe('the jobs on the page', () => {
     await opened.says('#schedule-handlers', 'seat 57 schedules');
   });
 
-  it('show a long name in full, and the stack of the last error', async () => {
-    const name = `order${'0123456789'.repeat(12)}`;
-    await node.ask('crons', 'schedule', 'seat', { name, at: Date.now(), data: { fails: true } });
-    const opened = await stage.visit(
-      `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?state=failed`,
-    );
-    const row = opened.page.locator(`[data-key="true seat/${name}"]`);
-    await row.locator('.opener').click();
-    expect(await row.innerText()).toMatch(/the seat is locked\s+at .*jobs-node\.mjs:\d+/);
-    for (const width of [375, 1366]) {
-      await opened.page.setViewportSize({ width, height: 900 });
-      const hidden = await row
-        .locator('.opener')
-        .evaluate(
-          (opener: { scrollWidth: number; clientWidth: number }) => opener.scrollWidth - opener.clientWidth,
-        );
-      expect([hidden, await opened.clipped()]).toEqual([0, []]);
-      await opened.screenshot(`long-name-${width}`);
-    }
-    await node.ask('crons', 'cancel', 'seat', name);
-  });
-
   it('are changed many at a time, beyond the page and within the filter', async () => {
     const opened = await stage.visit(
       `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?handler=seat`,
@@ -166,5 +144,28 @@ describe('the jobs on the page', () => {
     expect(await page.getByRole('button', { name: 'Resume', exact: true }).count()).toBe(1);
     await opened.show('Overview');
     await opened.says('#findings', 'The schedules of seat are paused.');
+  });
+
+  it('show a long name in full, and the stack of the last error', async () => {
+    await node.ask('lockSeats');
+    await node.ask('crons', 'resumeHandler', 'seat');
+    const name = `order${'0123456789'.repeat(12)}`;
+    await node.ask('crons', 'schedule', 'seat', { name, at: Date.now(), data: { fails: true } });
+    const opened = await stage.visit(
+      `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?state=failed`,
+    );
+    const row = opened.page.locator(`[data-key="true seat/${name}"]`);
+    await row.locator('.opener').click();
+    expect(await row.innerText()).toMatch(/the seat is locked\s+at .*jobs-node\.mjs:\d+/);
+    for (const width of [375, 1366]) {
+      await opened.page.setViewportSize({ width, height: 900 });
+      const hidden = await row
+        .locator('.opener')
+        .evaluate(
+          (opener: { scrollWidth: number; clientWidth: number }) => opener.scrollWidth - opener.clientWidth,
+        );
+      expect([hidden, await opened.clipped()]).toEqual([0, []]);
+      await opened.screenshot(`long-name-${width}`);
+    }
   });
 });

@@ -10,6 +10,7 @@ it.each([
   ['guides/jobs', 'nightly-report.ts'],
   ['guides/jobs', 'nightly-report.spec.ts'],
   ['guides/transactions', 'transactions.spec.ts'],
+  ['guides/transactions', 'orders/orders.e2e-spec.ts'],
   ['guides/leadership', 'poller-example.ts'],
   ['guides/locks', 'wallets-example.ts'],
   ['guides/websockets', 'socket-io-example.ts'],

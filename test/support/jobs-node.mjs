@@ -75,6 +75,7 @@ const acts = {
   isLeader: () => app.get(ClusterLeadership).isLeader(),
   url: () => app.getUrl(),
   longest: () => longest,
+  lockSeats: () => void (areSeatsLocked = true),
   unlockSeats: () => void (areSeatsLocked = false),
   crons: (call, ...args) => crons[call](...args),
   async seats(count, at) {
