@@ -9,7 +9,7 @@ import { Cluster, ClusterCrons, ClusterModule, OnClusterSchedule } from '@nest-c
 const { JOURNAL, CONCURRENCY, CLUSTER_NODE_NAME: self } = process.env;
 const BATCH = 500;
 const journal = openSync(JOURNAL, 'a');
-let runMs = 200;
+let runMs = 500;
 class Digests {
   send({ name, attempt }) {
     writeSync(journal, `${name} ${self} ${attempt}\n`);

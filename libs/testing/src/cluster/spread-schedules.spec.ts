@@ -158,7 +158,7 @@ for (const setup of ['a mesh', 'an engine', 'the index', 'an index without the o
 describe('reservations (Q13)', () => {
   it.each([
     ['end', 0, true],
-    ['never end, as a mutant', 60_000, false],
+    ['never end', 60_000, false],
   ])('that %s decide whether the stock of a hung node runs', async (_, earlier, runs) => {
     await start('the index', ANY);
     for (const index of indexes()) {

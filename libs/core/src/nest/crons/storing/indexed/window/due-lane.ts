@@ -75,10 +75,7 @@ export class DueLane {
     // The ends of one round of long runs say nothing about the next ones, so they reserve no stock.
     const base = this.reserves ? -demand.concurrency : demand.concurrency;
     const wanted = Math.max(0, Math.min(Math.floor(this.measurePace()) + base, SPARE));
-    const stock = Math.min(
-      wanted,
-      allowance > 0 ? this.size + allowance : Math.min(this.size, demand.concurrency),
-    );
+    const stock = allowance > 0 ? Math.min(wanted, this.size + allowance) : 0;
     if (demand.freePlaces > 0 || (stock > 0 && this.size <= stock * LOW))
       return this.reserves
         ? this.askForMore(demand, stock, now)
@@ -93,7 +90,7 @@ export class DueLane {
     const { held, state } = this;
     // Rows that are due and do not begin in a free place must not keep out the others.
     const stuck = freePlaces > 0 && held.all.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
-    const limit = freePlaces + Math.min(stock + stuck, SPARE);
+    const limit = Math.max(this.size, freePlaces + Math.min(stock + stuck, SPARE));
     const known = held.listRevisions(state);
     const take = (rows: readonly IndexedSchedule[]): void => {
       held.keepOnly(state, rows);
