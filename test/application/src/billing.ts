@@ -33,7 +33,7 @@ export class Billing implements OnApplicationBootstrap {
   @Get()
   async describeBilling(): Promise<object> {
     return {
-      schedules: this.crons.list({ handler: 'charge' }).map(({ name }) => name),
+      schedules: (await this.crons.listSchedules({ handler: 'charge' })).map(({ name }) => name),
       isDeclined: await this.chargeCard().catch((error: unknown) => error instanceof CardDeclined),
     };
   }

@@ -8,8 +8,9 @@ export function checkForeign(transaction: object, warns: boolean): void {
       'CLUSTER_OPTIONS_INVALID',
       'transaction is not open, so nothing was written; pass the client or manager of the transaction itself, and not its pool',
     );
+  // The logger of Nest's testing module shows only errors.
   if (warns)
-    new TextLogger('ClusterCrons').warn(
+    new TextLogger('ClusterCrons').error(
       'an engine in memory cannot follow a real transaction: its calls take effect at once, and stay after a rollback. To test a rollback, pass a MemoryTransaction, or use PostgreSQL as the engine',
     );
 }
