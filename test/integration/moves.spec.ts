@@ -20,7 +20,6 @@ import {
 import { disk } from '@nest-cluster/disk';
 import { ClusterTestingModule, type NodesOptions, type TestNode } from '@nest-cluster/testing';
 import { Inject } from '@nestjs/common';
-import { JobBackup } from '../../libs/core/src/nest/crons/storing/job-backup.js';
 import { sourceOf } from '../support/backup-sample.js';
 
 const TICK_MS = 5_000;
@@ -248,7 +247,10 @@ describe('an import without the hold (R10)', () => {
   });
 
   it('would pause them too late in the order of the file', async () => {
-    jest.spyOn(JobBackup.prototype, 'isUrgentPause').mockReturnValue(false);
+    const { jobs } = Reflect.get(first().store, 'backup') as { jobs: object };
+    jest
+      .spyOn(Object.getPrototypeOf(jobs) as { isUrgentPause(): boolean }, 'isUrgentPause')
+      .mockReturnValue(false);
     expect(await importPausedWork()).toEqual([false, false, false]);
   });
 });
