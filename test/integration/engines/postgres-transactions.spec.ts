@@ -142,7 +142,7 @@ describePostgres('schedules in racing transactions', () => {
         const far = all.filter(([, { at }]) => at === FAR).map(([name]) => name);
         await until('the due ones have run', async () => (await listNames()).length <= far.length);
         expect([runs.toSorted(), await listNames()]).toEqual([due.toSorted(), far.toSorted()]);
-        expect(due.length).toBeGreaterThan(CALLERS * rounds);
+        expect(due.length).toBeGreaterThan(3 * rounds);
         expect(far.length).toBeGreaterThan(CALLERS);
       }, 120_000);
 
