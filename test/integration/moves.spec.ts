@@ -7,6 +7,7 @@ import {
   ClusterCron,
   ClusterCrons,
   ClusterEvents,
+  ClusterLocks,
   LeaderOnly,
   OnClusterSchedule,
   OnCronMissed,
@@ -192,10 +193,18 @@ describe.each([
     await cluster.advance(10_000);
     await rollOut(true);
     const { length } = runs;
+    const drawToken = (): Promise<number> =>
+      cluster.finish(
+        first()
+          .get(ClusterLocks)
+          .run('books', ({ token }) => token),
+      );
+    const token = await drawToken();
     runsAtStart = true;
     await importFile(await exportAndStart({ backend: other }));
     await cluster.advance(10_000);
     expect(runs).toHaveLength(length);
+    expect(await drawToken()).toBeGreaterThan(token);
     await rollOut(false);
     await cluster.advance(10_000);
     expectAllTicks();

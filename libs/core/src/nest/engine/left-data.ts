@@ -51,9 +51,12 @@ export class LeftData {
 
   private warnUntilImport(store: MirrorStore, directory: string): void {
     const { warnings } = this;
+    const remedy = this.options.holdWork
+      ? 'Import the export of the mesh now, as in docs/runbooks/move.md'
+      : 'Follow docs/runbooks/move.md, or remove store.disk (CLUSTER_STORE_DIRECTORY) if you do not need them';
     const message =
       `${directory} has the data of a mesh, but this cluster has started empty in ${store.name}, without its entries, sessions, ` +
-      'schedules and pauses. Follow docs/runbooks/move.md, or remove store.disk (CLUSTER_STORE_DIRECTORY) if you do not need them';
+      `schedules and pauses. ${remedy}`;
     let hasRecords = false;
     store.reserved.subscribe((key, entry) => {
       hasRecords ||= /^(cron|schedule):/.test(key) && key !== NOTICE_KEY;
