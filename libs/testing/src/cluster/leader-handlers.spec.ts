@@ -100,6 +100,30 @@ describe('L10: a warning', () => {
     expect(listWarnings(node)).toEqual([skipped]);
   });
 
+  it('names a handler that has thrown, until its term ends', async () => {
+    @Injectable()
+    class Feed {
+      @OnLeadershipAcquired()
+      connect(): void {
+        throw new Error('no route');
+      }
+
+      @OnElectionAcquired('prices')
+      @LeaderOnly('prices')
+      poll(): Promise<void> {
+        return Promise.reject(new Error('no prices'));
+      }
+    }
+    const node = await start(Feed, 1);
+    expect(listWarnings(node)).toEqual([
+      expect.stringMatching(/Feed.connect.*no route/),
+      expect.stringMatching(/Feed.poll.*no prices/),
+    ]);
+    node.leadership.election('prices').stepDown();
+    node.leadership.stepDown();
+    expect(listWarnings(node)).toEqual([]);
+  });
+
   it('lasts while work that ignores its signal holds up the next term', async () => {
     let end = (): void => undefined;
     const work = new Promise<void>((resolve) => (end = resolve));

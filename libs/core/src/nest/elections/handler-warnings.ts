@@ -1,6 +1,8 @@
-/** Warns while a handler of leadership is not called, although the application counts on it (L10). */
+/** Warns while a handler of leadership is not called or has failed, although the application counts on it (L10). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { messageOf } from '../../ports/unknown-value.js';
+import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { keyMatcher } from '../key-pattern.js';
@@ -39,6 +41,7 @@ export class HandlerWarnings {
       handler: (handler) => {
         if (!/^(leadership|election)(Acquired|Lost)$/.test(handler.type)) return;
         this.handlers.push(handler);
+        handler.queue.onFailure = (error, event) => this.warnOfFailure(handler.label, error, event);
         if (node.isOpen) this.reviewHandlersSoon();
       },
     });
@@ -83,6 +86,15 @@ export class HandlerWarnings {
             () => queue.isWaiting(event) && !event.signal.aborted,
           );
     });
+  }
+
+  /** The call is not repeated, because it may have done a part of its work. */
+  private warnOfFailure(label: string, error: unknown, event: ClusterEvent): void {
+    if (event.type !== 'leadershipAcquired' && event.type !== 'electionAcquired') return;
+    this.warn(
+      `this node leads ${'election' in event ? event.election : 'the cluster'}, but ${label} has failed and is not called again in this term. Catch its errors, and call stepDown() or restart this node. The error was: ${messageOf(error)}`,
+      () => !event.signal.aborted,
+    );
   }
 
   private watchEnd(name: string): void {

@@ -8,6 +8,8 @@ import { callHandler } from '../application-call.js';
 const WAITING_MAX = 10_000;
 
 export class Delivery<Event> {
+  /** Also learns of each error of the listener. */
+  onFailure: ((error: unknown, event: Event) => void) | undefined;
   private waiting: Event[] = [];
   private busy = false;
   private dropped = 0;
@@ -51,16 +53,21 @@ export class Delivery<Event> {
         ended.then(
           () => this.settled(),
           (error: unknown) => {
-            if (!this.closed || error !== this.closing.signal.reason) this.queueListener.failed(error, event);
+            if (!this.closed || error !== this.closing.signal.reason) this.reportFailure(error, event);
             this.settled();
           },
         );
         return;
       }
     } catch (error) {
-      this.queueListener.failed(error, event);
+      this.reportFailure(error, event);
     }
     this.busy = false;
+  }
+
+  private reportFailure(error: unknown, event: Event): void {
+    this.queueListener.failed(error, event);
+    this.onFailure?.(error, event);
   }
 
   private settled(): void {
