@@ -20,8 +20,8 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     file: 'registers/leader.js',
     find: "return 'recovered';",
     replace: "return 'guessed';",
-    scenarios: [],
-    options: ['--listed'],
+    scenarios: ['halfRecovers'],
+    options: ['--listed', '--nodes', '4'],
   },
   {
     fault: 'the leader does not check its lease before it answers',

@@ -18,14 +18,19 @@ it('Z6: waiting calls of a mesh fill all free permits in their order, although t
     const { registers } = locksOf(at)['decisions'];
     const [begin, cancel] = [registers.begin.bind(registers), registers.cancel.bind(registers)];
     const cancelled = new Set<number>();
-    registers.cancel = (id) => {
+    registers.cancel = (id: number) => {
       cancelled.add(id);
       cancel(id);
     };
-    registers.begin = (operation, timeoutMs, call) => {
+    registers.begin = (
+      operation: unknown,
+      timeoutMs: number,
+      call: Record<'settle' | 'stop', (end: unknown) => void>,
+    ) => {
       const id: number = begin(operation, timeoutMs, {
-        settle: (outcome) => void runtime.after(ANSWER_MS, () => cancelled.has(id) || call.settle(outcome)),
-        stop: (error) => call.stop(error),
+        settle: (outcome: unknown) =>
+          void runtime.after(ANSWER_MS, () => cancelled.has(id) || call.settle(outcome)),
+        stop: (error: unknown) => call.stop(error),
       });
       return id;
     };

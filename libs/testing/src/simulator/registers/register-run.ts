@@ -3,6 +3,7 @@ import type { StoreRun } from '../store/store-run.js';
 import type { World } from '../world.js';
 import { forgetfulLeader } from './forgetful-leader.js';
 import { forgottenToken } from './forgotten-token.js';
+import { halfRecovers } from './half-recovers.js';
 import { lateAnswers } from './late-answers.js';
 import { RegisterFleet } from './register-fleet.js';
 import type { RegisterImplementation } from './register-implementation.js';
@@ -11,7 +12,7 @@ export function installRegisters(world: World, implementation: RegisterImplement
   const fleet = new RegisterFleet(world, implementation);
   world.checkers.all.push(fleet);
   return {
-    scenarios: [forgetfulLeader, forgottenToken, lateAnswers],
+    scenarios: [forgetfulLeader, forgottenToken, lateAnswers, halfRecovers],
     applies: () => true,
     longestMs: 0,
     get isReached() {
