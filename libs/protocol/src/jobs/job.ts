@@ -29,7 +29,7 @@ type State =
   /** Nothing to do until this monotonic time. */
   | { readonly type: 'idle'; readonly until: number; readonly dueAt?: number | undefined }
   /** A quorum has to store the change. */
-  | { readonly type: 'deciding'; readonly change: JobChange }
+  | { readonly type: 'deciding'; readonly change: JobChange; readonly revision: number | undefined }
   /** `register` contains the claim. */
   | { readonly type: 'running'; readonly run: CronRun; readonly register: JobRegister | undefined }
   /** A quorum has to store how the run ended. */
@@ -76,7 +76,7 @@ class Job implements JobMachine {
       changed: () => ({ type: 'idle', until: 0 }),
       tick: () => this.review(this.config.register()),
     },
-    deciding: { answered: ({ change }, { outcome }) => this.decided(change, outcome) },
+    deciding: { answered: (state, { outcome }) => this.decided(state, outcome) },
     running: {
       changed: (state) => this.watch(state),
       ended: ({ run, register }, { result, error, stack, isFinal }) => {
@@ -123,8 +123,10 @@ class Job implements JobMachine {
 
   /** Decides what to do with the record. This node runs nothing now. */
   private review(register: JobRegister | undefined): State {
-    const { self, leads, isUp } = this.config;
+    const { self, leads, isUp, unanswered } = this.config;
     const { mono, wall } = this.now;
+    const stored = unanswered?.reports.takeStored(unanswered.name, register, mono);
+    if (stored) this.effects.push({ type: 'decided', change: stored });
     const by = self();
     const run = register?.record.run;
     // The node did not get the answer to its claim. Other leaders would wait for the result (C4).
@@ -149,10 +151,15 @@ class Job implements JobMachine {
     }
     if (this.config.admits?.(decision) === false) return { type: 'idle', until: mono + CHECK_MS };
     this.write(decision.record, register, false);
-    return { type: 'deciding', change: decision };
+    return { type: 'deciding', change: decision, revision: register?.revision };
   }
 
-  private decided(change: JobChange, outcome: JobOutcome): State {
+  private decided({ change, revision }: Of<State, 'deciding'>, outcome: JobOutcome): State {
+    const { unanswered } = this.config;
+    if (outcome.type === 'done') unanswered?.reports.forget(unanswered.name);
+    // A mesh repeats a write whose answer is lost. A claim then has a conflict if a call has changed the record since.
+    else if (outcome.type !== 'conflict' || change.claim)
+      unanswered?.reports.noteFailure(unanswered.name, revision, change, this.now.mono);
     if (outcome.type === 'conflict') return this.review(outcome.register);
     if (outcome.type !== 'done') return { type: 'idle', until: this.now.mono + CHECK_MS };
     this.effects.push({ type: 'decided', change });

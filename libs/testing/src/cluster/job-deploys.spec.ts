@@ -340,3 +340,15 @@ it('a job with a very long name keeps its record where its cluster keeps the oth
   expect(new Set(gaps())).toEqual(new Set([1_000]));
   expect(stage.ticks.at(-1)?.scheduledAt).toBeGreaterThan(stage.cluster.now - 2_000);
 });
+
+it('C6: a node that has a job disabled does not take its election from the workers', async () => {
+  await stage.start((name) => [
+    [ClusterCron(EACH_SECOND, { name: 'job', disabled: name !== 'c' }), LeaderOnly('jobs')],
+  ]);
+  await stage.cluster.node('c').stop();
+  await stage.cluster.advance(10_000);
+  const before = stage.ticks.length;
+  await stage.cluster.node('c').start();
+  await stage.cluster.advance(10_000);
+  expect(stage.ticks.length).toBeGreaterThan(before);
+});

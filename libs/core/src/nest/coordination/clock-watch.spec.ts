@@ -41,6 +41,21 @@ describe('ClockWatch', () => {
     expect(warnings.list()).toEqual([]);
   });
 
+  it.each([
+    ['question', 8_000],
+    ['answer', 0],
+  ])('C2: keeps the time of jobs if a stall holds back each %s', async (_, askedAfterMs) => {
+    const request = (): Promise<number> =>
+      new Promise((resolve) => setTimeout(resolve, 8_000, Date.now() + askedAfterMs));
+    watch.stop();
+    watch = new ClockWatch({ handlers: { add: jest.fn() }, request }, warnings, clock);
+    plane.show({ members: [plane.self, other, nodeInfo('third')].map((node) => member(node)) });
+    watch.start(plane);
+    await jest.advanceTimersByTimeAsync(10_000);
+    expect(clock.knows(other.incarnation)).toBe(true);
+    expect(clock.now()).toBe(Date.now());
+  });
+
   it('ignores a difference below one second', async () => {
     aheadMs = 900;
     await jest.advanceTimersByTimeAsync(60_000);

@@ -1,6 +1,6 @@
 /**
  * Warns when another node's wall clock differs from this one's (N7): each node expires entries by its own
- * clock, and the later one of two concurrent writes wins. Assumes that the reply took half of the round trip
+ * clock, and the later one of two concurrent writes wins. Assumes that a quick reply took half of the round trip
  * (Cristian 1989).
  */
 import { Inject, Injectable } from '@nestjs/common';
@@ -88,7 +88,9 @@ export class ClockWatch {
     const wayMs = (this.runtime.mono() - sentAt) / 2;
     if (typeof theirs !== 'number') return;
     const present = new Set(othersOf(plane).map((other): string => other.incarnation));
-    this.clock.learn(incarnation, theirs + wayMs, present);
+    // A stall may have held back only one direction. The answer then proves just that their clock is within these bounds.
+    const nearest = Math.min(Math.max(this.clock.now(), theirs), theirs + 2 * wayMs);
+    this.clock.learn(incarnation, wayMs < EQUAL_MS ? theirs + wayMs : nearest, present);
     const isThere = (): boolean =>
       plane.view().members.some((member) => member.node.incarnation === incarnation && isUp(member));
     this.compare(name, theirs + wayMs - this.runtime.wall(), wayMs, isThere);

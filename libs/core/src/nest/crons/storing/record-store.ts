@@ -43,7 +43,17 @@ export class RegisterRecords implements RecordStore {
     return (await this.decisions.execute({ type: 'read', key }, undefined, ANY_GUARANTEE)).register;
   }
 
-  write(key: string, record: CronRecord | null, revision: number | undefined): Promise<Written> {
-    return this.decisions.execute(writeOf(key, record, revision), undefined, ANY_GUARANTEE);
+  write(
+    key: string,
+    record: CronRecord | null,
+    revision: number | undefined,
+    purpose?: WritePurpose,
+  ): Promise<Written> {
+    // A call needs a receipt (K5). When it is repeated, its schedule may have run and be gone, and would be made again.
+    return this.decisions.execute(
+      writeOf(key, record, revision, purpose !== 'call'),
+      undefined,
+      ANY_GUARANTEE,
+    );
   }
 }

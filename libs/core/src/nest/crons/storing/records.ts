@@ -79,11 +79,12 @@ export function writeOf(
   key: string,
   record: CronRecord | null,
   revision: number | undefined,
+  isUnique = true,
 ): RegisterOperation {
   const condition =
     revision === undefined ? { type: 'absent' as const } : { type: 'revision' as const, revision };
   if (record === null) return { type: 'delete', key, condition };
-  return { type: 'write', key, value: encoded(record), ttlMs: 0, condition, waitMs: 0, isUnique: true };
+  return { type: 'write', key, value: encoded(record), ttlMs: 0, condition, waitMs: 0, isUnique };
 }
 
 export function isCronRecord(value: unknown): value is CronRecord {
