@@ -58,7 +58,7 @@ const PATHS = {
   ],
   system: [...SERVERS, 'test/(application|browser|cluster|hosts|package)/.*'],
   virtual: HEAVY,
-  quick: ['(libs|apps)/[^/]*/src/.*', 'test/(boundaries|chaos|docs|integration|smoke)/.*'],
+  quick: ['(libs|apps)/[^/]*/src/.*', 'test/(boundaries|chaos|days|docs|integration|smoke)/.*'],
 };
 
 /** The feature suites run again with nodes that talk only to an engine: in memory, on PostgreSQL and on Redis. */

@@ -13,6 +13,10 @@ export const EXCUSES = {
     'reference/guarantees.md',
     'If it reaches only the smaller side of a partition, it gets the rest when the partition ends.',
   ],
+  lostVoters: [
+    'runbooks/lost-majority.md',
+    'It reports the possible loss with the warning `CLUSTER_DECISIONS_LOST`, which ends by itself after an hour',
+  ],
 } as const;
 
 export type Excuse = keyof typeof EXCUSES;

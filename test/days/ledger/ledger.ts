@@ -3,6 +3,7 @@ import { findLostWrites, findWrongCounts, findWrongSessions } from './data.js';
 import { findRepeatedEvents, findWrongMembers, findWrongMessages } from './events.js';
 import type { Finding } from './finding.js';
 import type { Journal } from './journal.js';
+import { unlessVotersAreLost } from './lost-voters.js';
 import { findBrokenProcesses, findOpenCalls } from './processes.js';
 import { findEndedWork, findSharedRights } from './rights.js';
 import { findLostTicks, findOverlappingRuns, findPausedRuns, findWrongRuns } from './ticks.js';
@@ -12,13 +13,13 @@ import { findLastingWarnings, findSilentRefusals, findSilentWaits } from './warn
 /** What must never happen. */
 const WRONGS = [
   findBrokenProcesses,
-  findWrongRuns,
+  unlessVotersAreLost(findWrongRuns),
   findOverlappingRuns,
   findPausedRuns,
   findWrongTimers,
   findSharedRights,
   findLostWrites,
-  findWrongCounts,
+  unlessVotersAreLost(findWrongCounts),
   findWrongSessions,
   findRepeatedEvents,
   findWrongMessages,

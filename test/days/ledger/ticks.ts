@@ -33,11 +33,19 @@ export function* findLostTicks(journal: Journal): Findings {
   const ticks = groupTicks(journal);
   for (const job of SERIES.filter((each) => recipes.includes(each))) {
     const halved = job === 'report' ? findSpans(journal, ({ isHalved }) => isHalved) : [];
+    const pauses = job === 'report' ? findPauses(journal) : [];
     const reports = journal.list('missed').filter((note) => note.job === job);
     const isReported = (due: number): boolean =>
       reports.some(({ dueAt, count, at }) => {
         const stepMs = halved.some(([from, to]) => from <= at && dueAt <= to) ? 2 * periodMs : periodMs;
-        return dueAt <= due && due <= (count >= MISSED_MAX ? at : dueAt + (count - 1) * stepMs);
+        // The ticks of one report need not follow each other, because a pause may lie between them.
+        const pausedMs = pauses.reduce(
+          (sum, [from, to]) => sum + (from <= due && to >= dueAt ? to - from + stepMs : 0),
+          0,
+        );
+        return (
+          dueAt <= due && due <= at && (count >= MISSED_MAX || due <= dueAt + (count - 1) * stepMs + pausedMs)
+        );
       });
     for (
       let dueAt = Math.ceil(journal.morning / periodMs) * periodMs;
@@ -142,9 +150,12 @@ function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | unde
   if (job !== 'report') return undefined;
   if (journal.survivors.some(({ isDisabled }) => isDisabled) && dueAt > findLastStep(journal))
     return 'disabled';
+  return isWithin(findPauses(journal), dueAt) ? 'paused' : undefined;
+}
+
+function findPauses(journal: Journal): Span[] {
   const resumes = journal.listRequests('resume').filter(({ doneAt }) => doneAt < Infinity);
-  const pauses = journal
+  return journal
     .listRequests('pause')
     .map(({ at }): Span => [at, resumes.find((resume) => resume.at > at)?.doneAt ?? Infinity]);
-  return isWithin(pauses, dueAt) ? 'paused' : undefined;
 }

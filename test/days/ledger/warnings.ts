@@ -2,6 +2,7 @@
 import { SERIES } from '../story/story.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
+import { hasLostVoters } from './lost-voters.js';
 
 const REFUSED_MS = 20_000;
 /** The guide names 30 s if nothing runs, and five minutes behind a run. The rest is time for noticing a crash, and for reviews. */
@@ -61,7 +62,11 @@ export function* findLastingWarnings(journal: Journal): Findings {
     const status = journal.list('status', pid).at(-1);
     if (status?.state !== 'green') yield { fault: 'a node does not become green', evidence: { pid } };
     for (const code of status?.warnings ?? [])
-      yield { fault: `${code} outlasts its cause`, evidence: { pid } };
+      yield {
+        fault: `${code} outlasts its cause`,
+        evidence: { pid },
+        excuse: code === 'CLUSTER_DECISIONS_LOST' && hasLostVoters(journal) ? 'lostVoters' : undefined,
+      };
   }
 }
 

@@ -1,0 +1,128 @@
+/** Each rule of the ledger notices its fault in a few notes. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Fact, Verb } from '../story/notes.js';
+import type { Recipe, Setup } from '../story/story.js';
+import { EXCUSES } from './finding.js';
+import { Journal } from './journal.js';
+import { judgeDay } from './ledger.js';
+
+type Line = readonly [second: number, fact: Fact, pid?: number];
+
+const setup: Setup = {
+  seed: 1,
+  backend: 'engine',
+  api: 'none',
+  size: 1,
+  keepsNames: true,
+  latencyMs: 0,
+  periodMs: 10_000,
+  runMs: 0,
+  concurrency: 1,
+};
+const code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false, isHeld: false };
+const green = { type: 'status', state: 'green', isLeader: true, warnings: [] } as const;
+const tick = { job: 'report', key: '', dueAt: 10_000 } as const;
+const began = { type: 'began', ...tick, run: 'a', attempt: 1, token: 1, data: 1 } as const;
+const ended = { type: 'ended', ...tick, run: 'a', isDone: true } as const;
+const took = { type: 'took', right: 'wallet', token: 1 } as const;
+const saw = { type: 'saw', when: 'ready', since: 5_000, count: 0, keys: [] } as const;
+const ran: Line[] = [
+  [10, began],
+  [11, ended],
+];
+
+const call = (id: number, verb: Verb): Line => [id, { type: 'called', id, verb, key: 'k', dueAt: 10_000 }];
+const answer = (id: number, verb: Verb, result?: unknown): Line[] => [
+  call(id, verb),
+  [id, { type: 'answered', id, result }],
+];
+const refuse = (id: number): Line[] => [
+  call(id, 'login'),
+  [id, { type: 'refused', id, code: 'CLUSTER_BUSY' }],
+];
+
+function judge(lines: readonly Line[], recipes: readonly Recipe[] = []): string[] {
+  const journal = new Journal({ setup, recipes, options: {}, acts: [] });
+  const frame: Fact[] = [
+    { type: 'launched', name: 'a', isApi: false, ...code },
+    { type: 'opened' },
+    green,
+    { type: 'morning' },
+    { type: 'evening' },
+  ];
+  for (const fact of frame) journal.add({ ...fact, at: 1, pid: 1 });
+  for (const [second, fact, pid = 1] of lines) journal.add({ ...fact, at: second * 1_000, pid });
+  return judgeDay(journal).map(({ fault, excuse }) => excuse ?? fault);
+}
+
+it.each<[string, Recipe]>([
+  ['a tick of report vanishes', 'report'],
+  ['0 nodes work on the feed', 'feed'],
+  ['the poll has ended', 'poll'],
+])('finds in a day without work that %s', (fault, recipe) => {
+  expect(judge([], [recipe])).toEqual([fault]);
+});
+
+it.each<[string, Line[]]>([
+  ['a tick of report runs twice', [...ran, [12, began]]],
+  ['a tick of report runs early', [[9, began]]],
+  [
+    'runs of report overlap',
+    [
+      [10, began],
+      [20, { ...began, dueAt: 20_000 }],
+    ],
+  ],
+  ['a paused job runs', [...answer(1, 'pause'), ...ran]],
+  ['report waits without a warning', [...ran, [200, { ...began, dueAt: 20_000 }]]],
+  ['a timer is lost', answer(1, 'schedule')],
+  [
+    'a timer runs after it was cancelled or changed',
+    [
+      ...answer(1, 'schedule'),
+      ...answer(2, 'cancel', 'cancelled'),
+      [10, { ...began, job: 'timer', key: 'k' }],
+    ],
+  ],
+  [
+    'two have the wallet',
+    [
+      [1, took],
+      [2, { ...took, token: 2 }, 2],
+    ],
+  ],
+  [
+    'the token of the wallet does not grow',
+    [
+      [1, took],
+      [2, { ...took, type: 'gave' }],
+      [3, took],
+    ],
+  ],
+  ['a ready store lacks an update', [...answer(1, 'count', 1), [5, saw]]],
+  ['the holder of a lock lacks an entry', [...answer(1, 'deposit'), [5, { ...saw, when: 'locked' }]]],
+  ['an update is lost', [...answer(1, 'count', 1), ...answer(2, 'count', 1)]],
+  ['an update counts twice', answer(1, 'count', 2)],
+  ['a session is lost', [...answer(1, 'login'), ...answer(2, 'visit', false)]],
+  ['events do not alternate', [[1, { type: 'turned', subject: 'feed', isOn: false }]]],
+  ['a forwarded call runs 0 times', answer(1, 'forward')],
+  ['login is refused without a warning', [1, 10, 20, 30].flatMap(refuse)],
+  ['CLUSTER_JOB_BLOCKED outlasts its cause', [[1, { ...green, warnings: ['CLUSTER_JOB_BLOCKED'] }]]],
+  ['set never ends', [call(1, 'set')]],
+  ['a shutdown outlasts its timeout', [[1, { type: 'stopping' }]]],
+])('finds that %s', (fault, lines) => {
+  expect(judge(lines)).toEqual([fault]);
+});
+
+it('accepts a tick that is reported, or repeated after a reported interruption', () => {
+  expect(judge([[12, { type: 'missed', ...tick, count: 1 }]], ['report'])).toEqual([]);
+  expect(
+    judge([[10, began, 2], [10, { type: 'interrupted', ...tick, isRepeated: true }], ...ran], ['report']),
+  ).toEqual([]);
+});
+
+it.each(Object.entries(EXCUSES))('has the excuse %s from the manual', (_, [page, sentence]) => {
+  const text = readFileSync(join(__dirname, '../../../docs', page), 'utf8');
+  expect(text.replace(/\s+/g, ' ')).toContain(sentence);
+});
