@@ -46,7 +46,8 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
           );
           expect(describeFaults(journal)).toEqual([]);
         } finally {
-          await stage.close().finally(() => server.close());
+          await stage.close();
+          await server.close();
         }
       },
       DAYS_MS,

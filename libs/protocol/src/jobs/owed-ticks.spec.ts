@@ -35,7 +35,10 @@ class Timeline {
   claim(now: number): CronRun | undefined {
     for (;;) {
       const decision = decide(this.plan, this.record, now, { node: 'a', owner: `${now}` }, () => false);
-      if (decision.type === 'wait') return void expect(reviewAtOf(this.record)).toBe(decision.until);
+      if (decision.type === 'wait') {
+        expect(reviewAtOf(this.record)).toBe(decision.until);
+        return undefined;
+      }
       expect(reviewAtOf(this.record)).toBeLessThanOrEqual(now);
       this.record = decision.record as CronRecord;
       this.reported += decision.missed?.count ?? 0;

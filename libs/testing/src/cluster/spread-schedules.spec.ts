@@ -184,7 +184,7 @@ describe('reservations (Q13)', () => {
     };
     await stage.until(() => names().length > 0);
     expect(stage.ticks).toMatchObject([{ attempt: 1 }]);
-    expect({ ...stage.ticks[0] }.signal).toBeInstanceOf(AbortSignal);
+    expect(Object.assign({}, stage.ticks[0]).signal).toBeInstanceOf(AbortSignal);
   });
 });
 
