@@ -13,6 +13,10 @@ export const EXCUSES = {
     'reference/guarantees.md',
     'If it reaches only the smaller side of a partition, it gets the rest when the partition ends.',
   ],
+  lastWrites: [
+    'patterns/lifecycle.md',
+    'The last writes get further seconds while the network or the storage stalls, so let your platform wait 30 s before it sends SIGKILL.',
+  ],
   lostVoters: [
     'runbooks/lost-majority.md',
     'It reports the possible loss with the warning `CLUSTER_DECISIONS_LOST`, which ends by itself after an hour',

@@ -7,6 +7,8 @@ import { SocketTransport, type Machine, type Network } from './socket-transport.
 import type { Plug, Wiring } from './wiring.js';
 
 const PORT = 20_001;
+/** A real disk gives up its thread if closing takes longer. */
+const CLOSE_MS = 5_000;
 
 export class MeshWiring implements Wiring {
   private readonly network: Network;
@@ -72,9 +74,10 @@ export class MeshWiring implements Wiring {
   }
 
   private mountDisk({ runtime }: EventLoop, host: number): MemoryDisk {
-    const disk =
-      this.disks.get(host) ?? new MemoryDisk(runtime, () => Math.max(2, this.stalledUntil - this.clock.now));
+    const measureDelay = (): number => Math.max(2, this.stalledUntil - this.clock.now);
+    const disk = this.disks.get(host) ?? new MemoryDisk(runtime, measureDelay);
     disk.runtime = runtime;
+    disk.close = (done) => void runtime.after(Math.min(measureDelay(), CLOSE_MS), () => done());
     this.disks.set(host, disk);
     return disk;
   }

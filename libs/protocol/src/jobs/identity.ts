@@ -50,6 +50,23 @@ function looksAlike(job: KnownJob, other: KnownJob): boolean {
   return one.label === two.label && (one.isNamed !== two.isNamed || one.base !== '' || hadOther === true);
 }
 
+/** The record of a job that has replaced another one. It repeats no tick of that job, and takes over what that job still owes. */
+export function continueAfter(record: CronRecord, former: CronRecord): CronRecord {
+  const isAhead = record.upTo > former.upTo && record.upTo !== record.createdAt;
+  if (former.plan !== record.plan || isAhead) return record;
+  if (former.isPaused || former.disabledAt !== undefined || record.run?.owner)
+    return { ...record, upTo: Math.max(record.upTo, former.upTo) };
+  const { upTo, nextAt, run, token = 0 } = former;
+  // The owner of the run would write its result to the former record.
+  return {
+    ...record,
+    upTo,
+    nextAt,
+    run: run && { ...run, owner: null },
+    token: Math.max(token, record.token ?? 0) + 1,
+  };
+}
+
 /** The record with the kinds that run the job. It is switched off when each of them has disabled it. */
 export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now: number): CronRecord {
   // An earlier release has noted no kinds, so the nodes that run the job may only be down.

@@ -26,7 +26,8 @@ export class UnansweredReports {
   }
 
   noteFailure(name: string, revision: number | undefined, change: JobChange, mono: number): void {
-    if (!change.missed && !change.interrupted) return;
+    // The claim that follows an unused one reports the interruption anyway.
+    if (!change.missed && (!change.interrupted || change.claim)) return;
     const known = this.byName.get(name);
     const changes = known && known.revision === revision ? known.changes : [];
     if (changes.length < ATTEMPTS_MAX) changes.push(change);

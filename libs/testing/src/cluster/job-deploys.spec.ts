@@ -83,6 +83,20 @@ describe('the identity of a job (C11)', () => {
     expect(new Set(stage.ticks.map((tick) => tick.job))).toEqual(new Set(['Jobs.run']));
   });
 
+  it('takes the unfinished and the waiting ticks along in such a deploy', async () => {
+    const methods = [[ClusterCron(EACH_SECOND, { missed: 'each' })]];
+    stage.work = aborted;
+    await stage.start(() => methods);
+    await stage.until(() => stage.ticks.length > 0);
+    stage.className = () => 'Renamed';
+    stage.work = (tick) => (tick.job === 'Jobs.run' ? aborted(tick) : undefined);
+    await deploy(methods);
+    await stage.cluster.advance(10_000);
+    const done = stage.ticks.filter((tick) => tick.job === 'Renamed.run').map((tick) => tick.scheduledAt);
+    expect(done.length).toBeGreaterThan(15);
+    expect(done).toEqual(done.map((_, at) => stage.ticks[0]!.scheduledAt + 1_000 * at));
+  });
+
   it('is its name, even if a later node has another job in the same class and method', async () => {
     await stage.start((name) => (name === 'c' ? [] : job(EACH_SECOND, { name: 'api' })));
     if (stage.leader.name === 'c') stage.leader.leadership.stepDown();

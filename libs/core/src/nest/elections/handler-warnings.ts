@@ -64,13 +64,13 @@ export class HandlerWarnings {
 
   private reviewHandler({ type, pattern, label, method }: EventHandler): void {
     if (type === 'leadershipLost' && isSkippedUnlessLeader(method))
-      this.warn(
+      this.raiseWarning(
         `${label} is skipped, because this node no longer leads when it gets that event; remove its @LeaderOnly()`,
         () => true,
       );
     // With a wildcard, the application may enter its elections as it needs them.
     if (pattern === undefined || pattern.includes('*')) return;
-    this.warn(
+    this.raiseWarning(
       `${label} is never called, because this node takes no part in the election ${pattern}. Add @LeaderOnly('${pattern}') to the method that does the work, or call ClusterLeadership.election('${pattern}')`,
       () => !this.leadership.entered.has(pattern),
     );
@@ -81,7 +81,7 @@ export class HandlerWarnings {
     this.reviewLater(election, () => {
       for (const { label, pattern, queue } of this.handlers)
         if (election === undefined || keyMatcher(pattern)(election))
-          this.warn(
+          this.raiseWarning(
             `this node leads ${election ?? 'the cluster'}, but ${label} has not begun, because its earlier call still runs. Make it end on its signal. A handler of several elections must start its work without awaiting it`,
             () => queue.isWaiting(event) && !event.signal.aborted,
           );
@@ -91,7 +91,7 @@ export class HandlerWarnings {
   /** The call is not repeated, because it may have done a part of its work. */
   private warnOfFailure(label: string, error: unknown, event: ClusterEvent): void {
     if (event.type !== 'leadershipAcquired' && event.type !== 'electionAcquired') return;
-    this.warn(
+    this.raiseWarning(
       `this node leads ${'election' in event ? event.election : 'the cluster'}, but ${label} has failed and is not called again in this term. Catch its errors, and call stepDown() or restart this node. The error was: ${messageOf(error)}`,
       () => !event.signal.aborted,
     );
@@ -100,7 +100,7 @@ export class HandlerWarnings {
   private watchEnd(name: string): void {
     const election = this.leadership.election(name);
     this.reviewLater(name, () =>
-      this.warn(
+      this.raiseWarning(
         `the election ${name} gets no new leader, because work of its last term still runs on this node. Make that work end on its signal, or restart this node`,
         () =>
           election.isWorking && !election.isLeader() && (election.leader === null || election.isLastLeader),
@@ -113,7 +113,7 @@ export class HandlerWarnings {
     this.timers.set(election, this.runtime.background(STUCK_MS, review));
   }
 
-  private warn(text: string, holds: () => boolean): void {
+  private raiseWarning(text: string, holds: () => boolean): void {
     if (holds()) this.warnings.raise('CLUSTER_JOB_BLOCKED', text, { about: text, holds });
   }
 }

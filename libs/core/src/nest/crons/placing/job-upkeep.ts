@@ -5,6 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   bySeniority,
+  continueAfter,
   emptyRecord,
   isEnabled,
   withKinds,
@@ -113,7 +114,7 @@ export class JobUpkeep {
     await this.records.change(key, (record) => {
       if (record?.follows === undefined) return undefined;
       const { follows: _decided, ...rest } = record;
-      return former?.plan === rest.plan ? { ...rest, upTo: Math.max(rest.upTo, former.upTo) } : rest;
+      return former ? continueAfter(rest, former) : rest;
     });
     if (from !== undefined)
       this.logger.log(`the job ${idOf(key)} has replaced ${idOf(from)}, and does not repeat its ticks`);

@@ -122,7 +122,7 @@ export class JobWarnings {
     if (running?.owner && nodes.length > 0)
       return `its run is on ${running.node}, which does not respond and may be blocked`;
     const other = this.placement.findPredecessor(keyOf(name));
-    return other === undefined ? causeOf(nodes) : explainPredecessor(other);
+    return other === undefined || nodes.length === 0 ? causeOf(nodes) : explainPredecessor(other);
   }
 
   private report(code: WarningCode, lines: readonly string[], endMessage: string): void {
