@@ -236,6 +236,21 @@ it.each([[['a']], [['a', 'b', 'c']]])(
   },
 );
 
+it('S7: without a leader, a node with older conditional entries than its peers serves no read', async () => {
+  await start(['a', 'b', 'c']);
+  await claim('a', 'kept');
+  await node('a').stop();
+  await cluster.advance(5_000);
+  await claim('b', 'later');
+  await stopInOrder();
+  for (const each of cluster.nodes) each.disk.failure = new Error('no space left');
+  for (const each of cluster.nodes) await each.start();
+  await cluster.advance(15_000);
+  await expect(cluster.finish(node('a').store.get('later'))).rejects.toMatchObject({
+    code: 'CLUSTER_STORE_NOT_READY',
+  });
+});
+
 it.each([1, 2])('R5: one failed disk of three does not prevent a start; sizeMin %i', async (sizeMin) => {
   await start(['a', 'b', 'c'], { sizeMin });
   await stopInOrder();

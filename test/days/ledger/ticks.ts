@@ -38,14 +38,19 @@ export function* findLostTicks(journal: Journal): Findings {
     const isReported = (due: number): boolean =>
       reports.some(({ dueAt, count, at }) => {
         const stepMs = halved.some(([from, to]) => from <= at && dueAt <= to) ? 2 * periodMs : periodMs;
-        // The ticks of one report need not follow each other, because a pause may lie between them.
+        // The ticks of one report need not follow each other, because a pause or the tick that runs for them may lie between them.
         const pausedMs = pauses.reduce(
           (sum, [from, to]) => sum + (from <= due && to >= dueAt ? to - from + stepMs : 0),
           0,
         );
-        return (
-          dueAt <= due && due <= at && (count >= MISSED_MAX || due <= dueAt + (count - 1) * stepMs + pausedMs)
-        );
+        const isSplit = journal
+          .list('began')
+          .some(
+            (run) =>
+              run.job === job && run.dueAt > dueAt && run.dueAt < due && run.dueAt < dueAt + count * stepMs,
+          );
+        const steps = isSplit ? count : count - 1;
+        return dueAt <= due && due <= at && (count >= MISSED_MAX || due <= dueAt + steps * stepMs + pausedMs);
       });
     for (
       let dueAt = Math.ceil(journal.morning / periodMs) * periodMs;

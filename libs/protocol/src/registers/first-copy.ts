@@ -1,11 +1,12 @@
 /**
  * Finds out when a starting node has the conditional entries of the store (S7). It has them once it follows a leader. Without one, it
  * asks its peers whether they have later entries. A node without a state borrows those: it can read them, but gets no position, so they
- * never count in a survey. A node with an older state waits for a leader.
+ * never count in a survey. A node with an older state compares them with its own, and waits for a leader if they differ.
  *
- *   state       has a leader   no peer has more   a peer has more   last part   link of the source closed
+ *   state       has a leader   no peer has more   a peer has more   last part       link of the source closed
  *   asking      done           done               borrowing
- *   borrowing   done                                                done        asking
+ *   borrowing   done                                                done            asking
+ *   comparing   done                                                done if equal   asking
  */
 import { directoryOf } from '../directory.js';
 import { isObserver, type Incarnation } from '../node.js';
@@ -24,6 +25,8 @@ const NO_TERM = 0;
 type State =
   | { readonly type: 'asking' }
   | { readonly type: 'borrowing'; readonly from: Incarnation }
+  /** `unmatched`: own entries that no part has had yet; `Infinity` after a difference. */
+  | { readonly type: 'comparing'; readonly from: Incarnation; unmatched: number }
   | { readonly type: 'done' };
 
 export class FirstCopy {
@@ -51,7 +54,7 @@ export class FirstCopy {
 
   onLinkClosed(peer: Incarnation): void {
     this.versions.delete(peer);
-    if (this.state.type === 'borrowing' && this.state.from === peer) this.state = { type: 'asking' };
+    if ('from' in this.state && this.state.from === peer) this.state = { type: 'asking' };
   }
 
   /** Returns true when this node has the entries. `isFetching`: the state of a leader, or for one, is under way. */
@@ -60,15 +63,17 @@ export class FirstCopy {
     const { now, table, config } = context;
     if (state.type === 'done') return true;
     if (now.mono >= this.nextDeadline) this.askPeers();
-    if (isFetching || state.type === 'borrowing') return false;
+    if (isFetching || state.type !== 'asking') return false;
     const waitedMs = now.mono - this.since;
     if (waitedMs < SILENCE_MS && this.isInDoubt) return false;
     const [source, version = 0] = [...this.versions].sort((one, other) => other[1] - one[1])[0] ?? [];
     if (source === undefined || version <= (table.position?.version ?? 0)) return true;
     // An observer without access to the lease never follows a leader, so borrowed entries would never change (N8).
     if (isObserver(config.self) && !config.isClient) return waitedMs >= SILENCE_MS;
-    if (waitedMs >= LEADER_MS && table.position === undefined) {
-      this.state = { type: 'borrowing', from: source };
+    if (waitedMs >= LEADER_MS) {
+      this.state = table.position
+        ? { type: 'comparing', from: source, unmatched: [...table.all.keys()].filter(isEntry).length }
+        : { type: 'borrowing', from: source };
       context.send([source], { type: 'fetch', term: NO_TERM });
     }
     return false;
@@ -97,7 +102,15 @@ export class FirstCopy {
 
   private takePart(from: Incarnation, { changes, isLast }: RegisterMessageOf<'state'>): void {
     const { table, config } = this.context;
-    if (this.state.type !== 'borrowing' || this.state.from !== from) return;
+    const { state } = this;
+    if (!('from' in state) || state.from !== from) return;
+    if (state.type === 'comparing') {
+      for (const { key, register } of changes)
+        if (isEntry(key))
+          state.unmatched += table.all.get(key)?.revision === register?.revision ? -1 : Infinity;
+      if (isLast && state.unmatched === 0) this.state = { type: 'done' };
+      return;
+    }
     for (const { register, ...change } of changes)
       if (register && isEntry(change.key))
         table.preload({ ...change, register }, 2 * config.options.bytesMax);

@@ -4,7 +4,8 @@ import type { MessageBus, TakePart } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';
-import { HOLDS_WORK, type Leadership } from '../leadership/leadership.js';
+import { HOLDS_WORK } from '../leadership/holds-work.js';
+import type { Leadership } from '../leadership/leadership.js';
 
 export interface LeaderAsk {
   readonly topic: string;

@@ -24,6 +24,7 @@ import { LeaderTerm, UnsettledTerms } from './leader-term.js';
 import { TermReports } from './term-reports.js';
 import type { ListenerCall } from '../events/cluster-events.js';
 import { TextLogger } from '../text-logger.js';
+import { HOLDS_WORK } from './holds-work.js';
 import { holdsWithin } from '../with-timeout.js';
 import { callHeld } from '../application-call.js';
 import { messageOf } from '../../ports/unknown-value.js';
@@ -32,7 +33,6 @@ import { messageOf } from '../../ports/unknown-value.js';
 const CALLS_MS = 2_000;
 /** Further calls do not wait for an election. */
 const WAITING_CALLS_MAX = 1_000;
-export const HOLDS_WORK = 'this node does no leader work while it has holdWork (CLUSTER_HOLD_WORK)';
 const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'this node does not lead'));
 
 /**

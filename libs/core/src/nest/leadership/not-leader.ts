@@ -4,7 +4,8 @@
  */
 import { HttpException, IntrinsicException } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { HOLDS_WORK, type Leadership } from './leadership.js';
+import { HOLDS_WORK } from './holds-work.js';
+import type { Leadership } from './leadership.js';
 import { exportOf } from '../options/optional-package.js';
 
 const CODE = 'CLUSTER_NOT_LEADER';

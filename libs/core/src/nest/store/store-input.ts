@@ -11,7 +11,7 @@ export const TTL_MS_MAX = 2 ** 43;
 /** 0 means never. Released programs may pass `ttlMs` beside `ttl`, or as 0, so neither is an error. */
 export function readTtl(options: { readonly ttl?: Duration; readonly ttlMs?: Duration } | undefined): number {
   if (options?.ttl === undefined) return checkedTtl('ttlMs', options?.ttlMs || undefined);
-  if (options.ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs: options.ttlMs }, []);
+  if (options.ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs: options.ttlMs }, ['ttl']);
   return checkedTtl('ttl', options.ttl);
 }
 
