@@ -77,7 +77,9 @@ export class Acts {
   async awaitGreen(): Promise<void> {
     const { stage, fleet } = this;
     await stage.wait(Math.max(0, this.disturbedUntil + STATUS_MS - stage.now));
-    if (!(await fleet.waitFor(() => fleet.isGreen, GREEN_MS)))
+    // A node does not lead again while a run of its last term hangs.
+    const ms = GREEN_MS + Math.max(0, this.troubledUntil - stage.now);
+    if (!(await fleet.waitFor(() => fleet.isGreen, ms)))
       throw new Error('the cluster does not become green');
   }
 

@@ -10,4 +10,11 @@ export type Difference = {
   | { /** What the test uses that is no public API. */ readonly internal: string }
 );
 
-export const DIFFERENCES: readonly Difference[] = [];
+export const DIFFERENCES: readonly Difference[] = [
+  {
+    // The same guess took a restart of the workers for such a deploy, and dropped their ticks.
+    releases: ['ab6dca9f'],
+    tests: [/job-deploys: .*had it disabled, by their (pod names|commands)/],
+    corrected: 'Only the base name tells workers from other nodes now',
+  },
+];
