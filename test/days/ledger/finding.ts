@@ -17,6 +17,10 @@ export const EXCUSES = {
     'patterns/lifecycle.md',
     'The last writes get further seconds while the network or the storage stalls, so let your platform wait 30 s before it sends SIGKILL.',
   ],
+  cancelledRun: [
+    'guides/jobs.md',
+    'If the method ignores its aborted signal for a second, the cluster stops waiting for it, and the next run may overlap with it.',
+  ],
   lostVoters: [
     'runbooks/lost-majority.md',
     'It reports the possible loss with the warning `CLUSTER_DECISIONS_LOST`, which ends by itself after an hour',

@@ -94,8 +94,18 @@ export function* findOverlappingRuns(journal: Journal): Findings {
           note.type === 'ended' ? note.run === before.run && note.at <= run.at : note.type !== 'began',
         );
       const excuse = journal.was('blocked', before.at, run.at, run.pid) ? 'blockedLeader' : undefined;
+      // Nothing reports the interruption of a run that the application has cancelled.
+      const isGivenUp = (): boolean =>
+        journal.was('disturbed', before.at, run.at) &&
+        journal
+          .listRequests('cancel')
+          .some(({ key, at, doneAt }) => key === run.key && doneAt >= before.at && at <= run.at);
       if (!isOver && journal.findExit(before.pid) > run.at)
-        yield { fault: `runs of ${run.job} overlap`, evidence: run, excuse };
+        yield {
+          fault: `runs of ${run.job} overlap`,
+          evidence: run,
+          excuse: isGivenUp() ? 'cancelledRun' : excuse,
+        };
       if (run.dueAt === before.dueAt && run.token < before.token)
         yield { fault: `the token of ${run.job} falls`, evidence: run, excuse };
     }

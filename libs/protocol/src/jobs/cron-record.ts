@@ -150,6 +150,11 @@ export interface CronRecord {
   readonly createdAt?: number;
   /** Due ticks that a change has dropped. The node that runs the record reports them. */
   readonly unreported?: Missed;
+  /** What the last decision reports. Its node removes this after the report, so that a crash or a lost answer cannot swallow it. */
+  readonly report?: Pick<JobChange, 'missed' | 'interrupted'> & {
+    readonly owner: string;
+    readonly at: number;
+  };
   /** All nodes have had the job disabled since this time. */
   readonly disabledAt?: number;
   /** The kinds of nodes that run the job, also while they are down. Releases before 0.4 note none. */

@@ -5,11 +5,13 @@
  *   state       tick        done                  conflict    failed     ended
  *   idle        (review)
  *   deciding                running or (review)   (review)    idle
+ *   reported                running or (review)   reported    idle
  *   running                                                              recording
  *   recording               (review)              recording   retrying
  *   retrying    recording
  *
- * A review results in `deciding` if something is due, in `recording` if this node must give up a tick, or else in `idle`.
+ * A review results in `deciding` if something is due, in `recording` if this node must give up a tick, or else in `idle`. A decision that
+ * gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
 import {
@@ -29,7 +31,9 @@ type State =
   /** Nothing to do until this monotonic time. */
   | { readonly type: 'idle'; readonly until: number; readonly dueAt?: number | undefined }
   /** A quorum has to store the change. */
-  | { readonly type: 'deciding'; readonly change: JobChange; readonly revision: number | undefined }
+  | { readonly type: 'deciding'; readonly change: JobChange }
+  /** The change is stored and reported. A quorum has to store that no other node must report it. */
+  | { readonly type: 'reported'; readonly change: JobChange }
   /** `register` contains the claim. */
   | { readonly type: 'running'; readonly run: CronRun; readonly register: JobRegister | undefined }
   /** A quorum has to store how the run ended. */
@@ -48,6 +52,7 @@ type Of<Union, Type> = Extract<Union, { readonly type: Type }>;
 interface Handled {
   readonly idle: 'tick' | 'changed';
   readonly deciding: 'answered';
+  readonly reported: 'answered';
   readonly running: 'ended' | 'changed';
   readonly recording: 'answered';
   readonly retrying: 'tick';
@@ -66,6 +71,8 @@ type AnyRules = { readonly [Kind in JobInput['type']]?: (state: State, input: Jo
 const CHECK_MS = 1_000;
 /** Time between attempts to record a result, in milliseconds. */
 const RETRY_MS = 100;
+/** For so many milliseconds, a report is left to the node that has recorded it. */
+const REPORT_MS = 5_000;
 
 class Job implements JobMachine {
   private state: State = { type: 'idle', until: 0 };
@@ -76,7 +83,8 @@ class Job implements JobMachine {
       changed: () => ({ type: 'idle', until: 0 }),
       tick: () => this.review(this.config.register()),
     },
-    deciding: { answered: (state, { outcome }) => this.decided(state, outcome) },
+    deciding: { answered: ({ change }, { outcome }) => this.decided(change, outcome) },
+    reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
     running: {
       changed: (state) => this.watch(state),
       ended: ({ run, register }, { result, error, stack, isFinal }) => {
@@ -123,10 +131,8 @@ class Job implements JobMachine {
 
   /** Decides what to do with the record. This node runs nothing now. */
   private review(register: JobRegister | undefined): State {
-    const { self, leads, isUp, unanswered } = this.config;
+    const { self, leads, isUp } = this.config;
     const { mono, wall } = this.now;
-    const stored = unanswered?.reports.takeStored(unanswered.name, register, mono);
-    if (stored) this.effects.push({ type: 'decided', change: stored });
     const by = self();
     const run = register?.record.run;
     // The node did not get the answer to its claim. Other leaders would wait for the result (C4).
@@ -137,6 +143,12 @@ class Job implements JobMachine {
     if (plan === undefined) return { type: 'idle', until: mono + CHECK_MS, dueAt: Infinity };
     const delayMs = this.config.delayMs?.(register?.record) ?? 0;
     if (delayMs === Infinity) return { type: 'idle', until: mono + CHECK_MS };
+    if (register?.record.report) {
+      const { owner, at, ...report } = register.record.report;
+      if (owner !== by.owner && Math.abs(wall - at) < REPORT_MS)
+        return { type: 'idle', until: mono + CHECK_MS };
+      return this.propose({ type: 'write', record: register.record, ...report }, register, by.owner);
+    }
     // Nodes with different expressions would rewrite the record in turns.
     if (delayMs > 0 && !(register && hasPlan(register.record, plan)))
       return { type: 'idle', until: mono + CHECK_MS };
@@ -150,24 +162,50 @@ class Job implements JobMachine {
       return { type: 'idle', until, dueAt: run?.owner ? undefined : dueAt };
     }
     if (this.config.admits?.(decision) === false) return { type: 'idle', until: mono + CHECK_MS };
-    this.write(decision.record, register, false);
-    return { type: 'deciding', change: decision, revision: register?.revision };
+    return this.propose(decision, register, by.owner);
   }
 
-  private decided({ change, revision }: Of<State, 'deciding'>, outcome: JobOutcome): State {
-    const { unanswered } = this.config;
-    if (outcome.type === 'done') unanswered?.reports.forget(unanswered.name);
-    // A mesh repeats a write whose answer is lost. A claim then has a conflict if a call has changed the record since.
-    else if (outcome.type !== 'conflict' || change.claim)
-      unanswered?.reports.noteFailure(unanswered.name, revision, change, this.now.mono);
+  /** An interruption with a claim needs no note: if that claim is not used, the next one reports it. */
+  private propose(change: JobChange, register: JobRegister | undefined, owner: string): State {
+    const { record, missed, interrupted, claim } = change;
+    const lost = missed ? { missed } : interrupted && !claim && { interrupted };
+    this.write(
+      record && lost ? { ...record, report: { ...lost, owner, at: this.now.wall } } : record,
+      register,
+      false,
+    );
+    return { type: 'deciding', change };
+  }
+
+  private decided(change: JobChange, outcome: JobOutcome): State {
     if (outcome.type === 'conflict') return this.review(outcome.register);
     if (outcome.type !== 'done') return { type: 'idle', until: this.now.mono + CHECK_MS };
     this.effects.push({ type: 'decided', change });
-    const { claim: run, record } = change;
-    if (run === undefined || record === null) return this.review(outcome.register);
+    return outcome.register?.record.report
+      ? this.closeReport(change, outcome)
+      : this.beginRun(change, outcome.register);
+  }
+
+  /** If this write fails, the report is made again. A second report does less harm than none (C4). */
+  private closeReport(change: JobChange, outcome: JobOutcome): State {
+    if (!('register' in outcome)) return { type: 'idle', until: this.now.mono + CHECK_MS };
+    const { register } = outcome;
+    if (register === undefined) return this.review(register);
+    const { report, ...record } = register.record;
+    const { owner } = this.config.self();
+    if (report?.owner === owner) {
+      this.write(record, register, false);
+      return { type: 'reported', change };
+    }
+    const hasClaim = outcome.type === 'done' && record.run?.owner === owner;
+    return hasClaim ? this.beginRun(change, register) : this.review(register);
+  }
+
+  private beginRun({ claim: run, record }: JobChange, register: JobRegister | undefined): State {
+    if (run === undefined || record === null) return this.review(register);
     this.waitedSince = undefined;
     this.effects.push({ type: 'run', run, record });
-    return { type: 'running', run, register: outcome.register };
+    return { type: 'running', run, register };
   }
 
   /** The copy of this node may be older than the claim. */

@@ -4,7 +4,6 @@
  */
 import type { Instant } from '../instant.js';
 import type { Claimant, CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './job-record.js';
-import type { UnansweredReports } from './unanswered.js';
 
 /** The register of a job with its decoded record. */
 export interface JobRegister {
@@ -30,8 +29,6 @@ export interface JobConfig {
   readonly admits?: ((change: JobChange) => boolean) | undefined;
   /** Wall clock time since which the record has waited for a free place. Default: it has not waited. */
   readonly waitedSince?: number;
-  /** Outlives this machine. `name` is that of its record. */
-  readonly unanswered?: { readonly reports: UnansweredReports; readonly name: string };
   /** The register as this node knows it. It may be older than that of the leader. */
   readonly register: () => JobRegister | undefined;
 }

@@ -21,8 +21,8 @@ export function waitingSinceOf(record: CronRecord): number {
 /** Until this time, `decide()` only waits. It is 0 for a manual run, and for a record that needs a write or a look at its owner. */
 export function reviewAtOf(record: CronRecord): number {
   const { run, askedAt, isPaused, nextAt, unreported, isCancelled } = record;
-  if (askedAt !== null || isCancelled || unreported || run?.doneBy || (run && isUnbegunRequest(run)))
-    return 0;
+  if (unreported || record.report) return 0;
+  if (askedAt !== null || isCancelled || run?.doneBy || (run && isUnbegunRequest(run))) return 0;
   const isUndated = run === null ? typeof nextAt !== 'number' : run.owner !== null;
   return isUndated && !isPaused ? 0 : dueAtOf(record);
 }

@@ -32,12 +32,12 @@ export function scheduledRecord(
   const empty = emptyRecord(timing, after);
   const fresh = Object.assign(empty, { definition, nextAt: definition.at ?? empty.nextAt ?? null });
   if (record === undefined) return definition.at === null ? { ...fresh, createdAt: after } : fresh;
-  const { run, isCancelled = false, history = [], token = 0 } = record;
+  const { run, isCancelled = false, history = [], token = 0, report } = record;
   // Applications repeat their schedules at each start. That must not drop a tick that is due.
   if (definition.at === null && record.plan === fresh.plan && !isCancelled) return { ...record, definition };
   const isPaused = record.isPaused && !isCancelled;
   const current = run?.owner ? { ...run, isReplaced: true, isStillDue: false } : null;
-  const next = { ...fresh, isPaused, history, token, run: current };
+  const next = { ...fresh, isPaused, history, token, run: current, ...(report && { report }) };
   if (isCancelled) return next;
   const noted = record.unreported ? dropTicks(next, record.unreported) : next;
   // To replace a single tick is what the caller has asked for.

@@ -14,7 +14,6 @@ import type { Instant } from '../instant.js';
 import type { CronRecord, JobChange, JobPlan } from './job-record.js';
 import { createJob } from './job.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
-import { UnansweredReports } from './unanswered.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {
@@ -84,7 +83,6 @@ class Scheduler implements SchedulerMachine {
   private readonly deferred = new Set<string>();
   /** Entries that differ from `timed` are obsolete. */
   private heap: { readonly at: number; readonly name: string }[] = [];
-  private readonly unanswered = new UnansweredReports();
   private pollAt = 0;
   private leads = false;
   private mayClaim = false;
@@ -179,7 +177,7 @@ class Scheduler implements SchedulerMachine {
     this.mayClaim = this.leads;
     if (this.pollAt <= mono) {
       this.pollAt = mono + POLL_MS;
-      for (const name of [...this.polled, ...this.unanswered.names]) this.wake(name);
+      for (const name of this.polled) this.wake(name);
     }
     for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
       takeEarliest(this.heap);
@@ -198,7 +196,6 @@ class Scheduler implements SchedulerMachine {
         isUp,
         delayMs,
         waitedSince,
-        unanswered: { reports: this.unanswered, name },
         admits: (change) => this.admit(name, change),
         leads: () => this.mayClaim,
         register: () => register(name),

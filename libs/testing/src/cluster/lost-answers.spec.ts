@@ -47,3 +47,17 @@ describe.each(['answer', 'request'] as const)('C4: while each %s of a write is l
     expect(events).toMatchObject([{ type: 'cronInterrupted', isRepeated }]);
   });
 });
+
+it('C4: the next leader reports the ticks that a node has dropped just before its crash', async () => {
+  const events = await start({ missed: 'skip' });
+  const { cluster } = stage;
+  cluster.engine.fault = ({ part, type }) =>
+    part === 'store' && type === 'write' ? { loses: 'answer' } : undefined;
+  await cluster.skip(180_000);
+  await cluster.advance(5_000);
+  expect(events).toEqual([]);
+  await stage.leader.kill();
+  cluster.engine.fault = undefined;
+  await cluster.advance(20_000);
+  expect(events).toMatchObject([{ type: 'cronMissed', missed: 3 }]);
+});

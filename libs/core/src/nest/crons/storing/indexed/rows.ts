@@ -9,7 +9,7 @@ import { isFailing } from '../schedule-counts.js';
 export const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function rowOf(record: CronRecord, revision: number, value = encoded(record)): ScheduleRow {
-  const failedAt = givenUpAt(record);
+  const failedAt = record.report ? undefined : givenUpAt(record);
   const state = record.run?.owner ? 'running' : failedAt === undefined ? 'waiting' : 'givenUp';
   const dueAt = Math.min(Math.max(Math.floor(failedAt ?? placeOf(record)), 0), NEVER) || 0;
   return { revision, state, dueAt, isFailing: isFailing(record), bytes: bytesOfValue(value) };
