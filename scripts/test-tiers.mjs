@@ -30,7 +30,7 @@ const HEAVY = [
   'libs/testing/src/conformance/(optional-test|quorum-lease[.]conformance)',
   'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts|spread-schedules)',
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
-  'libs/testing/src/cluster/(handler-failures|schedule-times)',
+  'libs/testing/src/cluster/(handler-failures|lost-answers|schedule-times)',
   'test/integration/nest-habits',
   'libs/testing/src/cluster/(distant-permits|leader-handlers|permanent-work|ready-store)',
   'test/boundaries/api',

@@ -21,6 +21,7 @@ export const EXCUSES = {
     'guides/jobs.md',
     'If the method ignores its aborted signal for a second, the cluster stops waiting for it, and the next run may overlap with it.',
   ],
+  otherDisks: ['reference/errors.md', 'The disk is full, fails or hangs, so this node refuses writes.'],
   lostVoters: [
     'runbooks/lost-majority.md',
     'It reports the possible loss with the warning `CLUSTER_DECISIONS_LOST`, which ends by itself after an hour',

@@ -28,7 +28,12 @@ export function* findSilentRefusals(journal: Journal): Findings {
         call.at - since > REFUSED_MS &&
         isSilent(journal, call.pid, since, outcome.at)
       )
-        yield { fault: `${call.verb} is refused without a warning`, evidence };
+        yield {
+          fault: `${call.verb} is refused without a warning`,
+          evidence,
+          excuse:
+            warnsOfDisk(journal, outcome.at) || warnsOfDisk(journal, call.at) ? 'otherDisks' : undefined,
+        };
     }
   }
 }
@@ -79,4 +84,16 @@ function isSilent(journal: Journal, pid: number, from: number, to: number): bool
   return all
     .slice(first)
     .every(({ at, state, warnings }) => at > to || (state === 'green' && warnings.length === 0));
+}
+
+/** The nodes whose disks are missing for a quorum raise the warning. */
+function warnsOfDisk(journal: Journal, time: number): boolean {
+  return journal.list('opened').some(
+    ({ pid }) =>
+      journal.findExit(pid) > time &&
+      journal
+        .list('status', pid)
+        .findLast(({ at }) => at <= time)
+        ?.warnings.includes('CLUSTER_DISK_FAILED'),
+  );
 }

@@ -17,4 +17,20 @@ export const DIFFERENCES: readonly Difference[] = [
     tests: [/job-deploys: .*had it disabled, by their (pod names|commands)/],
     corrected: 'Only the base name tells workers from other nodes now',
   },
+  {
+    // The lock went to the next holder while the first one still worked. The specs of ab6dca9f expect the wait.
+    releases: ['524300c6'],
+    tests: [/coordination: .*a lock of a node that stops is free at once/],
+    corrected: 'Release it when the shutdown begins, or it waits half of `shutdownTimeoutMs`.',
+  },
+  {
+    releases: ['524300c6'],
+    tests: [/rate-limiter: .*reads and writes format 1/],
+    internal: 'It compares all fields of a stored entry, to which ab6dca9f has added two.',
+  },
+  {
+    releases: ['524300c6', 'ab6dca9f'],
+    tests: [/contains every decorator for events/, /options: lists every option with a variable/],
+    internal: "They look for today's names in the old manual.",
+  },
 ];

@@ -7,6 +7,7 @@ export class Refusals {
     private readonly engine: Pick<StoreEngine, 'isRefusal'>,
     /** Raises the warning with its cause. Undefined lets it end. */
     readonly report: (cause: string | undefined) => void,
+    private readonly reportUnanswered: (cause: string | undefined) => void,
   ) {}
 
   /** Settles like the request. An outage is not reported here, because the node's own requests notice it. */
@@ -15,6 +16,18 @@ export class Refusals {
       return await request;
     } catch (error) {
       if (this.engine.isRefusal?.(error)) this.report(messageOf(error));
+      throw error;
+    }
+  }
+
+  /** Also warns of writes that keep failing for another reason. */
+  async watchWrite<Answer>(request: Promise<Answer>): Promise<Answer> {
+    try {
+      const answer = await request;
+      this.reportUnanswered(undefined);
+      return answer;
+    } catch (error) {
+      (this.engine.isRefusal?.(error) ? this.report : this.reportUnanswered)(messageOf(error));
       throw error;
     }
   }

@@ -229,6 +229,8 @@ export interface StoreProviderListener {
   lost?(loss: StoreLoss, system: string): void;
   /** Another system has refused a write. Without a cause, it has taken one. `task` names writes other than those of the store. */
   refused?(cause: string | undefined, system: string, task?: string): void;
+  /** A write to another system has failed without a refusal. Without a cause, one has been answered. */
+  unanswered?(cause: string | undefined, system: string, task?: string): void;
   /** `engineMemory` has changed. */
   measured?(): void;
   /** The disk was too old to merge, so this node has discarded its entries. */

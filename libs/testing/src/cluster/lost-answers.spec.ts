@@ -1,4 +1,4 @@
-/** Writes to the records of jobs that take effect, and whose answer is lost. */
+/** Writes to an engine whose request or answer is lost. */
 import { ClusterCron, ClusterEvents, type ClusterCronOptions } from '@nest-cluster/core';
 import { aborted, JobStage } from './jobs.fixture.js';
 
@@ -48,7 +48,7 @@ describe.each(['answer', 'request'] as const)('C4: while each %s of a write is l
   });
 });
 
-it('C4: the next leader reports the ticks that a node has dropped just before its crash', async () => {
+it('C4: the next leader reports the ticks that a node has dropped just before its end', async () => {
   const events = await start({ missed: 'skip' });
   const { cluster } = stage;
   cluster.engine.fault = ({ part, type }) =>
@@ -56,8 +56,24 @@ it('C4: the next leader reports the ticks that a node has dropped just before it
   await cluster.skip(180_000);
   await cluster.advance(5_000);
   expect(events).toEqual([]);
-  await stage.leader.kill();
+  await stage.leader.stop();
   cluster.engine.fault = undefined;
   await cluster.advance(20_000);
   expect(events).toMatchObject([{ type: 'cronMissed', missed: 3 }]);
+});
+
+it('N7: warns while only the writes keep failing, but not of a single one', async () => {
+  await stage.start(() => []);
+  const { cluster, leader } = stage;
+  const write = () => cluster.finish(leader.store.set('key', 1));
+  cluster.engine.fault = ({ part, type }) =>
+    part === 'store' && type === 'write' ? { loses: 'request' } : undefined;
+  for (const warnings of [0, 1]) {
+    await expect(write()).rejects.toMatchObject({ code: 'CLUSTER_STORE_UNAVAILABLE' });
+    await cluster.advance(10_000);
+    expect(stage.warnings('CLUSTER_ENGINE_FAILED')).toHaveLength(warnings);
+  }
+  cluster.engine.fault = undefined;
+  await write();
+  expect(stage.warnings('CLUSTER_ENGINE_FAILED')).toEqual([]);
 });

@@ -48,6 +48,9 @@ const NAMED_MAX = 10;
 
 /** Duration of the warning after the last refused write, in milliseconds: if the engine takes writes again, and if nobody tries. */
 const REFUSED_MS = { min: 2_000, max: 60_000 };
+/** Writes that have only failed for so long count as refused, in milliseconds. */
+const FAILING_MS = 10_000;
+const STORE_TASK = 'write to the store';
 
 @Injectable()
 export class StoreReporter implements StoreProviderListener {
@@ -55,6 +58,8 @@ export class StoreReporter implements StoreProviderListener {
   private missedLoggedAt = -Infinity;
   /** The last refusal of each task. */
   private readonly refusals = new Map<string, { readonly at: number; isOver: boolean }>();
+  /** For each task, the first and the last failure since its last answer. */
+  private readonly failures = new Map<string, { readonly since: number; readonly at: number }>();
   private readonly connectedTo = new Set<string>();
 
   constructor(
@@ -91,7 +96,7 @@ export class StoreReporter implements StoreProviderListener {
     this.store.budget.limits.refused('writes');
   }
 
-  refused(cause: string | undefined, system: string, task = 'write to the store'): void {
+  refused(cause: string | undefined, system: string, task = STORE_TASK): void {
     const { warnings, runtime } = this;
     const last = this.refusals.get(task);
     if (cause === undefined) return void (last && (last.isOver = true));
@@ -105,6 +110,19 @@ export class StoreReporter implements StoreProviderListener {
       about: task,
       holds: () => runtime.mono() - refusal.at < (refusal.isOver ? REFUSED_MS.min : REFUSED_MS.max),
     });
+  }
+
+  /** Writes can fail while leases and reads work, as under a lock on their table. An outage has its own warnings (N7). */
+  unanswered(cause: string | undefined, system: string, task = STORE_TASK): void {
+    const last = this.failures.get(task);
+    if (cause === undefined || this.warnings.list().some(({ code }) => code === 'CLUSTER_NOT_GREEN')) {
+      if (last && last.at - last.since >= FAILING_MS) this.refused(undefined, system, task);
+      return void this.failures.delete(task);
+    }
+    const at = this.runtime.mono();
+    const since = last && at - last.at < REFUSED_MS.max ? last.since : at;
+    this.failures.set(task, { since, at });
+    if (at - since >= FAILING_MS) this.refused(cause, system, task);
   }
 
   measured(): void {

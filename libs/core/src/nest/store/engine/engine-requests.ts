@@ -173,6 +173,7 @@ export class StoreEngineRequests {
       });
       this.answeredAt = clock.mono();
       if (!write.isRepeated) this.roundMs = this.answeredAt - sentAt;
+      if (write.length > 0) copy.listener.unanswered?.(undefined, this.system);
       if (lane !== 'essential' && write.length > 0) copy.listener.refused?.(undefined, this.system);
       return result;
     } catch (error) {
@@ -195,6 +196,7 @@ export class StoreEngineRequests {
     if (!isSent && movingLane !== undefined) return this.busy(movingLane, listener);
     const isRefused = isSent && engine.isRefusal?.(error) === true;
     if (isRefused) listener.refused?.(messageOf(error), this.system);
+    else listener.unanswered?.(messageOf(error), this.system);
     return this.unavailable(
       `${key} ${isRefused || !isSent ? 'was not written' : 'may have been written'}`,
       error,

@@ -271,7 +271,11 @@ export class MirrorStore implements StoreProvider {
   }
 
   watchRefusals(task: string): Refusals {
-    return new Refusals(this.engine, (cause) => this.running?.listener.refused?.(cause, this.name, task));
+    return new Refusals(
+      this.engine,
+      (cause) => this.running?.listener.refused?.(cause, this.name, task),
+      (cause) => this.running?.listener.unanswered?.(cause, this.name, task),
+    );
   }
 
   checkWriter(): void {

@@ -72,7 +72,7 @@ export class RecordTable {
     const expiresAt = this.runtime.wall() + write.ttlMs;
     const bytes = Buffer.from(FORMAT + value.text, 'latin1');
     const version = await this.requests.read(
-      (signal) => this.refusals.watch(this.engine.write({ key: hashOf(key), bytes, ...write }, signal)),
+      (signal) => this.refusals.watchWrite(this.engine.write({ key: hashOf(key), bytes, ...write }, signal)),
       'a session may have been written',
     );
     if (version === 'full') {

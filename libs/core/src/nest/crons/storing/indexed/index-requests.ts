@@ -185,7 +185,7 @@ export class IndexRequests {
     const own = hasCalls || batch.length === 0 ? witness.nextWrite(this.settings.runtime.wall()) : undefined;
     const writes = [...batch.map(({ write }) => write), ...(own ? [own] : [])];
     const { results, storeRevision } = await this.ask(
-      (index, signal) => refusals.watch(index.write(writes, signal)),
+      (index, signal) => refusals.watchWrite(index.write(writes, signal)),
       'a schedule may have been written',
     );
     this.storeRevision = storeRevision;
