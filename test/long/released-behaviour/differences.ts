@@ -29,6 +29,14 @@ export const DIFFERENCES: readonly Difference[] = [
     internal: 'It compares all fields of a stored entry, to which ab6dca9f has added two.',
   },
   {
+    // Sessions filled the store of each node, until it refused logins. Since ab6dca9f, only the engine holds them.
+    releases: ['524300c6'],
+    tests: [
+      /cluster-sessions: (keeps format 1|takes the lifetime from the cookie|leaves room for other writes)/,
+    ],
+    corrected: 'On PostgreSQL and Redis, use `all()` and `length()` of `ClusterSessions`.',
+  },
+  {
     releases: ['524300c6', 'ab6dca9f'],
     tests: [/contains every decorator for events/, /options: lists every option with a variable/],
     internal: "They look for today's names in the old manual.",
