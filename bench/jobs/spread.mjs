@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { micros } from '../figures.mjs';
 import { askAll, until } from '../processes.mjs';
 import { systemMicros } from '../processor-time.mjs';
+import { startProfiles } from '../profile.mjs';
 import { withSystems } from './main.mjs';
 
 const SYSTEMS = [
@@ -12,7 +13,7 @@ const SYSTEMS = [
 ];
 const CONCURRENCY = 5;
 /** The backlog lasts for at least the sum of these, in milliseconds. The code is compiled before the measurement. */
-const PHASES_MS = { warm: 5_000, measured: 4_000, spare: 2_000 };
+const PHASES_MS = { warm: 15_000, measured: 6_000, spare: 2_000 };
 
 export async function benchSpread(options, row) {
   for (const system of SYSTEMS) {
@@ -24,6 +25,7 @@ export async function benchSpread(options, row) {
         'on 8': eight.rate.toFixed(0),
         'speed-up': (eight.rate / one.rate).toFixed(1),
         'processor time for a run': micros(eight.allMicros),
+        "the server's part": micros(eight.serverMicros),
       },
     });
   }
@@ -50,12 +52,12 @@ async function measureSizes(system, sizes, waitMs, options) {
   const results = [];
   for (const size of sizes)
     await withSystems([{ ...system, size }], { ...options, builds: [] }, { env }, async ([started]) => {
-      if (started) results.push(await measureBacklog(started, waitMs));
+      if (started) results.push(await measureBacklog(started, waitMs, options));
     });
   return results;
 }
 
-async function measureBacklog(system, waitMs) {
+async function measureBacklog(system, waitMs, { profile }) {
   const { nodes, servers, title } = system;
   const { warm, measured, spare } = PHASES_MS;
   const count = ((warm + measured + spare) / waitMs) * CONCURRENCY * nodes.length;
@@ -71,9 +73,11 @@ async function measureBacklog(system, waitMs) {
   await nodes[0].ask('resume');
   await until(countRuns, undefined, 100);
   await pause(warm);
+  const printProfiles = profile ? await startProfiles([system]) : undefined;
   const before = await read();
   await pause(measured);
   const [runs, ms, server, all] = (await read()).map((value, at) => value - before[at]);
+  await printProfiles?.();
   const names = (await askAll(nodes, 'takeRuns')).flat().map(({ name }) => name);
   if (new Set(names).size < names.length) throw new Error(`${title} ran a timer twice`);
   return { rate: (1_000 * runs) / ms, serverMicros: server / runs, allMicros: all / runs };

@@ -37,6 +37,19 @@ export const DIFFERENCES: readonly Difference[] = [
     corrected: 'On PostgreSQL and Redis, use `all()` and `length()` of `ClusterSessions`.',
   },
   {
+    releases: ['524300c6'],
+    tests: [/management.input: .*has its limits in the document/],
+    corrected: 'The document now describes `all` of `DELETE /cluster/keys` as a boolean.',
+  },
+  {
+    releases: ['524300c6'],
+    tests: [
+      /management.input: .*responds with 405 to documented paths/,
+      /management.rest: .*has a valid document/,
+    ],
+    internal: 'They go through all routes, and do not know the two that ab6dca9f has added.',
+  },
+  {
     releases: ['524300c6', 'ab6dca9f'],
     tests: [/contains every decorator for events/, /options: lists every option with a variable/],
     internal: "They look for today's names in the old manual.",
