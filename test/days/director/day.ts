@@ -91,10 +91,12 @@ export class Day {
     );
     fleet.note({ type: 'evening' });
     const deadline = stage.now + EVENING_MAX_MS;
+    const isOver = (): boolean => isSettled(journal) || stage.now >= deadline;
     do {
       await users.insist('tidy');
       await stage.wait(REVIEW_MS);
-    } while (!isSettled(journal) && stage.now < deadline);
-    await Promise.all(fleet.replicas.map((replica) => users.insist('audit', replica)));
+      // The warning for a removed job may begin during the audit, and the operator must then get to act on it.
+      if (isOver()) await Promise.all(fleet.replicas.map((replica) => users.insist('audit', replica)));
+    } while (!isOver());
   }
 }

@@ -149,7 +149,12 @@ function findNewJobs(journal: Journal): Span[] {
   return workers.flatMap(({ methodRenames, at, pid }, index): Span[] => {
     if (methodRenames === (workers[index - 1]?.methodRenames ?? 0)) return [];
     const greenAt = journal.list('status', pid).find(({ state }) => state === 'green')?.at ?? Infinity;
-    if (workers.slice(0, index).some((old) => journal.findExit(old.pid) > greenAt)) return [];
+    const lastExit = Math.max(...workers.slice(0, index).map((old) => journal.findExit(old.pid)));
+    // No record of the rename can be written in an outage that lasts for the whole deploy.
+    const isUnrecorded = journal
+      .list('disturbed', 0)
+      .some((outage) => outage.at <= at && outage.until >= lastExit);
+    if (lastExit > greenAt && !isUnrecorded) return [];
     return [
       [runs.findLast((run) => run.pid < pid)?.dueAt ?? at, runs.find((run) => run.pid >= pid)?.at ?? at],
     ];
