@@ -67,7 +67,8 @@ it.each([
   ['waits if its class is new', 'shop2', 'Mails.send()', false, true],
   ['waits if only its option name is new', 'shop2', 'Billing.send()', true, true],
   ['runs if its class and its method are new', 'shop2', 'Mails.mail()', false, false],
-  ['runs if its option name and its method are new', 'shop2', 'Billing.mail()', true, false],
+  ['waits if its option name and its method are new', 'shop2', 'Billing.mail()', true, true],
+  ['runs if its option name and its class are new', 'shop2', 'Mails.send()', true, false],
   ['runs on another kind of node', 'worker1', 'Billing.mail()', false, false],
 ])('a new job beside one with its expression %s (C11)', (_what, name, label, isNamed, waits) => {
   const old = { key: 'old', offers: [offer('shop1', 0, { isNamed })], record: EMPTY };
@@ -76,4 +77,11 @@ it.each([
     waits ? 'old' : undefined,
     undefined,
   ]);
+});
+
+it('a new job waits on a node whose base name ran the older job, and has no other node (C11)', () => {
+  const offers = [offer('east', 0), offer('west', 0)];
+  const old = { key: 'old', offers: offers.slice(1), record: withKinds(EMPTY, offers, 0) };
+  const job = { key: 'new', offers: [offer('east', 9, { label: 'Billing.mail()' })], record: undefined };
+  expect(findPredecessor(job, [old, job], 10)).toBe('old');
 });

@@ -42,12 +42,15 @@ function looksAlike(job: KnownJob, other: KnownJob): boolean {
   const meets = (test: (own: NodeOffer, theirs: NodeOffer) => boolean): boolean =>
     job.offers.some((own) => other.offers.some((theirs) => test(own, theirs)));
   if (meets((own, theirs) => own.node.incarnation === theirs.node.incarnation)) return false;
-  if (!meets((own, theirs) => own.base === theirs.base)) return false;
-  if (!one.isNamed && !two.isNamed)
-    return one.label.split('.').some((part, at) => part === two.label.split('.')[at]);
+  const kind = other.record?.kinds?.find(({ base }) => base === one.base);
+  if (kind === undefined && !meets((own, theirs) => own.base === theirs.base)) return false;
+  const [hasClass = false, hasMethod = false] = one.label
+    .split('.')
+    .map((part, at) => part === two.label.split('.')[at]);
+  if (!one.isNamed && !two.isNamed) return hasClass || hasMethod;
   // Without a base name, only its own name shows that a node is of the kind that had the other job.
-  const hadOther = other.record?.kinds?.some(({ nodes }) => nodes.includes(hashText(one.node.name)));
-  return one.label === two.label && (one.isNamed !== two.isNamed || one.base !== '' || hadOther === true);
+  const isSameKind = one.base !== '' || kind?.nodes.includes(hashText(one.node.name)) === true;
+  return hasClass && (isSameKind || (hasMethod && one.isNamed !== two.isNamed));
 }
 
 /** The record of a job that has replaced another one. It repeats no tick of that job, and takes over what that job still owes. */

@@ -16,7 +16,10 @@ async function start(options: Partial<ClusterCronOptions>): Promise<object[]> {
   return events;
 }
 
-describe.each(['answer', 'request'] as const)('C4: while each %s of a write is lost', (loses) => {
+describe.each([
+  ['answer', ''],
+  ['request', ' (long)'],
+] as const)('C4: while each %s of a write is lost%s', (loses, _mark) => {
   async function loseWrites(act: () => Promise<void>): Promise<void> {
     const { cluster } = stage;
     cluster.engine.fault = ({ part, type }) => (part === 'store' && type === 'write' ? { loses } : undefined);
