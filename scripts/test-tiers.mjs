@@ -43,7 +43,7 @@ const HEAVY = [
 /** These repeat on further systems what CI tries on PostgreSQL and Redis, or repeat strategies with real processes. CI keeps their conformance. */
 const FURTHER_SYSTEMS = [
   'test/integration/engines/(etcd|nats)-(faults|operation)',
-  'test/integration/kubernetes-(discovery-faults|lease-edits|lease-faults)',
+  'test/integration/kubernetes-(discovery-faults|exchanges|lease-edits|lease-faults)',
   'test/(cluster/demo-strategies|hosts/epmd)',
 ];
 
@@ -55,6 +55,8 @@ const PATHS = {
     'test/chaos/[^/]*',
     'test/package/(git|image)',
     'test/browser/scale',
+    // Each of its requests needs seconds of a processor, so it cannot share one.
+    'test/cluster/import-memory',
   ],
   system: [...SERVERS, 'test/(application|browser|cluster|hosts|package)/.*'],
   virtual: HEAVY,
