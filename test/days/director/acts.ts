@@ -79,8 +79,7 @@ export class Acts {
     await stage.wait(Math.max(0, this.disturbedUntil + STATUS_MS - stage.now));
     // A node does not lead again while a run of its last term hangs.
     const ms = GREEN_MS + Math.max(0, this.troubledUntil - stage.now);
-    if (!(await fleet.waitFor(() => fleet.isGreen, ms)))
-      throw new Error('the cluster does not become green');
+    if (!(await fleet.waitFor(() => fleet.isGreen, ms))) throw new Error('the cluster does not become green');
   }
 
   private async find(who: Target): Promise<Replica> {
