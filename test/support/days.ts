@@ -28,7 +28,7 @@ export function copyDaysToRelease(commit: string): string {
   cpSync(DAYS, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   // The engine in memory of 0.3.0 has no revisions that follow the clock.
-  for (const file of ['memory-engine.js', 'memory-server.js'])
-    cpSync(join(root, 'libs/testing/dist/engine', file), join(release, 'libs/testing/dist/engine', file));
+  const engine = 'libs/testing/dist/engine';
+  cpSync(join(root, engine), join(release, engine), { recursive: true });
   return folder;
 }
