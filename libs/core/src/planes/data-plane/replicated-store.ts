@@ -24,7 +24,6 @@ import type {
   StoreProviderListener,
 } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
-import { CacheFills } from './cache-fills.js';
 import { forward } from './forward.js';
 import { applicationValue } from './application-values.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
@@ -41,7 +40,6 @@ export class ReplicatedStore implements StoreProvider {
   private readonly requests: ReplicaRequests;
   private current: RunningReplica | undefined;
   private copied: 'nothing' | 'plain' | 'all' = 'nothing';
-  private fills: CacheFills | undefined;
   /** This node is missing writes that its peers had some seconds ago (M7). */
   isLagging = false;
   /** An older process has this node's name, so this node is not a member. */
@@ -52,7 +50,7 @@ export class ReplicatedStore implements StoreProvider {
   listener: StoreProviderListener | undefined;
 
   constructor(
-    private readonly options: StoreOptions,
+    options: StoreOptions,
     private readonly runtime: Runtime,
     private readonly linkCounters: () => Pick<StoreCounters, 'transport' | 'rejected'>,
   ) {
@@ -93,13 +91,11 @@ export class ReplicatedStore implements StoreProvider {
     this.isNameTaken = false;
     this.isObserver = isObserver;
     this.current = current;
-    this.fills = new CacheFills(current.machine, current.replica, this.requests, this.options, this.runtime);
   }
 
   /** The incarnation has ended, and closed the links to these peers. */
   stopped(why: string, peers: readonly NodeInfo[]): void {
-    this.fills?.dropFills(new ClusterError('CLUSTER_STOPPED', why));
-    this.current = this.fills = undefined;
+    this.current = undefined;
     for (const node of peers) this.listener?.disconnected(node);
     if (this.copied === 'all') this.listener?.ready('stopped');
     this.copied = 'nothing';
@@ -160,9 +156,15 @@ export class ReplicatedStore implements StoreProvider {
 
   write(key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     const replica = this.writable();
-    return this.fills?.isNeeded && this.listener?.kindOf?.(key) === 'cache'
-      ? this.fills.writeValue(key, value, ttlMs, ack)
-      : this.requests.write(replica, key, value, ttlMs, ack);
+    if (!replica.detectOverload() || this.listener?.kindOf?.(key) !== 'cache')
+      return this.requests.write(replica, key, value, ttlMs, ack);
+    // Jobs and locks wait for earlier writes, so a cache gives way (S14). A delete would miss an older value that is still on its way.
+    return this.requests.write(replica, key, undefined, ttlMs, ack).then(() => {
+      throw new ClusterError(
+        'CLUSTER_STORE_BUSY',
+        'this node writes faster than the links to the other nodes carry, so the cache is left without this value',
+      );
+    });
   }
 
   async delete(key: string, ack: AckLevel): Promise<boolean> {
@@ -172,7 +174,6 @@ export class ReplicatedStore implements StoreProvider {
   }
 
   async clear(ack: AckLevel): Promise<void> {
-    this.fills?.dropFills();
     await this.requests.clear(this.writable(), ack);
   }
 
