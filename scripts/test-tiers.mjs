@@ -35,7 +35,7 @@ const HEAVY = [
   'libs/testing/src/cluster/(distant-permits|leader-handlers|permanent-work|ready-store)',
   'test/boundaries/api',
   'test/docs/(docstrings|examples|features|guide-tests|on-an-engine|schedules|sessions|what-fits)',
-  'test/integration/(backup|moves|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
+  'test/integration/(backup|cache-bursts|moves|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
   'test/integration/(application-code|clean-shutdown|engine-requests|http-errors|leader-only-transports|mocks|transports-shutdown)',
   'test/integration/management/(?!rest[.]).*',
 ];

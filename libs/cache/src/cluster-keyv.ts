@@ -4,6 +4,7 @@
  */
 import { ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
 import {
+  CacheRefusal,
   codeOf,
   messageOf,
   runtimeOf,
@@ -122,6 +123,7 @@ export class ClusterKeyv {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
           this.store.ready &&
+          !(error instanceof CacheRefusal) &&
           (codeOf(error) !== 'CLUSTER_STORE_BUSY' ||
             this.store.peek(entry) !== undefined ||
             Patience.of(this.store).isUnconfirmed(entry));

@@ -33,8 +33,8 @@ export class VirtualDay {
     readonly ticks: readonly number[],
   ) {}
 
-  static async start(seed: number, roundTripMs: number): Promise<VirtualDay> {
-    const links = new NarrowLinks(roundTripMs, BYTES_PER_MS);
+  static async start(seed: number, roundTripMs: number, bytesPerMs = BYTES_PER_MS): Promise<VirtualDay> {
+    const links = new NarrowLinks(roundTripMs, bytesPerMs);
     const ticks: number[] = [];
     @Injectable()
     class Jobs {

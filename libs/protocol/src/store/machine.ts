@@ -118,6 +118,18 @@ export type StoreInput =
       readonly ttlMs: number;
       readonly ack: AckLevel;
     }
+  /**
+   * Gives an earlier write its value, and keeps its hybrid time and expiry. So it loses to each write that has followed, also to one that
+   * is still on its way. It changes nothing if that write is no longer the latest one of its key (S14).
+   */
+  | {
+      readonly type: 'fill';
+      readonly id: number;
+      readonly key: string;
+      readonly value: StoredValue;
+      readonly time: number;
+      readonly ack: AckLevel;
+    }
   | { readonly type: 'delete'; readonly id: number; readonly key: string; readonly ack: AckLevel }
   /** Deletes all current keys, a limited number per tick. */
   | { readonly type: 'clear'; readonly id: number; readonly ack: AckLevel }

@@ -190,6 +190,8 @@ class StoreReplica implements StoreMachine {
     switch (input.type) {
       case 'write':
         return this.writing.write(input.id, input.key, input.value, input.ttlMs, input.ack);
+      case 'fill':
+        return this.writing.fill(input.id, input.key, input.value, input.time, input.ack);
       case 'delete':
         return this.writing.delete(input.id, input.key, input.ack);
       case 'clear':

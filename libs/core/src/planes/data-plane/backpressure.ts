@@ -34,10 +34,15 @@ export class Backpressure {
     return this.waiting.done;
   }
 
+  /** True if no peer has room for more. */
+  isFull(peers: number): boolean {
+    return this.late.size + this.full.size >= Math.max(1, peers);
+  }
+
   /** True if all peers have stalled. While that load lasts, a full backlog is enough, or the backlogs would grow back after each stall. */
   detectOverload(peers: number): boolean {
-    const { late, full, runtime } = this;
-    if (late.size + full.size < Math.max(1, peers)) return false;
+    const { late, runtime } = this;
+    if (!this.isFull(peers)) return false;
     if (late.size < peers && runtime.mono() > this.overloadedAt + OVERLOAD_MS) return false;
     this.overloadedAt = runtime.mono();
     return true;

@@ -109,6 +109,11 @@ export class ReplicaDriver extends LinkedMachine<
     return this.backpressure.opens;
   }
 
+  /** True if each peer has a large backlog. */
+  get hasFullLinks(): boolean {
+    return this.backpressure.isFull(this.up.size);
+  }
+
   /** True if no peer keeps up with the writes of this node. */
   detectOverload(): boolean {
     return this.backpressure.detectOverload(this.up.size);

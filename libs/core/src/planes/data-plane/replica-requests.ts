@@ -42,6 +42,12 @@ export class ReplicaRequests {
     return paced(done, ack, replica);
   }
 
+  /** The write with this hybrid time has been counted. */
+  fill(replica: ReplicaDriver, key: string, value: StoreValue, time: number, ack: AckLevel): Promise<void> {
+    this.hasWeakWrites ||= ack !== 'quorum';
+    return this.ask(replica, (id) => ({ type: 'fill', id, key, value: value.text, time, ack }), false);
+  }
+
   delete(replica: ReplicaDriver, key: string, ack: AckLevel): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
     this.countWrite(ack);

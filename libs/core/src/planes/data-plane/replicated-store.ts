@@ -24,6 +24,7 @@ import type {
   StoreProviderListener,
 } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
+import { CacheFills } from './cache-fills.js';
 import { forward } from './forward.js';
 import { applicationValue } from './application-values.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
@@ -40,6 +41,7 @@ export class ReplicatedStore implements StoreProvider {
   private readonly requests: ReplicaRequests;
   private current: RunningReplica | undefined;
   private copied: 'nothing' | 'plain' | 'all' = 'nothing';
+  private fills: CacheFills | undefined;
   /** This node is missing writes that its peers had some seconds ago (M7). */
   isLagging = false;
   /** An older process has this node's name, so this node is not a member. */
@@ -50,7 +52,7 @@ export class ReplicatedStore implements StoreProvider {
   listener: StoreProviderListener | undefined;
 
   constructor(
-    options: StoreOptions,
+    private readonly options: StoreOptions,
     private readonly runtime: Runtime,
     private readonly linkCounters: () => Pick<StoreCounters, 'transport' | 'rejected'>,
   ) {
@@ -91,11 +93,13 @@ export class ReplicatedStore implements StoreProvider {
     this.isNameTaken = false;
     this.isObserver = isObserver;
     this.current = current;
+    this.fills = new CacheFills(current.machine, current.replica, this.requests, this.options, this.runtime);
   }
 
   /** The incarnation has ended, and closed the links to these peers. */
   stopped(why: string, peers: readonly NodeInfo[]): void {
-    this.current = undefined;
+    this.fills?.dropFills(new ClusterError('CLUSTER_STOPPED', why));
+    this.current = this.fills = undefined;
     for (const node of peers) this.listener?.disconnected(node);
     if (this.copied === 'all') this.listener?.ready('stopped');
     this.copied = 'nothing';
@@ -156,15 +160,9 @@ export class ReplicatedStore implements StoreProvider {
 
   write(key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     const replica = this.writable();
-    if (!replica.detectOverload() || this.listener?.kindOf?.(key) !== 'cache')
-      return this.requests.write(replica, key, value, ttlMs, ack);
-    // Jobs and locks wait for earlier writes, so a cache gives way (S14). A delete would miss an older value that is still on its way.
-    return this.requests.write(replica, key, undefined, ttlMs, ack).then(() => {
-      throw new ClusterError(
-        'CLUSTER_STORE_BUSY',
-        'this node writes faster than the links to the other nodes carry, so the cache is left without this value',
-      );
-    });
+    return this.fills?.isNeeded && this.listener?.kindOf?.(key) === 'cache'
+      ? this.fills.writeValue(key, value, ttlMs, ack)
+      : this.requests.write(replica, key, value, ttlMs, ack);
   }
 
   async delete(key: string, ack: AckLevel): Promise<boolean> {
@@ -174,6 +172,7 @@ export class ReplicatedStore implements StoreProvider {
   }
 
   async clear(ack: AckLevel): Promise<void> {
+    this.fills?.dropFills();
     await this.requests.clear(this.writable(), ack);
   }
 

@@ -32,12 +32,16 @@ export class Stream {
   }
 
   /** Creates the next dot of this node. */
-  appendWrite(key: string, value: StoredValue | undefined, ttlMs: number): void {
+  appendWrite(
+    key: string,
+    value: StoredValue | undefined,
+    ttlMs: number,
+    time = this.core.time.next(this.core.now.wall),
+  ): void {
     const { core } = this;
     const { origins, entries, knowledge } = core.state;
     const { self } = origins;
     const { wall } = core.now;
-    const time = core.time.next(wall);
     const beyond = knowledge.isPartial ? knowledge.beyond(bucketOf(key)) : undefined;
     const expiresAt = ttlMs > 0 && value !== undefined ? Math.floor(wall) + ttlMs : 0;
     const counter = self.counter + 1;

@@ -51,6 +51,44 @@ describe('writes (S1, S2)', () => {
   });
 });
 
+describe('a value that fills an earlier write (S14)', () => {
+  function writeEmptyValue(ttlMs = 0) {
+    const fleet = Fleet.ready(3);
+    const [a, b] = [fleet.at(0), fleet.at(1)];
+    fleet.set(a, 'k', 'empty', 'local', ttlMs);
+    const { time, expiresAt } = a.machine.lookup('k')!;
+    const fill = () => {
+      const call = fleet.ask(a, (id) => ({ type: 'fill', id, key: 'k', value: 'filled', time, ack: 'all' }));
+      fleet.run(50);
+      expect(a.results.get(call)).toBe('acked');
+      return [0, 1, 2].map((at) => fleet.get(fleet.at(at), 'k'));
+    };
+    return { fleet, a, b, time, expiresAt, fill };
+  }
+
+  it.each([0, 500])('keeps its time, and its expiry of %i ms', (ttlMs) => {
+    const { fleet, b, time, expiresAt, fill } = writeEmptyValue(ttlMs);
+    fleet.run(100);
+    expect(fill()).toEqual(['filled', 'filled', 'filled']);
+    expect(b.machine.lookup('k')).toMatchObject({ time, expiresAt });
+  });
+
+  it.each([0, 1, 50])('loses to a write that another node has made %i ms before', (ms) => {
+    const { fleet, b, fill } = writeEmptyValue();
+    fleet.run(100);
+    fleet.set(b, 'k', 'later');
+    fleet.run(ms);
+    expect(fill()).toEqual(['later', 'later', 'later']);
+  });
+
+  it.each(['deleted', 'expired'])('does not bring back a key that is %s', (end) => {
+    const { fleet, a, fill } = writeEmptyValue(end === 'expired' ? 100 : 0);
+    if (end === 'deleted') fleet.delete(a, 'k');
+    fleet.run(100);
+    expect(fill()).toEqual([undefined, undefined, undefined]);
+  });
+});
+
 describe('writes that wait for acknowledgements', () => {
   it('are limited in number; further ones are rejected at once (S1, W5)', () => {
     const fleet = Fleet.ready(3, { options: { writesMax: 10 } });

@@ -5,6 +5,7 @@ import type { ClusterErrorCode } from '../../error.js';
 import type { Core } from '../core.js';
 import type { AckLevel } from '../machine.js';
 import { siblingsOf, type Entry, type StoredValue } from '../state/entry.js';
+import { hasExpired } from '../state/resolve.js';
 import { counterIn, type VersionVector } from '../state/version-vector.js';
 import type { Stream } from './stream.js';
 
@@ -54,6 +55,18 @@ export class Writing {
     if (this.refuses(id)) return;
     if (this.mode === 'holding') return this.hold(id, this.write.bind(this, id, key, value, ttlMs, ack));
     this.stream.write(id, key, value, ttlMs, ack);
+  }
+
+  fill(id: number, key: string, value: StoredValue, time: number, ack: AckLevel): void {
+    if (this.refuses(id)) return;
+    if (this.mode === 'holding') return this.hold(id, this.fill.bind(this, id, key, value, time, ack));
+    const { state, acks, now } = this.core;
+    const entry = state.entries.table.get(key);
+    const latest = entry && siblingsOf(entry)[0];
+    if (latest?.origin === state.origins.self.index && latest.time === time && !hasExpired(latest, now.wall))
+      this.stream.appendWrite(key, value, latest.expiresAt && latest.expiresAt - Math.floor(now.wall), time);
+    acks.add(id, this.core.counter, ack, now.mono);
+    acks.review();
   }
 
   /** Deleting a missing key creates no dot. The call still waits for the requested acknowledgements of earlier writes. */
