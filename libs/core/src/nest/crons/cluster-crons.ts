@@ -19,7 +19,7 @@ import { flagOption, noteUnknown } from '../options/call-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
-import type { CallingRun } from './running/cron-job.js';
+import type { CallingRun } from './running/method-caller.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
   checkHandler,
@@ -150,7 +150,7 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** What this node did, for metrics. */
   counters(): CronCounters[] {
-    return [...this.jobs.all.values()].map(({ method: { key, timing }, counts, delays }) => ({
+    return [...this.jobs.all.values()].map(({ method: { key, timing }, counts, caller: { delays } }) => ({
       name: timing ? idOf(key) : `${idOf(key)}/*`,
       ...counts,
       delaySeconds: delays.read(),
@@ -387,7 +387,7 @@ export class ClusterCrons<Schedules = unknown> {
   }
 
   private callingRun(key: string): CallingRun | undefined {
-    const calling = this.jobs.all.get(methodKeyOf(key))?.callingRun;
+    const calling = this.jobs.all.get(methodKeyOf(key))?.caller.callingRun;
     return calling?.key === key ? calling : undefined;
   }
 

@@ -20,7 +20,7 @@ import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
-import type { JobMethod } from '../running/cron-job.js';
+import type { JobMethod } from '../running/job-parts.js';
 import { CronJobs } from '../running/cron-jobs.js';
 import { JobPlacement } from './job-placement.js';
 import { JobRecords } from '../storing/job-records.js';

@@ -14,7 +14,8 @@ import { jobSettingsOf, type JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
 import { decoded, writeOf } from '../storing/records.js';
 import type { ClusterTick } from '../reporting/cron-event.js';
-import { CronJob, type JobParts } from './cron-job.js';
+import { CronJob } from './cron-job.js';
+import type { JobParts } from './job-parts.js';
 
 const START = Date.parse('2026-01-01T00:00Z');
 /** Each seed needs half a second. */

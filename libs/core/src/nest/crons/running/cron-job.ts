@@ -11,7 +11,6 @@ import {
   leavingRecord,
   type Claimant,
   type CronRecord,
-  type JobChange,
   type JobInput,
   type JobOutcome,
   type JobPlan,
@@ -22,83 +21,19 @@ import {
   type SchedulerMachine,
   definitionOfRun,
   repeatsFailure,
-  type CronRun,
 } from '@nest-cluster/protocol';
-import { Samples } from '../../../planes/index.js';
 import { TIMER_MAX_MS, type Cancel } from '../../../ports/runtime.js';
 import { codeOf, describeError, stackOf } from '../../../ports/unknown-value.js';
-import type { ClusterClock } from '../../coordination/cluster-clock.js';
-import type { LeaderWork } from '../../leadership/leader-term.js';
-import type { Leadership } from '../../leadership/leadership.js';
-import { isTracing, traced } from '../../tracing/traced.js';
-import { type ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
-import type { JobSettings } from '../declaring/job-options.js';
+import { CronFailedEvent } from '../reporting/cron-event.js';
 import { HandlerShare } from '../placing/handler-share.js';
-import type { JobPlacement } from '../placing/job-placement.js';
-import type { JobRecords } from '../storing/job-records.js';
-import type { Quarantine } from './quarantine.js';
-import { watchLease } from './lease-watch.js';
-import { createTick } from './run-tick.js';
+import type { JobListener, JobMethod, JobParts } from './job-parts.js';
+import { MethodCaller } from './method-caller.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { dataOf, idOf } from '../storing/records.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
-import { RunOwners, type OwnerParts } from './run-owners.js';
+import { RunOwners } from './run-owners.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
-import { endOf } from '../../application-call.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
-import { currentWork, runWork } from '../../leadership/current-work.js';
-
-export interface JobMethod extends JobSettings {
-  /** Class and method. */
-  readonly label: string;
-  /** With `@LeaderOnly()`: no other node than the leader of its election may run it. */
-  readonly isLeaderOnly: boolean;
-  /** A hash of its source, if it is a job without the option `name`. */
-  readonly source?: string | undefined;
-  handle(tick: ClusterTick): unknown;
-}
-
-export interface JobParts extends OwnerParts {
-  readonly records: Pick<
-    JobRecords,
-    | 'keysOf'
-    | 'countsOf'
-    | 'findKey'
-    | 'pauseOf'
-    | 'peek'
-    | 'readable'
-    | 'write'
-    | 'change'
-    | 'receiveWrites'
-    | 'passWrites'
-  > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
-  readonly placement: Pick<JobPlacement, 'offer' | 'place'>;
-  /** The election of the method. */
-  readonly leadership: Leadership;
-  readonly clock: ClusterClock;
-  /** The job stays closed, as on a node that is still starting (R9). */
-  readonly holdsWork?: boolean;
-  readonly quarantine: Quarantine;
-}
-
-/** `id`: that of the job or schedule. */
-export interface JobListener {
-  decided(id: string, change: JobChange): void;
-  threw(event: CronFailedEvent): void;
-  /** The record could not be read or written. It is tried again. */
-  failed(id: string, error: unknown): void;
-  /** A run is left to this node, which is not up but may be blocked. */
-  awaited(id: string, node: string): void;
-  /** This process did not run for so many milliseconds, during a run. */
-  blocked(id: string, ms: number): void;
-}
-
-/** The run from which a call comes. */
-export interface CallingRun extends LeaderWork {
-  readonly key: string;
-  readonly claim: CronRun;
-  readonly run: JobRun;
-}
 
 type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 
@@ -111,8 +46,6 @@ const ABORT_REASONS = {
 const MESSAGE_CHARS_MAX = 1_000;
 /** The node is not in the cluster, so no write can succeed. */
 const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUSTER_STORE_NOT_READY'];
-/** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
-const REVIEW_MS = 100;
 /** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */
 const TAKEOVER_MS = 2_000;
 /** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
@@ -135,9 +68,8 @@ export class CronJob {
   private self: Claimant = { node: '', owner: '' };
   private readonly awaitingIdle: (() => void)[] = [];
   private readonly runs = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
-  /** Number of those that began without the lease, because the leader did not run the method. */
-  private standInRuns = 0;
   private readonly owners: RunOwners;
+  readonly caller: MethodCaller;
   private readonly share: HandlerShare;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token = 0;
@@ -146,8 +78,6 @@ export class CronJob {
   private reportedAt = -Infinity;
   /** Runs on this node by their result, and ticks that this node found missed. */
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
-  /** Time between an instant and the start of its run. */
-  readonly delays = new Samples();
 
   constructor(
     readonly method: JobMethod,
@@ -159,6 +89,7 @@ export class CronJob {
       awaited: (node) => listener.awaited(idOf(method.key), node),
       gone: () => this.review(),
     });
+    this.caller = new MethodCaller(method, parts, this.owners, () => this.place());
     this.share = new HandlerShare(records, () => parts.clock.now());
     this.machine = createScheduler({
       concurrency: method.concurrency,
@@ -180,11 +111,6 @@ export class CronJob {
         this.runOn === 'any' ? (record) => this.place().delayMs[record?.run ? 'run' : 'tick'] : undefined,
     });
     this.setOpen(false);
-  }
-
-  /** Undefined unless the current call comes from a run of this method. */
-  get callingRun(): CallingRun | undefined {
-    return currentWork(this) as CallingRun | undefined;
   }
 
   /** A run is under way on any node, or waits to be repeated. */
@@ -297,7 +223,8 @@ export class CronJob {
     this.isOpen = isOpen;
     this.runsForHook = false;
     const otherwise = isDisabled ? 'disabled' : 'closed';
-    const handsOver = !isOpen && this.runs.size > 0 && { hasRuns: true, stoodIn: this.standInRuns > 0 };
+    const handsOver = !isOpen &&
+      this.runs.size > 0 && { hasRuns: true, stoodIn: this.caller.standInRuns > 0 };
     const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
     this.attempt(key, () => {
       const { placement } = this.parts;
@@ -506,7 +433,6 @@ export class CronJob {
   }
 
   private async work(run: JobRun, effect: Effect<'run'>): Promise<RunOutcome> {
-    const { leadership, runtime } = this.parts;
     try {
       await run.unlessAborted(this.parts.records.receiveWrites(effect.name));
     } catch (error) {
@@ -515,37 +441,7 @@ export class CronJob {
     }
     if (!this.takesRuns || effect.run.owner !== this.self.owner || this.isOvertaken(effect))
       return { result: 'notStarted' };
-    const perform = (token: number, review: () => void): Promise<RunOutcome> =>
-      run.perform(
-        (work) => {
-          const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
-          return runWork(this, calling, () => this.call(effect, work));
-        },
-        token,
-        this.method.timeoutMs,
-        review,
-      );
-    const led = this.method.runsOnAny
-      ? undefined
-      : leadership.attempt((lease, token) => {
-          const review = (): void => {
-            if (!lease.aborted) return;
-            const stepsDown = !leadership.isSuspended && leadership.holds(token);
-            run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
-          };
-          run.stopWatch = watchLease(lease, review);
-          return perform(token, review);
-        }, 'run');
-    if (led?.isDone) return led.result;
-    if (this.place().role !== 'standIn' || !this.owners.reachesQuorum()) return { result: 'notStarted' };
-    const review = (): void => {
-      if (!this.owners.reachesQuorum())
-        run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
-    };
-    run.stopWatch = runtime.every(REVIEW_MS, review);
-    if (this.method.runsOnAny) return perform(0, review);
-    this.standInRuns++;
-    return perform(0, review).finally(() => this.standInRuns--);
+    return this.caller.performRun(run, effect);
   }
 
   /** The pause of a handler and a former record are no part of the claimed record, so the claim may have missed them. */
@@ -558,16 +454,5 @@ export class CronJob {
   /** A job has its present name, also while its record has a former one. */
   private nameRecord(key: string): string {
     return idOf(this.method.timing ? this.method.key : key);
-  }
-
-  private call({ name: key, run, record }: Effect<'run'>, work: LeaderWork): unknown {
-    const tick = createTick(this.method.key, key, record, run, work);
-    const { job, scheduledAt, isManual } = tick;
-    if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
-    const handle = (): unknown => endOf(this.method.handle(tick), tick);
-    if (!isTracing()) return handle();
-    // The name of a schedule is data of the application.
-    const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
-    return traced(`cron ${job}`, { attributes, parent: '' }, handle);
   }
 }

@@ -1,0 +1,55 @@
+/** What a job is made of: the application's method, the parts of its node, and the receiver of its reports. */
+import type { JobChange } from '@nest-cluster/protocol';
+import type { ClusterClock } from '../../coordination/cluster-clock.js';
+import type { Leadership } from '../../leadership/leadership.js';
+import type { JobSettings } from '../declaring/job-options.js';
+import type { JobPlacement } from '../placing/job-placement.js';
+import type { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
+import type { JobRecords } from '../storing/job-records.js';
+import type { Quarantine } from './quarantine.js';
+import type { OwnerParts } from './run-owners.js';
+
+export interface JobMethod extends JobSettings {
+  /** Class and method. */
+  readonly label: string;
+  /** With `@LeaderOnly()`: no other node than the leader of its election may run it. */
+  readonly isLeaderOnly: boolean;
+  /** A hash of its source, if it is a job without the option `name`. */
+  readonly source?: string | undefined;
+  handle(tick: ClusterTick): unknown;
+}
+
+export interface JobParts extends OwnerParts {
+  readonly records: Pick<
+    JobRecords,
+    | 'keysOf'
+    | 'countsOf'
+    | 'findKey'
+    | 'pauseOf'
+    | 'peek'
+    | 'readable'
+    | 'write'
+    | 'change'
+    | 'receiveWrites'
+    | 'passWrites'
+  > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
+  readonly placement: Pick<JobPlacement, 'offer' | 'place'>;
+  /** The election of the method. */
+  readonly leadership: Leadership;
+  readonly clock: ClusterClock;
+  /** The job stays closed, as on a node that is still starting (R9). */
+  readonly holdsWork?: boolean;
+  readonly quarantine: Quarantine;
+}
+
+/** `id`: that of the job or schedule. */
+export interface JobListener {
+  decided(id: string, change: JobChange): void;
+  threw(event: CronFailedEvent): void;
+  /** The record could not be read or written. It is tried again. */
+  failed(id: string, error: unknown): void;
+  /** A run is left to this node, which is not up but may be blocked. */
+  awaited(id: string, node: string): void;
+  /** This process did not run for so many milliseconds, during a run. */
+  blocked(id: string, ms: number): void;
+}

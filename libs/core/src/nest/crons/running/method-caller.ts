@@ -1,0 +1,89 @@
+/** Calls the method for a claimed run, under the lease or as a stand-in, and aborts the run when that right ends. */
+import { ClusterError, type CronRun, type Placement, type SchedulerEffect } from '@nest-cluster/protocol';
+import { Samples } from '../../../planes/index.js';
+import { endOf } from '../../application-call.js';
+import { currentWork, runWork } from '../../leadership/current-work.js';
+import type { LeaderWork } from '../../leadership/leader-term.js';
+import { isTracing, traced } from '../../tracing/traced.js';
+import type { JobMethod, JobParts } from './job-parts.js';
+import type { JobRun, RunOutcome } from './job-run.js';
+import { watchLease } from './lease-watch.js';
+import type { RunOwners } from './run-owners.js';
+import { createTick } from './run-tick.js';
+
+/** The run from which a call comes. */
+export interface CallingRun extends LeaderWork {
+  readonly key: string;
+  readonly claim: CronRun;
+  readonly run: JobRun;
+}
+
+type RunEffect = Extract<SchedulerEffect, { readonly type: 'run' }>;
+
+/** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
+const REVIEW_MS = 100;
+
+export class MethodCaller {
+  /** Number of the current runs that began without the lease, because the leader did not run the method. */
+  standInRuns = 0;
+  /** Time between an instant and the start of its run. */
+  readonly delays = new Samples();
+
+  constructor(
+    private readonly method: JobMethod,
+    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock'>,
+    private readonly owners: RunOwners,
+    private readonly place: () => Placement,
+  ) {}
+
+  /** Undefined unless the current call comes from a run of this method. */
+  get callingRun(): CallingRun | undefined {
+    return currentWork(this) as CallingRun | undefined;
+  }
+
+  performRun(run: JobRun, effect: RunEffect): RunOutcome | Promise<RunOutcome> {
+    const { leadership, runtime } = this.parts;
+    const perform = (token: number, review: () => void): Promise<RunOutcome> =>
+      run.perform(
+        (work) => {
+          const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
+          return runWork(this, calling, () => this.callMethod(effect, work));
+        },
+        token,
+        this.method.timeoutMs,
+        review,
+      );
+    const led = this.method.runsOnAny
+      ? undefined
+      : leadership.attempt((lease, token) => {
+          const review = (): void => {
+            if (!lease.aborted) return;
+            const stepsDown = !leadership.isSuspended && leadership.holds(token);
+            run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
+          };
+          run.stopWatch = watchLease(lease, review);
+          return perform(token, review);
+        }, 'run');
+    if (led?.isDone) return led.result;
+    if (this.place().role !== 'standIn' || !this.owners.reachesQuorum()) return { result: 'notStarted' };
+    const review = (): void => {
+      if (!this.owners.reachesQuorum())
+        run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
+    };
+    run.stopWatch = runtime.every(REVIEW_MS, review);
+    if (this.method.runsOnAny) return perform(0, review);
+    this.standInRuns++;
+    return perform(0, review).finally(() => this.standInRuns--);
+  }
+
+  private callMethod({ name: key, run, record }: RunEffect, work: LeaderWork): unknown {
+    const tick = createTick(this.method.key, key, record, run, work);
+    const { job, scheduledAt, isManual } = tick;
+    if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
+    const handle = (): unknown => endOf(this.method.handle(tick), tick);
+    if (!isTracing()) return handle();
+    // The name of a schedule is data of the application.
+    const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
+    return traced(`cron ${job}`, { attributes, parent: '' }, handle);
+  }
+}
