@@ -23,6 +23,9 @@ function fillCache(pages: number): void {
   for (let page = 0; page < pages; page++) void cache.set(`page-${page}`, PAGE, 60_000);
 }
 
+const readPages = (pages: number): unknown[] =>
+  Array.from({ length: pages }, (_, page) => readEverywhere(page)).flat();
+
 const readEverywhere = (page: number): unknown[] =>
   day.cluster.nodes.map(({ store }) => store.peek<string>(`cache:page-${page}`)?.length);
 
@@ -40,9 +43,7 @@ it('lets locks and jobs pass, and caches all values later, with their original e
   await day.cluster.advance(since + 2_600 - day.cluster.now);
   expect(day.ticks.length).toBeGreaterThan(ran);
   await day.cluster.advance(3_000);
-  expect(Array.from({ length: 200 }, (_, page) => readEverywhere(page)).flat()).toEqual(
-    Array(600).fill(PAGE.length),
-  );
+  expect(readPages(200)).toEqual(Array(600).fill(PAGE.length));
   expect(leader.store.ttl('cache:page-199')).toBeCloseTo(since + 60_000 - day.cluster.now, -1);
 });
 
@@ -79,9 +80,7 @@ it('caches all values of a caller that awaits each of them', async () => {
   };
   await day.cluster.finish(warm());
   await day.cluster.advance(1_000);
-  expect(Array.from({ length: 60 }, (_, page) => readEverywhere(page)).flat()).toEqual(
-    Array(180).fill(PAGE.length),
-  );
+  expect(readPages(60)).toEqual(Array(180).fill(PAGE.length));
 });
 
 it('keeps the later values of another node, which are still on their way', async () => {
@@ -91,9 +90,7 @@ it('keeps the later values of another node, which are still on their way', async
   await cluster.advance(100);
   for (let page = 59; page >= 0; page--) void other.set(`page-${page}`, `${PAGE}!`);
   await cluster.advance(5_000);
-  expect(Array.from({ length: 60 }, (_, page) => readEverywhere(page)).flat()).toEqual(
-    Array(180).fill(PAGE.length + 1),
-  );
+  expect(readPages(60)).toEqual(Array(180).fill(PAGE.length + 1));
 });
 
 it.each([
@@ -103,5 +100,24 @@ it.each([
   fillCache(50);
   await day.cluster.finish(clear());
   await day.cluster.advance(3_000);
+  expect(new Set(readPages(50))).toEqual(new Set([undefined]));
+  await day.cluster.advance(10_000);
+  await day.cluster.finish(clear());
+  await day.cluster.advance(100);
   expect(day.cluster.nodes.map(({ store }) => store.size)).toEqual([0, 0, 0]);
 });
+
+it.each(['delete', 'clear'])(
+  'brings back no value that was on its way during a %s on another node',
+  async (call) => {
+    const { cluster } = day;
+    const other = new ClusterKeyv((cluster.nodes.find((node) => node !== leader) as TestNode).store);
+    fillCache(100);
+    await cluster.advance(600);
+    for (let round = 0; round < 2; round++)
+      if (call === 'clear') await cluster.finish(other.clear());
+      else for (let page = 0; page < 100; page++) void other.delete(`page-${page}`);
+    await cluster.advance(3_000);
+    expect(new Set(readPages(100))).toEqual(new Set([undefined]));
+  },
+);

@@ -138,7 +138,7 @@ export class ClusterKeyv {
   async delete(key: string): Promise<boolean> {
     return this.change(this.prefix + key, `${key} was not deleted from the cache`, () => {
       Deletions.of(this.store).announce({ key: this.prefix + key });
-      return this.store.delete(this.prefix + key, this.writing);
+      return this.deleteEntry(this.prefix + key);
     });
   }
 
@@ -187,6 +187,15 @@ export class ClusterKeyv {
     return Patience.of(this.store).isUnconfirmed(entry) || Clears.of(this.store).hides(entry);
   }
 
+  /** In a mesh, a value that is still on its way would win over a delete. It loses to a later empty value that expires with it. */
+  private deleteEntry(entry: string): Promise<boolean> {
+    const { store, writing } = this;
+    // A mock of the store has no key space.
+    const ttl = store.keySpace?.awaitsFill(entry) ? store.ttl(entry) : undefined;
+    if (ttl === undefined) return store.delete(entry, writing);
+    return store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing).then(() => true);
+  }
+
   private async deleteAll(namespaces: readonly (string | undefined)[]): Promise<void> {
     const { store } = this;
     const patience = Patience.of(store);
@@ -197,7 +206,7 @@ export class ClusterKeyv {
     const keys = [...new Set([...unconfirmed, ...(await this.keysOf(namespaces))])];
     // The copy may be empty only because the engine is silent.
     await inBatches(keys.length > 0 ? keys : [PROBE_KEY], DELETED_AT_ONCE, runtimeOf(store), (key) =>
-      patience.observe(store.delete(key, this.writing)),
+      patience.observe(this.deleteEntry(key)),
     );
   }
 

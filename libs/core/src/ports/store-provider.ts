@@ -47,6 +47,8 @@ export interface StoreProvider {
   read(key: string): ApplicationValue | undefined;
   /** The write that `read` shows. */
   lastWrite?(key: string): LastWrite | undefined;
+  /** @internal The key has an empty value, and the real one of a cache may still be on its way (S14). */
+  awaitsFill?(key: string): boolean;
   /** All visible entries, unordered. */
   entries(): IterableIterator<readonly [key: string, value: ApplicationValue]>;
   /**

@@ -142,6 +142,10 @@ export class KeySpace {
     return wallOf(time) < at - 2 * this.options.store.writeTimeoutMs;
   }
 
+  awaitsFill(key: string): boolean {
+    return this.access.provider?.awaitsFill?.(key) ?? false;
+  }
+
   private entriesOf(kind: KeyKind): Pick<StoreProvider, 'read' | 'entries' | 'lastWrite'> | undefined {
     return kind === 'plain' ? this.access.provider : this[kind];
   }

@@ -3,7 +3,14 @@
  * value at once, because a delete would miss an older value that is still on its way. The real value follows when the links have room,
  * with the time of the empty one. Under a lasting overload, it is left out.
  */
-import type { AckLevel, ClusterError, StoreMachine, StoreOptions } from '@nest-cluster/protocol';
+import {
+  textOf,
+  wallOf,
+  type AckLevel,
+  type ClusterError,
+  type StoreMachine,
+  type StoreOptions,
+} from '@nest-cluster/protocol';
 import { CacheRefusal } from '../../ports/cache-refusal.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { StoreValue } from '../../wire/index.js';
@@ -13,6 +20,7 @@ import type { ReplicaRequests } from './replica-requests.js';
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /** A second write of the key would cost more than such a value saves by waiting. */
 const SMALL_BYTES = 512;
+const EMPTY = StoreValue.of(undefined, SMALL_BYTES);
 
 interface Fill {
   readonly key: string;
@@ -46,14 +54,22 @@ export class CacheFills {
     return this.waiting.size > 0 || this.replica.hasFullLinks;
   }
 
+  /** A value waits for `writeTimeoutMs` on any node, and gets as long again for its way. */
+  awaitsFill(key: string): boolean {
+    const { machine, options, runtime } = this;
+    const entry = machine.lookup(key);
+    if (entry === undefined || runtime.wall() > wallOf(entry.time) + 2 * options.writeTimeoutMs) return false;
+    return textOf(entry.value) === EMPTY.text;
+  }
+
   writeValue(key: string, given: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     const { machine, replica, requests, options } = this;
     const value = StoreValue.of(given, options.valueBytesMax);
     const isOverloaded = replica.detectOverload();
-    if (!isOverloaded && value.byteLength <= SMALL_BYTES)
+    if (isOverloaded ? value.equals(EMPTY) : value.byteLength <= SMALL_BYTES)
       return requests.write(replica, key, value, ttlMs, ack);
     const before = machine.lookup(key)?.time;
-    const emptied = requests.write(replica, key, undefined, ttlMs, ack);
+    const emptied = requests.write(replica, key, EMPTY, ttlMs, ack);
     const time = machine.lookup(key)?.time;
     // The replica may refuse the empty value, or hold it back during a choice for a partition.
     const isEmptied = time !== undefined && time !== before;

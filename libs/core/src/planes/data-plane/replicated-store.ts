@@ -151,6 +151,10 @@ export class ReplicatedStore implements StoreProvider {
     return { node: entry.writer.name, time: entry.time, expiresAt: entry.expiresAt };
   }
 
+  awaitsFill(key: string): boolean {
+    return this.fills?.awaitsFill(key) ?? false;
+  }
+
   *entries(): IterableIterator<readonly [string, ApplicationValue]> {
     for (const [key, { value, expiresAt }] of this.current?.machine.entries() ?? []) {
       if (expiresAt !== 0 && expiresAt <= this.runtime.wall()) continue;
