@@ -40,9 +40,11 @@ for (const engine of ENGINES.filter(({ name }) => /Redis|PostgreSQL/.test(name))
         holds.push(...(result?.holds ?? []));
       };
       const nodes = [start(released), start(released)];
+      const count = (): Promise<number[]> => Promise.all(nodes.map((node) => node.ask<number>('count')));
+      // In an empty database, the two releases would each create their tables in another schema.
+      await until('the old cluster runs', async () => (await count()).every((held) => held > 0), 60_000);
       for (let step = 0; step < 2; step++) {
         nodes.push(start(current));
-        const count = (): Promise<number[]> => Promise.all(nodes.map((node) => node.ask<number>('count')));
         const before = await count();
         await until(
           'all nodes get their turns',
