@@ -74,6 +74,7 @@ it.each<[string, Line[]]>([
       [20, { ...began, dueAt: 20_000 }],
     ],
   ],
+  ['a run has the token of an earlier term', [[0, { ...took, right: 'feed', token: 2 }, 2], ...ran]],
   ['a paused job runs', [...answer(1, 'pause'), ...ran]],
   ['report waits without a warning', [...ran, [200, { ...began, dueAt: 20_000 }]]],
   ['a timer is lost', answer(1, 'schedule')],

@@ -5,7 +5,7 @@ import type { Finding } from './finding.js';
 import type { Journal } from './journal.js';
 import { unlessVotersAreLost } from './lost-voters.js';
 import { findBrokenProcesses, findOpenCalls } from './processes.js';
-import { findEndedWork, findSharedRights } from './rights.js';
+import { findEndedWork, findOldRunTokens, findSharedRights } from './rights.js';
 import { findLostTicks, findOverlappingRuns, findPausedRuns, findWrongRuns } from './ticks.js';
 import { findEndedPoll, findLostTimers, findWrongTimers } from './timers.js';
 import { findLastingWarnings, findSilentRefusals, findSilentWaits } from './warnings.js';
@@ -18,6 +18,7 @@ const WRONGS = [
   findPausedRuns,
   findWrongTimers,
   findSharedRights,
+  findOldRunTokens,
   findLostWrites,
   unlessVotersAreLost(findWrongCounts),
   findWrongSessions,

@@ -24,6 +24,16 @@ export function* findSharedRights(journal: Journal): Findings {
     }
 }
 
+/** A process cannot have missed a term that began before its start. The job `billing` has an election of its own. */
+export function* findOldRunTokens(journal: Journal): Findings {
+  for (const { pid, at } of journal.list('launched')) {
+    const before =
+      journal.list('took').findLast((grant) => grant.right === 'feed' && grant.at < at)?.token ?? 1;
+    const run = journal.list('began', pid).find(({ job, token }) => job !== 'billing' && token < before);
+    if (run) yield { fault: 'a run has the token of an earlier term', evidence: { ...run, before } };
+  }
+}
+
 export function* findEndedWork(journal: Journal): Findings {
   for (const right of journal.story.recipes.filter((recipe) => recipe === 'feed' || recipe === 'prices')) {
     const count = (type: 'took' | 'gave'): number =>

@@ -62,7 +62,7 @@ class Node {
             : { isDone: false },
       },
       cluster: {
-        self: { name, incarnation: name },
+        self: { name, incarnation: name, startedAt: START },
         hasJoined: true,
         get nodes() {
           return world.nodes.map((node) => ({ incarnation: node.name, status: node.isUp ? 'up' : 'down' }));

@@ -8,6 +8,7 @@ import {
   mayStartTicks,
   timingOf,
   hasPlan,
+  isUp,
   leavingRecord,
   type Claimant,
   type CronRecord,
@@ -72,7 +73,7 @@ export class CronJob {
   readonly caller: MethodCaller;
   private readonly share: HandlerShare;
   /** The token of the last known leader. A job for any node also runs while there is none. */
-  private token = 0;
+  private token: number | undefined;
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
   private reportedAt = -Infinity;
@@ -97,10 +98,7 @@ export class CronJob {
       names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
-      self: () => {
-        this.token = leadership.leader?.token ?? this.token;
-        return { node: this.self.node, owner: this.self.owner, token: this.token };
-      },
+      self: () => ({ node: this.self.node, owner: this.self.owner, token: this.readToken() }),
       leads: () => this.reviewRunner(),
       freesPlaceEarly: () => !method.timing && records.index?.isActive === true,
       backlogSince: () => this.share.findBacklogSince(),
@@ -286,6 +284,19 @@ export class CronJob {
         ? !leadership.isSuspended && mayStartTicks(cluster)
         : role === 'standIn' && this.owners.reachesQuorum();
     return isRunner && clock.isSure(() => this.owners.countUp() - 1);
+  }
+
+  /**
+   * A restored lease names a leader of long ago, and a lost one names none. Tokens follow the clock, so until this node meets a leader,
+   * the time of its start lies between the last token and the next one.
+   */
+  private readToken(): number {
+    const { cluster } = this.parts;
+    const { leader } = this.parts.leadership;
+    const meetsLeader = (): boolean =>
+      cluster.nodes.some((node) => node.incarnation === leader?.incarnation && isUp(node));
+    if (leader && (this.token !== undefined || meetsLeader())) this.token = leader.token;
+    return this.token ?? Math.max(leader?.token ?? 0, Math.floor(cluster.self.startedAt));
   }
 
   private place(): Placement {

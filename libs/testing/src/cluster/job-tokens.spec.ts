@@ -1,0 +1,35 @@
+/** The fencing tokens of runs that begin before the first election of a restarted cluster. */
+import { OnClusterSchedule } from '@nest-cluster/core';
+import { JobStage } from './jobs.fixture.js';
+
+let stage: JobStage;
+beforeEach(() => (stage = new JobStage({ backend: 'engine' })));
+afterEach(() => stage.cluster.close());
+
+async function runSchedule(): Promise<number> {
+  const { ticks, cluster } = stage;
+  const { length } = ticks;
+  await stage.call((crons) => crons.schedule('mail', { name: 'ada', at: cluster.now }));
+  await stage.until(() => ticks.length > length);
+  await cluster.advance(100);
+  return ticks[length]!.token;
+}
+
+describe.each(['leader', 'any'] as const)('the token of a handler that runs on %s', (runOn) => {
+  it.each(['an earlier time', 'no data'])('grows after the engine has returned to %s', async (state) => {
+    await stage.start(() => [[OnClusterSchedule('mail', { runOn })]]);
+    const { cluster } = stage;
+    const restore = cluster.engine!.cutReplica();
+    await stage.restart(stage.leader);
+    const before = await runSchedule();
+    await cluster.advance(30_000);
+    for (const node of cluster.nodes) await node.stop();
+    if (state === 'no data') cluster.engine!.restart('empty');
+    else restore();
+    for (const node of cluster.nodes) await node.start();
+    const early = await runSchedule();
+    expect(early).toBeGreaterThan(before);
+    await cluster.settled();
+    expect(await runSchedule()).toBeGreaterThanOrEqual(early);
+  });
+});
