@@ -231,7 +231,8 @@ const acts = {
     const ended = round;
     round = emptyRound();
     const stallMs = Math.round(loop.max / 1e6);
-    globalThis.gc();
+    // V8 frees dead buffers in the background, and `external` may count them until the next collection.
+    for (let pass = 0; pass < 2; pass++) globalThis.gc();
     loop.reset();
     const [{ heapUsed, external }, { user, system }] = [process.memoryUsage(), process.cpuUsage()];
     const warnings = cluster.warnings.map(({ code, message }) => ({ code, message }));
