@@ -173,9 +173,14 @@ describePostgres('PostgreSQL', () => {
     await put(other, 'a', null);
     expect((await listOf(one)).entries).toEqual(new Map(keys.map((key) => [key, `true\0${key}`])));
     expect((await listOf(other)).entries.size).toBe(keys.length - 1);
+  });
+
+  // The server needs more than a second of a processor for this write, and the deadline of a statement bounds its time.
+  it('keeps an entry that exceeds the largest value (timed)', async () => {
+    const engine = await connect(randomUUID());
     const bytes = Buffer.alloc(20_000_000, 'ÿ\0');
-    await replace(one, 'large', bytes);
-    expect(bytes.equals((await one.read('large', signal()))?.bytes ?? Buffer.of())).toBe(true);
+    await replace(engine, 'large', bytes);
+    expect(bytes.equals((await engine.read('large', signal()))?.bytes ?? Buffer.of())).toBe(true);
   });
 
   it('gives a disconnected node the differences, although deletions were removed (S6, S7)', async () => {
