@@ -1,31 +1,21 @@
-/** What a rule finds, and all that can excuse it. An excuse needs a sentence of the manual, and a test looks for that sentence. */
+/** What a rule finds, and all that can excuse it. An excuse needs a sentence of the page on guarantees, and a test looks for it. */
 
 export const EXCUSES = {
-  paused: ['guides/jobs.md', 'Ticks during the pause are dropped.'],
-  disabled: [
-    'guides/jobs.md',
-    'The ticks of that time do not run, and `@OnCronMissed()` reports them when you enable the job again.',
-  ],
-  newJob: ['guides/jobs.md', 'A new job does not catch up on earlier ticks.'],
-  blockedLeader: ['reference/guarantees.md', 'Code that a paused leader had begun may continue later.'],
-  blockedHolder: ['reference/guarantees.md', 'Code that a paused holder had begun may continue later.'],
-  startInPartition: [
-    'reference/guarantees.md',
+  paused: 'The ticks during a pause are dropped.',
+  disabled:
+    'A job that is disabled on all nodes runs no tick, and reports those ticks when you enable it again.',
+  newJob:
+    'A renamed method without a `name` is a new job, unless the cluster has recorded it beside the old one.',
+  blockedLeader: 'Code that a paused leader had begun may continue later.',
+  blockedHolder: 'Code that a paused holder had begun may continue later.',
+  startInPartition:
     'If it reaches only the smaller side of a partition, it gets the rest when the partition ends.',
-  ],
-  lastWrites: [
-    'patterns/lifecycle.md',
-    'The last writes get further seconds while the network or the storage stalls, so let your platform wait 30 s before it sends SIGKILL.',
-  ],
-  cancelledRun: [
-    'guides/jobs.md',
-    'If the method ignores its aborted signal for a second, the cluster stops waiting for it, and the next run may overlap with it.',
-  ],
-  otherDisks: ['reference/errors.md', 'The disk is full, fails or hangs, so this node refuses writes.'],
-  lostVoters: [
-    'runbooks/lost-majority.md',
-    'It reports the possible loss with the warning `CLUSTER_DECISIONS_LOST`, which ends by itself after an hour',
-  ],
+  lastWrites:
+    'While the network or the storage stalls, a node keeps trying to save them, and ends within 30 s.',
+  cancelledRun:
+    'If a run ignores its aborted signal for a second, the cluster stops waiting for it, and the next run may overlap with it.',
+  otherDisks: 'Writes reject on all nodes, and the nodes with those disks raise the warning.',
+  lostVoters: 'If most nodes of a mesh lose their data at once, the last writes may be lost',
 } as const;
 
 export type Excuse = keyof typeof EXCUSES;

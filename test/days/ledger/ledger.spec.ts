@@ -123,7 +123,7 @@ it('accepts a tick that is reported, or repeated after a reported interruption',
   ).toEqual([]);
 });
 
-it.each(Object.entries(EXCUSES))('has the excuse %s from the manual', (_, [page, sentence]) => {
-  const text = readFileSync(join(__dirname, '../../../docs', page), 'utf8');
+it.each(Object.entries(EXCUSES))('has the excuse %s from the page on guarantees', (_, sentence) => {
+  const text = readFileSync(join(__dirname, '../../../docs/reference/guarantees.md'), 'utf8');
   expect(text.replace(/\s+/g, ' ')).toContain(sentence);
 });
