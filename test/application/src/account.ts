@@ -1,7 +1,7 @@
 /** Customers who log in with a cookie. */
 import { promisify } from 'node:util';
-import { Controller, Delete, Get, Post, Session } from '@nestjs/common';
-import type { Session as WebSession } from 'express-session';
+import { Controller, Delete, Get, Post, Req, Session } from '@nestjs/common';
+import type { Session as WebSession, Store } from 'express-session';
 import { Public } from './auth.js';
 
 type Visit = WebSession & { customer?: string };
@@ -17,6 +17,11 @@ export class Account {
   @Get()
   showCustomer(@Session() visit: Visit): string {
     return visit.customer ?? 'nobody';
+  }
+
+  @Delete('all')
+  async logOutAll(@Req() { sessionStore }: { sessionStore: Required<Store> }): Promise<void> {
+    await promisify(sessionStore.clear.bind(sessionStore))();
   }
 
   @Delete()

@@ -54,6 +54,14 @@ export async function dump(url: string): Promise<string> {
   return (await promisify(execFile)(at('pg_dump'), [url], { maxBuffer: 2 ** 28 })).stdout;
 }
 
+export async function dumpToFile(url: string, file: string): Promise<void> {
+  await promisify(execFile)(at('pg_dump'), ['--format=custom', `--file=${file}`, url]);
+}
+
+export async function restoreDump(url: string, file: string): Promise<void> {
+  await promisify(execFile)(at('pg_restore'), ['--clean', `--dbname=${url}`, file]);
+}
+
 /** Leads to a port that may change. */
 export class Proxy {
   private readonly sockets = new Set<Socket>();
