@@ -31,7 +31,7 @@ const HEAVY = [
   'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts|spread-schedules)',
   'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
   'libs/testing/src/cluster/(handler-failures|lost-answers|schedule-times)',
-  'test/integration/nest-habits',
+  'test/integration/(nest-habits|unfinished-imports)',
   'libs/testing/src/cluster/(distant-permits|leader-handlers|permanent-work|ready-store)',
   'test/boundaries/api',
   'test/docs/(docstrings|examples|features|guide-tests|on-an-engine|schedules|sessions|what-fits)',

@@ -1,19 +1,17 @@
-/** The realistic application moves three times, by the commands of the runbook (R9 to R11). */
+/** The realistic application moves three times, by the commands of the runbook (R9 to R12). */
 import { exec } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv, promisify } from 'node:util';
 import { Customer } from '../application/customer.js';
+import { Operator, WAIT_MS, type Variables } from '../application/operator.js';
 import { MANAGEMENT_TOKEN, Shop } from '../application/shop.js';
 import { readBlocks } from '../docs/pages.js';
 import { describePostgres } from '../integration/engines/postgres-server.js';
 import { DemoCluster } from '../support/demo-cluster.js';
 import { until } from '../support/until.js';
 
-type Variables = Readonly<Record<string, string>>;
-
-const WAIT_MS = 120_000;
 const ORDERS = 20;
 const blocksOf = (heading: string): string[] => readBlocks('runbooks/move', heading);
 const [SETTING = '', ALL_HOLD] = blocksOf('1. Hold the work');
@@ -24,6 +22,7 @@ jest.setTimeout(900_000);
 describePostgres('the shop moves', () => {
   const customers: Customer[] = [];
   let shop: Shop;
+  let operator: Operator;
   let folder: string;
   let backend: Variables;
   let counter = 0;
@@ -31,9 +30,10 @@ describePostgres('the shop moves', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'moves-'));
     shop = await Shop.prepare(12, 'engine');
+    operator = new Operator(shop);
     shop.settings = backend = { CLUSTER_ENGINE: shop.urls.redis };
     await shop.addReplicas(2);
-    await manage('POST', 'crons/invoices/pause');
+    await operator.manage('POST', 'crons/invoices/pause');
   });
   afterAll(async () => {
     await shop?.close();
@@ -59,67 +59,50 @@ describePostgres('the shop moves', () => {
       WAIT_MS,
     );
 
-  async function manage(method: string, path: string): Promise<string> {
-    const headers = { authorization: `Bearer ${MANAGEMENT_TOKEN}` };
-    const response = await fetch(`${shop.nextReplica().origin}/cluster/${path}`, { method, headers });
-    expect(response.ok).toBe(true);
-    return response.text();
-  }
-
-  async function post(path: string): Promise<string> {
-    const answer = await shop.nextReplica().request('POST', path);
-    expect(answer).toMatchObject({ status: 201 });
-    return answer.text;
-  }
-
-  async function rollOut(settings: Variables): Promise<void> {
-    shop.settings = settings;
-    for (const old of shop.serving.slice()) {
-      await shop.stopReplica(old, 'SIGTERM');
-      await shop.addReplicas(1);
-    }
-  }
-
-  const countWork = (): number => shop.readNotes('tickBegan', 'swept', 'reminded', 'chargeFailed').length;
-  async function awaitTick(): Promise<void> {
-    const now = Date.now();
-    await until(
-      'the job has caught up',
-      () => Number(shop.readNotes('tick').at(-1)?.['value']) > now,
-      WAIT_MS,
-    );
-  }
-
   /** It leaves a session, a counter, a due schedule, and due schedules of a paused handler. */
   async function serveTraffic(): Promise<void> {
     const customer = new Customer();
     customers.push(customer);
     await customer.visitAccount(shop.nextReplica(), 'POST');
-    await manage('POST', 'handlers/remind/pause');
-    for (let order = 0; order < ORDERS; order++) await post(`/orders/${customers.length}-${order}`);
-    await post('/billing');
-    expect(await post('/counter')).toBe(String(++counter));
+    await operator.manage('POST', 'handlers/remind/pause');
+    for (let order = 0; order < ORDERS; order++) await operator.post(`/orders/${customers.length}-${order}`);
+    await operator.post('/billing');
+    expect(await operator.post('/counter')).toBe(String(++counter));
+  }
+
+  async function killDuringImport(): Promise<void> {
+    const victim = shop.nextReplica();
+    await expect(
+      victim.request('POST', '/imports/crash', 'acme', { file: join(folder, 'move.jsonl') }),
+    ).rejects.toThrow();
+    await victim.ended;
+    shop.serving.splice(shop.serving.indexOf(victim), 1);
+    await shop.addReplicas(1);
+    await awaitSuccess(ALL_HOLD);
+    const states = await Promise.all(shop.serving.map(() => operator.manage('GET', '')));
+    for (const state of states) expect(state).toContain('CLUSTER_IMPORT_UNFINISHED');
   }
 
   async function moveTo(next: Variables, replicas: number, leavesDisks = false): Promise<void> {
-    await awaitTick();
-    await rollOut({ ...backend, ...HOLD });
+    await operator.awaitTick();
+    await operator.rollOut({ ...backend, ...HOLD });
     await awaitSuccess(ALL_HOLD);
-    const [work, ticks] = [countWork(), shop.readNotes('tick').length];
+    const [work, ticks] = [operator.countWork(), shop.readNotes('tick').length];
     await serveTraffic();
     await runCommand(blocksOf('2. Stop the traffic, and export')[0]);
 
-    await Promise.all(shop.serving.slice().map((old) => shop.stopReplica(old, 'SIGTERM')));
+    await operator.stopAll();
     shop.settings = { ...(backend = next), ...HOLD };
     await shop.addReplicas(replicas);
     await awaitSuccess(ALL_HOLD);
-    expect((await manage('GET', '')).includes('CLUSTER_DATA_LEFT_BEHIND')).toBe(leavesDisks);
+    expect((await operator.manage('GET', '')).includes('CLUSTER_DATA_LEFT_BEHIND')).toBe(leavesDisks);
+    await killDuringImport();
     await runCommand(blocksOf('4. Import')[0]);
-    expect(countWork()).toBe(work);
+    expect(operator.countWork()).toBe(work);
 
-    await rollOut(next);
+    await operator.rollOut(next);
     await awaitSuccess(blocksOf('Check')[0]);
-    await awaitTick();
+    await operator.awaitTick();
     expectAllTicks(ticks);
     await expectAllData();
   }
@@ -138,13 +121,13 @@ describePostgres('the shop moves', () => {
   async function expectAllData(): Promise<void> {
     const moves = customers.length;
     for (const customer of customers) expect(await customer.visitAccount(shop.nextReplica())).toBe('ada');
-    expect(await post('/counter')).toBe(String(++counter));
-    expect(JSON.parse(await manage('GET', 'crons'))).toContainEqual(
+    expect(await operator.post('/counter')).toBe(String(++counter));
+    expect(JSON.parse(await operator.manage('GET', 'crons'))).toContainEqual(
       expect.objectContaining({ name: 'invoices', paused: true }),
     );
     expect(shop.readNotes('chargeFailed')).toHaveLength(moves);
     expect(shop.readNotes('reminded')).toHaveLength((moves - 1) * ORDERS);
-    await manage('POST', 'handlers/remind/resume');
+    await operator.manage('POST', 'handlers/remind/resume');
     const listReminded = (): unknown[] => shop.readNotes('reminded').map(({ id }) => id);
     await until('all orders are reminded', () => new Set(listReminded()).size === moves * ORDERS, WAIT_MS);
     expect(listReminded()).toHaveLength(moves * ORDERS);

@@ -18,6 +18,7 @@ import { Counter, CounterController, CounterGateway, CounterResolver, CounterWor
 import { DatabaseModule } from './database.js';
 import { Exports } from './exports.js';
 import { HealthController } from './health.js';
+import { Imports } from './imports.js';
 import { Invoices } from './invoices.js';
 import { setting } from './journal.js';
 import { OrderHandlers, OrdersController } from './orders.js';
@@ -43,6 +44,7 @@ import { Shipping } from './shipping.js';
   controllers: [
     Account,
     Billing,
+    Imports,
     CounterController,
     Exports,
     HealthController,

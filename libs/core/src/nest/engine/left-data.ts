@@ -11,15 +11,13 @@ import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { StoreBackup } from '../store/backup/store-backup.js';
-import { isConditionFailure } from '../store/conditional-store.js';
+import { addMark, removeMark } from '../store/engine/marks.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
 const CODE = 'CLUSTER_DATA_LEFT_BEHIND';
 const MARK = 'began-empty';
-/** Version 0.1 leaves out an entry with such a first line. */
-const MARK_BYTES = Buffer.from('[null,"mark",1]\n');
 
 @Injectable()
 export class LeftData {
@@ -38,13 +36,7 @@ export class LeftData {
   }
 
   private watchStore(store: MirrorStore): void {
-    let mark: number | undefined;
-    store.reserved.subscribe((key, entry) => {
-      if (key === MARK) mark = entry?.revision;
-    });
-    this.backup.afterImport = async () => {
-      if (mark !== undefined) await writeMark(store, null, mark);
-    };
+    this.backup.afterImport = () => removeMark(store, MARK);
     const { meshDirectory } = this.options;
     if (meshDirectory !== undefined && hasMeshData(meshDirectory)) this.warnUntilImport(store, meshDirectory);
   }
@@ -68,21 +60,10 @@ export class LeftData {
       if (store.size > 0 || hasRecords) return;
       warnings.raise(CODE, message);
       if (this.options.role !== 'observer')
-        void attempt('note that its engine was empty', () => writeMark(store, MARK_BYTES, 'absent'));
+        void attempt('note that its engine was empty', () => addMark(store, MARK));
     };
     this.events.subscribe('storeReady', review, 'the warning about the data of a mesh');
   }
-}
-
-/** Another node may have made the same change. */
-async function writeMark(
-  store: MirrorStore,
-  bytes: Uint8Array | null,
-  expected: number | 'absent',
-): Promise<void> {
-  await store.writeReserved(MARK, bytes, expected).catch((error: unknown) => {
-    if (!isConditionFailure(error)) throw error;
-  });
 }
 
 /** The package that wrote these files may no longer be installed. */

@@ -1,6 +1,7 @@
 import type { Feature } from '../node/node-part.js';
 import { OWN_STORE } from '../tokens.js';
 import { EntryBackup } from './backup/entry-backup.js';
+import { ImportMarks } from './backup/import-marks.js';
 import { StoreBackup } from './backup/store-backup.js';
 import { ChosenWrites } from './chosen-writes.js';
 import { ClusterStore } from './cluster-store.js';
@@ -31,6 +32,7 @@ export const STORE: Feature = {
     SessionRecords,
     SessionBackup,
     EntryBackup,
+    ImportMarks,
     StoreBackup,
   ],
   offers: [OWN_STORE, ClusterStore],

@@ -35,6 +35,7 @@ import {
   type Item,
 } from './export-file.js';
 import { textOf } from './file-text.js';
+import { ImportMarks } from './import-marks.js';
 import { readImportRequest, readPrefix, type ImportRequest } from './import-request.js';
 import { TransientKeys } from './transient-keys.js';
 
@@ -79,6 +80,7 @@ export class StoreBackup {
   constructor(
     @Inject(EntryBackup) private readonly entries: EntryBackup,
     @Inject(SessionBackup) private readonly sessions: SessionBackup,
+    @Inject(ImportMarks) private readonly marks: ImportMarks,
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(ChosenWrites) private readonly writes: ChosenWrites,
     @Inject(StoreBudget) private readonly budget: StoreBudget,
@@ -143,6 +145,7 @@ export class StoreBackup {
     try {
       options.onProgress?.({ ...result });
       request.signal?.throwIfAborted();
+      await this.marks.noteBeginning(request.prefix);
       await this.write([...pauses.values()], request.existing, room, result);
       for await (const items of this.readAgain(request, digests)) {
         request.signal?.throwIfAborted();
@@ -156,6 +159,7 @@ export class StoreBackup {
         options.onProgress?.({ ...result });
       }
       if (request.prefix === '') await this.afterImport?.();
+      await this.marks.noteEnd(request.prefix);
     } catch (error) {
       const done = result.written + result.kept + result.expired + skipped;
       throw explained(`the import stopped after ${done} of ${total} items, and can be repeated`, error);

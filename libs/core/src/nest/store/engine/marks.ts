@@ -1,0 +1,20 @@
+/** Reserved entries that say something by their presence alone. */
+import type { ReservedStore } from '../../node/node-part.js';
+import { isConditionFailure } from '../conditional-store.js';
+
+/** Version 0.1 leaves out an entry with such a first line. */
+const MARK_BYTES = Buffer.from('[null,"mark",1]\n');
+
+export async function addMark(store: ReservedStore, key: string): Promise<void> {
+  await store.writeReserved(key, MARK_BYTES, 'absent').catch(ignoreConflict);
+}
+
+export async function removeMark(store: ReservedStore, key: string): Promise<void> {
+  const mark = await store.readReserved(key);
+  if (mark) await store.writeReserved(key, null, mark.revision).catch(ignoreConflict);
+}
+
+/** Another node has made the same change. */
+function ignoreConflict(error: unknown): void {
+  if (!isConditionFailure(error)) throw error;
+}
