@@ -277,9 +277,11 @@ describe('a directory beside an engine (R11)', () => {
     writeFileSync(join(directory, '0/data-1.db'), '');
   }
 
-  it('is reported on all nodes, also after a restart, until an import', async () => {
+  it('is reported on all nodes, also after a restart, until an import of a whole export', async () => {
     addData();
     await startOnEngine();
+    await cluster.finish(first().store.set('seed:a', 1));
+    await importFile(await cluster.finish(text(first().store.export({ prefix: 'seed:' }))));
     await cluster.restart();
     expect(warningsOf(CODE)).toEqual(Array(3).fill(expect.stringContaining('docs/runbooks/move.md')));
     await importFile(await cluster.finish(text(first().store.export())));

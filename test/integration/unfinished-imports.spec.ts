@@ -29,12 +29,12 @@ describe.each<[string, NodesOptions]>([
     );
   }
 
-  async function interruptImport(prefix: string): Promise<void> {
+  async function interruptImport(prefix: string, options: StoreImportOptions = {}): Promise<void> {
     let calls = 0;
     const onProgress = () => {
       if (++calls > 1) throw new Error('interrupted');
     };
-    await expect(importFile({ prefix, onProgress })).rejects.toThrow('can be repeated');
+    await expect(importFile({ ...options, prefix, onProgress })).rejects.toThrow('can be repeated');
   }
 
   beforeEach(async () => {
@@ -86,6 +86,20 @@ describe.each<[string, NodesOptions]>([
     await expect(importFile({}, file.slice(0, -100))).rejects.toThrow('nothing was imported');
     await cluster.advance(30_000);
     expect([await countWarnings(), countLines()]).toEqual([[0, 0, 0], 0]);
+  });
+
+  it('is not finished by another file, or by options that write less', async () => {
+    const options = { existing: 'replace', includeTransient: true } as const;
+    await interruptImport('key:', options);
+    await importFile(options, await cluster.finish(text(storeOf('b').export())));
+    await importFile({ ...options, existing: 'keep' });
+    await importFile({ ...options, includeTransient: false });
+    expect(await countWarnings()).toEqual([1, 1, 1]);
+    expect(cluster.node('c').cluster.warnings.find(({ code }) => code === CODE)?.message).toContain(
+      'existing=replace&includeTransient=true&prefix=key%3A ',
+    );
+    await importFile(options);
+    expect(await countWarnings()).toEqual([0, 0, 0]);
   });
 
   it('is finished only by one that covers its prefix, and is given up with an empty file', async () => {

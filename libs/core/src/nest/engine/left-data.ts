@@ -1,6 +1,6 @@
 /**
  * Warns if this node has the data of a mesh in its directory, and the cluster has started on an empty engine (R11). An application fills
- * its engine within seconds, so a mark there tells later nodes how it began. An import removes the mark.
+ * its engine within seconds, so a mark there tells later nodes how it began. The import of a whole export removes the mark.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -26,6 +26,8 @@ export type Item = EntryItem | { readonly type: 'job'; readonly key: string; rea
 export interface Batch {
   readonly items: readonly Item[];
   readonly digest: string;
+  /** The file was exported with a prefix. */
+  readonly isPartial: boolean;
 }
 
 export interface ReadOptions extends FileLimits {
@@ -40,7 +42,7 @@ const FORMAT = 1;
 const BATCH_ITEMS = 256;
 const BATCH_CHARS = 256 * 1024;
 
-/** `about`: fields of the header for people and progress bars. An import ignores them. */
+/** `about`: fields of the header for people and progress bars. An import reads only `prefix`. */
 export async function* writeExport(
   about: object,
   items: AsyncIterable<Item> | Iterable<Item>,
@@ -94,6 +96,7 @@ class ExportParser {
   private chars = 0;
   private line = 0;
   private count = 0;
+  private isPartial = false;
 
   constructor(private readonly checksums: Checksums | undefined) {}
 
@@ -118,7 +121,11 @@ class ExportParser {
 
   takeBatch(): Batch {
     this.chars = 0;
-    return { items: this.items.splice(0), digest: this.hash.copy().digest('base64') };
+    return {
+      items: this.items.splice(0),
+      digest: this.hash.copy().digest('base64'),
+      isPartial: this.isPartial,
+    };
   }
 
   end(rest: RecordText | undefined): void {
@@ -129,13 +136,14 @@ class ExportParser {
       throw invalidFile(`is cut off after ${this.count} items; export or copy it again`);
   }
 
-  private readHeader({ type, format }: Fields, line: string): void {
+  private readHeader({ type, format, prefix }: Fields, line: string): void {
     if (type !== HEADER)
       throw invalidFile(`is no export of nest-cluster: it begins with ${JSON.stringify(line.slice(0, 60))}`);
     if (format !== FORMAT)
       throw invalidFile(
         `has format ${JSON.stringify(format)}, and this node reads format ${FORMAT}; update nest-cluster`,
       );
+    this.isPartial = Boolean(prefix);
     this.state = 'items';
   }
 

@@ -1,6 +1,6 @@
 /**
  * A mark stands from before the first write of an import until after its last, and all nodes warn while it does (R12). It is kept where the
- * records of jobs are, so it outlives the node that imports. Its key ends with the prefix of the import.
+ * records of jobs are, so it outlives the node that imports.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { RegisterOperation } from '@nest-cluster/protocol';
@@ -14,13 +14,16 @@ import { TextLogger } from '../../text-logger.js';
 import { RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { addMark, removeMark } from '../engine/marks.js';
+import {
+  coversScope,
+  describeQuery,
+  IMPORT_SPACE,
+  keyOfScope,
+  readScope,
+  type ImportScope,
+} from './import-scope.js';
 
 const CODE = 'CLUSTER_IMPORT_UNFINISHED';
-const SPACE = 'import';
-const WHOLE_FILE = `${SPACE}:`;
-/** So many characters of a prefix fit into a key, whatever their size. */
-const PREFIX_CHARS_MAX = 100;
-/** An import of a further prefix gets no mark of its own. */
 const MARKS_MAX = 16;
 /** Most imports end within this time, and need no line in the log of each node. */
 const UNLOGGED_MS = 30_000;
@@ -38,7 +41,7 @@ export class ImportMarks {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(LocalNode) node: LocalNode,
   ) {
-    decisions.embedded.listeners.set(SPACE, ({ change: { key, register } }) =>
+    decisions.embedded.listeners.set(IMPORT_SPACE, ({ change: { key, register } }) =>
       register ? this.beginWarning(key) : this.endWarning(key),
     );
     node.register('import marks', {
@@ -46,7 +49,7 @@ export class ImportMarks {
         this.engine = records?.engine;
         this.engine?.reserved.subscribe((key, entry) => {
           if (!entry) this.endWarning(key);
-          else if (key.startsWith(WHOLE_FILE)) this.beginWarning(key);
+          else if (key.startsWith(`${IMPORT_SPACE}:`)) this.beginWarning(key);
         });
       },
       closed: () => this.marks.forEach((_, key) => this.endWarning(key)),
@@ -54,31 +57,29 @@ export class ImportMarks {
   }
 
   /** A failure is only logged, because a mesh can import plain entries without the leader that a mark needs. */
-  async noteBeginning(prefix: string): Promise<void> {
-    if (prefix !== '' && this.marks.size >= MARKS_MAX) return;
-    const key = keyOf(prefix);
-    const value = StoreValue.of(null, 1).text;
-    await attempt('note that an import has begun', () =>
-      this.engine
-        ? addMark(this.engine, key)
-        : this.changeRegister({
-            type: 'write',
-            key,
-            value,
-            ttlMs: 0,
-            condition: ALWAYS,
-            waitMs: 0,
-            isUnique: false,
-          }),
-    );
+  noteBeginning(scope: ImportScope): Promise<void> {
+    const key = keyOfScope(scope);
+    return attempt('note that an import has begun', () => {
+      if (this.marks.size >= MARKS_MAX) throw new Error(`${MARKS_MAX} earlier ones have not finished`);
+      if (this.engine) return addMark(this.engine, key);
+      const value = StoreValue.of(null, 1).text;
+      return this.changeRegister({
+        type: 'write',
+        key,
+        value,
+        ttlMs: 0,
+        condition: ALWAYS,
+        waitMs: 0,
+        isUnique: false,
+      });
+    });
   }
 
-  /** It also removes the marks of earlier imports whose prefixes this one covers. */
-  async noteEnd(prefix: string): Promise<void> {
-    const own = keyOf(prefix);
-    const covered = [...this.marks.keys()].filter((key) => key.startsWith(own));
+  /** It also removes the marks of the earlier imports that this one covers. An operator gives up all of them with an empty file. */
+  async noteEnd(scope: ImportScope, isEmpty: boolean): Promise<void> {
+    const covered = [...this.marks.keys()].filter((key) => isEmpty || coversScope(scope, readScope(key)));
     await attempt('note that an import has ended', async () => {
-      for (const key of new Set([own, ...covered]))
+      for (const key of new Set([keyOfScope(scope), ...covered]))
         await (this.engine
           ? removeMark(this.engine, key)
           : this.changeRegister({ type: 'delete', key, condition: ALWAYS }));
@@ -91,11 +92,9 @@ export class ImportMarks {
 
   private beginWarning(key: string): void {
     if (this.marks.has(key)) return;
-    const scope =
-      key === WHOLE_FILE ? '' : ` with the prefix ${JSON.stringify(key.slice(WHOLE_FILE.length))}`;
     const message =
-      `an import${scope} has begun and has not finished, so some of its items may be missing. Unless it still runs, repeat it, ` +
-      'as in docs/runbooks/restore.md';
+      `an import with ${describeQuery(readScope(key))} has begun and has not finished, so some of its items may be missing. ` +
+      'Unless it still runs, repeat it with the same file, or give it up, as in docs/runbooks/restore.md';
     this.warnings.hold(CODE, message, { about: key });
     const logWarning = (): void => new TextLogger('Cluster').warn(`${message} (${CODE})`);
     this.marks.set(key, inBackground(this.runtime).after(UNLOGGED_MS, logWarning));
@@ -105,9 +104,4 @@ export class ImportMarks {
     this.marks.get(key)?.();
     if (this.marks.delete(key)) this.warnings.clear(CODE, key);
   }
-}
-
-/** A prefix may end in half of a character, which the other nodes would read as another key. */
-function keyOf(prefix: string): string {
-  return WHOLE_FILE + Buffer.from(prefix.slice(0, PREFIX_CHARS_MAX)).toString();
 }

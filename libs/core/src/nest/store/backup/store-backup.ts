@@ -62,6 +62,8 @@ interface Plan extends Record<Forecast | 'total' | 'skipped', number> {
   readonly keys: string[];
   readonly room: Room;
   readonly pauses: Map<string, Item>;
+  /** The export or the import has a prefix. */
+  isPartial: boolean;
 }
 
 /** A dry run lists so many keys. */
@@ -73,7 +75,7 @@ const PAUSES_MAX = 10_000;
 export class StoreBackup {
   /** Set while Nest creates the providers. */
   jobs!: RecordBackup;
-  /** Called when a whole file has been imported. */
+  /** Called when the export of a whole cluster has been imported. */
   afterImport: (() => Promise<void>) | undefined;
   private readonly transient = new TransientKeys();
 
@@ -134,18 +136,18 @@ export class StoreBackup {
 
   async import(open: StoreImportSource, options: StoreImportOptions): Promise<StoreImportResult> {
     const request = readImportRequest(open, options);
-    const { digests, keys, room, pauses, total, skipped, added, replaced, kept, expired } = await this.verify(
-      request,
-    ).catch((error: unknown) => {
+    const plan = await this.verify(request).catch((error: unknown) => {
       throw explained('nothing was imported', error);
     });
+    const { digests, keys, room, pauses, total, skipped, added, replaced, kept, expired } = plan;
+    const scope = { ...request, file: digests.at(-1) ?? '' };
     const result = { total, written: 0, kept: 0, expired: 0, ...(skipped > 0 && { skipped }) };
     if (request.dryRun)
       return { ...result, written: added + replaced, kept, expired, dryRun: { replaced, keys } };
     try {
       options.onProgress?.({ ...result });
       request.signal?.throwIfAborted();
-      await this.marks.noteBeginning(request.prefix);
+      await this.marks.noteBeginning(scope);
       await this.write([...pauses.values()], request.existing, room, result);
       for await (const items of this.readAgain(request, digests)) {
         request.signal?.throwIfAborted();
@@ -158,8 +160,8 @@ export class StoreBackup {
           );
         options.onProgress?.({ ...result });
       }
-      if (request.prefix === '') await this.afterImport?.();
-      await this.marks.noteEnd(request.prefix);
+      if (!plan.isPartial) await this.afterImport?.();
+      await this.marks.noteEnd(scope, total === 0);
     } catch (error) {
       const done = result.written + result.kept + result.expired + skipped;
       throw explained(`the import stopped after ${done} of ${total} items, and can be repeated`, error);
@@ -217,6 +219,7 @@ export class StoreBackup {
       keys: [],
       room,
       pauses: new Map(),
+      isPartial: request.prefix !== '',
       total: 0,
       skipped: 0,
       added: 0,
@@ -226,7 +229,8 @@ export class StoreBackup {
     };
     const check = (item: Item): Forecast =>
       item.type === 'entry' ? this.entries.check(item, existing, room) : checkJob(item);
-    for await (const { items, digest } of this.read(request, !request.acceptEdits)) {
+    for await (const { items, digest, isPartial } of this.read(request, !request.acceptEdits)) {
+      plan.isPartial ||= isPartial;
       plan.digests.push(digest);
       plan.total += items.length;
       await this.jobs.prepare(items);
@@ -262,8 +266,8 @@ export class StoreBackup {
     };
     const isChosen = ({ type, key }: Item): boolean =>
       type === 'entry' ? key.startsWith(prefix) : prefix === '';
-    for await (const { items, digest } of readExport(textOf(await open()), options, this.runtime))
-      yield { items: items.filter(isChosen), digest };
+    for await (const batch of readExport(textOf(await open()), options, this.runtime))
+      yield { ...batch, items: batch.items.filter(isChosen) };
   }
 
   private async *readAgain(
