@@ -35,7 +35,9 @@ it('R4: files that are cut or changed at 200 offsets delete no key on any node',
       const node = cluster.start(3);
       await until('all have merged', () =>
         node.ask('store', 'set', 'step', step, { ack: 'all' }).then(() => true),
-      );
+      ).catch((error: Error) => {
+        throw new Error(`step ${step}: ${error.message}\n${node.lines.slice(-30).join('\n')}`);
+      });
       for (const each of [node, first, second])
         expect([step, await each.ask('missing', keys)]).toEqual([step, []]);
       outcomes.add((await node.state()).warnings.includes('CLUSTER_DISK_DAMAGED'));
