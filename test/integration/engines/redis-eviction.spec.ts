@@ -74,6 +74,21 @@ describeRedis('records under a volatile policy', () => {
     expect(await records.measure(signalOf(scope))).toBe(201);
   });
 
+  it('lets a new node sweep under noeviction only if Redis has evicted since the last sweep', async () => {
+    const sweepsAtStart = async () =>
+      scope.own(await engineOf().connect('shop')).records?.sweep?.(signalOf(scope));
+    await usePolicy('noeviction');
+    expect(await sweepsAtStart()).toBe(false);
+    await write('evicted');
+    expect(await sweepsAtStart()).toBe(false);
+    await usePolicy('volatile-lru');
+    await evictAll();
+    await usePolicy('noeviction');
+    await write('ada');
+    await sweep();
+    expect([await records.measure(signalOf(scope)), await sweepsAtStart()]).toEqual([201, false]);
+  });
+
   it('keeps a record that version 0.3 has extended, and leaves nothing of the others', async () => {
     for (const key of ['extended', 'deleted', 'expired']) await write(key, 1);
     await ask(server.port, 'PEXPIRE', `${NAME}:extended`, String(HOUR_MS));

@@ -13,9 +13,9 @@ export type RunScript = (
   args: readonly string[],
 ) => Promise<readonly string[]>;
 
-/** Yields after each few requests. `isFirst`: also if Redis evicts nothing now, because it may have done so before. */
-export async function* sweepRecords(run: RunScript, isFirst: boolean): AsyncGenerator<void, void> {
-  const [isDue, ...before] = await run(BEGIN_SWEEP, [], [String(Number(isFirst))]);
+/** Yields after each few requests. */
+export async function* sweepRecords(run: RunScript): AsyncGenerator<void, void> {
+  const [isDue, ...before] = await run(BEGIN_SWEEP, [], []);
   if (isDue !== '1') return;
   const found = new Map<string, number>();
   for (const listing of [LIST_EXPIRED, LIST])

@@ -25,7 +25,6 @@ export class RedisRecords implements EngineRecords {
     this.writeAll(writes, signal),
   );
   private sweeping: AsyncGenerator<void, void> | undefined;
-  private hasSwept = false;
 
   /** `name` is the key of the hash with the sizes, and begins the key of each record. */
   constructor(
@@ -58,10 +57,10 @@ export class RedisRecords implements EngineRecords {
   }
 
   async sweep(signal: AbortSignal): Promise<boolean> {
-    this.sweeping ??= sweepRecords(async (...call) => textsIn(await this.runInTime(...call)), !this.hasSwept);
+    this.sweeping ??= sweepRecords(async (...call) => textsIn(await this.runInTime(...call)));
     // A sweep that has failed is done at the next call.
     const { done } = await orAborted(this.sweeping.next(), signal);
-    if (done) [this.sweeping, this.hasSwept] = [undefined, true];
+    if (done) this.sweeping = undefined;
     return !done;
   }
 

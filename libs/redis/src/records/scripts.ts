@@ -7,7 +7,7 @@
  * A policy `volatile-…` evicts exactly the keys that expire. There a record has no expiry of its own, the hash `KEYS[2]` has its date, and
  * the nodes delete it. Version 0.3 reads such a key, and gives it an expiry when it writes, which then counts instead of that date.
  *
- * `KEYS[3]` has the date of the next sweep, and further keys are records. The last of `ARGV` is the date of the node.
+ * `KEYS[3]` has the date of the next sweep, or says that none is needed. Further keys are records. The last of `ARGV` is the date of the node.
  */
 import { requireWrites } from '../permissions.js';
 import { DESPITE_FULL_MEMORY, INFO, PRIMARY } from '../primary.js';
@@ -119,12 +119,22 @@ for index = 1, #found[2], 2 do
 end
 return page`;
 
-/** `ARGV`: `1` for the first sweep of a node. The result is empty if no sweep is due. Otherwise it is `1`, and each period with its size. */
-export const BEGIN_SWEEP = `${EXPIRY}${POLICY}
-local sizes = redis.call('HGETALL', KEYS[1])
-local mayBeEvicted = #sizes > 0 and (policy ~= 'noeviction' or ARGV[1] == '1')
+/**
+ * Sizes that are right stay so while Redis evicts nothing. `KEYS[3]` then has the negated number of its earlier evictions, so that no new
+ * node reads all records.
+ */
+const SETTLED = `${POLICY}
+local settled = policy == 'noeviction' and '-' .. (string.match(infoOf('stats'), 'evicted_keys:(%d+)') or '0')
+local function settle() if settled then redis.pcall('SET', KEYS[3], settled) end end
+`;
+
+/** The result is empty if no sweep is due. Otherwise it is `1`, and each period with its size. */
+export const BEGIN_SWEEP = `${EXPIRY}${SETTLED}
+local sizes, due = redis.call('HGETALL', KEYS[1]), redis.call('GETRANGE', KEYS[3], 0, -1)
+if #sizes == 0 and due ~= settled then settle() end
+local mayBeEvicted = #sizes > 0 and due ~= settled
 if not mayBeEvicted and redis.call('PTTL', KEYS[2]) == -2 then return {} end
-if (tonumber(redis.call('GETRANGE', KEYS[3], 0, -1)) or 0) > now then return {} end
+if (tonumber(due) or 0) > now then return {} end
 table.insert(sizes, 1, '1')
 return sizes`;
 
@@ -154,7 +164,8 @@ end
 return found`;
 
 /** `ARGV`: `<period> <size before the sweep> <size that it found>`. It may have missed what was added meanwhile. */
-export const END_SWEEP = `${DESPITE_FULL_MEMORY}
+export const END_SWEEP = `${SETTLED}${DESPITE_FULL_MEMORY}
+settle()
 for index = 1, #ARGV - 1 do
   local period, before, found = string.match(ARGV[index], '(%S+) (%d+) (%d+)')
   local counted = tonumber(redis.call('HGET', KEYS[1], period) or 0)
