@@ -1,4 +1,4 @@
-import type { StoreEngine } from '@nest-cluster/core';
+import type { ClusterError, ClusterStore, StoreEngine } from '@nest-cluster/core';
 import { MemoryStoreEngine } from '../index.js';
 import { ClusterTestingModule } from './index.js';
 
@@ -39,4 +39,55 @@ it.each([
   } finally {
     await cluster.close();
   }
+});
+
+describe.each<[string, (store: ClusterStore) => Promise<unknown>]>([
+  ['set', (store) => store.set('key', 2)],
+  ['update', (store) => store.update('key', () => 2)],
+  ['delete', (store) => store.delete('key')],
+])('%s, whose change has not reached the copy before a fail-over', (_, write) => {
+  it.each([
+    ['resolves if the new server has it', true, 'acknowledged'],
+    ['rejects if the new server lacks it', false, 'CLUSTER_STORE_UNAVAILABLE'],
+  ])('%s', async (__, isKept, outcome) => {
+    const [primary, standby] = [new MemoryStoreEngine(), new MemoryStoreEngine()];
+    let server = primary;
+    let isFailing = false;
+    let interrupt = (): void => undefined;
+    const engine: StoreEngine = {
+      list: (listed) => server.list(listed),
+      read: (key) => server.read(key),
+      write: async (change) => {
+        if (server === primary && (isKept || !isFailing)) await standby.write(change);
+        return server.write(change);
+      },
+      follow: (after, changed, signal) =>
+        Promise.race([
+          server.follow(after, (change) => void (isFailing || changed(change)), signal),
+          new Promise<'incomplete'>((resolve) => (interrupt = () => resolve('incomplete'))),
+        ]),
+    };
+    const cluster = await ClusterTestingModule.start({
+      nodes: ['a'],
+      module: (node) => ({ imports: [node] }),
+      options: { store: { name: 'memory', connectStore: () => engine } },
+      time: 'virtual',
+    });
+    try {
+      const { store } = cluster.node('a');
+      await store.set('key', 1);
+      isFailing = true;
+      const settled = write(store).then(
+        () => 'acknowledged',
+        ({ code }: ClusterError) => code,
+      );
+      await cluster.advance(100);
+      [server, isFailing] = [standby, false];
+      interrupt();
+      for (const key of ['later', 'latest']) await cluster.finish(store.set(key, 1));
+      expect([await cluster.finish(settled), store.peek('key') !== 1]).toEqual([outcome, isKept]);
+    } finally {
+      await cluster.close();
+    }
+  });
 });

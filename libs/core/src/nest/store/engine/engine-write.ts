@@ -9,6 +9,7 @@
 import type {
   StoreEngine,
   StoreEngineEntry,
+  StoreEngineHead,
   StoreEngineResult,
   StoreEngineWrite,
 } from '../../../ports/store-engine.js';
@@ -77,8 +78,15 @@ export class EngineWrite {
     /** The revision that the entry had at some time during this write; 0 if it was missing. */
     let first: number | undefined;
     let endTurn: (() => void) | undefined;
-    const written = async (revision: number): Promise<StoreEngineResult> => {
+    const { history } = mirror;
+    const written = async (
+      { revision, era }: StoreEngineHead,
+      stored = bytes,
+    ): Promise<StoreEngineResult> => {
       if (mirror.revision < revision) await feed.passed(revision, signal);
+      // A new list may come from a server that has lost this write, and whose later changes pass its revision (S13).
+      if (mirror.history !== history && (era === undefined || era !== feed.era))
+        await this.confirmEntry(engine, revision, stored, signal);
       return { type: 'written', revision };
     };
     try {
@@ -90,7 +98,7 @@ export class EngineWrite {
           const current = await this.readCurrent(engine, signal);
           const isLater = current && current.revision > (first ?? Infinity) && isUnconditional(current.bytes);
           // A write of this node is one that it has given up before, which must not count as the later one.
-          if (isLater && entryOf(current).node !== self.name) return await written(current.revision);
+          if (isLater && entryOf(current).node !== self.name) return await written(current, current.bytes);
           expected = condition ?? current?.revision ?? 'absent';
           if (condition === undefined) first ??= current?.revision ?? 0;
         }
@@ -102,7 +110,7 @@ export class EngineWrite {
         );
         if (result.type === 'written') {
           if (expected !== 'absent') this.noteReplaced?.(copy?.revision === expected ? copy.expiresAt : 0);
-          return await written(result.revision);
+          return await written(result);
         }
         known = result.latest ?? mirror.revision;
         if (condition === undefined) first ??= result.revision ?? 0;
@@ -113,6 +121,21 @@ export class EngineWrite {
     } finally {
       endTurn?.();
     }
+  }
+
+  private async confirmEntry(
+    engine: StoreEngine,
+    revision: number,
+    bytes: Uint8Array | null,
+    signal: AbortSignal,
+  ): Promise<void> {
+    signal.throwIfAborted();
+    const current = await engine.read(this.key, signal);
+    const isKept =
+      bytes === null
+        ? current === undefined
+        : current?.revision === revision && Buffer.compare(current.bytes, bytes) === 0;
+    if (!isKept) throw new Error('after an interruption, the write is lost or another one has replaced it');
   }
 
   /** Only an entry that this node can read is replaced. The revision of a condition comes from a read or a write. */

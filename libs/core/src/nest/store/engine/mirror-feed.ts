@@ -110,6 +110,11 @@ export class MirrorFeed {
     this.tasks = [this.follow(), this.probe(), this.cleaner.run(this.closing.signal)];
   }
 
+  /** The era of the last list. */
+  get era(): string | undefined {
+    return this.complete?.era;
+  }
+
   /** Resolves when the copy has all changes up to this revision, or when the signal aborts. */
   passed(revision: number, signal: AbortSignal): Promise<void> {
     return this.waitUntil(() => this.mirror.revision >= revision, signal);
@@ -224,6 +229,7 @@ export class MirrorFeed {
         ),
         signal,
       ));
+    if (complete && (head?.era === undefined || head.era !== complete.era)) mirror.history++;
     await inTurns(this.reserved.replace(reserved), runtime, () => signal.throwIfAborted());
     await inTurns(mirror.replace(listed, revision, runtime.wall()), runtime, () => signal.throwIfAborted());
     if (signal.aborted) return;

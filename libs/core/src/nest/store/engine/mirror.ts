@@ -29,6 +29,8 @@ interface Overdue {
 export class Mirror {
   /** All changes up to this revision are in the copy. */
   revision = 0;
+  /** Grows with each list from a server that may have lost writes since the list before. */
+  history = 0;
   /** Estimated memory of the entries. */
   bytes = 0;
   private readonly entries = new Map<string, MirroredEntry>();
