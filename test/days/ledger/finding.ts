@@ -13,7 +13,7 @@ export const EXCUSES = {
   lastWrites:
     'While the network or the storage stalls, a node keeps trying to save them, and ends within 30 s.',
   cancelledRun:
-    'If a run ignores its aborted signal for a second, the cluster stops waiting for it, and the next run may overlap with it.',
+    'If a run ignores its signal after an interruption, or for a second after its timeout, the next run may overlap with it.',
   otherDisks: 'Writes reject on all nodes, and the nodes with those disks raise the warning.',
   lostVoters: 'If most nodes of a mesh lose their data at once, the last writes may be lost',
 } as const;

@@ -42,8 +42,8 @@ const refuse = (id: number): Line[] => [
   [id, { type: 'refused', id, code: 'CLUSTER_BUSY' }],
 ];
 
-function judge(lines: readonly Line[], recipes: readonly Recipe[] = []): string[] {
-  const journal = new Journal({ setup, recipes, options: {}, acts: [] });
+function judge(lines: readonly Line[], recipes: readonly Recipe[] = [], options = {}): string[] {
+  const journal = new Journal({ setup, recipes, options, acts: [] });
   const frame: Fact[] = [
     { type: 'launched', name: 'a', isApi: false, ...code },
     { type: 'opened' },
@@ -114,6 +114,21 @@ it.each<[string, Line[]]>([
   ['a shutdown outlasts its timeout', [[1, { type: 'stopping' }]]],
 ])('finds that %s', (fault, lines) => {
   expect(judge(lines)).toEqual([fault]);
+});
+
+it.each([
+  [18.9, 'runs of timer overlap'],
+  [19, 'cancelledRun'],
+])('lets a run overlap a cancelled one only a second after its timeout: at %d s, %s', (second, verdict) => {
+  const run = { ...began, job: 'timer', key: 'k' } as const;
+  const lines: Line[] = [
+    ...answer(1, 'schedule'),
+    [10, run],
+    ...answer(11, 'cancel', 'running'),
+    ...answer(12, 'schedule'),
+    [second, { ...run, run: 'b', data: 12, dueAt: 12_000 }],
+  ];
+  expect(judge(lines, [], { timeoutMs: 8_000 })).toContain(verdict);
 });
 
 it('accepts a tick that is reported, or repeated after a reported interruption', () => {

@@ -84,6 +84,7 @@ export function* findWrongRuns(journal: Journal): Findings {
 
 export function* findOverlappingRuns(journal: Journal): Findings {
   const ticks = groupTicks(journal);
+  const givenUpMs = (journal.story.options.timeoutMs ?? Infinity) + 1_000;
   for (const runs of groupBy(journal.list('began'), ({ job, key }) => `${job}/${key}`).values())
     for (const [index, run] of runs.entries()) {
       const before = runs[index - 1];
@@ -94,9 +95,9 @@ export function* findOverlappingRuns(journal: Journal): Findings {
           note.type === 'ended' ? note.run === before.run && note.at <= run.at : note.type !== 'began',
         );
       const excuse = journal.was('blocked', before.at, run.at, run.pid) ? 'blockedLeader' : undefined;
-      // Nothing reports the interruption of a run that the application has cancelled.
+      // Nothing reports the interruption or the timeout of a run that the application has cancelled.
       const isGivenUp = (): boolean =>
-        journal.was('disturbed', before.at, run.at) &&
+        (journal.was('disturbed', before.at, run.at) || run.at - before.at >= givenUpMs) &&
         journal
           .listRequests('cancel')
           .some(({ key, at, doneAt }) => key === run.key && doneAt >= before.at && at <= run.at);
