@@ -15,6 +15,7 @@ export const EXCUSES = {
   cancelledRun:
     'If a run ignores its signal after an interruption, or for a second after its timeout, the next run may overlap with it.',
   otherDisks: 'Writes reject on all nodes, and the nodes with those disks raise the warning.',
+  deafLeader: 'A node that cannot receive messages is not `green`.',
   lostVoters: 'If most nodes of a mesh lose their data at once, the last writes may be lost',
 } as const;
 

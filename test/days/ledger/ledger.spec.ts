@@ -131,6 +131,33 @@ it.each([
   expect(judge(lines, [], { timeoutMs: 8_000 })).toContain(verdict);
 });
 
+it.each([
+  [1, ['a tick of timer runs twice']],
+  [2, []],
+])('owes a timer one run for each call, if the second run is that of call %i', (data, faults) => {
+  const timer = { job: 'timer', key: 'k' } as const;
+  const lines: Line[] = [
+    ...answer(1, 'schedule'),
+    call(2, 'schedule'),
+    [10, { ...began, ...timer }],
+    [11, { ...ended, ...timer }],
+    [11, { type: 'answered', id: 2, result: undefined }],
+    [12, { ...began, ...timer, run: 'b', data }],
+  ];
+  expect(judge(lines)).toEqual(faults);
+});
+
+it.each([
+  ['green', 'forward is refused without a warning'],
+  ['yellow', 'deafLeader'],
+] as const)('judges calls that do not reach a %s leader: %s', (state, verdict) => {
+  const refusals = [1, 10, 20, 30].flatMap((id): Line[] => [
+    call(id, 'forward'),
+    [id, { type: 'refused', id, code: 'CLUSTER_NODE_DOWN' }],
+  ]);
+  expect(judge([[1, { type: 'opened' }, 2], [1, { ...green, state }, 2], ...refusals])).toEqual([verdict]);
+});
+
 it('accepts a tick that is reported, or repeated after a reported interruption', () => {
   expect(judge([[12, { type: 'missed', ...tick, count: 1 }]], ['report'])).toEqual([]);
   expect(

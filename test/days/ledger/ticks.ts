@@ -78,7 +78,9 @@ export function* findWrongRuns(journal: Journal): Findings {
     if (first === undefined || last === undefined) continue;
     if (first.at < first.dueAt) yield { fault: `a tick of ${first.job} runs early`, evidence: first };
     const repeats = journal.story.options.guarantee === 'atMostOnce' ? 0 : reports.length;
-    if (runs.length > 1 + repeats) yield { fault: `a tick of ${last.job} runs twice`, evidence: last };
+    // Two calls may give a timer the same time, and the second may arrive after its run has begun. The data names the call.
+    const owed = first.job === 'timer' ? new Set(runs.map(({ data }) => data)).size : 1;
+    if (runs.length > owed + repeats) yield { fault: `a tick of ${last.job} runs twice`, evidence: last };
   }
 }
 

@@ -1,6 +1,6 @@
 /** Work that is stuck or refused for long raises a warning, and each warning ends with its cause. */
 import { SERIES } from '../story/story.js';
-import type { Findings } from './finding.js';
+import type { Excuse, Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 import { hasLostVoters } from './lost-voters.js';
 
@@ -32,7 +32,7 @@ export function* findSilentRefusals(journal: Journal): Findings {
           fault: `${call.verb} is refused without a warning`,
           evidence,
           excuse:
-            warnsOfDisk(journal, outcome.at) || warnsOfDisk(journal, call.at) ? 'otherDisks' : undefined,
+            excuseRefusal(journal, outcome.code, outcome.at) ?? excuseRefusal(journal, outcome.code, call.at),
         };
     }
   }
@@ -86,14 +86,13 @@ function isSilent(journal: Journal, pid: number, from: number, to: number): bool
     .every(({ at, state, warnings }) => at > to || (state === 'green' && warnings.length === 0));
 }
 
-/** The nodes whose disks are missing for a quorum raise the warning. */
-function warnsOfDisk(journal: Journal, time: number): boolean {
-  return journal.list('opened').some(
-    ({ pid }) =>
-      journal.findExit(pid) > time &&
-      journal
-        .list('status', pid)
-        .findLast(({ at }) => at <= time)
-        ?.warnings.includes('CLUSTER_DISK_FAILED'),
-  );
+/** The warning stands on the nodes that cause the refusal: those whose disks are missing for a quorum, or a leader that gets no requests. */
+function excuseRefusal(journal: Journal, code: string, time: number): Excuse | undefined {
+  const statuses = journal
+    .list('opened')
+    .filter(({ pid }) => journal.findExit(pid) > time)
+    .flatMap(({ pid }) => journal.list('status', pid).findLast(({ at }) => at <= time) ?? []);
+  if (statuses.some(({ warnings }) => warnings.includes('CLUSTER_DISK_FAILED'))) return 'otherDisks';
+  const isLeaderWarning = statuses.some(({ isLeader, state }) => isLeader && state !== 'green');
+  return code === 'CLUSTER_NODE_DOWN' && isLeaderWarning ? 'deafLeader' : undefined;
 }
