@@ -12,13 +12,13 @@ export class Operator {
   async manage(method: string, path: string): Promise<string> {
     const headers = { authorization: `Bearer ${MANAGEMENT_TOKEN}` };
     const response = await fetch(`${this.shop.nextReplica().origin}/cluster/${path}`, { method, headers });
-    expect({ path, isOk: response.ok }).toEqual({ path, isOk: true });
+    if (!response.ok) throw new Error(`${method} ${path} got ${response.status}: ${await response.text()}`);
     return response.text();
   }
 
   async post(path: string): Promise<string> {
     const answer = await this.shop.nextReplica().request('POST', path);
-    expect(answer).toMatchObject({ status: 201 });
+    if (answer.status !== 201) throw new Error(`POST ${path} got ${answer.status}: ${answer.text}`);
     return answer.text;
   }
 

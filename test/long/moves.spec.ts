@@ -74,7 +74,7 @@ describePostgres('the shop moves', () => {
     const victim = shop.nextReplica();
     await expect(
       victim.request('POST', '/imports/crash', 'acme', { file: join(folder, 'move.jsonl') }),
-    ).rejects.toThrow();
+    ).rejects.toThrow('fetch failed');
     await victim.ended;
     shop.serving.splice(shop.serving.indexOf(victim), 1);
     await shop.addReplicas(1);

@@ -78,7 +78,7 @@ describePostgres('the shop returns to an earlier time', () => {
     expect(await shop.nextReplica().request('DELETE', '/account/all')).toMatchObject({ status: 200 });
   }
 
-  async function returnTo(snapshot: Snapshot, settings: Variables, replicas: number): Promise<void> {
+  async function expectReturn(snapshot: Snapshot, settings: Variables, replicas: number): Promise<void> {
     [operator, customer, shop.settings] = [new Operator(shop), new Customer(), settings];
     await shop.addReplicas(replicas);
     await prepareState();
@@ -122,7 +122,7 @@ describePostgres('the shop returns to an earlier time', () => {
         cpSync(copy, data, { recursive: true });
       },
     };
-    await returnTo(snapshot, { CLUSTER_STORE_DIRECTORY: data }, 3);
+    await expectReturn(snapshot, { CLUSTER_STORE_DIRECTORY: data }, 3);
   });
 
   it('by a dump of PostgreSQL', async () => {
@@ -132,6 +132,6 @@ describePostgres('the shop returns to an earlier time', () => {
       take: () => dumpToFile(shop.urls.postgres, file),
       restore: () => restoreDump(shop.urls.postgres, file),
     };
-    await returnTo(snapshot, { CLUSTER_SCHEDULES: 'indexed' }, 2);
+    await expectReturn(snapshot, { CLUSTER_SCHEDULES: 'indexed' }, 2);
   });
 });
