@@ -51,7 +51,8 @@ function install(shop: string, manager: string, fromLock: readonly string[]): vo
   run(shop, manager, ['add', ...tarballs.map((file) => `./vendor/${file}`)], env);
   run(shop, 'npx', NEST_ADD, env);
   rmSync(join(shop, 'node_modules'), { recursive: true });
-  run(shop, manager, fromLock, env);
+  // npm caches another list of versions for this command, which may be older than the lock file.
+  run(shop, manager, fromLock, { ...env, npm_config_prefer_offline: 'false' });
 }
 
 it('npm runs the main job after nest add and an installation from the lock file', async () => {
