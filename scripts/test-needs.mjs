@@ -1,6 +1,6 @@
 // What system tests need besides Node. scripts/ci-packages.sh installs the programs.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { hasSqlite } from './sqlite.mjs';
 
@@ -17,6 +17,9 @@ const FOLDERS = [
 const works = (command, ...args) =>
   spawnSync(command, args, { stdio: 'ignore', timeout: 60_000 }).status === 0;
 
+/** @type {Record<'0.1.0a', string>} */
+const RELEASES = JSON.parse(readFileSync(new URL('../test/support/releases.json', import.meta.url), 'utf8'));
+
 /**
  * Needs that are not the name of a program.
  *
@@ -27,7 +30,7 @@ const PROBES = {
   root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
   namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
   SQLite: hasSqlite,
-  'the git history': () => works('git', 'cat-file', '-e', 'eb46a5f0'),
+  'the git history': () => works('git', 'cat-file', '-e', RELEASES['0.1.0a']),
   'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
 };
 

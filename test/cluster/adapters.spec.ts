@@ -1,4 +1,4 @@
-/** The adapters in the middle of a rolling update: one process of eb46a5f0, and two of this build. One has a further gateway. */
+/** The adapters in the middle of a rolling update: one process of 0.1.0b, and two of this build. One has a further gateway. */
 import { randomBytes } from 'node:crypto';
 import { io, type Socket } from 'socket.io-client';
 import { forkNodes } from '../support/fork-nodes.js';
@@ -43,10 +43,7 @@ beforeAll(async () => {
     CLUSTER_GOSSIP_PORT: String(await freePort()),
   };
   for (const name of NAMES) {
-    const program =
-      name === 'old'
-        ? programOfRelease('eb46a5f0', PROGRAM, ['microservices', 'socket-io', 'throttler'])
-        : PROGRAM;
+    const program = name === 'old' ? programOfRelease('0.1.0b', PROGRAM) : PROGRAM;
     nodes.push(
       ...(await forkNodes(program, [name], {
         ...env,

@@ -16,7 +16,6 @@ import { green } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 
 const TEST_MS = 300_000;
-const ADAPTERS = ['etcd', 'nats', 'postgres', 'redis'];
 /** `old0>new0` starts a node, and then stops the one that it replaces. */
 const FORTH = ['old0>new3', 'old1>new4', 'old2>new5'];
 const BACK = ['new3>old0b', 'new4>old1b', 'new5>old2b'];
@@ -25,11 +24,11 @@ for (const engine of ENGINES)
   engine.describe(`a loaded cluster of a release on ${engine.name}`, () => {
     it.each([
       {
-        release: 'ab6dca9f',
+        release: '0.4.0',
         way: `to the current build${engine.name === 'PostgreSQL' ? '' : ' (long)'}`,
         steps: FORTH,
       },
-      ...['524300c6', 'ab6dca9f'].map((release) => ({
+      ...['0.2.0', '0.3.0', '0.4.0'].map((release) => ({
         release,
         way: 'to the current build and back (long)',
         steps: [...FORTH, ...BACK],
@@ -37,7 +36,7 @@ for (const engine of ENGINES)
     ])(
       'rolls from $release $way',
       async ({ release, steps }) => {
-        const released = programOfRelease(release, 'loaded-node.mjs', ADAPTERS);
+        const released = programOfRelease(release, 'loaded-node.mjs');
         const server = await engine.start();
         const env = { CLUSTER_ENGINE: engine.urlAt(server.port) };
         const nodes = () => [...running.values()];

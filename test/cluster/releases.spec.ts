@@ -52,10 +52,11 @@ async function expectOneHistory(old: StoreDriver, current: StoreDriver, prefix: 
 }
 
 describe.each([
-  { release: 'eb46a5f0', protocol: 5, hasDisks: false, mark: ' (long)' },
-  { release: 'b6baa18c', protocol: 6, hasDisks: true, mark: ' (long)' },
-  { release: '524300c6', protocol: 7, hasDisks: true, mark: ' (long)' },
-  { release: 'ab6dca9f', protocol: 7, hasDisks: true, mark: '' },
+  { release: '0.1.0b', protocol: 5, hasDisks: false, mark: ' (long)' },
+  { release: '0.1.0c', protocol: 6, hasDisks: true, mark: ' (long)' },
+  { release: '0.2.0', protocol: 7, hasDisks: true, mark: ' (long)' },
+  { release: '0.3.0', protocol: 7, hasDisks: true, mark: ' (long)' },
+  { release: '0.4.0', protocol: 7, hasDisks: true, mark: '' },
 ])('a loaded cluster of the release $release$mark', ({ release, protocol, hasDisks }) => {
   const diskOf = (slot: number): Record<string, string> =>
     hasDisks ? { CLUSTER_STORE_DIRECTORY: directoryOf(slot) } : {};
@@ -66,7 +67,7 @@ describe.each([
   ])(
     'rolls to the current build $way',
     async ({ isSurge }) => {
-      const released = programOfRelease(release, 'loaded-node.mjs', hasDisks ? ['disk'] : []);
+      const released = programOfRelease(release, 'loaded-node.mjs');
       const old = [0, 1, 2].map((slot) => ({
         slot,
         node: start(released, `old${slot}`, slot, diskOf(slot)),

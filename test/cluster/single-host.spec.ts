@@ -89,7 +89,7 @@ it.each(['leader', 'follower'])(
 );
 
 it('takes over the entries of a release that had no list of processes', async () => {
-  const old = start({}, programOfRelease('b6baa18c', PROGRAM));
+  const old = start({}, programOfRelease('0.1.0c', PROGRAM));
   await until('the release has a store', () => old.call('set', 'a', 1).then(() => true));
   const next = start();
   expect(await next.call('get', 'a')).toBe(1);

@@ -10,7 +10,7 @@ it('gets the work of new days done', async () => {
 });
 
 it('finds the faults of 0.3.0', async () => {
-  const output = await runDays('--seed 3,4,23', copyDaysToRelease('ab6dca9f'));
+  const output = await runDays('--seed 3,4,23', copyDaysToRelease('0.3.0'));
   for (const fault of [
     '0 nodes work on the feed',
     'a ready store lacks an update',

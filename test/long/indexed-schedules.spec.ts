@@ -1,5 +1,5 @@
 /**
- * Indexed schedules in real processes (Q9 to Q12): 100,000 through a rolling update from the release 524300c6, a crash of the leader and
+ * Indexed schedules in real processes (Q9 to Q12): 100,000 through a rolling update from the release 0.2.0, a crash of the leader and
  * one of the server; a fail-over that loses one; and a node of that release that returns.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ const scope = Scope.ofEachTest();
 const numbered = (prefix: string, length: number): string[] =>
   Array.from({ length }, (_, index) => `${prefix}${index}`);
 
-const releasedProgram = (): string => programOfRelease('524300c6', PROGRAM, ['postgres', 'redis']);
+const releasedProgram = (): string => programOfRelease('0.2.0', PROGRAM);
 
 async function startNode(program: string, name: string, env: Record<string, string>): Promise<StoreDriver> {
   const [node] = (await forkNodes(program, [name], { JOURNAL: devNull, ...env })) as [StoreDriver];

@@ -3,7 +3,7 @@ import { readPages } from '../docs/pages.js';
 import { DIFFERENCES } from './released-behaviour/differences.js';
 import { RUN_MS, runReleasedSpecs } from './released-behaviour/released-specs.js';
 
-const RELEASES = ['524300c6', 'ab6dca9f'];
+const RELEASES = ['0.2.0', '0.3.0', '0.4.0'];
 const PARTS = {
   features: 'libs/testing/src/cluster/[^/]*',
   adapters: [

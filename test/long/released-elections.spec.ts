@@ -1,4 +1,4 @@
-/** Nodes of the release 524300c6 and of this build share the cluster's election and one by name (L7, C14). */
+/** Nodes of the release 0.2.0 and of this build share the cluster's election and one by name (L7, C14). */
 import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
 import { forkNodes } from '../support/fork-nodes.js';
 import { programOfRelease } from '../support/release.js';
@@ -7,7 +7,7 @@ import { until } from '../support/until.js';
 
 const PROGRAM = 'election-node.mjs';
 
-describeRedis('elections beside nodes of the release 524300c6', () => {
+describeRedis('elections beside nodes of the release 0.2.0', () => {
   const nodes = new Map<string, StoreDriver>();
   const closing: (() => unknown)[] = [];
   afterEach(async () => {
@@ -34,7 +34,7 @@ describeRedis('elections beside nodes of the release 524300c6', () => {
   it.each(['engine', 'mesh'])(
     'leave the lead to a started node, and hand a run over to this build, on the %s',
     async (backend) => {
-      const released = programOfRelease('524300c6', PROGRAM, ['redis']);
+      const released = programOfRelease('0.2.0', PROGRAM);
       const server = await startRedis();
       closing.push(() => server.close());
       const url = `redis://127.0.0.1:${server.port}`;

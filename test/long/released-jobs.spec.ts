@@ -1,4 +1,4 @@
-/** Jobs with the store in Redis, while the release eb46a5f0 rolls to the current build, comes back, and goes again. */
+/** Jobs with the store in Redis, while the release 0.1.0b rolls to the current build, comes back, and goes again. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ describeRedis('the records of jobs', () => {
   });
 
   it('move between the registers and the engine without a lost or doubled tick', async () => {
-    const released = programOfRelease('eb46a5f0', CURRENT, ['redis']);
+    const released = programOfRelease('0.1.0b', CURRENT);
     const server = await startRedis();
     const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-jobs-'));
     closing.push(

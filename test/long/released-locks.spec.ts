@@ -1,4 +1,4 @@
-/** Processes of the release 524300c6 and of this build share a hot lock and permits in a rolling update (G2, Z6). */
+/** Processes of the release 0.2.0 and of this build share a hot lock and permits in a rolling update (G2, Z6). */
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { ENGINES } from '../integration/engines/engines.js';
@@ -24,7 +24,7 @@ for (const engine of ENGINES.filter(({ name }) => /Redis|PostgreSQL/.test(name))
   engine.describe(engine.name, () => {
     it('never gives a lock or a slot to an old and a new node at once', async () => {
       const [released, current] = [
-        programOfRelease('524300c6', PROGRAM, ['postgres', 'redis']),
+        programOfRelease('0.2.0', PROGRAM),
         join(__dirname, '../support', PROGRAM),
       ];
       const env = { ...process.env, CLUSTER_ENGINE: engine.urlAt(scope.own(await engine.start()).port) };

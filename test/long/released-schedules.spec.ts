@@ -1,4 +1,4 @@
-/** A leader of the release 524300c6 meets schedules with intervals and dates, which it must leave to a later node. */
+/** A leader of the release 0.2.0 meets schedules with intervals and dates, which it must leave to a later node. */
 import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
 import { forkNodes } from '../support/fork-nodes.js';
 import { programOfRelease } from '../support/release.js';
@@ -7,14 +7,14 @@ import { until } from '../support/until.js';
 
 const PROGRAM = 'schedules-node.mjs';
 
-describeRedis('a node of the release 524300c6', () => {
+describeRedis('a node of the release 0.2.0', () => {
   const closing: (() => unknown)[] = [];
   afterAll(async () => {
     for (const close of closing.reverse()) await close();
   });
 
   it('runs no schedule whose times it cannot read, keeps it, and prevents the pause of its handler', async () => {
-    const released = programOfRelease('524300c6', PROGRAM, ['redis']);
+    const released = programOfRelease('0.2.0', PROGRAM);
     const server = await startRedis();
     closing.push(() => server.close());
     const start = async (program: string, name: string): Promise<StoreDriver> => {

@@ -1,4 +1,4 @@
-/** Processes of the release 524300c6 know only the schema `public`. In each order of starts, they share one cluster with this build, or it says so. */
+/** Processes of the release 0.2.0 know only the schema `public`. In each order of starts, they share one cluster with this build, or it says so. */
 import { describePostgres, execute, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { CURRENT, notes, running, shutDown, start, type Status } from '../support/loaded-cluster.js';
 import { programOfRelease } from '../support/release.js';
@@ -9,7 +9,7 @@ const SPLIT = /rows in the schemas nest_cluster and public.*CLUSTER_POSTGRES_SCH
 
 jest.setTimeout(300_000);
 
-describePostgres('nodes of 524300c6 and of this build in an empty database', () => {
+describePostgres('nodes of 0.2.0 and of this build in an empty database', () => {
   let server: PostgresServer;
   let released: string;
 
@@ -50,7 +50,7 @@ describePostgres('nodes of 524300c6 and of this build in an empty database', () 
   }
 
   beforeAll(async () => {
-    released = programOfRelease('524300c6', 'loaded-node.mjs', ['postgres', 'redis']);
+    released = programOfRelease('0.2.0', 'loaded-node.mjs');
     server = await PostgresServer.start();
   });
   afterEach(async () => {

@@ -17,12 +17,12 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter((each) =
   /Redis|PostgreSQL/.test(each.name),
 ))
   describe(`${name}`, () => {
-    it.each(['eb46a5f0', 'b6baa18c', '524300c6', 'ab6dca9f'])(
+    it.each(['0.1.0b', '0.1.0c', '0.2.0', '0.3.0', '0.4.0'])(
       'wakes a node of %s, and is woken by it',
-      async (commit) => {
+      async (release) => {
         const url = urlAt(scope.own(await start()).port);
         const engine = engineOf({ url });
-        const program = programOfRelease(commit, 'engine-follower.mjs', ['postgres', 'redis']);
+        const program = programOfRelease(release, 'engine-follower.mjs');
         const released = new ProcessDriver(fork(program, [engine.name, url]));
         scope.defer(() => released.end());
         // As in an update, the release has made its tables. In an empty database, this build would take a schema of its own.

@@ -1,4 +1,4 @@
-/** A loaded cluster of the release ab6dca9f with web sessions and indexed schedules rolls to this build, and back (Z1, Q12). */
+/** A loaded cluster of a release with web sessions and indexed schedules rolls to this build, and back (Z1, Q12). */
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -20,6 +20,7 @@ import { until } from '../support/until.js';
 
 const PROGRAM = 'users-node.mjs';
 const CURRENT = join(__dirname, '../support', PROGRAM);
+const RELEASES = ['0.3.0', '0.4.0'];
 const USERS_PER_STEP = 40;
 const WAIT_MS = 60_000;
 const TEST_MS = 400_000;
@@ -82,8 +83,13 @@ class Shop {
   }
 }
 
-async function rollForthAndBack(url: string, folder: string, checkStep?: () => Promise<void>): Promise<void> {
-  const released = programOfRelease('ab6dca9f', PROGRAM, ['postgres', 'redis', 'session']);
+async function rollForthAndBack(
+  release: string,
+  url: string,
+  folder: string,
+  checkStep?: () => Promise<void>,
+): Promise<void> {
+  const released = programOfRelease(release, PROGRAM);
   const journal = join(folder, 'journal');
   const shop = new Shop({ CLUSTER_NAME: 'shop', CLUSTER_ENGINE: url, JOURNAL: journal });
   const awaitUsers = async (): Promise<void> => {
@@ -113,17 +119,17 @@ async function rollForthAndBack(url: string, folder: string, checkStep?: () => P
   process.stdout.write(`${shop.users.size} users were served\n`);
 }
 
-describePostgres('a cluster of ab6dca9f on PostgreSQL', () => {
-  it(
-    'rolls forth and back, and a backup role can dump it at each step',
-    async () => {
+describePostgres('a cluster of a release on PostgreSQL', () => {
+  it.each(RELEASES)(
+    'rolls from %s and back, and a backup role can dump it at each step',
+    async (release) => {
       const { port, folder } = scope.own(await PostgresServer.start());
       await execute(
         port,
         `create role backup login password 'secret';
       alter default privileges grant usage on schemas to backup; alter default privileges grant select on tables to backup`,
       );
-      await rollForthAndBack(urlOf(port), folder, async () =>
+      await rollForthAndBack(release, urlOf(port), folder, async () =>
         expect(await dump(urlOf(port, 'backup:secret'))).toMatch(
           /nest_cluster_records.*nest_cluster_schedules/s,
         ),
@@ -133,14 +139,14 @@ describePostgres('a cluster of ab6dca9f on PostgreSQL', () => {
   );
 });
 
-describeRedis('a cluster of ab6dca9f on Redis', () => {
-  it(
-    'rolls forth and back under a volatile policy',
-    async () => {
+describeRedis('a cluster of a release on Redis', () => {
+  it.each(RELEASES)(
+    'rolls from %s and back under a volatile policy',
+    async (release) => {
       const { port, folder } = scope.own(
         await startRedis('--maxmemory', '64mb', '--maxmemory-policy', 'volatile-lru'),
       );
-      await rollForthAndBack(`redis://127.0.0.1:${port}`, folder);
+      await rollForthAndBack(release, `redis://127.0.0.1:${port}`, folder);
     },
     TEST_MS,
   );

@@ -1,4 +1,4 @@
-/** Manual recovery before, during and after a rolling upgrade from the release eb46a5f0 (P4). */
+/** Manual recovery before, during and after a rolling upgrade from the release 0.1.0b (P4). */
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -39,7 +39,7 @@ function start(program: string, slot: number): void {
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'nest-cluster-releases-'));
   port = await freePorts(6, '127.0.0.1');
-  for (const slot of [0, 1, 2]) start(programOfRelease('eb46a5f0', 'loaded-node.mjs'), slot);
+  for (const slot of [0, 1, 2]) start(programOfRelease('0.1.0b', 'loaded-node.mjs'), slot);
   await green(nodes);
 }, 300_000);
 
@@ -89,7 +89,7 @@ async function allHave(entries: Readonly<Record<string, unknown>>): Promise<void
     });
 }
 
-describe('a cluster of the release eb46a5f0 with manual recovery', () => {
+describe('a cluster of the release 0.1.0b with manual recovery', () => {
   it('rolls under load after a keep', async () => {
     await separate('before');
     await keepSideOf(at(0));

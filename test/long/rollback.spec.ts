@@ -1,4 +1,4 @@
-/** A loaded cluster with a list of voters returns to the release eb46a5f0, one node at a time. */
+/** A loaded cluster with a list of voters returns to the release 0.1.0b, one node at a time. */
 import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
 import {
   allWork,
@@ -18,8 +18,8 @@ import { until } from '../support/until.js';
 const TEST_MS = 300_000;
 
 /** Runs are named by their build and slot. `new0>old0` replaces a node, `>old3` adds one, `new0>` ends one, and `old` makes such a node lead. */
-async function roll(steps: string, adapters: string[] = [], env: Record<string, string> = {}): Promise<void> {
-  const released = programOfRelease('eb46a5f0', 'loaded-node.mjs', adapters);
+async function roll(steps: string, env: Record<string, string> = {}): Promise<void> {
+  const released = programOfRelease('0.1.0b', 'loaded-node.mjs');
   const nodes = (): StoreDriver[] => [...running.values()];
   const add = async (...runs: string[]): Promise<void> => {
     const added = runs.map((run) =>
@@ -89,7 +89,7 @@ describeRedis('a rollback with the lease in Redis', () => {
       const server = await startRedis();
       const env = { CLUSTER_LEADERSHIP: 'redis', CLUSTER_REDIS_URL: `redis://127.0.0.1:${server.port}` };
       try {
-        await roll(`${HALFWAY} new0b>old0b new1b>old1b new2>old2`, ['redis'], env);
+        await roll(`${HALFWAY} new0b>old0b new1b>old1b new2>old2`, env);
         expect(faults()).toEqual([]);
       } finally {
         await server.close();

@@ -1,4 +1,4 @@
-/** Web sessions in real processes on PostgreSQL and Redis: many of them, and an update from the release 524300c6 (Z1, Z2, Z3, Z9). */
+/** Web sessions in real processes on PostgreSQL and Redis: many of them, and an update from the release 0.2.0 (Z1, Z2, Z3, Z9). */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -78,9 +78,9 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
     );
 
     it(
-      'logs nobody out, undoes no logout and shares a rate limit in a rolling update from 524300c6',
+      'logs nobody out, undoes no logout and shares a rate limit in a rolling update from 0.2.0',
       async () => {
-        const released = programOfRelease('524300c6', 'session-node.mjs', ['postgres', 'redis', 'session']);
+        const released = programOfRelease('0.2.0', 'session-node.mjs');
         const old = [await startNode(released), await startNode(released)];
         const calls = new Set<Promise<unknown>>();
         const ask = <Result>(act: string, ...args: unknown[]): Promise<Result> => {

@@ -1,4 +1,4 @@
-/** A backlog with `runOn: 'any'` in real processes (Q13): through a rolling update from the release ab6dca9f, a scale-out and a crash. */
+/** A backlog with `runOn: 'any'` in real processes (Q13): through a rolling update from the release 0.3.0, a scale-out and a crash. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ const PATIENCE_MS = 300_000;
 const scope = Scope.ofEachTest();
 
 async function expectEachOnce(url: string): Promise<void> {
-  const released = programOfRelease('ab6dca9f', PROGRAM, ['postgres', 'redis']);
+  const released = programOfRelease('0.3.0', PROGRAM);
   const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-spread-'));
   scope.defer(() => rmSync(folder, { recursive: true }));
   const env = {

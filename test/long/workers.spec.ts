@@ -50,10 +50,10 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
       writeFileSync(env.JOURNAL, '');
     }, TEST_MS);
 
-    it.each(['524300c6', 'ab6dca9f'])(
+    it.each(['0.2.0', '0.3.0', '0.4.0'])(
       'run each tick once through an update from %s, an absence and a rename',
-      async (commit) => {
-        const released = programOfRelease(commit, PROGRAM, ['postgres', 'redis']);
+      async (release) => {
+        const released = programOfRelease(release, PROGRAM);
         const worker = await start('worker-1', {}, released);
         const oldApi = await start('api-1', {}, released);
         const api = await start('api-2');

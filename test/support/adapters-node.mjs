@@ -1,4 +1,4 @@
-// A node with gateways, a microservice and a throttler, controlled by its parent like store-node.mjs. It also runs on eb46a5f0.
+// A node with gateways, a microservice and a throttler, controlled by its parent like store-node.mjs. It also runs on 0.1.0b.
 import 'reflect-metadata';
 import { Controller, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';

@@ -1,8 +1,8 @@
 /** Runs generated days in a process of their own, where they take a fraction of their time under Jest. */
 import { execFile } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { programOfRelease } from './release.js';
+import { join } from 'node:path';
+import { folderOfRelease } from './release.js';
 
 const root = join(__dirname, '../..');
 export const DAYS = join(root, 'test/days/dist');
@@ -22,13 +22,13 @@ export function runDays(args: string, folder = DAYS): Promise<string> {
 }
 
 /** Copies the days to where they import a release, and returns that folder. */
-export function copyDaysToRelease(commit: string): string {
-  const release = dirname(programOfRelease(commit, 'days.ts', ['session', 'testing']));
+export function copyDaysToRelease(version: string): string {
+  const release = folderOfRelease(version);
   const folder = join(release, 'days');
   cpSync(DAYS, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   // The engine in memory of 0.3.0 has no revisions that follow the clock.
   const engine = 'libs/testing/dist/engine';
-  cpSync(join(root, engine), join(release, engine), { recursive: true });
+  if (version === '0.3.0') cpSync(join(root, engine), join(release, engine), { recursive: true });
   return folder;
 }

@@ -1,5 +1,5 @@
 // A node with an endless job in the election `reports`, controlled like store-node.mjs. With HANGS, its bootstrap hook waits for the act
-// `endHook`. It uses only what the release 524300c6 offers.
+// `endHook`. It uses only what the release 0.2.0 offers.
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { Module } from '@nestjs/common';

@@ -1,4 +1,4 @@
-// A node that keeps asking for a hot lock and for permits, and tells when it held them. The release 524300c6 runs this file too.
+// A node that keeps asking for a hot lock and for permits, and tells when it held them. The release 0.2.0 runs this file too.
 import 'reflect-metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NestFactory } from '@nestjs/core';

@@ -1,4 +1,4 @@
-// A node with one handler of schedules, controlled like store-node.mjs. It uses only what the release 524300c6 offers.
+// A node with one handler of schedules, controlled like store-node.mjs. It uses only what the release 0.2.0 offers.
 import 'reflect-metadata';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';

@@ -1,4 +1,4 @@
-// A node whose handler has runOn: 'any', controlled like store-node.mjs. It also runs on the release ab6dca9f, which lacks the option.
+// A node whose handler has runOn: 'any', controlled like store-node.mjs. It also runs on the release 0.3.0, which lacks the option.
 // Each run appends its name, its node and its attempt to the file JOURNAL.
 import 'reflect-metadata';
 import { openSync, writeSync } from 'node:fs';

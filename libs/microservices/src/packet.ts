@@ -3,7 +3,7 @@
  * transports, so class instances may be sent.
  */
 
-/** A request, or an event, which has no answer. The release eb46a5f0 knows none of the optional fields. */
+/** A request, or an event, which has no answer. The release 0.1.0 knows none of the optional fields. */
 export interface Packet {
   readonly isEvent: boolean;
   readonly data: unknown;

@@ -1,5 +1,5 @@
 /**
- * Nodes of the release eb46a5f0 address servers by the order of their creation. If a deploy also changes the gateways, the
+ * Nodes of the release 0.1.0 address servers by the order of their creation. If a deploy also changes the gateways, the
  * same number means another server. So this node looks at the servers of such a node before it exchanges anything with it.
  */
 import type { Runtime } from '@nest-cluster/core/internal';

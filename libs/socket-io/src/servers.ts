@@ -15,7 +15,7 @@ import { correspondingPort, type NamespaceAddress, type ServerAddress } from './
 
 interface Body {
   readonly at?: NamespaceAddress;
-  /** Instead of `at`, to and from the release eb46a5f0: the number of the server, followed by the namespace. */
+  /** Instead of `at`, to and from the release 0.1.0: the number of the server, followed by the namespace. */
   readonly to?: string;
   /** A text is a broadcast with its address, as JSON. */
   readonly call: string | Call | { readonly type: 'part'; readonly part: unknown };

@@ -13,44 +13,44 @@ export type Difference = {
 export const DIFFERENCES: readonly Difference[] = [
   {
     // The same guess took a restart of the workers for such a deploy, and dropped their ticks.
-    releases: ['ab6dca9f'],
+    releases: ['0.3.0'],
     tests: [/job-deploys: .*had it disabled, by their (pod names|commands)/],
     corrected: 'Only the base name tells workers from other nodes now',
   },
   {
-    // The lock went to the next holder while the first one still worked. The specs of ab6dca9f expect the wait.
-    releases: ['524300c6'],
+    // The lock went to the next holder while the first one still worked. The specs of 0.3.0 expect the wait.
+    releases: ['0.2.0'],
     tests: [/coordination: .*a lock of a node that stops is free at once/],
     corrected: 'Release it when the shutdown begins, or it waits half of `shutdownTimeoutMs`.',
   },
   {
-    releases: ['524300c6'],
+    releases: ['0.2.0'],
     tests: [/rate-limiter: .*reads and writes format 1/],
-    internal: 'It compares all fields of a stored entry, to which ab6dca9f has added two.',
+    internal: 'It compares all fields of a stored entry, to which 0.3.0 has added two.',
   },
   {
-    // Sessions filled the store of each node, until it refused logins. Since ab6dca9f, only the engine holds them.
-    releases: ['524300c6'],
+    // Sessions filled the store of each node, until it refused logins. Since 0.3.0, only the engine holds them.
+    releases: ['0.2.0'],
     tests: [
       /cluster-sessions: (keeps format 1|takes the lifetime from the cookie|leaves room for other writes)/,
     ],
     corrected: 'On PostgreSQL and Redis, use `all()` and `length()` of `ClusterSessions`.',
   },
   {
-    releases: ['524300c6'],
+    releases: ['0.2.0'],
     tests: [/management.input: .*has its limits in the document/],
     corrected: 'The document now describes `all` of `DELETE /cluster/keys` as a boolean.',
   },
   {
-    releases: ['524300c6'],
+    releases: ['0.2.0'],
     tests: [
       /management.input: .*responds with 405 to documented paths/,
       /management.rest: .*has a valid document/,
     ],
-    internal: 'They go through all routes, and do not know the two that ab6dca9f has added.',
+    internal: 'They go through all routes, and do not know the two that 0.3.0 has added.',
   },
   {
-    releases: ['524300c6', 'ab6dca9f'],
+    releases: ['0.2.0', '0.3.0'],
     tests: [/contains every decorator for events/, /options: lists every option with a variable/],
     internal: "They look for today's names in the old manual.",
   },

@@ -1,5 +1,5 @@
 /** Runs specs of a release, as it has them, against the sources of this checkout. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdtempSync,
@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { unpackRelease } from '../../support/release.js';
 
 const root = join(__dirname, '../../..');
 const PRODUCT = /^libs\/[^/]+\/src\/.*(?<!\.spec|\.fixture)\.c?ts$/;
@@ -33,10 +34,11 @@ interface Report {
 }
 
 /** `specs` matches whole paths without their ending. */
-export function runReleasedSpecs(commit: string, specs: string): readonly Outcome[] {
+export function runReleasedSpecs(version: string, specs: string): readonly Outcome[] {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'nest-cluster-release-')));
   try {
-    unpackRelease(commit, folder);
+    unpackRelease(version, folder);
+    linkSources(folder);
     const output = join(folder, 'report.json');
     const args = [
       '-i',
@@ -65,9 +67,7 @@ export function runReleasedSpecs(commit: string, specs: string): readonly Outcom
 }
 
 /** Specs import their own package by relative paths, so each source of the release becomes a link to today's. */
-function unpackRelease(commit: string, folder: string): void {
-  execFileSync('git', ['archive', '-o', join(folder, 'source.tar'), commit], { cwd: root });
-  execFileSync('tar', ['xf', 'source.tar'], { cwd: folder });
+function linkSources(folder: string): void {
   for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!PRODUCT.test(path)) continue;
     rmSync(join(folder, path));

@@ -1,4 +1,4 @@
-/** An application that was written for the release d0b7224. */
+/** An application that was written for the release 0.1.0a. */
 import { Injectable } from '@nestjs/common';
 import {
   Cluster,
