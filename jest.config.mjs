@@ -29,10 +29,10 @@ const isSelected = (name) => process.argv.some((word) => word.split('=').at(-1) 
 export default {
   projects: Object.entries(PROJECTS)
     .filter(([name]) => ['specs', 'engine'].includes(name) || isSelected(name))
-    .map(([name, patterns]) => ({
+    .map(([name, pattern]) => ({
       ...shared,
       displayName: name,
-      testRegex: patterns.map((pattern) => `/${pattern}[.]spec[.]ts$`),
+      testRegex: pattern.source,
       setupFilesAfterEnv: SET_UP[name].map((file) => `<rootDir>/test/support/${file}`),
       globals: { SERVER: name },
     })),

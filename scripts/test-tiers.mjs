@@ -1,4 +1,4 @@
-// Which tests run when. The path of a spec decides its tier, and a mark in the name of a test moves that test to another one.
+// Which tests run when. The name or folder of a spec decides its tier, and a mark in the name of a test moves that test to another one.
 import { readFileSync } from 'node:fs';
 
 /** The test bounds elapsed or processor time, so it runs while nothing else does. */
@@ -10,90 +10,39 @@ export const LONG = '(long)';
 export const SECONDS_FILE = new URL('../test/seconds.json', import.meta.url);
 export const SHARD_SECONDS_MAX = 20 * 60;
 
-/** These run in real time, with servers or with leases on real links. */
-const SERVERS = [
-  'libs/core/src/nest/(real-cluster|bus/closing|mesh/discovery/advertise-data)',
-  'libs/core/src/planes/cluster',
-  'libs/kubernetes/src/lease/(election/election|kubernetes-register)',
-  'libs/testing/src/conformance/store[.]conformance',
-  'test/docs/(deployment|sql-lease)',
-  'test/integration/(conformance|dns|engines/.*|epmd|kubernetes.*|prometheus|strange-strategies)',
-];
-
-/** These need only Node, but much of the processor, or they go into the details of a feature that a lighter spec passes through. */
-const HEAVY = [
-  'test/simulation/.*',
-  'libs/testing/src/simulator/.*',
-  'libs/protocol/src/(store/(history|partitions/.*|replication/(epochs|transfer))|registers/recovery)',
-  'libs/protocol/src/(store/(malicious-messages|state/log)|leadership/malicious-node|membership/(chaos|members/partitions))',
-  'libs/core/src/(nest/(crons/running/cron-job|leadership/current-work|store/backup/record-splitter)|wire/links/link-server)',
-  'libs/testing/src/conformance/(optional-test|quorum-lease[.]conformance)',
-  'libs/testing/src/cluster/(engine-backend|keep-ttl|real-application|schedule-options|scripts|spread-schedules)',
-  'libs/testing/src/cluster/(busy-locks|job-deploys|lock-handovers|one-history|other-version|succession|tick-rights|virtual-time)',
-  'libs/testing/src/cluster/(handler-failures|lost-answers|schedule-times)',
-  'test/integration/(nest-habits|unfinished-imports)',
-  'libs/testing/src/cluster/(distant-permits|leader-handlers|permanent-work|ready-store)',
-  'test/boundaries/api',
-  'test/docs/(docstrings|examples|features|guide-tests|on-an-engine|schedules|sessions|what-fits)',
-  'test/integration/(backup|cache-bursts|moves|disk.*|evidence|limits|other-cluster|rate-overload|store-on-disk|store-under-load|voters.*)',
-  'test/integration/(application-code|clean-shutdown|engine-requests|http-errors|leader-only-transports|mocks|transports-shutdown)',
-  'test/integration/management/(?!rest[.]).*',
-];
-
-/** These repeat on further systems what CI tries on PostgreSQL and Redis, or repeat strategies with real processes. CI keeps their conformance. */
-const FURTHER_SYSTEMS = [
-  'test/integration/engines/(etcd|nats)-(faults|operation)',
-  'test/integration/kubernetes-(discovery-faults|exchanges|lease-edits|lease-faults)',
-  'test/(cluster/demo-strategies|hosts/epmd)',
-];
-
-/** The first tier that matches a path has its spec. */
-const PATHS = {
-  long: [
-    ...FURTHER_SYSTEMS,
-    'test/long/.*',
-    'test/chaos/[^/]*',
-    'test/package/(git|image)',
-    'test/browser/scale',
-    // Each of its requests needs seconds of a processor, so it cannot share one.
-    'test/cluster/import-memory',
-  ],
-  system: [...SERVERS, 'test/(application|browser|cluster|hosts|package)/.*'],
-  virtual: HEAVY,
-  quick: ['(libs|apps)/[^/]*/src/.*', 'test/(boundaries|chaos|days|docs|integration|smoke)/.*'],
+/** The folders of `test` whose specs are not quick. */
+const TIER_OF_FOLDER = {
+  simulation: 'virtual',
+  application: 'system',
+  browser: 'system',
+  cluster: 'system',
+  hosts: 'system',
+  integration: 'system',
+  package: 'system',
+  long: 'long',
 };
-
-/** The feature suites run again with nodes that talk only to an engine: in memory, on PostgreSQL and on Redis. */
-const FEATURES = [
-  'libs/testing/src/cluster/(coordination|crons|jobs|keep-ttl|locks|messages|schedules|streams-and-patterns)',
-  'libs/testing/src/cluster/(job-deploys|permits|rate-limiter|schedule-options)',
-  '(libs/session/src/cluster|test/integration/web)-sessions',
-  'libs/(graphql/src/cluster-pub-sub|locks/src/lock-store)',
-  'test/integration/(application-code|cache|cache-loader|socket-io-servers|throttler)',
-];
-
-/** CI runs these on the two servers. */
-const CORE_FEATURES = ['libs/testing/src/cluster/(coordination|crons|locks|messages|schedules)'];
-
-/** @type {(patterns: readonly string[], path: string) => boolean} */
-const matches = (patterns, path) =>
-  patterns.some((pattern) => new RegExp(`^(${pattern})[.]spec[.]ts$`).test(path));
+const QUICK_FOLDERS = /^((libs|apps)\/[^/]*\/src|test\/(boundaries|chaos|days|docs|features|smoke))\//;
 
 /**
- * The path is relative to the root, and has slashes.
+ * A name such as `locks.long.spec.ts` overrides the tier of its folder. The path is relative to the root, and has slashes.
  *
  * @type {(path: string) => string | undefined}
  */
 export function tierOf(path) {
-  return Object.entries(PATHS).find(([, patterns]) => matches(patterns, path))?.[0];
+  const ofFolder = QUICK_FOLDERS.test(path) ? 'quick' : TIER_OF_FOLDER[/^test\/([^/]*)/.exec(path)?.[1]];
+  if (ofFolder === undefined || !path.endsWith('.spec.ts')) return undefined;
+  return /\.(virtual|system|long)\.spec\.ts$/.exec(path)?.[1] ?? ofFolder;
 }
+
+/** A spec with `.backends` in its name runs again on each engine. With `.backends-ci`, CI includes the runs on servers. */
+const ON_ALL_BACKENDS = /\.backends(-ci)?(\.\w+)?\.spec\.ts$/;
 
 /** The projects of Jest, each with the specs that it can run. */
 export const PROJECTS = {
-  specs: Object.values(PATHS).flat(),
-  engine: FEATURES,
-  PostgreSQL: FEATURES,
-  Redis: FEATURES,
+  specs: /\.spec\.ts$/,
+  engine: ON_ALL_BACKENDS,
+  PostgreSQL: ON_ALL_BACKENDS,
+  Redis: ON_ALL_BACKENDS,
 };
 
 /**
@@ -103,9 +52,9 @@ export const PROJECTS = {
  */
 export function tierIn(project, path) {
   if (project === 'specs') return tierOf(path);
-  if (!matches(FEATURES, path)) return undefined;
+  if (!ON_ALL_BACKENDS.test(path)) return undefined;
   if (project === 'engine') return 'virtual';
-  return matches(CORE_FEATURES, path) ? 'system' : 'long';
+  return path.includes('.backends-ci.') ? 'system' : 'long';
 }
 
 /** @type {() => Record<string, number>} */

@@ -17,6 +17,16 @@ it('each spec has a tier', () => {
   expect(tierOf('test/unknown/a.spec.ts')).toBeUndefined();
 });
 
+it.each([
+  ['test/features/jobs/a.spec.ts', 'quick'],
+  ['test/features/jobs/a.backends.virtual.spec.ts', 'virtual'],
+  ['libs/core/src/a.system.spec.ts', 'system'],
+  ['test/cluster/a.spec.ts', 'system'],
+  ['test/cluster/a.long.spec.ts', 'long'],
+])('the tier of %s is %s', (path, tier) => {
+  expect(tierOf(path)).toBe(tier);
+});
+
 // A tier finds the marked tests by the text of their specs, so a test whose mark comes from another file would run in none.
 it('only specs contain the marks that move a test to another tier', () => {
   const paths = ['test', 'libs', 'apps', ':!*.spec.ts', ':!test/seconds.json'];

@@ -1,0 +1,198 @@
+/** Mutants of the rules C10 to C15. Each replaces one method, and its scenario must then find a violation. */
+import {
+  createJob,
+  type CronRecord,
+  type JobConfig,
+  type JobRegister,
+  type RunEnd,
+} from '@nest-cluster/protocol';
+import { ModulesContainer } from '@nestjs/core';
+import { ClusterCron } from '@nest-cluster/core';
+import { JobStage } from './jobs.fixture.js';
+import type { SCENARIOS } from './scenarios.fixture.js';
+
+export interface JobMutant {
+  readonly fault: string;
+  readonly scenario: keyof typeof SCENARIOS;
+  /** Default: the engine. */
+  readonly backend?: 'mesh';
+  /** `jest.restoreAllMocks()` takes it back. */
+  readonly apply: (prototypes: ReadonlyMap<string, object>) => void;
+}
+
+type Method = (this: object, ...args: unknown[]) => unknown;
+interface Call {
+  readonly self: object;
+  readonly args: readonly unknown[];
+  original(...args: unknown[]): unknown;
+}
+
+/** The packages do not export these classes, so they are looked up by name in a running node. Providers go first. */
+export async function findPrototypes(): Promise<ReadonlyMap<string, object>> {
+  const stage = new JobStage({ backend: 'engine' });
+  stage.nodes = ['a'];
+  await stage.start(() => [[ClusterCron('0 0 29 2 *')]]);
+  const providers = [...stage.leader.get(ModulesContainer).values()].flatMap((module) => [
+    ...module.providers.values(),
+  ]);
+  const objects = new Set<unknown>([
+    createJob({} as JobConfig),
+    ...providers.map(({ instance }) => instance),
+  ]);
+  const prototypes = new Map<string, object>();
+  for (const object of objects) {
+    if (typeof object !== 'object' || object === null || ArrayBuffer.isView(object)) continue;
+    for (let each = Reflect.getPrototypeOf(object); each !== null; each = Reflect.getPrototypeOf(each))
+      if (!prototypes.has(each.constructor?.name)) prototypes.set(each.constructor?.name, each);
+    if (object instanceof Map) for (const value of object.values()) objects.add(value);
+    else for (const { value } of Object.values(Object.getOwnPropertyDescriptors(object))) objects.add(value);
+  }
+  await stage.cluster.close();
+  return prototypes;
+}
+
+function replace(type: string, name: string, mutated: (call: Call) => unknown): JobMutant['apply'] {
+  return (prototypes) => {
+    const methods = prototypes.get(type) as Record<string, Method>;
+    const method = methods[name];
+    jest.spyOn(methods, name).mockImplementation(function (this: object, ...args) {
+      return mutated({ self: this, args, original: (...given) => method?.apply(this, given) });
+    });
+  };
+}
+
+/** Placement chooses no heir while it knows of a node of version 0.2. */
+const ignoreHandovers = replace('JobPlacement', 'findOldNode', () => 'old');
+
+export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
+  {
+    fault: 'a run is repeated while its node may be blocked',
+    scenario: 'a block of a minute',
+    apply: replace('RunOwners', 'mayBeBlocked', () => false),
+  },
+  {
+    fault: 'the wait for a blocked node has no limit',
+    scenario: 'a block without an end',
+    apply: replace('RunOwners', 'mayWork', ({ self, args, original }) => {
+      (Reflect.get(self, 'missing') as Map<string, unknown>).clear();
+      return original(...args);
+    }),
+  },
+  {
+    fault: 'a late success is ignored',
+    scenario: 'a late success',
+    apply: replace('Job', 'record', ({ args, original }) => {
+      const [end, register] = args as [RunEnd, JobRegister | undefined];
+      const isLate = register?.record.run?.owner !== end.run.owner;
+      return original(isLate ? { ...end, result: 'interrupted' } : end, register);
+    }),
+  },
+  {
+    fault: 'an attempt goes on after a late success',
+    scenario: 'a late success',
+    apply: replace('Job', 'watch', ({ args: [state] }) => state),
+  },
+  {
+    fault: 'a job does not use the record of its former name',
+    scenario: 'a rename with formerNames',
+    apply: replace('JobRecords', 'findKey', ({ args: [key] }) => key),
+  },
+  {
+    fault: 'both versions of a renamed job run',
+    scenario: 'a rename without formerNames',
+    apply: replace('JobPlacement', 'findPredecessor', () => undefined),
+  },
+  {
+    fault: 'jobs that look alike count as one without a deploy',
+    scenario: 'two jobs that look alike',
+    apply: replace('JobPlacement', 'findPredecessor', ({ args: [key] }) =>
+      key === 'cron:a' ? undefined : 'cron:a',
+    ),
+  },
+  {
+    fault: 'a renamed job repeats the ticks of its old name',
+    scenario: 'a rename of a class and its rollback',
+    apply: replace('JobUpkeep', 'endWait', ({ args: [key], original }) => original(key, undefined)),
+  },
+  {
+    fault: 'a job that waits for a possible rename owes no tick',
+    scenario: 'a new job that only looks like a rename',
+    apply: replace('JobUpkeep', 'beginWait', () => undefined),
+  },
+  {
+    fault: 'all runs of a crashed node are repeated together',
+    scenario: 'a schedule that crashes its nodes',
+    apply: replace('Quarantine', 'takePlace', () => true),
+  },
+  {
+    fault: 'the wait for a place makes a tick late',
+    scenario: 'schedules that wait for a place',
+    apply: replace('Job', 'review', ({ self, args, original }) => {
+      Reflect.set(self, 'waitedSince', undefined);
+      return original(...args);
+    }),
+  },
+  {
+    fault: 'repetitions ignore the threshold',
+    scenario: 'repetitions with a threshold',
+    apply: replace('CronJob', 'planOf', ({ args, original }) => {
+      const plan = original(...args) as object | undefined;
+      return plan && { ...plan, lateMs: undefined };
+    }),
+  },
+  {
+    fault: 'no node notes that a job is disabled everywhere',
+    scenario: 'a job that is disabled for an hour',
+    apply: replace('JobUpkeep', 'updateKinds', () => undefined),
+  },
+  {
+    fault: 'workers that have a job disabled are taken for nodes that never run it',
+    scenario: 'a job of workers that is disabled for an hour',
+    apply: replace('JobUpkeep', 'updateKinds', ({ args, original }) => {
+      const next = original(...args) as CronRecord | undefined;
+      return next?.kinds?.length === 0 ? undefined : next;
+    }),
+  },
+  {
+    fault: 'a job counts as disabled while its workers are down',
+    scenario: 'workers that are down for an hour',
+    apply: replace('JobUpkeep', 'updateKinds', ({ args: [key, record], original }) => {
+      const next = original(key, { ...(record as CronRecord), kinds: [] }) as CronRecord | undefined;
+      return next?.disabledAt === undefined ? undefined : next;
+    }),
+  },
+  {
+    fault: 'a tick behind a run does not count as waiting',
+    scenario: 'a run that hangs',
+    apply: replace('JobStatus', 'sinceDue', () => null),
+  },
+  {
+    fault: 'the oldest node follows a leader whose run outlasts its shutdown',
+    scenario: 'a deploy beside a run on the leader',
+    apply: replace('ObservedLease', 'reviewHolder', () => undefined),
+  },
+  {
+    fault: 'a hash chooses the worker that takes over a run',
+    scenario: 'a deploy beside a run on a worker',
+    apply: ignoreHandovers,
+  },
+  {
+    fault: 'all nodes race for a run that any of them may take',
+    scenario: 'a deploy beside a run on any node',
+    apply: ignoreHandovers,
+  },
+  {
+    fault: 'a hash chooses the next leader of an election that has a run',
+    scenario: 'a deploy beside a run in an election',
+    apply: replace('Elections', 'findHeir', () => undefined),
+  },
+  {
+    fault: 'elections are spread without regard to their runs',
+    scenario: 'a deploy beside a run in an election',
+    backend: 'mesh',
+    apply: (prototypes) =>
+      void jest
+        .spyOn(prototypes.get('Leadership') as { hasJobRun: boolean }, 'hasJobRun', 'get')
+        .mockReturnValue(false),
+  },
+];

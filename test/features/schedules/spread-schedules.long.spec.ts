@@ -1,0 +1,80 @@
+/** A backlog with `runOn: 'any'` in real processes (Q13): through a rolling update from the release 0.3.0, a scale-out and a crash. */
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Scope } from '../../integration/engines/nodes.js';
+import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
+import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
+import { forkNodes } from '../../support/fork-nodes.js';
+import { programOfRelease } from '../../support/release.js';
+import { green, type StoreDriver } from '../../support/store-driver.js';
+import { until } from '../../support/until.js';
+
+const PROGRAM = 'spread-node.mjs';
+const [COUNT, CONCURRENCY] = [50_000, 20];
+const PATIENCE_MS = 300_000;
+const scope = Scope.ofEachTest();
+
+async function expectEachOnce(url: string): Promise<void> {
+  const released = programOfRelease('0.3.0', PROGRAM);
+  const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-spread-'));
+  scope.defer(() => rmSync(folder, { recursive: true }));
+  const env = {
+    JOURNAL: join(folder, 'journal'),
+    CONCURRENCY: `${CONCURRENCY}`,
+    CLUSTER_ENGINE: url,
+    CLUSTER_SCHEDULES: 'indexed',
+  };
+  const journal = (): string => readFileSync(env.JOURNAL, 'utf8');
+  const start = async (program: string, name: string): Promise<StoreDriver> => {
+    const [node] = (await forkNodes(program, [name], env)) as [StoreDriver];
+    scope.defer(() => node.end());
+    await green([node]);
+    await until('it uses the index', () => node.ask('isIndexed'));
+    if (program === PROGRAM) await until(`${name} works`, () => journal().includes(` ${name} `));
+    return node;
+  };
+  const olds = await Promise.all(['old0', 'old1', 'old2'].map((name) => start(released, name)));
+  await olds[0]!.ask('make', COUNT);
+
+  const nodes: StoreDriver[] = [];
+  for (let at = 0; at < 5; at++) {
+    nodes.push(await start(PROGRAM, `new${at}`));
+    const old = olds[at];
+    old?.signal('SIGTERM');
+    if (old) await once(old.process, 'exit');
+  }
+  await until('the backlog is counted', async () => (await nodes[0]!.ask<number>('countDue')) > COUNT / 5);
+  await nodes.shift()!.end();
+  for (const node of nodes) await node.ask('hurry');
+  await until('no schedule is left', () => nodes[0]!.ask('isDone'), PATIENCE_MS);
+
+  const runs = new Map<string, string[]>();
+  for (const line of journal().trim().split('\n')) {
+    const [name = '', node, attempt] = line.split(' ');
+    runs.set(name, [...(runs.get(name) ?? []), `${node} ${attempt}`]);
+  }
+  expect(runs.size).toBe(COUNT);
+  const repeated = [...runs.values()].filter(({ length }) => length > 1).map(String);
+  expect(repeated.filter((each) => !/^new0 1,new[1-4] 2$/.test(each))).toEqual([]);
+  // A run gives up its place before its result is recorded.
+  expect(repeated.length).toBeLessThanOrEqual(2 * CONCURRENCY);
+  for (const at of [1, 2, 3, 4]) expect(journal().split(` new${at} `).length).toBeGreaterThan(COUNT / 20);
+}
+
+describeRedis("runOn: 'any'", () => {
+  it(
+    'runs each schedule in Redis, and repeats only those of a crash',
+    async () => expectEachOnce(`redis://127.0.0.1:${scope.own(await startRedis()).port}`),
+    2 * PATIENCE_MS,
+  );
+});
+
+describePostgres("runOn: 'any'", () => {
+  it(
+    'runs each schedule in PostgreSQL, and repeats only those of a crash',
+    async () => expectEachOnce(urlOf(scope.own(await PostgresServer.start()).port)),
+    2 * PATIENCE_MS,
+  );
+});
