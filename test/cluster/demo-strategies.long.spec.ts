@@ -34,7 +34,7 @@ const HARM = ['nodeDown', 'leaderChanged', 'leadershipLost', 'partitionDetected'
 const HOSTS = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
 const bindEach = HOSTS.slice(0, 3).map((host) => ({ CLUSTER_BIND: host }));
 
-const docs = ['reference/options', 'deploy/discovery', 'deploy/kubernetes']
+const docs = ['reference/options', 'mesh/discovery', 'deploy/kubernetes']
   .map((page) => readFileSync(join(__dirname, `../../docs/${page}.md`), 'utf8'))
   .join();
 

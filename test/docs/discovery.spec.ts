@@ -1,5 +1,5 @@
 /**
- * Verifies `docs/deploy/discovery.md`: its example compiles and works, and all variables and defaults are listed.
+ * Verifies `docs/mesh/discovery.md`: its example compiles and works, and all variables and defaults are listed.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -11,9 +11,9 @@ import { ec2Tags, ecsService } from '@nest-cluster/aws';
 import { dns, epmd, gossip, hostsFile, staticHosts, statefulSet } from '@nest-cluster/core';
 import { InventoryStrategy } from './inventory-strategy.js';
 
-const page = readFile(join(__dirname, '../../docs/deploy/discovery.md'), 'utf8');
+const page = readFile(join(__dirname, '../../docs/mesh/discovery.md'), 'utf8');
 
-describe('docs/deploy/discovery.md', () => {
+describe('docs/mesh/discovery.md', () => {
   it('contains a strategy that compiles and asks its inventory', async () => {
     expect(await page).toContain(await readFile(join(__dirname, 'inventory-strategy.ts'), 'utf8'));
     const server = createServer((request, response) =>

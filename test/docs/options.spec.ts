@@ -92,8 +92,8 @@ it('has the defaults of the code', () => {
 });
 
 it('explains every variable that the pages on deployment use', () => {
-  const explained = readPages('reference/options', 'deploy/discovery', 'operate/dashboard');
-  const recipes = readPages('deploy/platforms', 'deploy/compose', 'deploy/heroku', 'deploy/cloud-run');
+  const explained = readPages('reference/options', 'mesh/discovery', 'operate/dashboard');
+  const recipes = readPages('deploy/platforms', 'deploy/compose');
   const used = new Set(recipes.match(/CLUSTER_[A-Z_]+/g));
   // The recipes also name this warning, which is no variable.
   used.delete('CLUSTER_ENGINE_FAILED');

@@ -26,14 +26,14 @@ it.each([
 it('the manual prints each file of the folder "printed"', () => {
   const manual = readPages(
     '../README',
-    ...listPages('start', 'guides', 'patterns', 'deploy', 'operate', 'runbooks'),
+    ...listPages('start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks'),
   );
   const files = readdirSync(join(__dirname, 'printed'));
   expect(files.filter((file) => !manual.includes(fence(readCode(`printed/${file}`))))).toEqual([]);
 });
 
 it('each test of the guides is printed as it runs', () => {
-  const guides = readPages(...listPages('guides', 'patterns'));
+  const guides = readPages(...listPages('guides', 'mesh', 'patterns'));
   const tests: readonly string[] = readCode('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
   expect(tests.length).toBeGreaterThan(10);
   expect(tests.filter((code) => !guides.includes(fence(code)))).toEqual([]);

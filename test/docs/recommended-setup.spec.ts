@@ -6,7 +6,7 @@ const [, SETUP = ''] =
 const VARIABLES: readonly string[] = SETUP.match(/^CLUSTER_\w+/gm) ?? [];
 
 it.each([
-  ...['cloud-run', 'compose', 'heroku', 'kubernetes', 'one-url', 'platforms'].map((name) => `deploy/${name}`),
+  ...['compose', 'kubernetes', 'one-url', 'platforms'].map((name) => `deploy/${name}`),
   '../libs/postgres/README',
   '../libs/redis/README',
 ])('%s has each variable of the recommended setup', (page) => {

@@ -152,7 +152,7 @@ async function attack(
       expect({ node: node.name, isRunning: node.isRunning }).toMatchObject({ isRunning: true });
   }
   await conditional;
-  // Only the first one crashes. After several crashes, the others may need a restart (docs/deploy/security.md).
+  // Only the first one crashes. After several crashes, the others may need a restart (docs/mesh/security.md).
   if (round > 0) {
     malicious.signal('SIGTERM');
     await until('the malicious node has left', () => !malicious.isRunning, 3_000).catch(() => undefined);
@@ -190,7 +190,7 @@ export function testsMaliciousNode(defaultSeconds: number): void {
               () => hasRecovered(nodes),
               RECOVERY_MS,
             );
-          // A leader can falsify the list of voters. Only an operator knows that those voters have ended (docs/deploy/security.md).
+          // A leader can falsify the list of voters. Only an operator knows that those voters have ended (docs/mesh/security.md).
           await awaitAgreement().catch(async (error: unknown) => {
             if (!(await recoverVoters(nodes))) throw error;
             await awaitAgreement();
