@@ -43,7 +43,15 @@ it.each(pages)('%s links to pages and headings that exist', (page) => {
 
 // Nodes of earlier releases still run, and their messages send operators to these paths.
 it.each([
-  'deploy/engines','deploy/one-url','deploy/orms','runbooks/disk-failure','runbooks/lost-majority','runbooks/move','runbooks/restore','start/choose-a-setup','upgrading',
+  'deploy/engines',
+  'deploy/one-url',
+  'deploy/orms',
+  'runbooks/disk-failure',
+  'runbooks/lost-majority',
+  'runbooks/move',
+  'runbooks/restore',
+  'start/choose-a-setup',
+  'upgrading',
 ])('docs/%s.md, which released messages name, exists', (page) => {
   expect(existsSync(join(ROOT, 'docs', `${page}.md`))).toBe(true);
 });

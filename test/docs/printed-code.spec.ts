@@ -34,7 +34,8 @@ it('the manual prints each file of the folder "printed"', () => {
 
 it('each test of the guides is printed as it runs', () => {
   const guides = readPages(...listPages('guides', 'mesh', 'patterns'));
-  const tests: readonly string[] = readCode('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
+  const tests: readonly string[] =
+    readCode('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
   expect(tests.length).toBeGreaterThan(10);
   expect(tests.filter((code) => !guides.includes(fence(code)))).toEqual([]);
 });

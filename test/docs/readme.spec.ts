@@ -43,7 +43,16 @@ it('quotes the transaction of the guide, which runs with the real TypeORM', () =
 });
 
 it('lists each page of the manual', () => {
-  const pages = listPages('start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks', 'reference');
+  const pages = listPages(
+    'start',
+    'guides',
+    'patterns',
+    'deploy',
+    'mesh',
+    'operate',
+    'runbooks',
+    'reference',
+  );
   expect(pages.filter((page) => !README.includes(`(docs/${page}.md)`))).toEqual([]);
 });
 

@@ -8,7 +8,14 @@ import {
 } from '@nest-cluster/core';
 import { VirtualTime } from '@nest-cluster/core/internal';
 import { Test } from '@nestjs/testing';
-import { ClusterTestingModule, isolatedCluster, MemoryEngine, TestNode, type MemoryEngineOptions, type NodesOptions } from '@nest-cluster/testing';
+import {
+  ClusterTestingModule,
+  isolatedCluster,
+  MemoryEngine,
+  TestNode,
+  type MemoryEngineOptions,
+  type NodesOptions,
+} from '@nest-cluster/testing';
 
 const locksOf = (node: TestNode): ClusterLocks => node.get(ClusterLocks);
 const busOf = (node: TestNode): ClusterBus => node.get(ClusterBus);

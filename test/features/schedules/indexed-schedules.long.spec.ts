@@ -14,7 +14,12 @@ import {
   startPgBouncer,
   urlOf,
 } from '../../integration/engines/postgres-server.js';
-import { describeRedis, laggingReplica, promote, startRedis } from '../../integration/engines/redis-server.js';
+import {
+  describeRedis,
+  laggingReplica,
+  promote,
+  startRedis,
+} from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
 import { programOfRelease } from '../../support/release.js';
 import { green, type StoreDriver } from '../../support/store-driver.js';

@@ -6,7 +6,12 @@ import { buffer, json } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 import type { SchedulesResponse } from '@nest-cluster/management';
 import { Scope } from '../../integration/engines/nodes.js';
-import { describePostgres, execute, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
+import {
+  describePostgres,
+  execute,
+  PostgresServer,
+  urlOf,
+} from '../../integration/engines/postgres-server.js';
 import { ask, describeRedis, startRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
 import type { StoreDriver } from '../../support/store-driver.js';

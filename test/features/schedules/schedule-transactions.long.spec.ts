@@ -6,7 +6,12 @@ import { promisify } from 'node:util';
 import { buildApplication, installDependencies } from '../../application/build.js';
 import { readPages } from '../../docs/pages.js';
 import { Scope } from '../../integration/engines/nodes.js';
-import { describePostgres, execute, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
+import {
+  describePostgres,
+  execute,
+  PostgresServer,
+  urlOf,
+} from '../../integration/engines/postgres-server.js';
 
 const scope = Scope.ofEachTest();
 const run = promisify(execFile);
@@ -43,14 +48,18 @@ describePostgres('a schedule in a transaction', () => {
     async (_, level, expected) => {
       const { port } = scope.own(await PostgresServer.start());
       await execute(port, `alter database postgres set default_transaction_isolation = '${level}'`);
-      const { stdout } = await run(process.execPath, [join(__dirname, '../../support/transactions-node.mjs')], {
-        env: {
-          PATH,
-          CLIENTS: folder,
-          DATABASE_URL: urlOf(port),
-          ...(expected === committed && { CLUSTER_ENGINE: urlOf(port) }),
+      const { stdout } = await run(
+        process.execPath,
+        [join(__dirname, '../../support/transactions-node.mjs')],
+        {
+          env: {
+            PATH,
+            CLIENTS: folder,
+            DATABASE_URL: urlOf(port),
+            ...(expected === committed && { CLUSTER_ENGINE: urlOf(port) }),
+          },
         },
-      });
+      );
       const left = JSON.parse(stdout) as Record<string, unknown>;
       expect(left).toEqual(Object.fromEntries(Object.keys(left).map((client) => [client, expected])));
       expect(Object.keys(left)).toHaveLength(14);
