@@ -5,8 +5,18 @@ const [, SETUP = ''] =
   /## Any number of nodes on an engine[^]*?```dotenv\n([^`]*)/.exec(readPages('start/choose-a-setup')) ?? [];
 const VARIABLES: readonly string[] = SETUP.match(/^CLUSTER_\w+/gm) ?? [];
 
+it.each(['Heroku', 'Cloud Run', 'Managed platforms'])(
+  'the recipe "%s" has each variable of the recommended setup',
+  (heading) => {
+    const recipe = readPages('deploy/platforms')
+      .split('\n## ')
+      .find((section) => section.startsWith(heading));
+    expect(VARIABLES.filter((variable) => !recipe?.includes(variable))).toEqual([]);
+  },
+);
+
 it.each([
-  ...['compose', 'kubernetes', 'one-url', 'platforms'].map((name) => `deploy/${name}`),
+  ...['compose', 'kubernetes', 'one-url'].map((name) => `deploy/${name}`),
   '../libs/postgres/README',
   '../libs/redis/README',
 ])('%s has each variable of the recommended setup', (page) => {

@@ -14,7 +14,7 @@ import { until } from '../../support/until.js';
 
 const ORDERS = 20;
 const blocksOf = (heading: string): string[] => readBlocks('runbooks/move', heading);
-const [SETTING = '', ALL_HOLD] = blocksOf('1. Hold the work');
+const [SETTING = '', ALL_HOLD] = blocksOf('1. Start maintenance mode');
 const HOLD = parseEnv(SETTING) as Variables;
 
 jest.setTimeout(900_000);
