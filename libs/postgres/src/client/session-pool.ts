@@ -89,23 +89,34 @@ export class SessionPool implements Channel {
   }
 
   private use<Answer>(request: (session: Session) => Promise<Answer>): Promise<Answer> {
-    return inTime(async (signal) => {
-      const session = await this.take(signal);
-      try {
-        signal.throwIfAborted();
-        return await request(session);
-      } catch (error) {
-        if (codeOf(error) === READ_ONLY) session.end();
-        if (session.ended.aborted && codeOf(session.ended.reason) !== TERMINATED) {
-          if (isConnectionError(error)) this.abandoned.add(session);
-          // Otherwise the sessions that have replaced it would end too.
-          if (!this.outdated.has(session)) this.reconnect();
-        }
-        throw error;
-      } finally {
-        this.release(session);
+    const [free] = this.idle;
+    // A session has the same deadline, so only a request that waits for one needs another.
+    if (free === undefined)
+      return inTime(async (signal) => this.runOn(await this.take(signal), request, signal));
+    this.idle.delete(free);
+    this.busy.add(free);
+    return this.runOn(free, request);
+  }
+
+  private async runOn<Answer>(
+    session: Session,
+    request: (session: Session) => Promise<Answer>,
+    signal?: AbortSignal,
+  ): Promise<Answer> {
+    try {
+      signal?.throwIfAborted();
+      return await request(session);
+    } catch (error) {
+      if (codeOf(error) === READ_ONLY) session.end();
+      if (session.ended.aborted && codeOf(session.ended.reason) !== TERMINATED) {
+        if (isConnectionError(error)) this.abandoned.add(session);
+        // Otherwise the sessions that have replaced it would end too.
+        if (!this.outdated.has(session)) this.reconnect();
       }
-    });
+      throw error;
+    } finally {
+      this.release(session);
+    }
   }
 
   private take(signal: AbortSignal): Promise<Session> {

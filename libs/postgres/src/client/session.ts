@@ -1,6 +1,6 @@
 /** One connection, until its first failure. */
-import { createHash, randomBytes } from 'node:crypto';
-import { BACKGROUND_RUNTIME, orAborted } from '@nest-cluster/core/engine';
+import { hash, randomBytes } from 'node:crypto';
+import { BACKGROUND_RUNTIME } from '@nest-cluster/core/engine';
 import type { Connection, OpenConnection } from './connection.js';
 import { explained, ignoreRefusal, isConnectionError, TIMEOUT_MS } from './errors.js';
 import { rowsOf, type Row } from './rows.js';
@@ -15,12 +15,23 @@ export const TAG = '/* nest-cluster ';
 const SETTINGS = `select set_config(name, value, false) as setting from (values ('default_transaction_isolation', 'read committed'),
   ('tcp_keepalives_idle', '30'), ('tcp_keepalives_interval', '10'), ('tcp_keepalives_count', '3'), ('tcp_user_timeout', '60000'))
   as settings (name, value)`;
+/**
+ * Planning costs more than most statements, so each keeps its first plan. That may be made for a tiny table, and must still be good when
+ * the table has grown. So it has to follow an index wherever it can. The penalty for other steps would make the server compile them.
+ */
+const PLANNING = `select set_config(name, value, false) as setting from (values ('plan_cache_mode', 'force_generic_plan'),
+  ('enable_seqscan', 'off'), ('enable_bitmapscan', 'off'), ('enable_sort', 'off'), ('jit', 'off')) as settings (name, value)`;
 
 export class Session {
   readonly id = randomBytes(8).toString('hex');
   /** True behind a pooler such as PgBouncer, which does not deliver notifications. */
   isPooled = true;
   notified: (payload: string, channel: string) => void = () => undefined;
+  private keepsPlans = false;
+  /** By their text without the tag. There are a few for each table. */
+  private readonly prepared = new Map<string, { readonly text: string; readonly name: string }>();
+  /** Each rejects a request that is under way. */
+  private readonly pending = new Set<(reason: unknown) => void>();
   private readonly ending = new AbortController();
   private readonly connection: Connection;
 
@@ -40,44 +51,54 @@ export class Session {
     const [[pid] = []] = await this.query('select pg_backend_pid() as pid');
     this.isPooled = String(pid) !== String(announced);
     // Behind a pooler, the settings would stay on a connection that serves the application next.
-    if (!this.isPooled) await this.query(SETTINGS).catch(ignoreRefusal);
+    if (this.isPooled) return;
+    await this.query(SETTINGS).catch(ignoreRefusal);
+    this.keepsPlans = (await this.query(PLANNING).catch(ignoreRefusal)) !== undefined;
   }
 
   async query(sql: string, values: readonly string[] = [], isPrepared = false): Promise<readonly Row[]> {
-    const name = isPrepared && !this.isPooled ? nameOf(sql) : undefined;
-    return rowsOf(await this.answer(() => this.connection.query(`${TAG}${this.id} */ ${sql}`, values, name)));
+    const { text, name } = isPrepared && this.keepsPlans ? this.prepare(sql) : { text: this.addTag(sql) };
+    return rowsOf(await this.answer(() => this.connection.query(text, values, name)));
   }
 
   end(reason: unknown = new Error('the connection was closed')): void {
     if (this.ended.aborted) return;
     this.ending.abort(reason);
+    for (const reject of this.pending) reject(reason);
     this.connection.destroy();
+  }
+
+  private addTag(sql: string): string {
+    return `${TAG}${this.id} */ ${sql}`;
+  }
+
+  private prepare(sql: string): { readonly text: string; readonly name: string } {
+    const statement = this.prepared.get(sql) ?? {
+      text: this.addTag(sql),
+      name: `nest_cluster_${hash('sha1', sql)}`,
+    };
+    this.prepared.set(sql, statement);
+    return statement;
   }
 
   private async answer<Answer>(request: () => PromiseLike<Answer>): Promise<Answer> {
     const callOff = BACKGROUND_RUNTIME.after(TIMEOUT_MS, () =>
       this.end(new Error(`PostgreSQL did not answer within ${TIMEOUT_MS} ms`)),
     );
+    let fail = (_reason: unknown): void => undefined;
     try {
       this.ended.throwIfAborted();
-      return await orAborted(request(), this.ended);
+      return await new Promise((resolve, reject) => {
+        this.pending.add((fail = reject));
+        request().then(resolve, reject);
+      });
     } catch (error) {
       if (!isConnectionError(error)) throw explained(error);
       this.end(error);
       throw explained(this.ended.reason);
     } finally {
+      this.pending.delete(fail);
       callOff();
     }
   }
-}
-
-/** Names of prepared statements by their text. There are a few for each table. */
-const names = new Map<string, string>();
-
-/** The same name must always have the same text. */
-function nameOf(sql: string): string {
-  const name =
-    names.get(sql) ?? `nest_cluster_${createHash('sha256').update(sql).digest('hex').slice(0, 32)}`;
-  names.set(sql, name);
-  return name;
 }

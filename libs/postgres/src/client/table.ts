@@ -21,12 +21,24 @@ const SCHEMA = '"{schema}"';
 export const DURABILITY = `set_config('synchronous_commit',
   case current_setting('synchronous_commit') when 'remote_apply' then 'remote_apply' else 'on' end, true) as durability`;
 
+/**
+ * The end of a query for the row with this primary key, in a table with another index that begins with the cluster. Both cost the same
+ * while the table is tiny, and a plan that was kept with the other one would read all rows. Only the primary key has this order.
+ */
+export function byPrimaryKey(key: string): string {
+  return `where cluster = $1::text and key >= ${key} and key <= ${key} order by key limit 1`;
+}
+
 export class Table {
   /** For statements that go through `query` or `qualify`. It has a schema, because the search path may differ between connections. */
   readonly name: string;
   private readonly layout: TableLayout;
   private existence: Promise<ChosenSchema> | undefined;
   private wasDropped = false;
+  /** Set when the table has existed. The schema never changes afterwards. */
+  private chosen: ChosenSchema | undefined;
+  /** The prepared statements with the real names of their tables. */
+  private readonly texts = new Map<string, string>();
 
   constructor(
     private readonly database: Database,
@@ -45,7 +57,8 @@ export class Table {
   async query(sql: string, values: readonly string[], isPrepared = false): Promise<readonly Row[]> {
     const deadline = monotonicMs() + TIMEOUT_MS;
     for (let isFirst = true; ; isFirst = false) {
-      const text = await this.qualify(sql);
+      const text = this.texts.get(sql) ?? (await this.qualify(sql));
+      if (isPrepared && this.existence) this.texts.set(sql, text);
       try {
         const rows = await this.database.query(text, values, isPrepared);
         void this.schema.review();
@@ -53,7 +66,7 @@ export class Table {
       } catch (error) {
         const code = codeOf(error);
         if (code === INSUFFICIENT_PRIVILEGE) throw await this.refused(error);
-        if (isFirst && UNDEFINED.includes(code)) [this.wasDropped, this.existence] = [true, undefined];
+        if (isFirst && UNDEFINED.includes(code)) this.forgetTable();
         // Behind a pooler, a session cannot choose its isolation level. The statement has had no effect.
         else if (code !== SERIALIZATION_FAILURE || monotonicMs() > deadline) throw error;
       }
@@ -66,11 +79,26 @@ export class Table {
       this.existence = undefined;
       throw error;
     });
-    return inSchema(await this.existence, sql);
+    return inSchema((this.chosen = await this.existence), sql);
+  }
+
+  /** Like `qualify`; undefined until that has succeeded once. */
+  qualifyNow(sql: string): string | undefined {
+    return this.chosen && inSchema(this.chosen, sql);
+  }
+
+  get hasExisted(): boolean {
+    return this.chosen !== undefined;
   }
 
   leaveStandby(): StandbyError {
     return leaveStandby(this.database);
+  }
+
+  private forgetTable(): void {
+    this.wasDropped = true;
+    this.existence = undefined;
+    this.texts.clear();
   }
 
   private async createIfMissing(): Promise<ChosenSchema> {

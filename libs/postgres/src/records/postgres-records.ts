@@ -5,7 +5,7 @@ import { codeOf, CombinedRequests, messageOf, orAborted, WriteBatches } from '@n
 import type { Database } from '../client/database.js';
 import type { Row } from '../client/rows.js';
 import type { Schema } from '../client/schema.js';
-import { DURABILITY, INSUFFICIENT_PRIVILEGE, Table } from '../client/table.js';
+import { byPrimaryKey, DURABILITY, INSUFFICIENT_PRIVILEGE, Table } from '../client/table.js';
 
 const NAME = 'nest_cluster_records';
 const COLUMNS = `cluster text, key text collate "C", version bigint, expires timestamptz not null, bytes bytea, primary key (cluster, key)`;
@@ -136,7 +136,7 @@ function statements(table: string) {
         floor(extract(epoch from expires - now()) * 1000)::text as ttl, encode(bytes, 'base64') as bytes
       from ${server} left join unnest(${list('$2')}) as wanted on true
       left join lateral (select * from ${table}
-        where cluster = $1::text and key = wanted collate "C" limit 1) as record on expires > now()`,
+        ${byPrimaryKey('wanted collate "C"')}) as record on expires > now()`,
     list: `select standby, key from ${server} left join (select key from ${table}
       where cluster = $1::text and key > $2::text order by key limit (select ${ROWS_MAX})) as page on true order by key`,
     // Rows are locked in the order of their keys, so two batches cannot wait for each other. If an expected record has no row, this

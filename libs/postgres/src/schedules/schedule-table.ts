@@ -179,7 +179,9 @@ export class ScheduleTable implements ScheduleIndex {
   }
 
   private async query(sql: string, values: readonly string[]): Promise<readonly Row[]> {
-    return this.table.query(await this.entries.qualify(sql), [this.cluster, ...values]);
+    if (!this.entries.hasExisted) await this.entries.qualify(sql);
+    // A move joins with entries by their revisions, for which the best index depends on the size of their table.
+    return this.table.query(sql, [this.cluster, ...values], sql !== this.sql.adopt);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The statements on the table of schedules. None is prepared: the table is empty one minute and large the next, and a plan that was
- * made for the empty one reads all rows.
+ * The statements on the table of schedules. They keep their plans, although the table is empty one minute and large the next. So each
+ * search must fit only one index. Behind a pooler they are planned each time, with the settings of the application.
  *
  * A limit in a subquery makes the planner expect a tenth of the rows, so it follows the order of an index whatever its statistics say.
  *
@@ -8,7 +8,7 @@
  */
 import type { ScheduleState } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
-import { DURABILITY } from '../client/table.js';
+import { byPrimaryKey, DURABILITY } from '../client/table.js';
 import { clock, list } from '../store/entry-table.js';
 
 export const NAME = 'nest_cluster_schedules';
@@ -73,11 +73,11 @@ export const REFUSED = `(select string_agg(place::text, ' ') from given where id
 
 /** `entries`: the table of the store. */
 export function statements(table: string, entries: string) {
-  const head = `${entries} where cluster = $1::text and key = ''`;
+  const head = `${entries} ${byPrimaryKey(`''`)}`;
   /** Null if the schedule has no entry. With `exists`, the planner could read all entries. */
   const unmoved = (id: string): string =>
-    `(select ${UNMOVED_REVISION} from ${entries}
-      where cluster = $1::text and key = '${SCHEDULE_ENTRY_PREFIX}'::bytea || ${id} and bytes is not null)`;
+    `(select case when bytes is not null then ${UNMOVED_REVISION} end from ${entries}
+      ${byPrimaryKey(`'${SCHEDULE_ENTRY_PREFIX}'::bytea || ${id}`)})`;
   /** Like `FOUND` for this id. The revision is null if it has neither a row nor an entry. */
   const foundAs = (id: string): string =>
     `encode(${id}, 'base64') as id, coalesce(revision, ${unmoved(id)})::text as revision, coalesce(encode(bytes, 'base64'), '') as bytes`;
@@ -110,7 +110,7 @@ export function statements(table: string, entries: string) {
       input as (select * from given where (select ${IMPATIENCE}) is not null
         and (expected is not null or ${unmoved('given.id')} is null)), ${writesTo(table)}
       select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,
-    // Planning takes much of the time of a small batch, so that of a backlog has a shorter statement.
+    // Each step takes time even without rows, so the batch of a backlog has a shorter statement.
     writeRuns: `with given as materialized (${inputOf()}),
       input as (select * from given where (select ${IMPATIENCE}) is not null), ${writesTo(table, 'runs')}
       select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,

@@ -14,7 +14,7 @@ import type { Database } from '../client/database.js';
 import type { Row } from '../client/rows.js';
 import { eraOf } from '../client/era.js';
 import type { Schema } from '../client/schema.js';
-import { DURABILITY, Table } from '../client/table.js';
+import { byPrimaryKey, DURABILITY, Table } from '../client/table.js';
 
 export const STORE_CHANNEL = 'nest_cluster_store';
 /** The secret of the head follows. */
@@ -84,7 +84,7 @@ export class EntryTable {
 
   /** `entries` leaves out deletions. */
   async changes(after: number, kind: 'changes' | 'entries' = 'changes'): Promise<TablePage> {
-    const rows = await this.table.query(this.sql[kind], [this.cluster, String(after)]);
+    const rows = await this.table.query(this.sql[kind], [this.cluster, String(after)], true);
     const [head, trimmed] = this.headOf(rows);
     return { ...head, trimmed, changes: changesIn(rows) };
   }
@@ -104,10 +104,11 @@ export class EntryTable {
   }
 
   async read(keys: readonly string[]): Promise<Found> {
-    const rows = await this.table.query(this.sql.read, [
-      this.cluster,
-      listOfKeys(keys.filter((key) => key !== '')),
-    ]);
+    const rows = await this.table.query(
+      this.sql.read,
+      [this.cluster, listOfKeys(keys.filter((key) => key !== ''))],
+      true,
+    );
     const entries = new Map<string, StoreEngineEntry>();
     for (const { key, revision, bytes } of changesIn(rows))
       if (bytes !== null) entries.set(key, { key, revision, bytes });
@@ -127,7 +128,6 @@ export class EntryTable {
       writer === undefined ? '' : `${writer} ${encodeNotice(writes, NOTICE_MAX)}`,
       randomBytes(16).toString('hex'),
     ];
-    // Connections keep the plan of writes. That of reads depends on the revision.
     const rows = await this.table.query(this.sql.write, values, true);
     const [head, previous] = this.headOf(rows);
     const revisions = new Map<string, number>();
@@ -227,7 +227,7 @@ function statements(table: string) {
     when entry.revision <= $7::text::bigint then 'absent' end`;
   const serverAndHead = `server as materialized (
         select case when pg_is_in_recovery() then null else ${identity} end as identity),
-      head as (select latest, trimmed, encode(bytes, 'hex') as secret from ${table} where cluster = $1::text and key = '')`;
+      head as (select latest, trimmed, encode(bytes, 'hex') as secret from ${table} ${byPrimaryKey(`''`)})`;
   const columns = `identity, secret,
         coalesce(latest, (select max(revision) from ${table} where cluster = $1::text), 0)::text as latest,
         coalesce(trimmed, 0)::text as trimmed, encode(key, 'base64') as key, revision::text as revision, encode(bytes, 'base64') as bytes`;
@@ -254,7 +254,7 @@ function statements(table: string) {
       select ${columns} from server left join head on true
       left join unnest(${list('$2')}) as wanted on true
       left join lateral (select key, revision, bytes from ${table}
-        where cluster = $1::text and key = decode(wanted, 'base64') limit 1) as entry on true`,
+        ${byPrimaryKey(`decode(wanted, 'base64')`)}) as entry on true`,
     // Only `on conflict` always uses the index. The plan of an update is made while the table is small, and reads all rows.
     // If an expected entry has no row, this inserts a deleted one and reports a conflict. An inserted row has no `xmax`.
     // A row with a conflict is returned unchanged, so that the writer needs no further statement to learn its revision.
