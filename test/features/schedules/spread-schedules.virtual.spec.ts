@@ -188,6 +188,70 @@ describe('reservations (Q13)', () => {
   });
 });
 
+describe('idle runners (Q13)', () => {
+  const makeOne = (name: string, delay = 0): Promise<void> =>
+    stage.call((crons) => crons.schedule('mail', { name, delay }));
+
+  it.each([
+    ['that is due later', 9, 5_000, () => make(9, { delay: 5_000 })],
+    ['that is due now', 9, 0, () => make(9)],
+    ['with one for each', 3, 0, () => make(3)],
+    ['with one for each, which is due later', 3, 5_000, () => make(3, { delay: 5_000 })],
+    [
+      'that is made one by one',
+      6,
+      0,
+      async () => {
+        for (const name of 'uvwxyz') await makeOne(name).then(() => stage.cluster.advance(30));
+      },
+    ],
+  ])('share a small batch %s', async (_, count, delay, makeAll) => {
+    await start('the index', { runOn: 'any' });
+    stage.work = aborted;
+    await makeAll();
+    await stage.cluster.advance(delay + 300);
+    expect(names()).toHaveLength(count);
+    expect(stage.nodes.filter((node) => runsOn(node).length === 0)).toEqual([]);
+  });
+
+  it.each([
+    [0, 0],
+    [100, 1],
+  ])('are not all woken by a lone schedule with a delay of %i ms', async (delay, reads) => {
+    await start('the index', ANY);
+    let requests = 0;
+    stage.cluster.engine.fault = ({ part, type }) =>
+      void (requests += Number(part === 'schedules' && type === 'list'));
+    const countRequests = async (act: (name: string) => unknown): Promise<number> => {
+      const [before, end] = [requests, stage.cluster.now + 6_000];
+      for (const name of 'qrstuvwxyz') {
+        await act(name);
+        await stage.cluster.advance(470);
+      }
+      await stage.cluster.advance(end - stage.cluster.now);
+      return requests - before;
+    };
+    await stage.call((crons) => crons.schedule('mail', { name: 'later', delay: '1d' }));
+    const idle = await countRequests(() => undefined);
+    // A read counts the schedules and reserves them.
+    expect((await countRequests((name) => makeOne(name, delay))) - idle).toBeLessThanOrEqual(20 * reads + 3);
+    expect(names()).toHaveLength(10);
+  });
+
+  it('get a lone schedule at once if it was offered to a full one', async () => {
+    await start('the index', { runOn: 'any', concurrency: 1 });
+    stage.work = aborted;
+    await make(2);
+    await stage.until(() => names().length === 2);
+    stage.work = lasting(1);
+    for (const name of 'uvwxyz') {
+      await makeOne(name);
+      await stage.cluster.advance(200);
+      expect(names()).toContain(name);
+    }
+  });
+});
+
 describe('a backlog in the index (Q9)', () => {
   it.each([
     ['the index', false],

@@ -54,6 +54,7 @@ export class JobPlacement {
       written: (entry) => this.learn(entry, entry.value.peek()),
       deleted: (entry) => this.learn(entry, undefined),
     });
+    records.index.listRunners = (method) => this.listRunners(method);
   }
 
   /** The method is undefined if the change concerns all. */

@@ -26,6 +26,7 @@ import { storedOf } from './rows.js';
 import { RunnerTurns } from './runner-turns.js';
 import { SwitchedRecords } from './switched-records.js';
 import { noTransactions, TransactionCalls, type CallInTransaction } from './transaction-calls.js';
+import { WakeUps } from './wake-ups.js';
 import { HORIZON_MS, type Demand } from './window/demand.js';
 import { ScheduleWindow } from './window/schedule-window.js';
 
@@ -36,11 +37,8 @@ const TASKS = {
   count: ['count the schedules', 2],
   check: ['check that no schedule was lost', 5],
 } as const;
-/** Time for which messages about near schedules are gathered, in milliseconds. */
-const GATHER_MS = 10;
 /** Duration of the warning about a loss, in milliseconds. */
 const LOST_MS = 3_600_000;
-const NEAR_TOPIC = 'nest-cluster:schedules';
 
 interface Opened {
   readonly engine: ReservedStore;
@@ -55,14 +53,14 @@ interface Opened {
 @Injectable()
 export class IndexedSchedules {
   readonly counts: IndexCounts;
+  /** The sorted names of the nodes that run this method now. The placement sets it. */
+  listRunners: (method: string) => readonly string[] = () => [];
   private readonly order: CallOrder;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
   /** Set while this node is in the cluster. */
   private life: { readonly ending: AbortController; timer?: Cancel } | undefined;
   private readonly busy = new Set<keyof typeof TASKS>();
-  /** Handlers whose runner will get a message. */
-  private readonly near = new Set<string>();
   private seconds = 0;
 
   constructor(
@@ -129,15 +127,17 @@ export class IndexedSchedules {
       refusals: engine.watchRefusals('write schedules'),
     });
     const window = new ScheduleWindow(requests, this.cluster, now, changed);
-    const indexed = new IndexedRecords(requests, (write) => this.announce(window, write));
-    const switched = (): void => this.noteSwitch(window);
-    const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
-    const { rollout, cluster, options, order } = this;
+    const { rollout, cluster, options, order, bus, runtime } = this;
     const hasLeft = (): boolean => this.life === undefined;
+    const listRunners = (handler: string): readonly string[] => this.listRunners(handlerKeyOf(handler));
+    const wakeUps = new WakeUps({ window, bus, cluster, runtime, hasLeft, listRunners });
+    const indexed = new IndexedRecords(requests, (write) => this.announce(window, wakeUps, write));
+    const switched = (): void => this.noteSwitch(window, wakeUps);
+    const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
     const switching = new IndexSwitch({ engine, requests, records, rollout, cluster, options, hasLeft });
     const turns = new RunnerTurns(requests, now, (handler) => {
       window.wake(handler);
-      this.wakeOthers(handler);
+      wakeUps.wakeAll(handler);
     });
     const transactions = new TransactionCalls({
       requests,
@@ -249,12 +249,10 @@ export class IndexedSchedules {
       );
   }
 
-  private noteSwitch(window: ScheduleWindow): void {
+  private noteSwitch(window: ScheduleWindow, wakeUps: WakeUps): void {
     new TextLogger('ClusterCrons').log(`the schedules are kept in the index in ${this.backend}`);
     this.rollout.agree();
-    this.bus.handle(NEAR_TOPIC, ({ body }) => {
-      if (Array.isArray(body)) for (const handler of body) window.wake(String(handler));
-    });
+    wakeUps.listen();
     this.startReviews();
     this.opened?.switching.prepareAhead();
     window.refresh().catch(() => undefined);
@@ -321,25 +319,12 @@ export class IndexedSchedules {
       .finally(() => this.busy.delete(task));
   }
 
-  /** Without a message, the runner finds the schedule at its next read. */
-  private announce(window: ScheduleWindow, { id, row }: ScheduleWrite): void {
+  private announce(window: ScheduleWindow, wakeUps: WakeUps, { id, row }: ScheduleWrite): void {
     const handler = id.slice(0, id.indexOf('/'));
-    if (
-      row === null ||
-      (row.state !== 'running' && (row.dueAt > this.clock.now() + HORIZON_MS || window.isOnlyRunner(handler)))
-    )
-      return;
-    this.wakeOthers(handler);
-  }
-
-  private wakeOthers(handler: string): void {
-    if (this.near.size === 0)
-      this.runtime.background(GATHER_MS, () => {
-        const handlers = [...this.near];
-        this.near.clear();
-        if (this.life && this.cluster.isMember) this.bus.publishGathered(NEAR_TOPIC, handlers);
-      });
-    this.near.add(handler);
+    if (row?.state === 'running') return wakeUps.wakeAll(handler);
+    if (row === null || row.dueAt > this.clock.now() + HORIZON_MS || window.isOnlyRunner(handler)) return;
+    if (window.revisionOf(id) === undefined) wakeUps.wakeNext(handler);
+    else wakeUps.noteOwnWork(handler);
   }
 
   private reportLoss(): void {

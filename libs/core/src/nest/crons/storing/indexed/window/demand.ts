@@ -23,5 +23,7 @@ export interface Question {
   readonly query: DueQuery;
   /** Other nodes are not to get the same schedules. */
   readonly reserves: boolean;
+  /** Set if the question depends on the number of schedules that no node has reserved. It returns undefined if there are none. */
+  readonly narrow?: ((unreserved: number) => Question | undefined) | undefined;
   readonly take: (rows: readonly IndexedSchedule[]) => void;
 }

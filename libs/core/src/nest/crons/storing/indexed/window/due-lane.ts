@@ -11,6 +11,8 @@ import { AHEAD_MS, RESERVED_MS } from './reservations.js';
 const STOCK_MS = { alone: 2_000, reserved: 500 };
 /** The next read follows when this part of the stock is left. */
 const LOW = 1 / 4;
+/** A schedule for now may be so many milliseconds ahead, because the clock of its caller is not that of the cluster. */
+const NOW_MS = 20;
 
 export class DueLane {
   /** The last read, if this node's own writes may add to its answer. */
@@ -20,12 +22,16 @@ export class DueLane {
   /** The number of rows at which more are read. */
   private refillAt = 0;
   private reserves = false;
+  /** The number of schedules that the last read took, if it left others for the other nodes. */
+  private lastPart = 0;
   /** The number of recent ends. It fades with the monotonic time since `at`. */
   private readonly pace = { ends: 0, at: 0 };
 
+  /** `passOn` asks another runner to read. */
   constructor(
     private readonly state: 'waiting' | 'givenUp',
     private readonly held: HeldRows,
+    private readonly passOn?: () => void,
   ) {}
 
   /** The index may have more, and most of what was read has begun. */
@@ -58,6 +64,12 @@ export class DueLane {
     if (covered === undefined || dueAt > covered.until) return false;
     if (this.size >= covered.limit || held.all.freeBytes <= 0) this.fullSince ??= held.all.now();
     return this.fullSince === undefined;
+  }
+
+  /** Whether this node runs a new schedule of its own without a reservation. It takes only one, so that a batch is shared. */
+  keeps(dueAt: number, { isRunner, isPaused, freePlaces, concurrency }: Demand): boolean {
+    const isIdle = freePlaces === concurrency && this.size === 0 && this.fullSince === undefined;
+    return this.reserves && isRunner && !isPaused && isIdle && dueAt <= this.held.all.now() + NOW_MS;
   }
 
   /** `allowance`: the budget has room for so many more rows. */
@@ -103,7 +115,7 @@ export class DueLane {
   }
 
   /** The answer adds to what this node holds. Schedules that are not due yet never keep out due ones. */
-  private askForMore({ freePlaces }: Demand, stock: number, now: number): Question {
+  private askForMore({ freePlaces, share }: Demand, stock: number, now: number): Question {
     const { held, state } = this;
     const looksAhead = this.size < freePlaces + stock;
     const limit = freePlaces + Math.max(0, stock - this.size);
@@ -113,7 +125,26 @@ export class DueLane {
       this.refillAt = isCut ? this.size - rows.length * (1 - LOW) : this.size * LOW;
     };
     const until = looksAhead ? now + AHEAD_MS : now;
-    return { query: { handler: held.handler, state, until, limit }, reserves: true, take };
+    const whole = { query: { handler: held.handler, state, until, limit }, reserves: true, take };
+    // With short runs or a backlog, all nodes get work anyway.
+    if (stock > 0 || this.fullSince !== undefined) return whole;
+    return { ...whole, narrow: (unreserved) => this.askForPart(whole, unreserved, share.count) };
+  }
+
+  /** Leaves the other runners their parts of a batch. The part doubles while they do not take theirs. */
+  private askForPart({ query, take }: Question, unreserved: number, runners: number): Question | undefined {
+    const endsInSecond = Math.round((this.measurePace() * 1_000) / STOCK_MS.reserved);
+    const part = Math.max(Math.ceil(unreserved / runners), 2 * this.lastPart, endsInSecond);
+    const limit = Math.min(query.limit, part);
+    this.lastPart = 0;
+    if (unreserved === 0) return void take([]);
+    const takePart = (rows: readonly IndexedSchedule[]): void => {
+      take(rows);
+      if (rows.length < limit || unreserved <= limit) return;
+      if (limit < query.limit) this.lastPart = limit;
+      this.passOn?.();
+    };
+    return { query: { ...query, limit }, reserves: true, take: takePart };
   }
 
   private enter(rows: readonly IndexedSchedule[], freePlaces: number, hasMore: boolean, now: number): void {

@@ -17,7 +17,7 @@ import { readableOf } from '../rows.js';
 import { HORIZON_MS, type Demand, type Question } from './demand.js';
 import { DueLane } from './due-lane.js';
 import { HeldRows, type Holdings } from './held-rows.js';
-import { reservationAt } from './reservations.js';
+import { countUnreserved, reservationAt } from './reservations.js';
 import { RunningLane, type Owners } from './running-lane.js';
 
 /** The most that all handlers together hold, beside the schedules for their places. */
@@ -40,6 +40,8 @@ interface Handler {
 }
 
 export class ScheduleWindow {
+  /** Called when a read has left schedules of this handler for another runner. */
+  passOn: (handler: string) => void = () => undefined;
   private readonly handlers = new Map<string, Handler>();
   /** Those that take part in the next read. */
   private readonly asking = new Set<Handler>();
@@ -68,7 +70,9 @@ export class ScheduleWindow {
 
   /** This node has become a runner of the handler. */
   follow(name: string, demand: () => Demand): void {
-    const handler = this.handlers.get(name) ?? createHandler(new HeldRows(name, this.holdings), demand);
+    const handler =
+      this.handlers.get(name) ??
+      createHandler(new HeldRows(name, this.holdings), demand, () => this.passOn(name));
     this.handlers.set(name, handler);
     handler.waiting.restart();
     handler.running.doubt('others');
@@ -101,6 +105,15 @@ export class ScheduleWindow {
     this.readSoon(handler);
   }
 
+  /** A schedule of this handler is due soon, and no other runner knows of it. False if another one could begin it sooner. */
+  offer(name: string): boolean {
+    const handler = this.handlers.get(name);
+    const demand = handler?.demand();
+    if (!handler || !demand?.isRunner || (demand.freePlaces === 0 && demand.share.count > 1)) return false;
+    this.readSoon(handler, 0);
+    return true;
+  }
+
   stop(): void {
     for (const handler of this.handlers.values()) {
       handler.timer?.();
@@ -112,10 +125,10 @@ export class ScheduleWindow {
     return this.handlers.get(id.slice(0, id.indexOf('/')));
   }
 
-  private readSoon(handler: Handler): void {
+  /** `others`: the number of further nodes that read for the same cause. */
+  private readSoon(handler: Handler, others = handler.demand().share.count - 1): void {
     if (handler.timer) return;
     const { runtime } = this.requests.settings;
-    const others = handler.demand().share.count - 1;
     const turnMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
     handler.timer = runtime.background(Math.max(0, this.restsUntil - runtime.mono()) + turnMs, () => {
       handler.timer = undefined;
@@ -132,7 +145,8 @@ export class ScheduleWindow {
   private readInTurn(): Promise<void> {
     return (this.next ??= this.requests.inTurn(async () => {
       this.next = undefined;
-      const questions = this.gatherQuestions();
+      const gathered = this.gatherQuestions();
+      const questions = gathered.some(({ narrow }) => narrow) ? await this.narrowAll(gathered) : gathered;
       for (const reserves of [false, true]) {
         const alike = questions.filter((question) => question.reserves === reserves);
         if (alike.length > 0) await this.read(alike, reserves);
@@ -156,6 +170,21 @@ export class ScheduleWindow {
         checksRuns ? running.ask(demand, this.owners) : undefined,
       ].filter((question) => question !== undefined);
     });
+  }
+
+  private async narrowAll(questions: readonly Question[]): Promise<readonly Question[]> {
+    const { requests, holdings } = this;
+    if (!requests.index.reserve || !requests.index.countDue) return questions;
+    const open = questions.filter(({ narrow }) => narrow);
+    const counts = await countUnreserved(
+      open.map(({ query }) => query),
+      holdings.now(),
+      (queries) => requests.ask(async (index, signal) => index.countDue?.(queries, signal)),
+    );
+    return [
+      ...questions.filter(({ narrow }) => !narrow),
+      ...open.flatMap(({ narrow }, at) => narrow?.(counts[at] ?? Infinity) ?? []),
+    ];
   }
 
   private reviewOwners(): void {
@@ -213,12 +242,15 @@ export class ScheduleWindow {
 
   private takeWritten(
     handler: Handler,
-    { id, row }: ScheduleWrite,
+    { id, expected, row }: ScheduleWrite,
     { stored }: Extract<WriteOutcome, { readonly type: 'done' }>,
   ): void {
-    if (row && this.admits(handler, row))
+    const isNew = expected === undefined && row?.state === 'waiting';
+    if (row && (this.admits(handler, row) || (isNew && handler.waiting.keeps(row.dueAt, handler.demand()))))
       return handler.held.put(row.state, { id, revision: row.revision, bytes: row.bytes }, stored);
     handler.held.remove(id);
+    // The call offers it to one of the runners.
+    if (isNew && handler.demand().share.count > 1) return;
     if (
       row?.state === 'waiting' &&
       handler.waiting.needsWake &&
@@ -228,8 +260,8 @@ export class ScheduleWindow {
   }
 }
 
-function createHandler(held: HeldRows, demand: () => Demand): Handler {
-  const [waiting, givenUp] = [new DueLane('waiting', held), new DueLane('givenUp', held)];
+function createHandler(held: HeldRows, demand: () => Demand, passOn: () => void): Handler {
+  const [waiting, givenUp] = [new DueLane('waiting', held, passOn), new DueLane('givenUp', held)];
   return {
     demand,
     held,
