@@ -56,6 +56,7 @@ const NEEDS = {
   'test/cluster/single-host': ['the git history', 'tar'],
   'test/cluster/start': ['SQLite'],
   'test/docs/deployment': ['nsd'],
+  'test/docs/runbooks.system': ['jq'],
   'test/hosts/': ['root', 'ip', 'nft'],
   'test/hosts/epmd': ['epmd'],
   'test/integration/dns': ['nsd'],
