@@ -26,6 +26,9 @@ const FOR_SPECS = [
   'reflect-metadata',
 ];
 
+/** Specs that run at the same time must draw their ports from one source. */
+const FREE_PORT = 'scripts/free-port.mjs';
+
 const PROTOCOL = '@nest-cluster/protocol';
 const CORE = '@nest-cluster/core';
 const TESTING = '@nest-cluster/testing';
@@ -238,7 +241,8 @@ export function violations(files, declared) {
         const to = place(target);
         if (to.home === from.home) rule = from.top === 'libs' ? brokenInside(from, to, isSpec) : undefined;
         else if (target.startsWith('libs/')) rule = 'libs are imported by package name';
-        else if (from.top === 'libs') rule = 'a library must not import files outside its folder';
+        else if (from.top === 'libs' && !(isSpec && target === FREE_PORT))
+          rule = 'a library must not import files outside its folder';
       } else rule = brokenByName(from, used, isSpec, declared);
       if (rule) found.push({ path, line: used.line, what: `imports ${used.name}`, rule });
     }

@@ -1,9 +1,10 @@
 // Starts a server for `npm start -- --engine redis`, from a program on the PATH. It ends with this process.
 import { spawn, spawnSync } from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { createServer, connect } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { freePort } from './free-port.mjs';
 
 const RETRY_MS = 50;
 const START_MS = 30_000;
@@ -84,16 +85,6 @@ export async function startEngine(name) {
 
 function missing(name, program) {
   return `${program} is not on the PATH. Install the server of ${name}, or leave out --engine: the cluster needs no other program.`;
-}
-
-function freePort() {
-  return new Promise((resolve, reject) => {
-    const server = createServer().once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
-  });
 }
 
 function accepts(port) {

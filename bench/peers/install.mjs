@@ -10,9 +10,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '../../scripts/free-port.mjs';
 import { until } from '../processes.mjs';
 
 export const FOLDER = join(tmpdir(), 'nest-cluster-bench-peers');
@@ -69,14 +70,4 @@ function accepts(port) {
   });
 }
 
-export const freePorts = (count) => Promise.all(Array.from({ length: count }, freePort));
-
-function freePort() {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
-  });
-}
+export const freePorts = (count) => Promise.all(Array.from({ length: count }, () => freePort()));

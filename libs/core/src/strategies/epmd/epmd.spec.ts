@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { once } from 'node:events';
+import { freePort } from '../../../../../scripts/free-port.mjs';
 import type { ClusterStrategy, StrategyContext } from '../../ports/cluster-strategy.js';
 import { names, register } from './epmd-client.js';
 import { epmd } from './epmd.js';
@@ -12,14 +13,6 @@ async function listening(server: Server): Promise<number> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   return (server.address() as AddressInfo).port;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await listening(server);
-  server.close();
-  await once(server, 'close');
-  return port;
 }
 
 describe('epmd', () => {

@@ -1,19 +1,11 @@
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect } from 'node:net';
+import type { Socket } from 'node:net';
 import { once } from 'node:events';
+import { freePort } from '../../../../../scripts/free-port.mjs';
 import { lookUp, names, register } from './epmd-client.js';
 import { PortMapper } from './port-mapper.js';
 import { until } from '../../ports/until.fixture.js';
 import type { HostPort } from '../../ports/contact-point.js';
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
 
 describe('PortMapper', () => {
   let address: HostPort;

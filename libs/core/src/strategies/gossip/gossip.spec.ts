@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { freePort } from '../../../../../scripts/free-port.mjs';
 import type {
   ClusterStrategy,
   ContactPoint,
@@ -14,14 +15,6 @@ import { until } from '../../ports/until.fixture.js';
 import { LOOPBACK_INTERFACE } from '../../ports/platform.fixture.js';
 
 const GROUP = '230.1.1.251';
-
-async function freePort(): Promise<number> {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1');
-  await once(socket, 'listening');
-  const { port } = socket.address();
-  await new Promise<void>((resolve) => socket.close(() => resolve()));
-  return port;
-}
 
 /** A node as its strategy sees it. */
 class Node {

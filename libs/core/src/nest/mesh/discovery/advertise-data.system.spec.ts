@@ -2,19 +2,12 @@
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
+import { freePort } from '../../../../../../scripts/free-port.mjs';
 import { Board } from '../../board.fixture.js';
 import type { ClusterOptions } from '../../options/cluster-options.js';
 import { ClusterModule } from '../../cluster.module.js';
 import { ClusterStore } from '../../store/cluster-store.js';
 import { until } from '../../../ports/until.fixture.js';
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 describe('advertiseData', () => {
   const running: INestApplicationContext[] = [];
