@@ -1,10 +1,12 @@
 // Which tests run when. The name or folder of a spec decides its tier, and a mark in the name of a test moves that test to another one.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** The test bounds elapsed or processor time, so it runs while nothing else does. */
 export const TIMED = '(timed)';
 /** The test is a further variant of one that CI runs. */
 export const LONG = '(long)';
+/** A skipped conformance test checks something that the tested system does not have. */
+export const NOT_APPLICABLE = '(does not apply';
 
 /** Elapsed seconds of the slow specs on two cores. `UPDATE_SECONDS=1` writes those of a run. */
 export const SECONDS_FILE = new URL('../test/seconds.json', import.meta.url);
@@ -55,6 +57,17 @@ export function tierIn(project, path) {
   if (!ON_ALL_BACKENDS.test(path)) return undefined;
   if (project === 'engine') return 'virtual';
   return path.includes('.backends-ci.') ? 'system' : 'long';
+}
+
+/** @type {(folders?: readonly string[]) => string[]} */
+export function listSpecs(folders = ['apps', 'libs', 'test']) {
+  return folders.flatMap((folder) =>
+    readdirSync(new URL(`../${folder}`, import.meta.url), { withFileTypes: true }).flatMap((entry) => {
+      const path = `${folder}/${entry.name}`;
+      if (entry.isDirectory()) return ['node_modules', 'dist'].includes(entry.name) ? [] : listSpecs([path]);
+      return entry.name.endsWith('.spec.ts') ? [path] : [];
+    }),
+  );
 }
 
 /** @type {() => Record<string, number>} */

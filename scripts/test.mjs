@@ -2,7 +2,7 @@
 // single Jest run: npm test -- libs/core
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,16 @@ import { bundlePrograms } from './bundle-programs.mjs';
 import { prepareSqlite } from './sqlite.mjs';
 import { packTarballs } from './tarballs.mjs';
 import { missingFor } from './test-needs.mjs';
-import { listRuns, LONG, packShards, readSeconds, SECONDS_FILE, TIMED } from './test-tiers.mjs';
+import {
+  listRuns,
+  listSpecs,
+  LONG,
+  NOT_APPLICABLE,
+  packShards,
+  readSeconds,
+  SECONDS_FILE,
+  TIMED,
+} from './test-tiers.mjs';
 
 const CORES = availableParallelism();
 /** System tests wait half of the time, so they share the cores well. The others of one worker need the machine for themselves. */
@@ -19,15 +28,16 @@ const SLOWEST = 20;
 /** Shorter specs are not worth a line in the table of seconds, unless they have the machine for themselves. */
 const NOTED_SECONDS = 10;
 const FAILURE_LINES = 12;
-const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], seconds: [] };
-/** Marks a conformance test of something that the tested system does not have. */
-const NOT_APPLICABLE = '(does not apply';
+const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], files: [] };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const jest = join(root, 'node_modules/jest/bin/jest.js');
 const [tier, ...own] = process.argv.slice(2);
 // TEST_SHARD=2/3 runs the second of three shards, so that several machines can share a tier.
 const [shard, shards] = (process.env.TEST_SHARD ?? '1/1').split('/').map(Number);
+// The release gate names the runs that it still needs, and the file that collects their results.
+const gate = process.env.TEST_GATE === undefined ? undefined : JSON.parse(process.env.TEST_GATE);
+delete process.env.TEST_GATE;
 const reports = mkdtempSync(join(tmpdir(), 'nest-cluster-test-'));
 const pathOf = (file) => relative(root, file).split(sep).join('/');
 
@@ -52,10 +62,13 @@ async function runJest(args, names = /(?:)/, env = {}) {
     failed: report.numFailedTests + report.numRuntimeErrorTestSuites || (code === 0 ? 0 : 1),
     failures: failuresOf(report),
     skipped: skippedIn(report, names),
-    seconds: report.testResults.map(({ name, startTime, endTime }) => [
-      pathOf(name),
-      (endTime - startTime) / 1_000,
-    ]),
+    files: report.testResults.map((file) => ({
+      path: pathOf(file.name),
+      // If Jest fails and blames no spec, none of them counts as passed.
+      hasFailed: file.status === 'failed' || (code !== 0 && report.numFailedTestSuites === 0),
+      seconds: (file.endTime - file.startTime) / 1_000,
+      skipped: skippedIn({ testResults: [file] }, names),
+    })),
   };
 }
 
@@ -73,7 +86,13 @@ async function runGroup(runs) {
   const filter = `--filter=${join(root, 'scripts/test-filter.cjs')}`;
   const result = await runJest([...args, filter], names, { SPEC_LIST: list });
   const nameOf = (path) => runs.find((run) => run.path === path).name;
-  return { ...result, seconds: result.seconds.map(([path, seconds]) => [nameOf(path), seconds]) };
+  const files = result.files.map(({ path, ...file }) => ({ name: nameOf(path), ...file }));
+  files.forEach(reportToGate);
+  return { ...result, files };
+}
+
+function reportToGate(result) {
+  if (gate) appendFileSync(gate.file, `${JSON.stringify({ ...result, commit: gate.commit })}\n`);
 }
 
 /** The long tier runs one spec at a time, so it takes the tests that have both marks. */
@@ -105,22 +124,17 @@ function failuresOf({ testResults }) {
     });
 }
 
-function listSpecs(folder) {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) return ['node_modules', 'dist'].includes(entry.name) ? [] : listSpecs(path);
-    return entry.name.endsWith('.spec.ts') ? [pathOf(path)] : [];
-  });
-}
-
 /** Runs the specs of the shard for which this machine has all that they need. */
 async function runTier() {
-  const paths = ['apps', 'libs', 'test'].flatMap((folder) => listSpecs(join(root, folder)));
-  const { runs: all } = packShards(listRuns(tier, paths), shards)[shard - 1];
+  const chosen = listRuns(tier, listSpecs()).filter(({ name }) => gate?.names.includes(name) ?? true);
+  const { runs: all } = packShards(chosen, shards)[shard - 1];
   const lacking = all.filter(({ path }) => missingFor(path).length > 0);
   const runs = all.filter((run) => !lacking.includes(run));
   if (runs.some(({ path }) => readFileSync(join(root, path), 'utf8').includes('packInto('))) packOnce();
   const skipped = lacking.map(({ name, path }) => `${name} (needs ${missingFor(path).join(', ')})`);
+  lacking.forEach(({ name }, at) =>
+    reportToGate({ name, hasFailed: false, seconds: 0, skipped: [skipped[at]] }),
+  );
   const results = [{ ...NOTHING, skipped }];
   const groupOf = ({ project, only }) => `${project} ${only}`;
   for (const group of new Set(runs.map(groupOf)))
@@ -137,7 +151,7 @@ function packOnce() {
 /** Each command takes a file of any tier. Tests that the arguments leave out do not count as skipped. */
 async function runOwn() {
   const args = WORKERS[tier] === 1 ? ['--runInBand', ...own] : own;
-  return [{ ...(await runJest(args)), skipped: [], seconds: [] }];
+  return [{ ...(await runJest(args)), skipped: [], files: [] }];
 }
 
 function reportSeconds(seconds) {
@@ -159,7 +173,7 @@ const needsDisks =
 if (needsDisks) prepareSqlite();
 process.env.PROGRAM_BUNDLES = await bundlePrograms();
 const results = await (own.length > 0 ? runOwn() : runTier());
-reportSeconds(results.flatMap(({ seconds }) => seconds));
+reportSeconds(results.flatMap(({ files }) => files.map(({ name, seconds }) => [name, seconds])));
 rmSync(reports, { recursive: true, force: true });
 
 const skipped = results.flatMap((result) => result.skipped);

@@ -1,0 +1,122 @@
+// Runs all that a release must pass, and keeps the results, so that a second call continues an interrupted one.
+//
+// node scripts/gate.mjs [--since <commit>] [--report] [pattern of files]...
+import { execFileSync, spawnSync } from 'node:child_process';
+import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { listRuns, listSpecs, NOT_APPLICABLE, packShards } from './test-tiers.mjs';
+
+/** @typedef {{ name: string, commit: string, hasFailed: boolean, seconds: number, skipped: string[] }} Result */
+
+const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
+const CHECK = 'npm run check';
+/** An interruption loses the work of at most one shard. */
+const SHARD_SECONDS = 600;
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const file = join(root, 'test-results/gate.jsonl');
+const { values: options, positionals: patterns } = parseArgs({
+  options: { since: { type: 'string' }, report: { type: 'boolean' } },
+  allowPositionals: true,
+});
+
+/** @type {(...args: string[]) => string} */
+const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
+
+const commit = git('rev-parse', 'HEAD');
+const since = git('rev-parse', '--verify', `${options.since ?? commit}^{commit}`);
+const accepted = new Set([since, ...git('rev-list', `${since}..HEAD`).split('\n')]);
+const specs = listSpecs();
+const tiers = TIERS.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
+const names = [CHECK, ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name))];
+
+/** @type {() => Result[]} */
+function readResults() {
+  const lines = readFileSync(file, { encoding: 'utf8', flag: 'a+' }).split('\n').filter(Boolean);
+  return lines.map((line) => JSON.parse(line)).filter((result) => accepted.has(result.commit));
+}
+
+/** @type {(results: Result[], name: string) => 'passed' | 'failed' | 'skipped' | 'missing'} */
+function statusOf(results, name) {
+  const result = results.findLast((each) => each.name === name);
+  if (result === undefined) return 'missing';
+  if (result.hasFailed) return 'failed';
+  return result.skipped.every((line) => line.includes(NOT_APPLICABLE)) ? 'passed' : 'skipped';
+}
+
+/** @type {(results: Result[]) => string} */
+function countStatuses(results) {
+  const statuses = names.map((name) => statusOf(results, name));
+  return ['passed', 'failed', 'skipped', 'missing']
+    .map((status) => `${statuses.filter((each) => each === status).length} ${status}`)
+    .join(', ');
+}
+
+/** @type {(title: string, command: string, env?: Record<string, string>) => boolean} */
+function runStep(title, command, env = {}) {
+  if (git('status', '--porcelain') !== '' || git('rev-parse', 'HEAD') !== commit) {
+    console.error(
+      `The files differ from commit ${commit.slice(0, 8)}. Commit your changes, and start the gate again.`,
+    );
+    process.exit(2);
+  }
+  console.log(`GATE ${title}; files so far: ${countStatuses(readResults())}`);
+  return (
+    spawnSync(command, { cwd: root, shell: true, stdio: 'inherit', env: { ...process.env, ...env } })
+      .status === 0
+  );
+}
+
+function runCheck() {
+  const start = Date.now();
+  const hasFailed = !runStep(CHECK, CHECK);
+  const result = { name: CHECK, hasFailed, seconds: (Date.now() - start) / 1_000, skipped: [], commit };
+  appendFileSync(file, `${JSON.stringify(result)}\n`);
+}
+
+function runPending() {
+  const results = readResults();
+  const isPending = (name) =>
+    patterns.length > 0
+      ? patterns.some((pattern) => new RegExp(pattern).test(name))
+      : statusOf(results, name) !== 'passed';
+  if (patterns.length > 0 && !names.some(isPending))
+    throw new Error(`No file matches ${patterns.join(' or ')}`);
+  if (isPending(CHECK)) runCheck();
+  const shards = tiers.flatMap(({ tier, runs }) => {
+    const pending = runs.filter(({ name }) => isPending(name));
+    const count = Math.min(pending.length, Math.ceil(packShards(pending, 1)[0].seconds / SHARD_SECONDS));
+    return packShards(pending, count).map((shard) => ({ tier, ...shard }));
+  });
+  for (const [at, { tier, runs }] of shards.entries())
+    runStep(`shard ${at + 1} of ${shards.length} (${tier})`, `node scripts/test.mjs ${tier}`, {
+      TEST_SHARD: '1/1',
+      TEST_GATE: JSON.stringify({ file, commit, names: runs.map(({ name }) => name) }),
+    });
+}
+
+/** Files that have not passed come last, because often only the end of a log is read. */
+function printReport() {
+  const results = readResults();
+  const open = names.filter((name) => statusOf(results, name) !== 'passed');
+  for (const name of [...names.filter((each) => !open.includes(each)), ...open]) {
+    const own = results.filter((result) => result.name === name);
+    const { seconds = 0, commit: tested = '-', skipped = [] } = own.pop() ?? {};
+    const note = own.some(({ hasFailed }) => hasFailed) ? ' (has failed before)' : '';
+    const columns = [
+      statusOf(results, name).padEnd(7),
+      `${seconds.toFixed(0).padStart(4)} s`,
+      tested.slice(0, 8).padEnd(8),
+    ];
+    console.log(`${columns.join(' ')} ${name}${note}`);
+    for (const line of skipped) console.log(`  SKIPPED ${line}`);
+  }
+  console.log(`Files: ${countStatuses(results)}`);
+  process.exitCode = open.length > 0 ? 1 : 0;
+}
+
+mkdirSync(dirname(file), { recursive: true });
+if (!options.report) runPending();
+printReport();

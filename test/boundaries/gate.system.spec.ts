@@ -1,0 +1,99 @@
+/** The release gate, with the real runner and Jest, in a repository of a few specs. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+const ROOT = join(__dirname, '../..');
+const QUICK = 'test/features/a.spec.ts';
+const SLOW = 'test/long/b.spec.ts';
+let folder: string;
+
+const git = (...args: string[]): string =>
+  execFileSync('git', ['-c', 'user.name=Ada', '-c', 'user.email=ada@example.com', ...args], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
+
+function commitFiles(files: Readonly<Record<string, string>>): string {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+  git('add', '.');
+  git('commit', '--no-gpg-sign', '-m', 'Change the specs');
+  return git('rev-parse', 'HEAD').slice(0, 8);
+}
+
+function runGate(...args: string[]): { status: number | null; lines: string[] } {
+  const { status, stdout } = spawnSync(process.execPath, ['scripts/gate.mjs', ...args], {
+    cwd: folder,
+    encoding: 'utf8',
+    env: { PATH: process.env['PATH'] },
+    timeout: 100_000,
+  });
+  return { status, lines: stdout.split('\n').map((line) => line.replace(/ +\d+ s /, ' ').trim()) };
+}
+
+const endsWith = (status: number, ...lines: string[]) => ({ status, lines: expect.arrayContaining(lines) });
+
+beforeAll(() => {
+  folder = realpathSync(mkdtempSync(join(tmpdir(), 'gate-')));
+  for (const path of ['scripts', 'test/support/releases.json'])
+    cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  for (const name of ['apps', 'libs']) mkdirSync(join(folder, name));
+  git('init', '--quiet');
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it('continues after an interruption, and passes only when each file has', () => {
+  const first = commitFiles({
+    '.gitignore': 'node_modules\ntest-results',
+    'package.json': JSON.stringify({
+      scripts: { check: 'exit 0' },
+      jest: { displayName: 'specs', transform: {} },
+    }),
+    'scripts/bundle-programs.mjs': 'export const bundlePrograms = () => "";',
+    'scripts/sqlite.mjs': 'export const prepareSqlite = () => {}, hasSqlite = () => false;',
+    'test/seconds.json': '{}',
+    [QUICK]: `it('runs', () => require('fs').appendFileSync('test-results/runs', 'a')); it.skip('votes (does not apply)', () => {});`,
+    [SLOW]: `it('is interrupted', () => void process.kill(process.pid, 'SIGKILL'));`,
+  });
+  const countRuns = (): number => readFileSync(join(folder, 'test-results/runs')).length;
+  expect(runGate()).toEqual(
+    endsWith(
+      1,
+      `passed ${first} ${QUICK}`,
+      `SKIPPED ${QUICK}: votes (does not apply)`,
+      'Files: 2 passed, 0 failed, 0 skipped, 1 missing',
+    ),
+  );
+
+  const disk = 'test/cluster/disk.spec.ts';
+  const second = commitFiles({ [SLOW]: `it('fails', () => expect(1).toBe(2));`, [disk]: '' });
+  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 0 passed, 0 failed, 0 skipped, 4 missing'));
+  expect(runGate('--since', first)).toEqual(
+    endsWith(1, `failed ${second} ${SLOW}`, `skipped ${second} ${disk}`, `SKIPPED ${disk} (needs SQLite)`),
+  );
+
+  rmSync(join(folder, disk));
+  expect(runGate().status).toBe(2);
+  const third = commitFiles({ [SLOW]: `it('passes', () => {});` });
+  expect(runGate('--since', first)).toEqual(
+    endsWith(0, `passed ${first} ${QUICK}`, `passed ${third} ${SLOW} (has failed before)`),
+  );
+  expect(countRuns()).toBe(1);
+
+  expect(runGate('--since', first, 'features')).toEqual(endsWith(0, `passed ${third} ${QUICK}`));
+  expect(countRuns()).toBe(2);
+});
