@@ -15,7 +15,8 @@ export function buildOf(source) {
   const isCheckout = existsSync(join(source, 'libs/core/dist'));
   const name = isCheckout ? basename(resolve(source)) : source;
   const folder = isCheckout ? copied(source, join(CACHE, name)) : compiled(source);
-  cpSync(join(ROOT, 'bench'), join(folder, 'bench'), { recursive: true });
+  for (const path of ['bench', 'scripts/free-port.mjs'])
+    cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   return { name, program: (file) => join(folder, relative(ROOT, file)) };
 }
 

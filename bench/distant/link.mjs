@@ -1,26 +1,11 @@
-// A proxy that puts a server at a distance, and counts the bytes in both directions.
-import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { DelayingProxy } from '../../test/days/dist/real/delaying-proxy.js';
 
-/** Only the answers wait, because each timer adds its own inaccuracy. Timers of the same length keep their order. */
+/** Puts a server at a distance. Only its answers wait, because each timer adds its own inaccuracy. */
 export async function openLink(serverUrl, latencyMs) {
   const url = new URL(serverUrl);
-  const { hostname: host, port } = url;
-  const link = { bytes: 0 };
-  const forward = (from, to, send) =>
-    from
-      .on('error', () => undefined)
-      .on('close', () => send(() => to.end()))
-      .on('data', (chunk) => {
-        link.bytes += chunk.length;
-        send(() => to.write(chunk));
-      });
-  const proxy = createServer({ noDelay: true }, (near) => {
-    const far = connect({ host, port: Number(port), noDelay: true });
-    forward(near, far, (act) => act());
-    forward(far, near, (act) => setTimeout(() => act(), latencyMs));
-  });
-  await once(proxy.listen(0, host).unref(), 'listening');
-  url.port = proxy.address().port;
-  return Object.assign(link, { url: url.href });
+  const proxy = new DelayingProxy(Number(url.port), (direction) =>
+    direction === 'answer' ? latencyMs : null,
+  );
+  url.port = await proxy.listen();
+  return Object.assign(proxy, { url: url.href });
 }

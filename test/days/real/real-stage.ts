@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Launch, Note } from '../story/notes.js';
 import type { Stage, StageProcess } from '../story/stage.js';
 import type { Outage, Setup } from '../story/story.js';
-import { Line } from './line.js';
+import { DelayingProxy } from './delaying-proxy.js';
 
 export interface Venue {
   /** The compiled `node.ts`. */
@@ -17,7 +17,7 @@ export interface Venue {
 const KEEPALIVE_MS = 60_000;
 
 export class RealStage implements Stage {
-  private readonly children = new Map<Line, Promise<ChildProcess>>();
+  private readonly children = new Map<DelayingProxy, Promise<ChildProcess>>();
   private slowness = { latencyMs: 0, until: 0 };
   private restarts = Promise.resolve();
 
@@ -36,7 +36,7 @@ export class RealStage implements Stage {
 
   launch(launch: Launch, write: (note: Note) => void): StageProcess {
     const { program, server, urlAt } = this.venue;
-    const line = new Line(
+    const line = new DelayingProxy(
       server.port,
       () => Math.random() * (this.now < this.slowness.until ? this.slowness : this.setup).latencyMs,
     );

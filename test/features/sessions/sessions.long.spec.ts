@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ENGINES, type EngineServer } from '../../integration/engines/engines.js';
-import { DistantServer } from '../../support/distant-server.js';
+import { DelayingProxy } from '../../days/real/delaying-proxy.js';
 import { ProcessDriver } from '../../support/process-driver.js';
 import { programOfRelease } from '../../support/release.js';
 import { until } from '../../support/until.js';
@@ -17,7 +17,7 @@ const TEST_MS = 280_000;
 for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
   engine.describe(`web sessions on ${engine.name}`, () => {
     let server: EngineServer;
-    let distant: DistantServer;
+    let distant: DelayingProxy;
     let nodes: ProcessDriver[];
     let started: ProcessDriver[];
 
@@ -45,7 +45,7 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
 
     beforeEach(async () => {
       [nodes, started, server] = [[], [], await engine.start()];
-      distant = await DistantServer.start(server.port);
+      distant = await DelayingProxy.start(server.port);
     }, TEST_MS);
 
     afterEach(async () => {

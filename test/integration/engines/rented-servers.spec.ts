@@ -12,7 +12,7 @@ import { natsEngine } from '@nest-cluster/nats';
 import { postgresEngine } from '@nest-cluster/postgres';
 import { redisEngine } from '@nest-cluster/redis';
 import { FakeKubernetes } from '@nest-cluster/testing';
-import { DistantServer } from '../../support/distant-server.js';
+import { DelayingProxy } from '../../days/real/delaying-proxy.js';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { documented } from './documented.js';
@@ -115,7 +115,7 @@ describePostgres('one URL of PostgreSQL', () => {
     scope.lines.length = 0;
     const url = urlOf(server.port);
     // The pooler delivers the notifications that arrive during a statement, so its statements are slow here.
-    const distant = scope.own(await DistantServer.start(server.port));
+    const distant = scope.own(await DelayingProxy.start(server.port));
     distant.latencyMs = 200;
     const listenUrl = urlOf(scope.own(await startPgBouncer(distant.port)).port);
     await expectNeverGreen(by({ url, listenUrl }), /cannot receive messages.*LISTEN_URL.*session mode/);

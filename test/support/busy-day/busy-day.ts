@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Engine } from '../../integration/engines/engines.js';
-import { DistantServer } from '../distant-server.js';
+import { DelayingProxy } from '../../days/real/delaying-proxy.js';
 import { forkNodes } from '../fork-nodes.js';
 import { linesOf } from '../lines.js';
 import { ProcessDriver } from '../process-driver.js';
@@ -31,7 +31,7 @@ const SETTINGS = { NODE_OPTIONS: '--expose-gc', NO_COLOR: '1', CLUSTER_STORE_WRI
 /** Without an engine, the replicas form a mesh. */
 export async function runBusyDay(seconds: number, engine?: Engine): Promise<Day> {
   const server = await engine?.start();
-  const distant = server && (await DistantServer.start(server.port));
+  const distant = server && (await DelayingProxy.start(server.port));
   const url = distant && engine?.urlAt(distant.port);
   const nodes =
     url === undefined
@@ -55,7 +55,7 @@ export async function runBusyDay(seconds: number, engine?: Engine): Promise<Day>
 class BusyDay {
   constructor(
     private readonly nodes: readonly ProcessDriver[],
-    private readonly distant: DistantServer | undefined,
+    private readonly distant: DelayingProxy | undefined,
   ) {}
 
   async run(seconds: number): Promise<Omit<Day, 'log'>> {
