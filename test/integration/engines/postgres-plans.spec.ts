@@ -30,7 +30,10 @@ async function useTables(engine: EngineConnection, name: string): Promise<void> 
   const queries = [{ handler: 'h', state: 'waiting', until: 2e12, limit: 2 }] as const;
   await engine.space('store').write({ key: name, bytes, expected: 'absent' }, signal);
   await engine.space('store').read('missing', signal);
-  await engine.records!.write({ key: name, bytes, ttlMs: 60_000, expected: 'any' }, signal);
+  await engine.records!.write(
+    { key: name, bytes, ttlMs: 60_000, expected: 'any', isEssential: false },
+    signal,
+  );
   await engine.records!.read('missing', signal);
   await index.write([{ id, expected: undefined, row }], signal);
   await index.read([id, 'h/missing'], signal);
