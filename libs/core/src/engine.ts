@@ -21,6 +21,7 @@ export { EntryPubSub } from './nest/store/engine/entry-pub-sub.js';
 export { Preparation } from './nest/preparation.js';
 export { ConcurrencyLimit } from './nest/store/engine/concurrency-limit.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
+export { firstRunIdAt, RUN_ID_CHARS } from './ports/run-log.js';
 export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.js';
 // Answers and errors of clients.
 export { asError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';

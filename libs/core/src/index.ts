@@ -8,6 +8,7 @@ export type * from './ports/contact-registry.js';
 export type * from './ports/store-engine.js';
 export type * from './ports/cluster-engine.js';
 export type * from './ports/schedule-index.js';
+export type { RunLog, RunPageQuery, RunRange, RunRow } from './ports/run-log.js';
 export type * from './ports/engine-records.js';
 export type { ControlPlaneCounters } from './ports/control-plane.js';
 export type { Duration, WithDurations } from './ports/duration-options.js';
@@ -23,6 +24,8 @@ export type {
   CancelResult,
   CronEnd,
   CronPastRun,
+  EndedRun,
+  EndedRunResult,
   CronGuarantee,
   CronResult,
   CronRun,

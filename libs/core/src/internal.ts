@@ -156,3 +156,5 @@ export {
   timesOf,
 } from './nest/crons/declaring/job-options.js';
 export { WaitClock } from './ports/wait-clock.js';
+export { readRunQuery } from './nest/crons/history/cluster-run.js';
+export { RunSearch, type RunCounts, type RunCountStep } from './nest/crons/history/run-search.js';

@@ -3,9 +3,16 @@
  * counter are counted. The metrics are removed on shutdown.
  */
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import { Cluster, ClusterDiscovery, ClusterError, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
+import {
+  Cluster,
+  ClusterDiscovery,
+  ClusterError,
+  ClusterLeadership,
+  ClusterStore,
+  type ClusterEvents,
+} from '@nest-cluster/core';
 import { Registry } from 'prom-client';
-import { RESOLVED_OPTIONS, type ResolvedOptions } from '@nest-cluster/core/internal';
+import { OWN_EVENTS, RESOLVED_OPTIONS, type ResolvedOptions } from '@nest-cluster/core/internal';
 import { busMetrics } from './bus-metrics.js';
 import { cronMetrics } from './cron-metrics.js';
 import { linkMetrics } from './link-metrics.js';
@@ -14,6 +21,7 @@ import { Meters } from './meters.js';
 import { nodeMetrics } from './node-metrics.js';
 import { EventTally, Readings } from './readings.js';
 import { rateLimitMetrics } from './rate-limit-metrics.js';
+import { runMetrics } from './run-metrics.js';
 import { sessionMetrics } from './session-metrics.js';
 import { storeMetrics } from './store-metrics.js';
 
@@ -32,6 +40,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
     @Inject(EventTally) tally: EventTally,
     @Inject(Readings) readings: Readings,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
+    @Inject(OWN_EVENTS) events: ClusterEvents,
   ) {
     const isTaken = registry.getSingleMetric('cluster_size') !== undefined;
     // The nodes of a test share their modules, and so the registry. It shows the first of them.
@@ -51,6 +60,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
     rateLimitMetrics(meters, readings);
     sessionMetrics(meters, store);
     cronMetrics(meters, readings);
+    runMetrics(meters, events);
     linkMetrics(meters, { discovery, readings });
   }
 

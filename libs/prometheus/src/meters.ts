@@ -69,6 +69,12 @@ export class Meters {
     });
   }
 
+  /** A histogram that gets each observation when it is made. */
+  liveHistogram(description: Omit<Description<never>, 'read'> & { readonly buckets: number[] }): Histogram {
+    this.names.push(description.name);
+    return new Histogram({ ...description, registers: [this.registry] });
+  }
+
   remove(): void {
     for (const name of this.names) this.registry.removeSingleMetric(name);
   }

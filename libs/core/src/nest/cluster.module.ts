@@ -29,6 +29,7 @@ import {
   RUNTIME,
 } from './tokens.js';
 import { logNotes } from './options/option-reader.js';
+import { RunSearch } from './crons/history/run-search.js';
 import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 import { ClusterStartModule } from './lifecycle/start.module.js';
@@ -177,6 +178,7 @@ function clusterModule(
       ]),
     ],
     exports: [
+      RunSearch,
       ClusterRuntime,
       LocalNode,
       RESOLVED_OPTIONS,

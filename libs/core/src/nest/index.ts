@@ -57,11 +57,19 @@ export type {
 export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/reporting/job-status.js';
 export {
   ClusterCron,
+  OnCronEnded,
   OnCronFailed,
   OnCronInterrupted,
   OnCronMissed,
   OnClusterSchedule,
 } from './crons/declaring/cron.decorators.js';
+export {
+  CronEndedEvent,
+  type ClusterRun,
+  type RunCoverage,
+  type RunPage,
+  type RunQuery,
+} from './crons/history/cluster-run.js';
 export { UnrecoverableError } from './crons/declaring/unrecoverable-error.js';
 export {
   ClusterTick,

@@ -2,6 +2,7 @@
  * Schedules that only the engine holds, for the option `schedules: 'indexed'`. An adapter stores bytes, compares revisions, and sorts
  * by the fields that it is given. `scheduleIndexConformance()` of the testing package checks the result.
  */
+import type { RunLog, RunRow } from './run-log.js';
 
 /** Until it moves to the index, a schedule is an entry of the space `store`. Its key there is this prefix and its id. */
 export const SCHEDULE_ENTRY_PREFIX = 'nest-cluster:reserved:schedule:';
@@ -39,6 +40,8 @@ export interface ScheduleWrite {
   readonly expected: number | undefined;
   /** Null deletes the schedule. */
   readonly row: ScheduleRow | null;
+  /** Rows for `ScheduleIndex.runs`, which are stored in the same step if the write is executed. They must never make it fail. */
+  readonly runs?: readonly RunRow[] | undefined;
 }
 
 /** A write that takes the place of an entry of the space `store`. */
@@ -53,6 +56,8 @@ export interface SchedulesWritten {
   readonly results: readonly (boolean | Error)[];
   /** The latest revision of the space `store`, which saves a run one request. Leave it out if such a revision can be used twice. */
   readonly storeRevision?: number | undefined;
+  /** The `runs` of all executed writes were stored. Otherwise the caller appends them. */
+  readonly hasStoredRuns?: boolean | undefined;
 }
 
 /** Asks for the first schedules of a handler in one state. */
@@ -127,10 +132,14 @@ export interface ScheduleTransaction {
   identify?(): Promise<void>;
   /** Follows a `read` of the same id, and takes effect at the commit. False if its condition failed. */
   write(write: ScheduleWrite): Promise<boolean>;
+  /** Optional. Adds rows to `ScheduleIndex.runs` at the commit. False if it may not; the transaction then goes on. */
+  appendRuns?(rows: readonly RunRow[]): Promise<boolean>;
 }
 
 /** The schedules of one cluster. No call may wait for a transaction of the application, and none may repeat a write by itself. */
 export interface ScheduleIndex {
+  /** Optional. Without it, the history of runs has only the latest ones. */
+  readonly runs?: RunLog;
   /** Executes each write in one atomic step, and none of them later than the last one. Their ids differ. It creates no id that has an entry. */
   write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten>;
   /**

@@ -61,6 +61,7 @@ export function eventData(event: ClusterEvent, reporter: string, mask: KeyMask):
       return { ...head, holder: nodeOf(event.holder) };
     case 'nameFreed':
     case 'handlerFailed':
+    case 'cronEnded':
       return head;
     case 'quorumRaised':
       return { ...head, quorum: event.quorum, nodes: event.nodes, size: event.size };

@@ -104,7 +104,7 @@ export class JobCluster {
   private carryOut(name: string, effect: JobEffect): void {
     if (effect.type === 'write') return this.write(name, effect);
     if (effect.type === 'run') return this.run(name, effect.run);
-    if (effect.type === 'abort') return;
+    if (effect.type !== 'decided') return;
     const { missed, interrupted } = effect.change;
     if (missed) this.report(name, `${missed.count} missed since ${timeOf(missed.since)}`);
     if (interrupted)

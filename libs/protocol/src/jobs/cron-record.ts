@@ -203,6 +203,18 @@ export interface RunEnd {
   readonly endedAt: number;
   /** The `id` of the schedule whose data it received. */
   readonly definitionId?: string | undefined;
+  /** Only for the history of runs. */
+  readonly call?: MethodCall | undefined;
+}
+
+/** What a node has measured during the call of a method. */
+export interface MethodCall {
+  /** How long it took, in milliseconds. */
+  readonly durationMs: number;
+  /** Null without tracing. */
+  readonly traceId: string | null;
+  /** It was asked to stop, because its schedule was cancelled. */
+  readonly isCancelled: boolean;
 }
 
 /** A change of the record. It takes effect when a quorum has stored it. */

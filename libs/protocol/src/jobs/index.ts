@@ -1,3 +1,5 @@
+export * from './ended-runs.js';
+export * from './stored-errors.js';
 export * from './identity.js';
 export * from './instants.js';
 export { createJob } from './job.js';

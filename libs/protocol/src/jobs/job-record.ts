@@ -45,6 +45,7 @@ import {
   withDueTicks,
 } from './owed-ticks.js';
 import type { Instants } from './schedule.js';
+import { shortenMessage, shortenStack } from './stored-errors.js';
 
 export type * from './cron-record.js';
 
@@ -236,8 +237,8 @@ function withPastRun(
     node,
     attempt,
     result,
-    error: message?.slice(0, chars) ?? null,
-    ...(stack && { stack: stack.slice(0, stackChars) }),
+    error: message && shortenMessage(message, chars),
+    ...(stack && { stack: shortenStack(stack, stackChars) }),
   };
   const earlier = stack ? historyOf(record).map(({ stack: _older, ...rest }) => rest) : historyOf(record);
   const failures = how === 'done' ? 0 : failuresOf(record) + Number(how !== 'moved');
@@ -253,7 +254,7 @@ function withResult(
   endedAt: number,
 ): CronRecord {
   const succeededAt = result === 'done' ? endedAt : record.succeededAt;
-  const error = message?.slice(0, record.definition && KEPT.schedule.chars) ?? null;
+  const error = message && record.definition ? shortenMessage(message, KEPT.schedule.chars) : message;
   return { ...record, run: null, last: { scheduledAt, endedAt, node, result, error }, succeededAt };
 }
 

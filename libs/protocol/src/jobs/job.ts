@@ -14,6 +14,7 @@
  * gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
+import { runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
 import {
   decide,
   ended,
@@ -31,7 +32,7 @@ type State =
   /** Nothing to do until this monotonic time. */
   | { readonly type: 'idle'; readonly until: number; readonly dueAt?: number | undefined }
   /** A quorum has to store the change. */
-  | { readonly type: 'deciding'; readonly change: JobChange }
+  | { readonly type: 'deciding'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
   /** The change is stored and reported. A quorum has to store that no other node must report it. */
   | { readonly type: 'reported'; readonly change: JobChange }
   /** `register` contains the claim. */
@@ -83,14 +84,14 @@ class Job implements JobMachine {
       changed: () => ({ type: 'idle', until: 0 }),
       tick: () => this.review(this.config.register()),
     },
-    deciding: { answered: ({ change }, { outcome }) => this.decided(change, outcome) },
+    deciding: { answered: (state, { outcome }) => this.decided(state, outcome) },
     reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
     running: {
       changed: (state) => this.watch(state),
-      ended: ({ run, register }, { result, error, stack, isFinal }) => {
+      ended: ({ run, register }, { result, error, stack, isFinal, call }) => {
         const definitionId = register && definitionOfRun(register.record)?.id;
         return this.record(
-          { run, result, error, stack, isFinal, endedAt: this.now.wall, definitionId },
+          { run, result, error, stack, isFinal, call, endedAt: this.now.wall, definitionId },
           register,
         );
       },
@@ -169,18 +170,20 @@ class Job implements JobMachine {
   private propose(change: JobChange, register: JobRegister | undefined, owner: string): State {
     const { record, missed, interrupted, claim } = change;
     const lost = missed ? { missed } : interrupted && !claim && { interrupted };
+    const runs = runsOfDecision(register?.record, change);
     this.write(
       record && lost ? { ...record, report: { ...lost, owner, at: this.now.wall } } : record,
       register,
       false,
+      runs,
     );
-    return { type: 'deciding', change };
+    return { type: 'deciding', change, runs };
   }
 
-  private decided(change: JobChange, outcome: JobOutcome): State {
+  private decided({ change, runs }: Of<State, 'deciding'>, outcome: JobOutcome): State {
     if (outcome.type === 'conflict') return this.review(outcome.register);
     if (outcome.type !== 'done') return { type: 'idle', until: this.now.mono + CHECK_MS };
-    this.effects.push({ type: 'decided', change });
+    this.effects.push({ type: 'decided', change, runs });
     return outcome.register?.record.report
       ? this.closeReport(change, outcome)
       : this.beginRun(change, outcome.register);
@@ -233,8 +236,10 @@ class Job implements JobMachine {
   /** Another node may have recorded the run as interrupted by then. */
   private record(end: RunEnd, register: JobRegister | undefined): State {
     const record = register && ended(register.record, end, this.planOf(register));
+    const runs = runsOfEnd(register?.record, end);
+    if (record === undefined && runs.length > 0) this.effects.push({ type: 'outdated', runs });
     if (register === undefined || record === undefined) return this.review(register);
-    this.write(record, register, true);
+    this.write(record, register, true, runs);
     return { type: 'recording', end, register };
   }
 
@@ -246,8 +251,13 @@ class Job implements JobMachine {
     return { type: 'retrying', end, register, until: mono + RETRY_MS };
   }
 
-  private write(record: CronRecord | null, register: JobRegister | undefined, isResult: boolean): void {
-    this.effects.push({ type: 'write', record, revision: register?.revision, isResult });
+  private write(
+    record: CronRecord | null,
+    register: JobRegister | undefined,
+    isResult: boolean,
+    runs: readonly EndedRun[] = [],
+  ): void {
+    this.effects.push({ type: 'write', record, revision: register?.revision, isResult, runs });
   }
 }
 

@@ -3,6 +3,7 @@
  * the writes, and runs the method.
  */
 import type { Instant } from '../instant.js';
+import type { EndedRun } from './ended-runs.js';
 import type { Claimant, CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './job-record.js';
 
 /** The register of a job with its decoded record. */
@@ -62,9 +63,13 @@ export type JobEffect =
       readonly revision: number | undefined;
       /** The write records how a run ended. */
       readonly isResult: boolean;
+      /** What the write adds to the history. */
+      readonly runs: readonly EndedRun[];
     }
+  /** These runs have ended on this node, but change the record no more. */
+  | { readonly type: 'outdated'; readonly runs: readonly EndedRun[] }
   /** A quorum has stored this change. */
-  | { readonly type: 'decided'; readonly change: JobChange }
+  | { readonly type: 'decided'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
   /** Call the method. Ends with `ended`. */
   | { readonly type: 'run'; readonly run: CronRun; readonly record: CronRecord }
   /** Ask the method to stop. */

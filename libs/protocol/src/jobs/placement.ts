@@ -26,6 +26,10 @@ export interface JobOffer {
   readonly stoodIn?: boolean | undefined;
   /** It is a handler with `runOn: 'any'`. */
   readonly isSpread?: boolean | undefined;
+  /** The option of a handler, for operators. */
+  readonly concurrency?: number | undefined;
+  /** For how many milliseconds the node keeps the runs of the method. */
+  readonly keepRunsMs?: number | undefined;
 }
 
 /** An offer, as the other nodes see it. */

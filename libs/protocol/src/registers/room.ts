@@ -47,6 +47,8 @@ export function kindOf(key: string): RegisterKind {
   if (key.startsWith('schedule:')) return 'schedules';
   if (key.startsWith(WEB_SESSION_NAME)) return 'webSessions';
   if (key.startsWith(RATE_NAME)) return 'rates';
+  // The history of runs must not displace schedules.
+  if (key.startsWith('runs:')) return 'entries';
   return key.startsWith('store:') || key.startsWith('turn:') || !key.includes(':') ? 'entries' : 'records';
 }
 

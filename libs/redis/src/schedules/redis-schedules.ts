@@ -12,6 +12,7 @@ import type {
 } from '@nest-cluster/core';
 import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
+import { packRuns, RedisRuns } from '../history/redis-runs.js';
 import { partsOf, textsIn } from '../store/responses.js';
 import { ADOPT, COUNT_DUE, COUNTS, DUE, KEY_NAMES, PAGE, READ, RESERVE, WRITE } from './scripts.js';
 
@@ -20,6 +21,7 @@ const HEADER_BYTES_MAX = 38;
 const FULL = 'the memory of Redis is full; raise maxmemory, or cancel schedules';
 
 export class RedisSchedules implements ScheduleIndex {
+  readonly runs: RedisRuns;
   private readonly keys: readonly string[];
   private readonly scripts = {
     write: new CachedScript(WRITE),
@@ -38,14 +40,19 @@ export class RedisSchedules implements ScheduleIndex {
     name: string,
     store: string,
   ) {
-    this.keys = [store, `${store}:changes`, ...KEY_NAMES.map((part) => `${name}:${part}`)];
+    this.runs = new RedisRuns(connection, `${name}:runs`);
+    this.keys = [store, `${store}:changes`, ...KEY_NAMES.map((part) => `${name}:${part}`), this.runs.key];
   }
 
   async write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
-    const [digits = '', latest] = textsIn(await this.run('write', [packed(writes)], signal));
+    const runs = writes.some((write) => write.runs) ? [packRuns(writes)] : [];
+    const [digits = '', latest, hasRuns] = textsIn(
+      await this.run('write', [packed(writes), ...runs], signal),
+    );
     return {
       results: Array.from(digits, (digit) => (digit === '2' ? new Error(FULL) : digit === '1')),
       storeRevision: latest ? Number(latest) : undefined,
+      ...(hasRuns && { hasStoredRuns: true }),
     };
   }
 

@@ -6,6 +6,7 @@
  * `queues` contains `<handler>/<state><due><name>`. A state is one letter, and a due time has 16 digits.
  */
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
+import { ADD_RUNS } from '../history/scripts.js';
 import { requireWrites } from '../permissions.js';
 import { CHANGE, MAY_CHANGE, REVISION_OF } from '../store/scripts.js';
 
@@ -94,11 +95,17 @@ local function writeAll(execute)
 end
 `;
 
-/** The result is the digits, and the latest revision of the store. */
+/** `ARGV[2]` may have runs. The result is the digits, the latest revision of the store, and 1 if the runs were stored. */
 export const WRITE = `${START}${WRITES}
-return { writeAll(function (id, expected, value)
+local digits = writeAll(function (id, expected, value)
   return expected == '-' and hasEntry(id) and '0' or write(id, expected, value)
-end), redis.call('HGET', KEYS[1], '') or '' }`;
+end)
+local hasRuns = false
+if ARGV[2] and not isFull then
+  ${ADD_RUNS}
+  hasRuns = select(2, pcall(addRuns, ARGV[2], digits)) == true
+end
+return { digits, redis.call('HGET', KEYS[1], '') or '', hasRuns and '1' or '' }`;
 
 /** After the writes, `ARGV` has the key and the revision of each entry. A move frees as much memory as it takes. */
 export const ADOPT = `${START}${WRITES}${MAY_CHANGE}${CHANGE}${REVISION_OF}

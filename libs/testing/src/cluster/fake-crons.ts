@@ -7,6 +7,8 @@ import {
   type ClusterSchedule,
   type CronStatus,
   type HandlerOf,
+  type RunPage,
+  type RunQuery,
   type ScheduleCallOptions,
   type ScheduleHandlerStatus,
   type ScheduleQuery,
@@ -17,6 +19,7 @@ import {
   checkNames,
   jobRecords,
   readCondition,
+  readRunQuery,
   readTransaction,
   StoreValue,
   timesOf,
@@ -164,6 +167,15 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
       isPaused: this.paused.has(`${name}/*`),
       waitingSince: null,
     }));
+  }
+
+  async listRuns(query: RunQuery = {}): Promise<RunPage> {
+    readRunQuery(query);
+    return { runs: [], next: null, keptSince: null, notKept: [] };
+  }
+
+  async deleteRuns(): Promise<number> {
+    return 0;
   }
 
   leaderOnly(): never[] {

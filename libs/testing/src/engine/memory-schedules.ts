@@ -2,6 +2,7 @@
 import type {
   DueQuery,
   IndexedSchedule,
+  RunRow,
   ScheduleCounts,
   ScheduleIndex,
   ScheduleRow,
@@ -11,6 +12,7 @@ import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engi
 import type { Access } from './memory-connection.js';
 import type { EngineRequest } from './memory-line.js';
 import { checkForeign } from './foreign-transaction.js';
+import { addRuns, memoryRuns } from './memory-runs.js';
 import { MemoryTransaction } from './memory-transaction.js';
 
 export function memorySchedules({ server, line, cluster }: Access): ScheduleIndex {
@@ -26,9 +28,10 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
   ): Promise<Answer> => line.request({ part: 'schedules', type, key }, signal, execute);
   const store = (id: string, row: ScheduleRow | null): unknown =>
     row ? rows().set(id, row) : rows().delete(id);
-  const write = ({ id, expected, row }: ScheduleWrite): boolean => {
+  const write = ({ id, expected, row, runs }: ScheduleWrite): boolean => {
     if (holds.refuses(id, row) || rows().get(id)?.revision !== expected) return false;
     store(id, row);
+    addRuns(server.runsOf(cluster), runs);
     return true;
   };
   const entries = `store ${cluster}`;
@@ -46,9 +49,11 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       .sort(([, one], [, other]) => one.dueAt - other.dueAt)
       .slice(0, limit);
   const index: ScheduleIndex = {
+    runs: memoryRuns({ server, line, cluster }),
     write: (writes, signal) =>
       request('write', writes[0]?.id ?? '', signal, () => ({
         results: writes.map((each) => !findUnmoved(each.id) && write(each)),
+        hasStoredRuns: true,
         // Revisions repeat after a restart that has lost data.
         storeRevision: server.startedAt === -Infinity ? server.space(entries).revision : undefined,
       })),
@@ -101,10 +106,18 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       }),
     counts: (max, signal) => request('list', 'counts', signal, () => countsOf(rows(), max)),
     within(transaction, signal) {
-      if (transaction instanceof MemoryTransaction) return holds.open(transaction, findUnmoved, signal);
+      const appendRuns = async (runs: readonly RunRow[]): Promise<boolean> => {
+        const add = (isCommitted: boolean): void => addRuns(server.runsOf(cluster), isCommitted ? runs : []);
+        if (transaction instanceof MemoryTransaction) transaction.atEnd(add);
+        else add(true);
+        return true;
+      };
+      if (transaction instanceof MemoryTransaction)
+        return Object.assign(holds.open(transaction, findUnmoved, signal), { appendRuns });
       checkForeign(transaction, !hasWarned);
       hasWarned = true;
       return {
+        appendRuns,
         read: async (id) => (await index.read([id], signal))[0],
         write: async (change) => (await index.write([change], signal)).results[0] === true,
       };

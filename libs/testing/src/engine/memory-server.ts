@@ -1,5 +1,6 @@
 /** What a `MemoryEngine` stores. Each method is one atomic step. */
 import type {
+  RunRow,
   ScheduleRow,
   StoreEngineChange,
   StoreEngineEntry,
@@ -33,6 +34,7 @@ export interface MemoryRecord {
 export interface ServerData {
   /** By cluster, and by id. */
   readonly schedules: Map<string, Map<string, ScheduleRow>>;
+  readonly runs: Map<string, Map<string, RunRow>>;
   /** By cluster and key. */
   readonly records: Map<string, Map<string, MemoryRecord>>;
   readonly spaces: Map<string, Space>;
@@ -69,6 +71,7 @@ export function emptyData(): ServerData {
   return {
     records: new Map(),
     schedules: new Map(),
+    runs: new Map(),
     spaces: new Map(),
     leases: new Map(),
     sessions: new Map(),
@@ -120,6 +123,7 @@ export class MemoryServer {
     return this.noteKept({
       records,
       schedules,
+      runs: new Map(Array.from(this.data.runs, ([cluster, rows]) => [cluster, new Map(rows)])),
       spaces,
       leases: new Map(this.data.leases),
       sessions: new Map(this.data.sessions),
@@ -158,6 +162,12 @@ export class MemoryServer {
     const holds = this.holds.get(cluster) ?? new ScheduleHolds(() => this.schedulesOf(cluster));
     this.holds.set(cluster, holds);
     return holds;
+  }
+
+  runsOf(cluster: string): Map<string, RunRow> {
+    const rows = this.data.runs.get(cluster) ?? new Map<string, RunRow>();
+    this.data.runs.set(cluster, rows);
+    return rows;
   }
 
   schedulesOf(cluster: string): Map<string, ScheduleRow> {

@@ -34,6 +34,8 @@ import {
 } from './declaring/job-options.js';
 import { notePastTicks } from './declaring/past-start.js';
 import type { HandlerOf, JobOrSchedule, ScheduleOf } from './declaring/typed-schedules.js';
+import { readRunQuery, type RunPage, type RunQuery } from './history/cluster-run.js';
+import { RunSearch } from './history/run-search.js';
 import { JobPlacement } from './placing/job-placement.js';
 import { JobRecords } from './storing/job-records.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
@@ -110,6 +112,7 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RunSearch) private readonly history: RunSearch,
   ) {
     this.turn = new TurnBudget(runtime);
   }
@@ -136,6 +139,24 @@ export class ClusterCrons<Schedules = unknown> {
   /** A page of the schedules, sorted by `id`. For the next page, pass the last `id` as `after`. */
   listSchedules(query: ScheduleQuery<HandlerOf<Schedules>> = {}): Promise<CronStatus[]> {
     return this.turn.run(async () => this.status.listSchedules(...readQuery('crons.listSchedules()', query)));
+  }
+
+  /** A page of the past runs of the jobs and handlers with `keepRunsMs`. A missing run proves nothing before its `keptSince`. */
+  listRuns(query: RunQuery = {}): Promise<RunPage> {
+    return this.turn.run(async () => this.history.listRuns(readRunQuery(query)));
+  }
+
+  /** Deletes the past runs of a job or a schedule from the history. Resolves with their number. */
+  deleteRuns(...names: JobOrSchedule<Schedules>): Promise<number>;
+  deleteRuns(name: string, schedule?: string): Promise<number> {
+    return this.turn.run(async () => {
+      if (schedule === undefined && this.meansHandler(name))
+        throw new ClusterError(
+          'CLUSTER_KEY_INVALID',
+          `${name} is a handler; pass the name of its schedule, too`,
+        );
+      return this.history.deleteRuns(recordKeyOf(name, schedule));
+    });
   }
 
   /** The `@Cron()` methods with `@LeaderOnly()`, each with its last 10 runs on the live nodes. They cannot be run or paused. */

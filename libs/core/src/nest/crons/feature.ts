@@ -11,6 +11,13 @@ import { JobUpkeep } from './placing/job-upkeep.js';
 import { JobWarnings } from './reporting/job-warnings.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
 import { JobListeners } from './reporting/job-listeners.js';
+import { RunCatalog } from './history/run-catalog.js';
+import { RunLogAccess } from './history/run-log-access.js';
+import { RunKeeper } from './history/run-keeper.js';
+import { RunWriters } from './history/run-writers.js';
+import { RunSearch } from './history/run-search.js';
+import { RunPruner } from './history/run-pruner.js';
+import { HistoryUpkeep } from './history/history-upkeep.js';
 
 export const CRONS: Feature = {
   providers: [
@@ -24,6 +31,13 @@ export const CRONS: Feature = {
     LeaderCrons,
     JobListeners,
     JobBackup,
+    RunCatalog,
+    RunLogAccess,
+    RunKeeper,
+    RunWriters,
+    RunSearch,
+    RunPruner,
+    HistoryUpkeep,
   ],
   offers: [OWN_CRONS, ClusterCrons],
 };

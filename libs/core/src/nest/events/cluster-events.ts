@@ -59,7 +59,7 @@ export class ClusterEvents {
   );
 
   /**
-   * All events. Completes when the application shuts down. Errors in subscribers are not caught, as usual
+   * All events but `cronEnded`. Completes when the application shuts down. Errors in subscribers are not caught, as usual
    * with rxjs.
    */
   readonly events$: Observable<ClusterEvent> = this.subject.asObservable();
@@ -67,7 +67,7 @@ export class ClusterEvents {
   constructor(@Optional() @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
   /**
-   * Calls the listener for each new event of the type, or of every type but `handlerFailed` with `*`. If it returns a promise, the
+   * Calls the listener for each new event of the type, or of every type but `handlerFailed` and `cronEnded` with `*`. If it returns a promise, the
    * next event is delivered after it has settled. Subscribing the same
    * listener twice to one type has no effect. `label` names the listener in the log. Returns a function that
    * ends the subscription.
@@ -145,14 +145,16 @@ export class ClusterEvents {
   }
 
   private distribute(event: ClusterEvent): void {
+    // Each run has such an event, which would flood the listeners of all events.
+    const isFrequent = event.type === 'cronEnded';
     // A listener of all events that throws would be called again for its own error.
-    const all = event.type === 'handlerFailed' ? [] : ['*'];
+    const all = event.type === 'handlerFailed' || isFrequent ? [] : ['*'];
     for (const key of [event.type, ...(FORMER_TYPES[event.type] ?? []), ...all]) {
       // A copy: a listener that subscribes during the delivery receives the next event first.
       const deliveries = Array.from(this.listeners.get(key)?.values() ?? []);
       for (const delivery of deliveries) delivery.deliver(event);
     }
-    if (this.subject.observed) inCleanContext(() => this.subject.next(event));
+    if (this.subject.observed && !isFrequent) inCleanContext(() => this.subject.next(event));
   }
 
   private deliveryListener(label: string, type: string) {

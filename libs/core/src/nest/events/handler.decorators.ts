@@ -33,7 +33,7 @@ export interface HandlerInstances {
   built(instance: object): void;
 }
 
-/** Handles events of one type, or every event but `handlerFailed` with `*`. */
+/** Handles events of one type, or every event but `handlerFailed` and `cronEnded` with `*`. */
 export function OnClusterEvent(type: ListenedType): MethodDecorator {
   return handles({ type });
 }

@@ -83,6 +83,11 @@ export interface ClusterOptions {
    */
   readonly holdWork?: boolean;
   /**
+   * The runs of all jobs and handlers are kept for this many milliseconds, unless they have a `keepRunsMs` of their own.
+   * `CLUSTER_KEEP_RUNS_MS`; default 0, which keeps none.
+   */
+  readonly keepRunsMs?: number;
+  /**
    * Says that all nodes are processes of one user in one machine or container. They then need no `size`, and continue after a
    * crash of any of them. `CLUSTER_SINGLE_HOST`; default: true outside production if no secret, `size` or strategy is set.
    */

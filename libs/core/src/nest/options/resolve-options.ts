@@ -44,6 +44,7 @@ type Decided =
   | 'cluster'
   | 'role'
   | 'holdWork'
+  | 'keepRunsMs'
   | 'singleHost'
   | 'insecure'
   | 'bind'
@@ -171,6 +172,12 @@ export function readOptions(
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
     role,
     holdWork: reader.flag(reader.at('holdWork', 'CLUSTER_HOLD_WORK'), false),
+    keepRunsMs: reader.integer(
+      reader.at('keepRunsMs', 'CLUSTER_KEEP_RUNS_MS'),
+      0,
+      Number.MAX_SAFE_INTEGER,
+      0,
+    ),
     singleHost,
     isSingleHostKnown:
       singleHost && reader.given(reader.at('singleHost', 'CLUSTER_SINGLE_HOST')) !== undefined,

@@ -25,6 +25,7 @@ export type WarningCode =
   | 'CLUSTER_ENGINE_FAILED'
   | 'CLUSTER_ENGINE_SPLIT'
   | 'CLUSTER_FOUNDING_WAITS'
+  | 'CLUSTER_HISTORY_INCOMPLETE'
   | 'CLUSTER_HOOKS_OFF'
   | 'CLUSTER_IMPORT_UNFINISHED'
   | 'CLUSTER_INSECURE'
@@ -92,6 +93,7 @@ const STANDING_MAX = 64;
 export class ClusterWarnings {
   private logger: Pick<TextLogger, 'log' | 'warn'> = new TextLogger('Cluster');
   private readonly standing = new Map<string, Standing>();
+  private readonly listeners: ((code: WarningCode) => void)[] = [];
 
   constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
@@ -100,6 +102,11 @@ export class ClusterWarnings {
     const warnings = new ClusterWarnings();
     warnings.logger = logger;
     return warnings;
+  }
+
+  /** The listener is also called for a condition that already holds. */
+  subscribe(raised: (code: WarningCode) => void): void {
+    this.listeners.push(raised);
   }
 
   /** All current conditions, oldest first. */
@@ -119,6 +126,7 @@ export class ClusterWarnings {
   raise(code: WarningCode, text: string, scope?: WarningScope): void {
     const message = printable(text, MESSAGE_BYTES_MAX);
     if (this.hold(code, message, scope)) this.logger.warn(`${message} (${code})`);
+    for (const raised of this.listeners) raised(code);
   }
 
   /**

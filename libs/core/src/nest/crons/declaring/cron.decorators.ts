@@ -83,3 +83,6 @@ export const OnCronInterrupted = (job?: string): MethodDecorator =>
 
 /** A run on this node threw or timed out: `CronFailedEvent`. Pattern as for `@OnCronMissed`. */
 export const OnCronFailed = (job?: string): MethodDecorator => handles({ type: 'cronFailed', pattern: job });
+
+/** An attempt has ended, with any result: `CronEndedEvent`. Pattern as for `@OnCronMissed`. */
+export const OnCronEnded = (job?: string): MethodDecorator => handles({ type: 'cronEnded', pattern: job });

@@ -41,6 +41,11 @@ export interface ClusterRunOptions {
    * set it, it also ends late repetitions of a tick, unless it is too short for the first retry.
    */
   readonly threshold?: number | string;
+  /**
+   * `ClusterCrons.listRuns()` shows each attempt for this many milliseconds, and 0 switches that off. Default: the `keepRunsMs` of
+   * the module.
+   */
+  readonly keepRunsMs?: number | string;
   /** This node does not run the method. Default false. */
   readonly disabled?: boolean;
 }
@@ -154,6 +159,8 @@ export interface JobSettings {
   readonly concurrency: number;
   readonly timeoutMs: number;
   readonly initialDelayMs: number;
+  /** Undefined: the option of the module applies. */
+  readonly keepRunsMs?: number | undefined;
   readonly isDisabled: boolean;
   /** It has the option `name`, or is a handler. */
   readonly isNamed: boolean;
@@ -163,7 +170,16 @@ export interface JobSettings {
 
 const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
 const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
-const RUN_OPTIONS = ['missed', 'guarantee', 'attempts', 'backoffMs', 'timeoutMs', 'threshold', 'disabled'];
+const RUN_OPTIONS = [
+  'missed',
+  'guarantee',
+  'attempts',
+  'backoffMs',
+  'timeoutMs',
+  'threshold',
+  'disabled',
+  'keepRunsMs',
+];
 /** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
 const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'];
 const CRON_OPTIONS = [
@@ -380,7 +396,7 @@ function runSettingsOf(
   whose: string,
   options: ClusterRunOptions,
   backoffMs: number | undefined,
-): Pick<JobSettings, 'rules' | 'timeoutMs' | 'isDisabled'> {
+): Pick<JobSettings, 'rules' | 'timeoutMs' | 'isDisabled' | 'keepRunsMs'> {
   const rules = {
     missed: choice(`missed of ${whose}`, options.missed ?? 'once', MISSED),
     guarantee: choice(`guarantee of ${whose}`, options.guarantee ?? 'atLeastOnce', GUARANTEES),
@@ -396,6 +412,7 @@ function runSettingsOf(
   return {
     rules,
     isDisabled,
+    keepRunsMs: duration(`keepRunsMs of ${whose}`, options.keepRunsMs, 0),
     timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity,
   };
 }
@@ -410,7 +427,7 @@ function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptio
   return zoneOfOffset(minutes);
 }
 
-function instantOf(name: string, at: ClusterSchedule['at']): number {
+export function instantOf(name: string, at: ClusterSchedule['at']): number {
   const instant = typeof at === 'string' ? parsedTime(unquoted(at)) : Math.ceil(Number(at));
   if (instant >= AT_MIN && instant <= AT_MAX) return instant;
   throw invalidOption(
@@ -433,7 +450,11 @@ function duration(name: string, value: unknown, min: number): number | undefined
   throw invalidOption(name, value, `at least ${min} ms, as a number or a text such as 30s`);
 }
 
-function choice<Choice extends string>(name: string, value: unknown, choices: readonly Choice[]): Choice {
+export function choice<Choice extends string>(
+  name: string,
+  value: unknown,
+  choices: readonly Choice[],
+): Choice {
   const chosen = choiceOf(value, choices);
   if (chosen === undefined) throw invalidOption(name, value, `one of ${choices.join(', ')}`);
   return chosen;

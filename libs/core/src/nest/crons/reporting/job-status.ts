@@ -83,6 +83,8 @@ export interface ScheduleHandlerStatus {
   readonly nodes: readonly string[];
   /** Names of those that take its schedules now. */
   readonly runners: readonly string[];
+  /** The sum of the `concurrency` of its runners. It is missing while one of them has a release before 0.5. */
+  readonly concurrency?: number;
   /** Number of its schedules. */
   readonly schedules: number;
   /** Number of those that are due and have not begun; 0 while the handler is paused. */
@@ -145,6 +147,7 @@ export class JobStatus {
           name: idOf(method),
           nodes,
           runners,
+          ...this.sumConcurrency(method, runners),
           ...counts,
           due: isPaused ? 0 : counts.due,
           isBlocked,
@@ -270,6 +273,12 @@ export class JobStatus {
         !nodes.some(({ up, incarnation }) => up && incarnation === run.owner)
       );
     return this.dueAtOf(key, record) < before - (own?.initialDelayMs ?? 0);
+  }
+
+  private sumConcurrency(method: string, runners: readonly string[]): { concurrency: number } | undefined {
+    const offers = this.placement.offersOf(method).filter(({ node }) => runners.includes(node.name));
+    const concurrency = offers.reduce((sum, offer) => sum + (offer.concurrency ?? NaN), 0);
+    return Number.isNaN(concurrency) ? undefined : { concurrency };
   }
 
   private methods(): string[] {

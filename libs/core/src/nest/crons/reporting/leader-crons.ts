@@ -1,7 +1,7 @@
 /** Shows `@Cron()` methods with `@LeaderOnly()`. They have no record: each node announces its own last runs, which go when it does. */
 import { isObservable, tap } from 'rxjs';
 import { Inject, Injectable } from '@nestjs/common';
-import type { CronPastRun } from '@nest-cluster/protocol';
+import { shortenMessage, type CronPastRun } from '@nest-cluster/protocol';
 import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../../planes/index.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { isPromiseLike, isRecord, describeError } from '../../../ports/unknown-value.js';
@@ -147,7 +147,7 @@ export class LeaderCrons {
         announce();
       };
       const report = (error: unknown): void => {
-        ended(describeError(error).slice(0, ERROR_CHARS_MAX));
+        ended(shortenMessage(describeError(error), ERROR_CHARS_MAX));
         this.events.emit(new CronFailedEvent(id, error, startedAt, 1, false, undefined, this.runtime.wall()));
       };
       const done = (result: unknown): unknown => {

@@ -5,6 +5,7 @@
 import {
   ClusterError,
   createScheduler,
+  describeAttempt,
   mayStartTicks,
   timingOf,
   hasPlan,
@@ -12,6 +13,7 @@ import {
   leavingRecord,
   type Claimant,
   type CronRecord,
+  type EndedRun,
   type JobInput,
   type JobOutcome,
   type JobPlan,
@@ -24,8 +26,9 @@ import {
   repeatsFailure,
 } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS, type Cancel } from '../../../ports/runtime.js';
-import { codeOf, describeError, stackOf } from '../../../ports/unknown-value.js';
+import { codeOf } from '../../../ports/unknown-value.js';
 import { CronFailedEvent } from '../reporting/cron-event.js';
+import { summarizeError } from '../history/run-reports.js';
 import { HandlerShare } from '../placing/handler-share.js';
 import type { JobListener, JobMethod, JobParts } from './job-parts.js';
 import { MethodCaller } from './method-caller.js';
@@ -43,8 +46,6 @@ const ABORT_REASONS = {
   takenOver: 'runs on another node now',
   done: 'has succeeded on another node',
 };
-/** Maximum length of a recorded error message. */
-const MESSAGE_CHARS_MAX = 1_000;
 /** The node is not in the cluster, so no write can succeed. */
 const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUSTER_STORE_NOT_READY'];
 /** A node that does not lead waits so long before it takes over a run, in milliseconds. Its owner may be new, or not know yet that it is cut off. */
@@ -216,7 +217,7 @@ export class CronJob {
   }
 
   private setOpen(isOpen: boolean): void {
-    const { key, label, timing, isDisabled, source, formerKeys } = this.method;
+    const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
     const { expression = '', timeZone = '' } = timing ?? {};
     this.isOpen = isOpen;
     this.runsForHook = false;
@@ -230,6 +231,8 @@ export class CronJob {
       placement.offer(key, {
         ...offer,
         ...(source && { source }),
+        ...(!timing && { concurrency }),
+        ...(keepRunsMs ? { keepRunsMs } : {}),
         ...(this.runOn === 'spread' && { isSpread: true }),
         ...(formerKeys.length > 0 && { formerKeys }),
       });
@@ -377,14 +380,17 @@ export class CronJob {
         return this.write(effect);
       case 'decided':
         this.counts.missed += effect.change.missed?.count ?? 0;
+        for (const ended of effect.runs) this.reportEnd(key, ended);
         return this.listener.decided(this.nameRecord(key), effect.change);
+      case 'outdated':
+        return this.listener.outdated?.(key, effect.runs);
       case 'run':
         return void this.run(effect);
       case 'abort': {
         const why = ABORT_REASONS[effect.reason];
-        return this.runs
-          .get(key)
-          ?.run.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+        const run = this.runs.get(key)?.run;
+        if (run && effect.reason === 'cancelled') run.isCancelled = true;
+        return run?.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
       }
       case 'unreadable':
         this.parts.records.index?.postpone(key);
@@ -392,10 +398,10 @@ export class CronJob {
     }
   }
 
-  private write({ name: key, record, revision, isResult }: Effect<'write'>): void {
+  private write({ name: key, record, revision, isResult, runs }: Effect<'write'>): void {
     const answer = (outcome: JobOutcome): void => this.tell(key, { type: 'answered', outcome });
     this.parts.records
-      .write(key, record, revision, isResult ? 'result' : 'claim')
+      .write(key, record, revision, isResult ? 'result' : 'claim', runs)
       .then(answer, (error: unknown) => {
         if (!isResult) this.failed(key, error);
         answer({ type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' });
@@ -408,6 +414,7 @@ export class CronJob {
     const ended = inCleanContext(() => this.work(run, effect));
     this.runs.set(key, { run, ended });
     const outcome = await ended;
+    const call = run.measureCall();
     run.stopWatch?.();
     this.noteAwake(this.parts.runtime.mono());
     await this.parts.records.passWrites();
@@ -416,9 +423,14 @@ export class CronJob {
     if (result !== 'notStarted') this.counts[result === 'moved' ? 'interrupted' : result]++;
     const isFinal = isUnrecoverable(error);
     if (result === 'failed') this.attempt(key, () => this.reportFailure(effect, error, isFinal));
-    const message = error === undefined ? null : describeError(error).slice(0, MESSAGE_CHARS_MAX);
-    const stack = result === 'failed' ? stackOf(error)?.replace(/^.*\n/, '') : undefined;
-    this.tell(key, { type: 'ended', result, error: message, stack, isFinal });
+    const end = { result, isFinal, call, ...summarizeError(error, result === 'failed') };
+    this.tell(key, { type: 'ended', ...end });
+    this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
+  }
+
+  private reportEnd(key: string, run: EndedRun | undefined): void {
+    if (run?.attempt)
+      this.attempt(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
   }
 
   private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {

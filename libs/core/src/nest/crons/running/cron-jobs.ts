@@ -17,6 +17,7 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { CronInterruptedEvent, CronMissedEvent } from '../reporting/cron-event.js';
+import { reportAttempt } from '../history/run-reports.js';
 import { CronJob } from './cron-job.js';
 import type { JobListener, JobMethod } from './job-parts.js';
 import { JobPlacement } from '../placing/job-placement.js';
@@ -109,7 +110,7 @@ export class CronJobs {
       );
     const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
-      method,
+      { ...method, keepRunsMs: records.history.declareMethod(method) },
       {
         records,
         placement,
@@ -193,6 +194,8 @@ export class CronJobs {
           events.emit(new CronInterruptedEvent(job, scheduledAt, node, runs, this.runtime.wall()));
         }
       },
+      ended: (key, run) => reportAttempt(events, key, run, this.runtime.wall()),
+      outdated: (key, runs) => this.records.history.keepRuns(key, runs),
       threw: (event) => {
         logger.reportFailure(`the job ${event.job} failed`, event.error);
         events.emit(event);

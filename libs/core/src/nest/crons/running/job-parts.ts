@@ -1,5 +1,5 @@
 /** What a job is made of: the application's method, the parts of its node, and the receiver of its reports. */
-import type { JobChange } from '@nest-cluster/protocol';
+import type { EndedRun, JobChange } from '@nest-cluster/protocol';
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { Leadership } from '../../leadership/leadership.js';
 import type { JobSettings } from '../declaring/job-options.js';
@@ -45,6 +45,10 @@ export interface JobParts extends OwnerParts {
 /** `id`: that of the job or schedule. */
 export interface JobListener {
   decided(id: string, change: JobChange): void;
+  /** An attempt has ended. `key`: that of the job or schedule. */
+  ended?(key: string, run: EndedRun): void;
+  /** These runs are part of no write. */
+  outdated?(key: string, runs: readonly EndedRun[]): void;
   threw(event: CronFailedEvent): void;
   /** The record could not be read or written. It is tried again. */
   failed(id: string, error: unknown): void;

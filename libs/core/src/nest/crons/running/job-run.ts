@@ -1,5 +1,5 @@
 /** One call of a job's method: its signal, its timeout, and what its end means. The first cause of an abort decides. */
-import { ClusterError, type RunResult } from '@nest-cluster/protocol';
+import { ClusterError, type MethodCall, type RunResult } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
 import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
@@ -18,6 +18,9 @@ export class JobRun {
   ownsSchedule = true;
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
+  isCancelled = false;
+  traceId: string | null = null;
+  private calledAt: number | undefined;
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;
   private isAbandoned = false;
@@ -27,6 +30,13 @@ export class JobRun {
 
   get isAborted(): boolean {
     return this.aborted !== undefined;
+  }
+
+  /** Undefined if the method was not called. */
+  measureCall(): MethodCall | undefined {
+    const { calledAt, traceId, isCancelled } = this;
+    if (calledAt === undefined) return undefined;
+    return { durationMs: Math.round(this.runtime.mono() - calledAt), traceId, isCancelled };
   }
 
   abort(result: 'moved' | 'interrupted' | 'failed', error: unknown): void {
@@ -68,6 +78,7 @@ export class JobRun {
         this.ownsSchedule &&= this.aborted !== undefined;
       }
     };
+    this.calledAt = this.runtime.mono();
     const outcome = call();
     if (timeoutMs > TIMER_MAX_MS || (await settlesWithin(timeoutMs, outcome, this.runtime))) return outcome;
     const error = new ClusterError(

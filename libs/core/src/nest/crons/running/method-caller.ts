@@ -4,7 +4,7 @@ import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
 import { currentWork, runWork } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
-import { isTracing, traced } from '../../tracing/traced.js';
+import { isTracing, traced, traceparent } from '../../tracing/traced.js';
 import type { JobMethod, JobParts } from './job-parts.js';
 import type { JobRun, RunOutcome } from './job-run.js';
 import { watchLease } from './lease-watch.js';
@@ -47,7 +47,7 @@ export class MethodCaller {
       run.perform(
         (work) => {
           const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
-          return runWork(this, calling, () => this.callMethod(effect, work));
+          return runWork(this, calling, () => this.callMethod(effect, calling));
         },
         token,
         this.method.timeoutMs,
@@ -76,7 +76,7 @@ export class MethodCaller {
     return perform(0, review).finally(() => this.standInRuns--);
   }
 
-  private callMethod({ name: key, run, record }: RunEffect, work: LeaderWork): unknown {
+  private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
     const tick = createTick(this.method.key, key, record, run, work);
     const { job, scheduledAt, isManual } = tick;
     if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
@@ -84,6 +84,9 @@ export class MethodCaller {
     if (!isTracing()) return handle();
     // The name of a schedule is data of the application.
     const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
-    return traced(`cron ${job}`, { attributes, parent: '' }, handle);
+    return traced(`cron ${job}`, { attributes, parent: '' }, () => {
+      work.run.traceId = traceparent().split('-')[1] ?? null;
+      return handle();
+    });
   }
 }

@@ -1,5 +1,5 @@
 /** The records in the engine that keeps the store. Revisions of the engine are negated, so they differ from those of registers. */
-import { STORE_DEFAULTS, type CronRecord } from '@nest-cluster/protocol';
+import { STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
 import type { ReservedStore } from '../../node/node-part.js';
@@ -27,7 +27,7 @@ export class EngineRecords implements RecordStore {
     return storedOf(await this.engine.readReserved(key));
   }
 
-  async write(key: string, record: CronRecord | null, revision: number | undefined): Promise<Written> {
+  async write(key: string, record: object | null, revision: number | undefined): Promise<Written> {
     const value = record && encoded(record);
     const bytes = value === null ? null : bytesOfValue(value);
     try {

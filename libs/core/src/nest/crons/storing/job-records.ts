@@ -4,6 +4,7 @@ import {
   ClusterError,
   SCHEDULES_MAX,
   type CronRecord,
+  type EndedRun,
   type HandlerPause,
   type JobOutcome,
   type JobRegister,
@@ -20,6 +21,7 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { StoreAccess } from '../../store/store-access.js';
 import { TextLogger } from '../../text-logger.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { RunKeeper } from '../history/run-keeper.js';
 import { IndexedSchedules } from './indexed/indexed-schedules.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
 import { MovingRecords } from './moving-records.js';
@@ -74,6 +76,7 @@ export class JobRecords {
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(IndexedSchedules) readonly index: IndexedSchedules,
+    @Inject(RunKeeper) readonly history: RunKeeper,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(LocalNode) node: LocalNode,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
@@ -165,9 +168,12 @@ export class JobRecords {
     record: CronRecord | null,
     revision: number | undefined,
     purpose?: WritePurpose,
+    runs: readonly EndedRun[] = [],
     store = this.store,
   ): Promise<Extract<JobOutcome, { readonly register: unknown }>> {
-    const { type, register } = await store.write(key, record, revision, purpose);
+    const { type, register } = await this.history.writeWithRuns(key, runs, (rows) =>
+      store.write(key, record, revision, purpose, rows),
+    );
     if (type === 'done' && record && register)
       return { type, register: { record, revision: register.revision } };
     return { type, register: decoded(register) };
@@ -205,7 +211,8 @@ export class JobRecords {
         await (this.evicting ??= this.evictOldest().finally(() => (this.evicting = undefined)));
       if (record !== null) this.reserve(key, record);
       try {
-        const { type, register } = await this.write(key, record, current?.revision, 'call', store);
+        const runs = record === null && current ? this.history.describeDeletion(current.record) : [];
+        const { type, register } = await this.write(key, record, current?.revision, 'call', runs, store);
         if (type === 'done') return record;
         current = register;
       } finally {

@@ -1,5 +1,6 @@
 /** Where the records of jobs and schedules are kept. All that jobs need is a conditional write, and a copy that follows. */
 import type { CronRecord } from '@nest-cluster/protocol';
+import type { RunRow } from '../../../ports/run-log.js';
 import type { Decisions } from '../../coordination/decisions.js';
 import { RECORD_SPACES, writeOf, type StoredRecord } from './records.js';
 
@@ -7,6 +8,8 @@ export interface Written {
   readonly type: 'done' | 'conflict';
   /** The record after the operation. */
   readonly register: StoredRecord | undefined;
+  /** What became of the `runs` of the write. Undefined: they are left to the caller. */
+  readonly history?: 'stored' | 'dropped' | undefined;
 }
 
 /** Called for each change of this node's copy. */
@@ -24,6 +27,7 @@ export interface RecordStore {
     record: CronRecord | null,
     revision: number | undefined,
     purpose?: WritePurpose,
+    runs?: readonly RunRow[],
   ): Promise<Written>;
 }
 
@@ -34,8 +38,9 @@ export class RegisterRecords implements RecordStore {
   constructor(
     private readonly decisions: Decisions,
     changed: RecordListener,
+    spaces: readonly string[] = RECORD_SPACES,
   ) {
-    for (const space of RECORD_SPACES)
+    for (const space of spaces)
       decisions.registers.listeners.set(space, ({ change: { key, register } }) => changed(key, register));
   }
 
@@ -45,7 +50,7 @@ export class RegisterRecords implements RecordStore {
 
   write(
     key: string,
-    record: CronRecord | null,
+    record: object | null,
     revision: number | undefined,
     purpose?: WritePurpose,
   ): Promise<Written> {

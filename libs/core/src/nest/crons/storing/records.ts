@@ -62,7 +62,7 @@ export function idOf(key: string): string {
   return key.slice(key.indexOf(':') + 1);
 }
 
-export function encoded(record: CronRecord): string {
+export function encoded(record: object): string {
   return StoreValue.of(record, RECORD_BYTES_MAX).text;
 }
 
@@ -77,7 +77,7 @@ export function decoded(stored: StoredRecord | undefined): JobRegister | undefin
 /** Writes or deletes the record if the register still has this revision; undefined: if it is absent. */
 export function writeOf(
   key: string,
-  record: CronRecord | null,
+  record: object | null,
   revision: number | undefined,
   isUnique = true,
 ): RegisterOperation {

@@ -24,7 +24,11 @@ export const BATCH_MAX = 256;
 
 /** `held`: an open transaction has written the schedule, or another node does so in this moment. */
 export type WriteOutcome =
-  | { readonly type: 'done'; readonly stored: StoredRecord | undefined }
+  | {
+      readonly type: 'done';
+      readonly stored: StoredRecord | undefined;
+      readonly hasStoredRuns?: boolean | undefined;
+    }
   | { readonly type: 'held' }
   | { readonly type: 'conflict'; readonly current: IndexedSchedule | undefined };
 
@@ -184,7 +188,7 @@ export class IndexRequests {
     if (hasCalls) witness.noteSchedules();
     const own = hasCalls || batch.length === 0 ? witness.nextWrite(this.settings.runtime.wall()) : undefined;
     const writes = [...batch.map(({ write }) => write), ...(own ? [own] : [])];
-    const { results, storeRevision } = await this.ask(
+    const { results, storeRevision, hasStoredRuns } = await this.ask(
       (index, signal) => refusals.watchWrite(index.write(writes, signal)),
       'a schedule may have been written',
     );
@@ -195,7 +199,7 @@ export class IndexRequests {
       const result = results[at];
       if (result instanceof Error) refusals.report(result.message);
       else if (result === true && each.write.expected === undefined) refusals.noteRoom();
-      if (result === true) this.settle(each, { type: 'done', stored: each.stored });
+      if (result === true) this.settle(each, { type: 'done', stored: each.stored, hasStoredRuns });
       else if (result !== false) each.reject(this.unavailable(`${each.write.id} was not written`, result));
     }
     const refused = batch.filter((_, at) => results[at] === false);

@@ -1,5 +1,6 @@
 /** The records of schedules in the index. An open transaction holds up only the writes to its own schedules (Q10). */
 import { ClusterError, type CronRecord } from '@nest-cluster/protocol';
+import type { RunRow } from '../../../../ports/run-log.js';
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
 import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
 import type { RecordStore, WritePurpose, Written } from '../record-store.js';
@@ -33,9 +34,10 @@ export class IndexedRecords implements RecordStore {
     record: CronRecord | null,
     revision: number | undefined,
     purpose: WritePurpose = 'call',
+    runs?: readonly RunRow[],
   ): Promise<Written> {
     const { runtime, timeoutMs } = this.requests.settings;
-    const [write, register] = this.prepare(key, record, revision);
+    const [write, register] = this.prepare(key, record, revision, runs);
     const deadline = runtime.mono() + timeoutMs;
     for (let waitMs = HELD_MS.min; ; waitMs = Math.min(2 * waitMs, HELD_MS.max)) {
       const send = (): Promise<WriteOutcome> => this.requests.write(write, purpose === 'call', register);
@@ -43,7 +45,7 @@ export class IndexedRecords implements RecordStore {
       if (outcome.type === 'conflict') return { type: 'conflict', register: storedOf(outcome.current) };
       if (outcome.type === 'done') {
         if (purpose === 'call') this.announce(write);
-        return { type: 'done', register };
+        return { type: 'done', register, history: outcome.hasStoredRuns ? 'stored' : undefined };
       }
       // A claim that waited would keep a place. The schedule comes back into the window when it is free.
       if (purpose === 'claim') return { type: 'conflict', register: undefined };
@@ -69,12 +71,16 @@ export class IndexedRecords implements RecordStore {
   storeIn(call: TransactionCall): RecordStore {
     return {
       read: async (key) => storedOf(await call.access.read(idOf(key))),
-      write: async (key, record, revision) => {
+      write: async (key, record, revision, _purpose, runs) => {
         const [write, register] = this.prepare(key, record, revision);
         const outcome = await call.write(write, record?.definition?.keepsFirst === true);
-        return outcome === 'done'
-          ? { type: 'done', register }
-          : { type: 'conflict', register: storedOf(outcome) };
+        if (outcome !== 'done') return { type: 'conflict', register: storedOf(outcome) };
+        // Only the transaction itself may store them, because it may be rolled back.
+        return {
+          type: 'done',
+          register,
+          history: runs && (await call.access.appendRuns?.(runs)) ? 'stored' : 'dropped',
+        };
       },
     };
   }
@@ -83,10 +89,11 @@ export class IndexedRecords implements RecordStore {
     key: string,
     record: CronRecord | null,
     expected: number | undefined,
+    runs?: readonly RunRow[],
   ): readonly [ScheduleWrite, StoredRecord | undefined] {
     const id = idOf(key);
-    if (record === null) return [{ id, expected, row: null }, undefined];
+    if (record === null) return [{ id, expected, row: null, runs }, undefined];
     const stored = { value: encoded(record), revision: this.requests.nextRevision(), record };
-    return [{ id, expected, row: rowOf(record, stored.revision, stored.value) }, stored];
+    return [{ id, expected, row: rowOf(record, stored.revision, stored.value), runs }, stored];
   }
 }

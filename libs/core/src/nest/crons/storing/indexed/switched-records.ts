@@ -17,6 +17,7 @@ import {
   type CronRecord,
 } from '@nest-cluster/protocol';
 import { inBatches } from '../../../../ports/in-turns.js';
+import type { RunRow } from '../../../../ports/run-log.js';
 import {
   UNMOVED_REVISION,
   type IndexedSchedule,
@@ -101,11 +102,12 @@ export class SwitchedRecords implements RecordStore {
     record: CronRecord | null,
     revision: number | undefined,
     purpose: WritePurpose = 'call',
+    runs?: readonly RunRow[],
   ): Promise<Written> {
     const changesRow = this.isSwitched && purpose !== 'call' && (revision ?? 0) > 0 && isScheduleKey(key);
     return changesRow
-      ? this.indexed.write(key, record, revision, purpose)
-      : this.findAndWrite(key, record, revision, purpose);
+      ? this.indexed.write(key, record, revision, purpose, runs)
+      : this.findAndWrite(key, record, revision, purpose, runs);
   }
 
   private async findAndWrite(
@@ -113,6 +115,7 @@ export class SwitchedRecords implements RecordStore {
     record: CronRecord | null,
     revision: number | undefined,
     purpose: WritePurpose,
+    runs: readonly RunRow[] | undefined,
   ): Promise<Written> {
     const { indexed } = this;
     const { engine } = this.parts;
@@ -125,7 +128,7 @@ export class SwitchedRecords implements RecordStore {
     // The revisions of entries are negative.
     if (revision !== undefined && revision < 0)
       return { type: 'conflict', register: await indexed.read(key) };
-    return indexed.write(key, record, revision, purpose);
+    return indexed.write(key, record, revision, purpose, runs);
   }
 
   /** Asks the engine whether the switch has begun. */
@@ -190,8 +193,8 @@ export class SwitchedRecords implements RecordStore {
     };
     return {
       read: async (key) => resolve(key, await rows.read(key)),
-      write: async (key, record, revision, purpose) => {
-        const written = await rows.write(key, record, revision, purpose);
+      write: async (key, record, revision, purpose, runs) => {
+        const written = await rows.write(key, record, revision, purpose, runs);
         return written.type === 'done'
           ? written
           : { type: 'conflict', register: await resolve(key, written.register) };

@@ -1,0 +1,216 @@
+/**
+ * Stores the runs that end on this node. No run waits for that, and no failure reaches one (H1). A run goes to the first place that takes
+ * it: the write of its indexed schedule, the log of the engine, or the recent runs in the catalog.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { runsOfDeletion, type CronRecord, type EndedRun } from '@nest-cluster/protocol';
+import type { RunRow } from '../../../ports/run-log.js';
+import type { Cancel, Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { ClusterWarnings } from '../../warnings/warnings.js';
+import type { JobSettings } from '../declaring/job-options.js';
+import type { Written } from '../storing/record-store.js';
+import { methodKeyOf } from '../storing/records.js';
+import type { ClusterRun } from './cluster-run.js';
+import { createHistory, withGap, withRuns, type MethodHistory } from './method-history.js';
+import { RunCatalog } from './run-catalog.js';
+import { RunLogAccess } from './run-log-access.js';
+import { mergeRuns, methodOfRun, nameRun, rowOfRun } from './run-rows.js';
+
+/** Least time between two writes of waiting runs, in milliseconds. */
+const FLUSH_MS = 1_000;
+/** Most waiting runs of one method, and most rows in one request. */
+const WAITING_MAX = 10_000;
+const BATCH_MAX = 256;
+const WARNING_MS = 120_000;
+
+interface Waiting {
+  readonly runs: ClusterRun[];
+  /** Earlier runs may have been lost. */
+  gapBefore: number;
+}
+
+@Injectable()
+export class RunKeeper {
+  /** The `keepRunsMs` of each method that this node may run; 0 if it has none. */
+  readonly own = new Map<string, number>();
+  /** The present keys of jobs, by their former ones. */
+  private readonly renamed = new Map<string, string>();
+  /** Since when this node has kept the runs of a method whose history it has not seen yet. */
+  private readonly declaredAt = new Map<string, number>();
+  private readonly waiting = new Map<string, Waiting>();
+  private flushing: Promise<void> = Promise.resolve();
+  private nextFlush: Promise<void> | undefined;
+  private flushedAt = -Infinity;
+  private timer: Cancel | undefined;
+  private isClosed = false;
+
+  constructor(
+    @Inject(RunCatalog) private readonly catalog: RunCatalog,
+    @Inject(RunLogAccess) private readonly log: RunLogAccess,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {}
+
+  get hasWaiting(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  /** Returns the `keepRunsMs` that applies to the method. */
+  declareMethod({ key, formerKeys, isDisabled, keepRunsMs = this.options.keepRunsMs }: JobSettings): number {
+    if (isDisabled || this.options.role !== 'member') return keepRunsMs;
+    this.own.set(key, keepRunsMs);
+    this.declaredAt.set(key, this.clock.now());
+    for (const former of formerKeys) this.renamed.set(former, key);
+    return keepRunsMs;
+  }
+
+  /** The runs that end when a call deletes this record now. */
+  describeDeletion(record: CronRecord): readonly EndedRun[] {
+    return runsOfDeletion(record, this.clock.now());
+  }
+
+  /** Makes the write of a record with which these runs end. */
+  writeWithRuns(
+    key: string,
+    ended: readonly EndedRun[],
+    write: (rows?: readonly RunRow[]) => Promise<Written>,
+  ): Promise<Written> {
+    const runs = this.selectRuns(key, ended);
+    if (runs.length === 0) return write();
+    const written = write(this.log.isInUse ? runs.map(rowOfRun) : undefined);
+    written.then(
+      ({ type, history }) => {
+        if (type !== 'done' || history === 'stored') return;
+        if (history !== 'dropped') return this.enqueue(runs);
+        this.warn(
+          'a transaction may not write to the history of runs, so its cancellations are missing there',
+        );
+        this.noteGap(runs);
+      },
+      // The write may have been executed. A node repeats the results of its own attempts, but nothing else.
+      () => this.noteGap(runs.filter(({ durationMs }) => durationMs === null)),
+    );
+    return written;
+  }
+
+  /** Keeps runs that change no record. */
+  keepRuns(key: string, ended: readonly EndedRun[]): void {
+    this.enqueue(this.selectRuns(key, ended));
+  }
+
+  /** Begins the history if it is missing and this node keeps it. */
+  async changeHistory(method: string, change: (history: MethodHistory) => MethodHistory): Promise<void> {
+    await this.catalog.change(method, (found) => {
+      if (found) return change(found);
+      const keepMs = this.own.get(method);
+      return keepMs
+        ? change(createHistory(method, keepMs, this.declaredAt.get(method) ?? this.clock.now()))
+        : undefined;
+    });
+    this.declaredAt.delete(method);
+  }
+
+  /** Tries to store all waiting runs. Never rejects. */
+  flush(): Promise<void> {
+    this.nextFlush ??= this.flushing = this.flushing.then(async () => {
+      this.nextFlush = undefined;
+      if (!this.hasWaiting) return;
+      this.flushedAt = this.runtime.mono();
+      await this.appendWaiting();
+      await Promise.all(Array.from(this.waiting, ([method, waiting]) => this.storeRecent(method, waiting)));
+      if (this.hasWaiting) this.scheduleFlush();
+    });
+    return this.nextFlush;
+  }
+
+  warn(text: string): void {
+    if (!this.isClosed) this.warnings.raise('CLUSTER_HISTORY_INCOMPLETE', text, { lastsMs: WARNING_MS });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.timer?.();
+  }
+
+  /** A node that lacks the handler may still cancel its schedules. */
+  private selectRuns(recordKey: string, ended: readonly EndedRun[]): readonly ClusterRun[] {
+    if (ended.length === 0) return [];
+    const key = this.renamed.get(recordKey) ?? recordKey;
+    const method = methodKeyOf(key);
+    const isKept = this.own.get(method) ?? this.catalog.find(method)?.isOff === false;
+    return isKept ? ended.map((run) => nameRun(key, run)) : [];
+  }
+
+  private enqueue(runs: readonly ClusterRun[]): void {
+    for (const run of runs) {
+      const waiting = this.openWaiting(run);
+      if (waiting.runs.length < WAITING_MAX) waiting.runs.push(run);
+      else {
+        this.warn(`the history drops runs, because ${WAITING_MAX} wait to be stored`);
+        this.noteGap([run]);
+      }
+    }
+  }
+
+  private noteGap(runs: readonly ClusterRun[]): void {
+    for (const run of runs) {
+      const waiting = this.openWaiting(run);
+      waiting.gapBefore = Math.max(waiting.gapBefore, run.startedAt + 1);
+    }
+  }
+
+  private openWaiting(run: ClusterRun): Waiting {
+    const method = methodOfRun(run);
+    const waiting = this.waiting.get(method) ?? { runs: [], gapBefore: 0 };
+    this.waiting.set(method, waiting);
+    this.scheduleFlush();
+    return waiting;
+  }
+
+  private scheduleFlush(): void {
+    if (this.isClosed) return;
+    this.timer ??= this.runtime.background(
+      Math.max(0, this.flushedAt + FLUSH_MS - this.runtime.mono()),
+      () => {
+        this.timer = undefined;
+        void this.flush();
+      },
+    );
+  }
+
+  private async appendWaiting(): Promise<void> {
+    const findNext = (): ClusterRun[] | undefined =>
+      [...this.waiting.values()].find(({ runs }) => runs.length > 0)?.runs;
+    try {
+      for (let runs = findNext(); runs && this.log.isInUse; runs = findNext()) {
+        const batch = runs.slice(0, BATCH_MAX);
+        await this.log.ask((log, signal) =>
+          log.append(
+            mergeRuns(batch).map(([, run]) => rowOfRun(run)),
+            signal,
+          ),
+        );
+        runs.splice(0, batch.length);
+      }
+    } catch (error) {
+      this.warn(`all work goes on, but only its latest runs are kept, because ${messageOf(error)}`);
+    }
+  }
+
+  private async storeRecent(method: string, waiting: Waiting): Promise<void> {
+    const [runs, gapBefore] = [[...waiting.runs], waiting.gapBefore];
+    try {
+      await this.changeHistory(method, (history) => withGap(withRuns(history, runs), gapBefore));
+    } catch (error) {
+      return this.warn(`runs wait on this node until the history can store them: ${messageOf(error)}`);
+    }
+    waiting.runs.splice(0, runs.length);
+    if (waiting.runs.length === 0 && waiting.gapBefore === gapBefore) this.waiting.delete(method);
+  }
+}

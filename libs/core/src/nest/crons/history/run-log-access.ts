@@ -1,0 +1,76 @@
+/** The requests of this node to the `RunLog` of its engine. */
+import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError } from '@nest-cluster/protocol';
+import { answerWithin } from '../../../ports/abort.js';
+import { RUN_ID_CHARS, type RunLog } from '../../../ports/run-log.js';
+import type { Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import { LocalNode } from '../../node/local-node.js';
+import { RUNTIME } from '../../tokens.js';
+import { IndexedSchedules } from '../storing/indexed/indexed-schedules.js';
+import { ALL_TIMES } from './cluster-run.js';
+
+type Request<Answer> = (log: RunLog, signal: AbortSignal) => Promise<Answer>;
+
+/** A count of millions of rows takes many statements. */
+const TIMEOUT_MS = 15_000;
+/** The lane and the name of the row that says when the log began. It goes with the others if a table or a key is deleted. */
+const ORIGIN = '.origin';
+
+@Injectable()
+export class RunLogAccess {
+  private log: RunLog | undefined;
+
+  constructor(
+    @Inject(IndexedSchedules) private readonly index: IndexedSchedules,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    node.register('log of runs', { bound: ({ schedules }) => (this.log = schedules?.runs) });
+  }
+
+  get isInUse(): boolean {
+    return this.log !== undefined && this.index.isActive;
+  }
+
+  /** Resolves with undefined unless the log is in use. Rejects with `CLUSTER_STORE_UNAVAILABLE`. */
+  async ask<Answer>(request: Request<Answer>): Promise<Answer | undefined> {
+    const { log, runtime } = this;
+    if (log === undefined || !this.isInUse) return undefined;
+    try {
+      return await answerWithin(TIMEOUT_MS, 'the engine', (signal) => request(log, signal), [], runtime);
+    } catch (cause) {
+      throw new ClusterError('CLUSTER_STORE_UNAVAILABLE', `the history of runs failed: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+  }
+
+  /** Repeats a deletion until nothing is left. Resolves with the number of rows. */
+  async deleteAll(deleteSome: Request<number>, goesOn = (): boolean => true): Promise<number> {
+    let total = 0;
+    for (let count = 1; count > 0 && goesOn(); total += count) count = (await this.ask(deleteSome)) ?? 0;
+    return total;
+  }
+
+  /** Since when the log has existed. It is 0 if none is in use, and undefined if it is new or was deleted. */
+  async readOrigin(): Promise<number | undefined> {
+    const query = { ...ALL_TIMES, lanes: [ORIGIN], name: ORIGIN, limit: 1 };
+    const rows = await this.ask((log, signal) => log.page(query, signal));
+    if (rows === undefined) return 0;
+    return rows[0] && Number(Buffer.from(rows[0]).toString());
+  }
+
+  /** An origin that exists stays. */
+  async writeOrigin(at: number): Promise<void> {
+    const id = '0'.repeat(RUN_ID_CHARS);
+    const row = {
+      id,
+      lane: ORIGIN,
+      name: ORIGIN,
+      bytes: Buffer.from(String(Math.ceil(at))),
+      replaces: false,
+    };
+    await this.ask((log, signal) => log.append([row], signal));
+  }
+}

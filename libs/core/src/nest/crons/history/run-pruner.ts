@@ -1,0 +1,76 @@
+/** Deletes old runs, by age and by number (H3). It follows the catalog, so it also cleans up after a method that was removed. */
+import { Inject, Injectable } from '@nestjs/common';
+import { RUN_RESULTS } from '@nest-cluster/protocol';
+import { firstRunIdAt, RUN_TIME_DIGITS } from '../../../ports/run-log.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { JobPlacement } from '../placing/job-placement.js';
+import { JobRecords } from '../storing/job-records.js';
+import { ALL_TIMES } from './cluster-run.js';
+import { listRecent, withGap, withoutRuns, type MethodHistory } from './method-history.js';
+import { RunCatalog } from './run-catalog.js';
+import { RunLogAccess } from './run-log-access.js';
+import { laneOf } from './run-rows.js';
+import { listOfferedMs } from './run-search.js';
+
+@Injectable()
+export class RunPruner {
+  constructor(
+    @Inject(RunCatalog) private readonly catalog: RunCatalog,
+    @Inject(RunLogAccess) private readonly log: RunLogAccess,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+  ) {}
+
+  /** Ends early when `goesOn` returns false. */
+  async pruneAll(goesOn: () => boolean): Promise<void> {
+    const { catalog, clock } = this;
+    // The recent runs come first, because they must also go while the log fails.
+    for (const { method } of catalog.list())
+      await catalog.change(
+        method,
+        (history) =>
+          history && withoutRuns(history, ({ startedAt }) => startedAt < clock.now() - history.keepMs),
+      );
+    for (const { method } of catalog.list()) {
+      const history = catalog.find(method);
+      if (history === undefined || !goesOn()) continue;
+      await this.pruneLog(history, goesOn);
+      if (!this.isNeeded(history)) await this.deleteIfEmpty(method);
+    }
+  }
+
+  private async pruneLog({ method, keepMs }: MethodHistory, goesOn: () => boolean): Promise<void> {
+    const from = firstRunIdAt(this.clock.now() - keepMs);
+    const young = RUN_RESULTS.map((result) => ({ ...ALL_TIMES, lane: laneOf(method, result), from }));
+    const excess = await this.log.ask((log, signal) => log.findExcess(young, log.rowsMax, signal));
+    const old = young.map(({ lane }) => ({ ...ALL_TIMES, lane, before: from }));
+    for (const [at, result] of RUN_RESULTS.entries()) {
+      const [id, range] = [excess?.[at], old[at]];
+      if (id === undefined || range === undefined) continue;
+      const before = Number(id.slice(0, RUN_TIME_DIGITS)) + 1;
+      await this.catalog.change(method, (history) => history && withGap(history, before, [result]));
+      range.before = firstRunIdAt(before);
+    }
+    await this.log.deleteAll((log, signal) => log.prune(old, signal), goesOn);
+  }
+
+  /** The workers of a handler may be scaled to zero, while other nodes still cancel its schedules. */
+  private isNeeded({ method, isOff }: MethodHistory): boolean {
+    return (
+      listOfferedMs(this.placement, method).some(Boolean) ||
+      (!isOff && [...this.records.methods()].includes(method))
+    );
+  }
+
+  private async deleteIfEmpty(method: string): Promise<void> {
+    const lanes = RUN_RESULTS.map((result) => laneOf(method, result));
+    const rows = await this.log.ask((log, signal) =>
+      log.page({ ...ALL_TIMES, lanes, name: undefined, limit: 1 }, signal),
+    );
+    if (!rows?.length)
+      await this.catalog.change(method, (history) =>
+        history && listRecent(history).length > 0 ? history : undefined,
+      );
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Finds out that a node has ended with runs that it had not stored (H2). Each node enters a list in the catalog, and leaves it when it
+ * shuts down with nothing waiting. So the list also tells of a crash of all nodes.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { describeClaim, historyOf, isUp } from '@nest-cluster/protocol';
+import type { Cluster } from '../../cluster.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { OWN_CLUSTER } from '../../tokens.js';
+import { JobRecords } from '../storing/job-records.js';
+import { isScheduleKey } from '../storing/records.js';
+import { withGap, type MethodHistory } from './method-history.js';
+import { RunCatalog } from './run-catalog.js';
+import { RunKeeper } from './run-keeper.js';
+import { RunLogAccess } from './run-log-access.js';
+
+/** The record of a job has this many runs. */
+const RECORDED_MAX = 20;
+/** A run that was lost in a crash has ended at most so long before the next runs of its job were recorded, in milliseconds. */
+const NOTICE_MS = 120_000;
+
+@Injectable()
+export class RunWriters {
+  /** The writers that were not up at the last review. A new node may be in the list before it is seen. */
+  private suspects: readonly string[] = [];
+
+  constructor(
+    @Inject(RunCatalog) private readonly catalog: RunCatalog,
+    @Inject(RunKeeper) private readonly keeper: RunKeeper,
+    @Inject(RunLogAccess) private readonly log: RunLogAccess,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+  ) {}
+
+  /** A writer is gone, and the history of this method does not show yet what it may have lost. */
+  mayLackRuns(method: string): boolean {
+    return !this.isAtomic(method) && this.listGone().length > 0;
+  }
+
+  enterList(): Promise<void> {
+    return this.catalog.setWriter(this.cluster.self.incarnation, true);
+  }
+
+  async leaveList(): Promise<void> {
+    await this.keeper.flush();
+    if (!this.keeper.hasWaiting) await this.catalog.setWriter(this.cluster.self.incarnation, false);
+  }
+
+  async removeCrashed(): Promise<void> {
+    const gone = this.listGone();
+    const crashed = gone.filter((writer) => this.suspects.includes(writer));
+    this.suspects = gone;
+    if (crashed.length === 0) return;
+    for (const history of this.catalog.list()) {
+      const { method } = history;
+      if (this.isAtomic(method)) continue;
+      const before = isScheduleKey(method) ? this.clock.now() : this.restoreRuns(history);
+      await this.catalog.change(method, (current) => current && withGap(current, before));
+    }
+    await this.keeper.flush();
+    for (const writer of crashed) await this.catalog.setWriter(writer, false);
+  }
+
+  /** Adds the runs in the record of a job that the history lacks. Returns the time before which others may be missing. */
+  private restoreRuns({ method, since, keepMs }: MethodHistory): number {
+    const now = this.clock.now();
+    const record = this.records.readable(method);
+    if (record === undefined) return now;
+    const past = historyOf(record);
+    for (const { startedAt, attempt, result, error, ...run } of past)
+      if (startedAt !== null && attempt !== null && startedAt >= Math.max(since[result] ?? 0, now - keepMs))
+        this.keeper.keepRuns(method, [{ ...describeClaim({ ...run, startedAt, attempt }, result), error }]);
+    const oldest = past[RECORDED_MAX - 1];
+    return oldest && oldest.endedAt > (past[0]?.endedAt ?? now) - NOTICE_MS ? oldest.endedAt : 0;
+  }
+
+  /** Its runs are stored in one step with its records. */
+  private isAtomic(method: string): boolean {
+    return isScheduleKey(method) && this.log.isInUse;
+  }
+
+  private listGone(): string[] {
+    const { nodes } = this.cluster;
+    return this.catalog.writers.filter(
+      (writer) => !nodes.some((node) => node.incarnation === writer && isUp(node)),
+    );
+  }
+}
