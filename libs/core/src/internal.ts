@@ -30,7 +30,7 @@ export {
   type Cancel,
   type Runtime,
 } from './ports/runtime.js';
-export { asError, codeOf, isRecord, messageOf, stackOf } from './ports/unknown-value.js';
+export { asError, codeOf, describeError, isRecord, messageOf, stackOf } from './ports/unknown-value.js';
 export type { CloseMode, Transport, TransportListener } from './ports/transport.js';
 // Drivers for the protocol's state machines.
 export {
@@ -158,3 +158,4 @@ export {
 export { WaitClock } from './ports/wait-clock.js';
 export { readRunQuery } from './nest/crons/history/cluster-run.js';
 export { RunSearch, type RunCounts, type RunCountStep } from './nest/crons/history/run-search.js';
+export { RUN_RESULTS, shortenMessage } from '@nest-cluster/protocol';

@@ -229,7 +229,12 @@ describe('the history beside indexed schedules', () => {
     engine.fault = ({ key }) => (key === 'runs' ? { delayMs: 3_600_000 } : undefined);
     await stage.call((crons) => crons.run('report'));
     await stage.cluster.advance(500);
-    await stage.leader.crash();
+    const { leader, nodes } = stage;
+    stage.cluster.split(
+      nodes.filter((name) => name !== leader.name),
+      [leader.name],
+    );
+    await leader.stop();
     engine.fault = undefined;
     await stage.cluster.advance(40_000);
     const { runs, keptSince } = await list();

@@ -1,6 +1,6 @@
 /** An event for clients: limited in size, and valid JSON for any value in the store. */
 import type { ClusterEvent, NodeInfo } from '@nest-cluster/core';
-import { messageOf } from '@nest-cluster/core/internal';
+import { describeError, shortenMessage } from '@nest-cluster/core/internal';
 import type { KeyMask } from '../access/key-mask.js';
 import { plainValue } from '../http/plain-value.js';
 
@@ -86,7 +86,7 @@ export function eventData(event: ClusterEvent, reporter: string, mask: KeyMask):
         scheduledAt,
         attempt,
         isRepeated,
-        error: messageOf(event.error).slice(0, ERROR_CHARS_MAX),
+        error: shortenMessage(describeError(event.error), ERROR_CHARS_MAX),
       };
     }
     case 'cronInterrupted':

@@ -14,6 +14,8 @@ import type {
   ScheduleWrite,
 } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
+import { optionalTests } from './optional-test.js';
+import { RUN_LOG_TESTS } from './run-log-conformance.js';
 import { eventually, runner } from './suite.js';
 
 /** An engine with indexed schedules. Each test uses clusters with new names. */
@@ -81,6 +83,15 @@ export function scheduleIndexConformance(
       for (const connection of connections) await connection.close();
       await rig.close?.();
     }, TEST_MS);
+
+    const optional = optionalTests(TEST_MS);
+    for (const [title, body] of Object.entries(RUN_LOG_TESTS))
+      optional(title, async () => {
+        const [log, other] = [index.runs, (await connect(randomUUID())).schedules.runs];
+        return log && other
+          ? body({ index, log, other, signal })
+          : { doesNotApply: 'the index keeps no runs' };
+      });
 
     test('writes only if the revision is the expected one, and keeps clusters apart', async () => {
       const [id, revision] = [`h \0'ż?/a/ $1 \n😀`, Number.MAX_SAFE_INTEGER];
