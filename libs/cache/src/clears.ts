@@ -5,13 +5,20 @@
 import type { ClusterStore } from '@nest-cluster/core';
 import { codeOf, runtimeOf } from '@nest-cluster/core/internal';
 
-const RETRY_MS = 1_000;
+export const RETRY_MS = 1_000;
 /** Other errors mean that this node may not write, or has stopped. */
-const PASSING: readonly unknown[] = ['CLUSTER_STORE_UNAVAILABLE', 'CLUSTER_STORE_BUSY'];
+const PASSING: readonly unknown[] = [
+  'CLUSTER_STORE_UNAVAILABLE',
+  'CLUSTER_STORE_BUSY',
+  'CLUSTER_DISK_FAILED',
+  'CLUSTER_QUORUM_UNAVAILABLE',
+];
 
 const byStore = new WeakMap<ClusterStore, Clears>();
 
-export function isPassing(error: unknown): boolean {
+export function isPassing(error: unknown, store: ClusterStore): boolean {
+  // A node that starts, or joins again after a long cut, has no copy yet. One that has left will get none.
+  if (codeOf(error) === 'CLUSTER_STORE_NOT_READY') return store.ready || store.access?.mustDefer;
   return PASSING.includes(codeOf(error));
 }
 
@@ -43,7 +50,7 @@ export class Clears {
         pending.set(start, 'running');
         await clear().catch((error: unknown) => {
           // A node that was cut off for long joins again, and has no copy meanwhile.
-          if (!isPassing(error) && codeOf(error) !== 'CLUSTER_STORE_NOT_READY') throw error;
+          if (!isPassing(error, this.store) && codeOf(error) !== 'CLUSTER_STORE_NOT_READY') throw error;
           pending.set(start, 'due');
           return new Promise<void>((resolve) => runtimeOf(this.store).background(RETRY_MS, resolve));
         });

@@ -22,6 +22,7 @@ import {
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
+import { LateDeletes } from './late-deletes.js';
 import { MissBatches } from './miss-batches.js';
 import { Patience, PROBE_KEY } from './patience.js';
 import { WholeKeys } from './whole-keys.js';
@@ -44,13 +45,14 @@ export interface ClusterKeyvOptions {
 /** Minimum time between two warnings with the same code, in milliseconds. */
 const WARNING_INTERVAL_MS = 60_000;
 const DELETED_AT_ONCE = 256;
+const LOCAL: StoreWriteOptions = { ack: 'local' };
 const ENTRIES_MAX = 100_000;
 /** Default part of the store's budget for a cache. */
 const BUDGET_SHARE = 0.25;
 
 /**
  * A cache that all nodes share, for Keyv and Nest's `CacheModule`. Reads are local. It never rejects: while this node does not have
- * the store, every read is a miss. Writes and deletes that fail have no effect, and the log contains the reason.
+ * the store, every read is a miss. If a write or a delete fails in an outage, the log contains the reason, and this node deletes the key afterwards.
  */
 export class ClusterKeyv {
   /** Keyv 5 offers `iterator()` only for dialects that it knows, so this names one of them. */
@@ -118,16 +120,19 @@ export class ClusterKeyv {
     const entry = this.prefix + key;
     return this.change(entry, `${key} was not cached`, async () => {
       try {
+        if (this.lacksStore) await this.refuseChange();
         await this.write(key, value, numberOf(ttl, 'milliseconds') ?? ttl);
       } catch (error) {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
-          this.store.ready &&
           !(error instanceof CacheRefusal) &&
           (codeOf(error) !== 'CLUSTER_STORE_BUSY' ||
+            !this.store.ready ||
             this.store.peek(entry) !== undefined ||
             Patience.of(this.store).isUnconfirmed(entry));
-        if (mayExist) await this.store.delete(entry, { ack: 'local' }).catch(() => undefined);
+        if (mayExist && !this.store.ready) this.deleteLater(entry, error);
+        else if (mayExist)
+          await this.store.delete(entry, LOCAL).catch((cause: unknown) => this.deleteLater(entry, cause));
         throw error;
       }
       return true;
@@ -136,23 +141,31 @@ export class ClusterKeyv {
 
   /** Resolves with true if the key was cached. */
   async delete(key: string): Promise<boolean> {
-    return this.change(this.prefix + key, `${key} was not deleted from the cache`, () => {
-      Deletions.of(this.store).announce({ key: this.prefix + key });
-      return this.deleteEntry(this.prefix + key);
+    const entry = this.prefix + key;
+    return this.change(entry, `${key} was not deleted from the cache`, async () => {
+      try {
+        if (this.lacksStore) await this.refuseChange();
+        Deletions.of(this.store).announce({ key: entry });
+        return await this.deleteEntry(entry);
+      } catch (error) {
+        this.deleteLater(entry, error);
+        throw error;
+      }
     });
   }
 
   /** Deletes the keys of the namespace that exist now. While the engine is silent, this node misses them, and deletes them later. */
   async clear(): Promise<void> {
     await this.attempt('The cache was not cleared', async () => {
-      // This read waits for the store, behind the earlier writes.
-      if (!this.store.ready) await this.store.get(this.prefix);
       // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
       const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
       const namespaces = isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces];
-      const deleted = this.deleteAll(namespaces);
-      if (this.writing.ack !== 'local') await deleted;
-      else await this.awaitClear(namespaces, deleted);
+      const isDone = await this.awaitClear(namespaces).catch((error: unknown) => {
+        if (!isPassing(error, this.store)) throw error;
+        if (!this.store.ready) this.warn('The cache is not cleared yet', error);
+        return false;
+      });
+      if (!isDone) this.clearLater(namespaces);
       return true;
     });
   }
@@ -184,12 +197,16 @@ export class ClusterKeyv {
 
   /** The copy of this node may still have a value that the application has replaced, deleted or cleared. */
   private isOutdated(entry: string): boolean {
-    return Patience.of(this.store).isUnconfirmed(entry) || Clears.of(this.store).hides(entry);
+    return (
+      Patience.of(this.store).isUnconfirmed(entry) ||
+      Clears.of(this.store).hides(entry) ||
+      LateDeletes.of(this.store).hides(entry)
+    );
   }
 
   /** In a mesh, a value that is still on its way would win over a delete. It loses to a later empty value that expires with it. */
-  private deleteEntry(entry: string): Promise<boolean> {
-    const { store, writing } = this;
+  private deleteEntry(entry: string, writing = this.writing): Promise<boolean> {
+    const { store } = this;
     // A mock of the store has no key space.
     const ttl = store.keySpace?.awaitsFill(entry) ? store.ttl(entry) : undefined;
     if (ttl === undefined) return store.delete(entry, writing);
@@ -210,20 +227,37 @@ export class ClusterKeyv {
     );
   }
 
-  private async awaitClear(
-    namespaces: readonly (string | undefined)[],
-    deleted: Promise<void>,
-  ): Promise<void> {
+  /** Resolves with false if the engine falls silent first. */
+  private async awaitClear(namespaces: readonly (string | undefined)[]): Promise<boolean> {
+    if (this.lacksStore) await this.refuseChange();
+    // This read waits for the store, behind the earlier writes.
+    if (!this.store.ready) await this.store.get(this.prefix);
+    const deleted = this.deleteAll(namespaces);
+    return this.writing.ack === 'local'
+      ? Patience.of(this.store).awaitChanges(deleted)
+      : deleted.then(() => true);
+  }
+
+  private deleteLater(entry: string, error: unknown): void {
+    const { store } = this;
+    const act = (): Promise<boolean> => {
+      Deletions.of(store).announce({ key: entry });
+      return Patience.of(store).observe(this.deleteEntry(entry, LOCAL));
+    };
+    if (isPassing(error, store) && !LateDeletes.of(store).add(entry, act))
+      this.warn(
+        'Too many changes have failed to repeat them all. Call clear() after the outage',
+        error,
+        'late deletes',
+      );
+  }
+
+  private clearLater(namespaces: readonly (string | undefined)[]): void {
     const { store } = this;
     const patience = Patience.of(store);
-    const isDone = await patience.awaitChanges(deleted).catch((error: unknown) => {
-      if (!isPassing(error)) throw error;
-      return false;
-    });
-    if (isDone) return;
     this.warn(
       'Other nodes may still serve the cleared entries. Wait until this node repeats the clear',
-      'the engine is silent or busy',
+      'the store is silent or busy',
       'late clear',
     );
     for (const namespace of namespaces)
@@ -332,7 +366,8 @@ export class ClusterKeyv {
     return undefined;
   }
 
-  private change(entry: string, failure: string, act: () => Promise<boolean>): Promise<boolean> {
+  private change(entry: string, failure: string, begin: () => Promise<boolean>): Promise<boolean> {
+    const act = (): Promise<boolean> => LateDeletes.of(this.store).supersede(entry, begin());
     if (this.writing.ack !== 'local') return this.attempt(failure, act);
     const patience = Patience.of(this.store);
     return patience.awaitChange(
@@ -341,11 +376,18 @@ export class ClusterKeyv {
     );
   }
 
+  /** After one wait for the store has failed, further ones would only delay the application's requests. */
+  private get lacksStore(): boolean {
+    return !this.store.ready && this.warnedAt.has('CLUSTER_STORE_NOT_READY');
+  }
+
+  /** Rejects with the reason why this node lacks the store. */
+  private refuseChange(): Promise<unknown> {
+    return this.store.get(this.prefix, { wait: false });
+  }
+
   private async attempt(failure: string, act: () => Promise<boolean>): Promise<boolean> {
     try {
-      // After one wait for the store has failed, further ones would only delay the application's requests.
-      if (!this.store.ready && this.warnedAt.has('CLUSTER_STORE_NOT_READY'))
-        await this.store.get(this.prefix, { wait: false });
       return await act();
     } catch (error) {
       this.warn(failure, error);

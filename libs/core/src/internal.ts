@@ -58,6 +58,7 @@ export {
   type VoterNews,
 } from './planes/index.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
+export { settlesWithin } from './nest/with-timeout.js';
 export { CacheRefusal } from './ports/cache-refusal.js';
 export { StoreValue } from './wire/codecs/store-value.js';
 // Parts of the module.
