@@ -4,6 +4,7 @@ import {
   directoryOf,
   hasSeat,
   isObserver,
+  isUp,
   majority,
   type ClusterState,
   type NodeEvent,
@@ -119,6 +120,11 @@ export class NodeReporter {
       about: reason,
       lastsMs: REJECTED_MS,
     });
+  }
+
+  isUp({ incarnation }: NodeInfo): boolean {
+    const members = this.node.running?.plane.view().members ?? [];
+    return members.some((member) => member.node.incarnation === incarnation && isUp(member));
   }
 
   private view(): ClusterView {

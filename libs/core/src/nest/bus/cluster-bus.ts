@@ -30,6 +30,8 @@ import {
 } from './arguments.js';
 import { MessagesMissedEvent, type ClusterMessage } from './cluster-message.js';
 import { Groups, type GroupMember } from './groups.js';
+import { FailingCalls } from '../warnings/failing-calls.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
 import { LeaderWait } from './leader-wait.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
 import { requestByKey } from './request-key.js';
@@ -79,6 +81,8 @@ export class ClusterBus<Topics extends object = object> {
 
   private readonly inGroups: Groups;
   private readonly leaderWait: LeaderWait;
+  @Inject(ClusterWarnings) private readonly warnings!: ClusterWarnings;
+  private failing: FailingCalls | undefined;
 
   constructor(
     /** @internal */
@@ -297,7 +301,8 @@ export class ClusterBus<Topics extends object = object> {
       wait: this.leaderWait,
       isHopeless: () => this.leadership.isLeavingWithoutLeader,
     };
-    return requestLeader(() => this.busAgain(), search, ask, body, this.runtime);
+    this.failing ??= new FailingCalls('requests to the leader', this.warnings, this.runtime);
+    return this.failing.watch(requestLeader(() => this.busAgain(), search, ask, body, this.runtime));
   }
 
   private route(

@@ -7,6 +7,7 @@ import { callRegister, Registers, type RegisterTable } from '../../planes/index.
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_LEADERSHIP, REGISTER_TABLE, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { settlesWithin } from '../with-timeout.js';
@@ -29,6 +30,7 @@ const CHECK_MS = 100;
 @Injectable()
 export class Decisions {
   readonly turn: TurnBudget;
+  private readonly failing: FailingCalls;
   private calls: Calls = { open: 0 };
   private earlierCalls: Promise<unknown> | undefined;
 
@@ -44,6 +46,7 @@ export class Decisions {
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new TurnBudget(runtime);
+    this.failing = new FailingCalls('conditional writes and locks', warnings, runtime);
     node.register('decisions', {
       machine: embedded,
       drain: (timeoutMs) => this.finish(timeoutMs),
@@ -87,6 +90,7 @@ export class Decisions {
       this.check(operation.type !== 'read', allowsBestEffort);
       const timeoutMs = this.timeoutOf(operation);
       const settle = (outcome: RegisterOutcome): void => {
+        if (outcome.type === 'done' && operation.type !== 'read') this.failing.noteSuccess();
         if (outcome.type === 'done' || outcome.type === 'conflict') resolve(outcome);
         else stop(this.errorOf(outcome, timeoutMs));
       };
@@ -131,7 +135,18 @@ export class Decisions {
     return this.options.store.writeTimeoutMs + (operation.type === 'write' ? operation.waitMs : 0);
   }
 
+  /** A lease has been granted, for which `execute()` is not called. */
+  noteGrant(): void {
+    this.failing.noteSuccess();
+  }
+
   errorOf(outcome: Exclude<RegisterOutcome, Decided>, waitedMs: number): ClusterError {
+    const error = this.explainOutcome(outcome, waitedMs);
+    this.failing.noteFailure(error);
+    return error;
+  }
+
+  private explainOutcome(outcome: Exclude<RegisterOutcome, Decided>, waitedMs: number): ClusterError {
     const cause = this.registers.explainFailure?.();
     if (outcome.type === 'unknown')
       return new ClusterError(

@@ -102,6 +102,7 @@ export class HeldLease {
       case 'call':
         return this.call(effect.operation);
       case 'acquired':
+        this.decisions.noteGrant();
         return this.grant(effect.token);
       case 'denied':
         return 'version' in effect.outcome

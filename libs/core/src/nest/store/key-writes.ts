@@ -26,6 +26,8 @@ import type { ConditionalStore, StoreProvider } from '../../ports/store-provider
 import { Decisions, type Decided } from '../coordination/decisions.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS } from '../tokens.js';
+import { FailingCalls } from '../warnings/failing-calls.js';
+import { ClusterWarnings } from '../warnings/warnings.js';
 import { settlesWithin } from '../with-timeout.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { outlastsClear } from './own-entries.js';
@@ -56,13 +58,17 @@ export class KeyWrites implements StoreWrites {
   readonly writesWithoutCopy = false;
   private readonly routes = new TransientMap<string, Route>();
   private readonly deletes = new TransientMap<string, Deletes>();
+  private readonly failing: FailingCalls;
 
   constructor(
     @Inject(ConditionalEntries) private readonly conditional: ConditionalEntries,
     @Inject(Takeovers) readonly conditions: Takeovers,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-  ) {}
+    @Inject(ClusterWarnings) warnings: ClusterWarnings,
+  ) {
+    this.failing = new FailingCalls('writes', warnings, decisions.runtime);
+  }
 
   get hasConditionalEntries(): boolean {
     return this.decisions.embedded.version > 0;
@@ -90,7 +96,8 @@ export class KeyWrites implements StoreWrites {
         () => conditional.delete(key, PRESENT),
         (isDone) => isDone || (!conditional.isDeclared(key) && this.deletePlain(store, key, ack)),
       );
-    return this.deletePlain(store, key, ack);
+    const deleted = this.deletePlain(store, key, ack);
+    return ack === 'local' ? deleted : this.failing.watch(deleted);
   }
 
   async clear(store: StoreProvider, ack: AckLevel): Promise<void> {
@@ -187,7 +194,10 @@ export class KeyWrites implements StoreWrites {
   ): Promise<void> {
     const written = store.write(key, value, ttlMs, ack);
     if (ack === 'local') return written;
-    return written.then(() => (this.decisions.embedded.isMoving(key) ? this.awaitMove(key) : undefined));
+    return written.then(() => {
+      this.failing.noteSuccess();
+      return this.decisions.embedded.isMoving(key) ? this.awaitMove(key) : undefined;
+    }, this.failing.rethrow);
   }
 
   /** A later conditional call asks only the leader, so the write must be in the register before it resolves. */

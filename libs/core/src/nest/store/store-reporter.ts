@@ -318,7 +318,7 @@ export class StoreReporter implements StoreProviderListener {
       'CLUSTER_DATA_PORT_UNREACHABLE',
       `the store cannot reach ${node.name} at ${address}: ${HOW_IT_FAILED[failure]}. Open that port between the nodes, set ` +
         'CLUSTER_DATA_PORT to an open one, or CLUSTER_ADVERTISE_DATA to the one that other nodes see',
-      { about: node.name },
+      { about: node.name, holds: () => this.nodes.isUp(node) },
     );
   }
 

@@ -11,6 +11,7 @@ import type { DialFailure } from '../../ports/transport.js';
 
 /** Codes of all warnings. */
 export type WarningCode =
+  | 'CLUSTER_CALLS_FAILING'
   | 'CLUSTER_CLOCKS_DIFFER'
   | 'CLUSTER_COUNTS_ALONE'
   | 'CLUSTER_DATA_LEFT_BEHIND'
