@@ -106,6 +106,7 @@ describe('ClusterMetricsModule', () => {
     expect(valueOf(text, 'cluster_cron_schedules{name="nobody/[*]"}')).toBe('1');
     expect(valueOf(text, 'cluster_cron_due_schedules{name="nobody/[*]"}')).toBe('0');
     expect(valueOf(text, 'cluster_cron_due_schedules{name="late/[*]"}')).toBe('1');
+    expect(valueOf(text, 'cluster_cron_running_schedules{name="late/[*]"}')).toBe('0');
     const succeededAt = valueOf(text, 'cluster_cron_last_success_timestamp_seconds{name="report"}');
     expect(Number(succeededAt)).toBeGreaterThan(1_000_000_000);
     await app.close();

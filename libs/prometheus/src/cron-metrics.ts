@@ -76,6 +76,13 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
       (await readings.now()).handlers.map(({ name, due }) => [{ name: `${name}/*` }, due] as const),
   });
   meters.gauge({
+    name: 'cluster_cron_running_schedules',
+    help: 'Schedules of a handler whose run has begun and not ended, in the whole cluster, including those of nodes that are gone.',
+    labelNames: ['name'],
+    read: async () =>
+      (await readings.now()).handlers.map(({ name, running }) => [{ name: `${name}/*` }, running] as const),
+  });
+  meters.gauge({
     name: 'cluster_cron_paused',
     help: '1 while a job or a whole handler is paused.',
     labelNames: ['name'],

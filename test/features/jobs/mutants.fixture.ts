@@ -1,4 +1,4 @@
-/** Mutants of the rules C10 to C15. Each replaces one method, and its scenario must then find a violation. */
+/** Mutants of the rules C10 to C17. Each replaces one method, and its scenario must then find a violation. */
 import {
   createJob,
   type CronRecord,
@@ -123,6 +123,21 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     fault: 'all runs of a crashed node are repeated together',
     scenario: 'a schedule that crashes its nodes',
     apply: replace('Quarantine', 'takePlace', () => true),
+  },
+  {
+    fault: 'a refusal by a rate limit costs an attempt',
+    scenario: 'a backlog under a rate limit',
+    apply: replace('Job', 'step', ({ args: [input, now], original }) =>
+      original(
+        (input as RunEnd).result === 'postponed' ? { ...(input as RunEnd), result: 'failed' } : input,
+        now,
+      ),
+    ),
+  },
+  {
+    fault: 'a retry stays on the node on which it has failed',
+    scenario: 'a replica on which each run fails',
+    apply: replace('CronJob', 'measureDelay', () => 0),
   },
   {
     fault: 'the wait for a place makes a tick late',

@@ -1,8 +1,14 @@
 /**
- * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C15). They run whole applications
+ * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C17). They run whole applications
  * in virtual time. A seed chooses their orders and durations, and each one checks what the application has seen.
  */
-import { ClusterCron, LeaderOnly, OnClusterSchedule, type ClusterCronOptions } from '@nest-cluster/core';
+import {
+  ClusterCron,
+  LeaderOnly,
+  OnClusterSchedule,
+  WithRateLimit,
+  type ClusterCronOptions,
+} from '@nest-cluster/core';
 import type { TestNode } from '@nest-cluster/testing';
 import { aborted, type JobStage } from './jobs.fixture.js';
 
@@ -240,6 +246,30 @@ export const SCENARIOS = {
       await stage.cluster.advance(15_000);
       const count = stage.ticks.filter((tick) => tick.job === 'Other.run').length;
       check(count >= 10, `only ${count} of its ticks have run`);
+    },
+  },
+  'a backlog under a rate limit': {
+    rule: 'C16',
+    async run({ stage, draw, check }) {
+      const rate = { limit: 1, intervalMs: draw(16_000, 20_000) };
+      await stage.start(() => [[OnClusterSchedule('mail', { attempts: 1 }), WithRateLimit('api', rate)]]);
+      for (const name of 'xyz') await stage.call((crons) => crons.schedule('mail', { name, delay: 0 }));
+      await stage.cluster.advance(45_000);
+      check(stage.ticks.length === 3, `${stage.ticks.length} of 3 schedules have run`);
+    },
+  },
+  'a replica on which each run fails': {
+    rule: 'C17',
+    async run({ stage, draw, check }) {
+      const broken = stage.nodes[draw(0, 2)];
+      stage.work = ({ node }) => node === broken && Promise.reject(new Error('the disk is full'));
+      await stage.start(() => [[OnClusterSchedule('mail', { runOn: 'any', attempts: 2 })]]);
+      for (const name of 'abcdefghi') {
+        await stage.call((crons) => crons.schedule('mail', { name, delay: 0 }));
+        await stage.cluster.advance(3_000);
+      }
+      const left = await stage.call((crons) => crons.listSchedules());
+      check(left.length === 0, `${left.length} schedules have not succeeded`);
     },
   },
   'a schedule that crashes its nodes': {

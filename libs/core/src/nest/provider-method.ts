@@ -1,6 +1,7 @@
 /** Decorators whose method calls a provider of the cluster before it runs. */
 import { Inject, type Type } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
+import { findGatePass, HAS_GATE, type PassGate } from './method-gate.js';
 import { copyIdentity, declareMethod } from './methods.js';
 
 export interface ProviderUse<Provider> {
@@ -16,7 +17,12 @@ export interface ProviderUse<Provider> {
 /** Replaces the method by `around`, whose `work` calls the method. The provider may be a mock. */
 export function wrapMethod<Provider>(
   { decorator, needs, fake, provider, property }: ProviderUse<Provider>,
-  around: (provider: Partial<Provider>, args: unknown[], work: () => unknown) => Promise<unknown>,
+  around: (
+    provider: Partial<Provider>,
+    args: unknown[],
+    work: () => unknown,
+    pass?: PassGate,
+  ) => Promise<unknown>,
 ): MethodDecorator {
   return (target, name, descriptor) => {
     const method: unknown = descriptor?.value;
@@ -32,10 +38,10 @@ export function wrapMethod<Provider>(
           'CLUSTER_NOT_STARTED',
           `${String(name)}() needs ${needs}, and Nest did not create its instance. In a unit test, bind it to ${fake} of @nest-cluster/testing`,
         );
-      return around(injected, args, () => Reflect.apply(method, this, args));
+      return around(injected, args, () => Reflect.apply(method, this, args), findGatePass(wrapper, args[0]));
     };
     copyIdentity(method, wrapper);
-    declareMethod(target, name, wrapper);
+    declareMethod(target, name, wrapper).marks.set(HAS_GATE, true);
     Object.assign(descriptor, { value: wrapper });
     Inject(provider)(target, property);
   };

@@ -7,8 +7,11 @@ export type MissedTicks = 'once' | 'each' | 'skip';
 export type CronGuarantee = 'atLeastOnce' | 'atMostOnce';
 /** How a run ended. */
 export type CronResult = 'done' | 'failed' | 'interrupted';
-/** `notStarted`: the node did not begin the run that it had claimed. `moved`: it interrupted the run to hand it over. */
-export type RunResult = CronResult | 'notStarted' | 'moved';
+/**
+ * `notStarted`: the node did not begin the run that it had claimed. `moved`: it interrupted the run to hand it over. `postponed`: the run
+ * ended while it waited for the lock, permit or rate limit of its method.
+ */
+export type RunResult = CronResult | 'notStarted' | 'moved' | 'postponed';
 
 /** What the decorator says about a job. */
 export interface JobPlan {
@@ -26,6 +29,8 @@ export interface JobPlan {
   readonly former?: Instants | undefined;
   /** The last pause of the handler of a schedule. */
   readonly pause?: HandlerPause | undefined;
+  /** These times do not count for the default of `lateMs`. */
+  readonly waits?: readonly ImposedWait[] | undefined;
   /** Most runs of one tick. Default `ATTEMPTS`. */
   readonly attempts?: number | undefined;
   /** Delay after the first run that throws, in milliseconds. It doubles with each further one. Default: such a run is not repeated. */
@@ -41,6 +46,14 @@ export interface HandlerPause {
   /** When it began. */
   readonly since: number;
   /** `Infinity` while it lasts. */
+  readonly until: number;
+}
+
+/** A time in which the cluster kept due ticks waiting, in milliseconds since 1970. */
+export interface ImposedWait {
+  /** When the wait began. */
+  readonly since: number;
+  /** When a node last saw that it went on. */
   readonly until: number;
 }
 
@@ -74,8 +87,12 @@ export interface CronRun {
   readonly startedAt: number;
   /** Number of attempts that a shutdown or a handover has interrupted. They do not count for the limit. */
   readonly moves?: number;
-  /** When the next attempt is due, after one that threw. */
+  /** When the next attempt is due, after one that threw or was postponed. */
   readonly retryAt?: number;
+  /** Since when this attempt has waited for the lock, permit or rate limit of its method. */
+  readonly postponedAt?: number;
+  /** Its schedule was cancelled, and a new one has taken the name. */
+  readonly isCancelled?: boolean;
   /** Its schedule was replaced meanwhile, so it is not repeated, unless the run itself has replaced it. */
   readonly isReplaced?: boolean;
   /** The schedule that has replaced its own has this tick too, so it is repeated all the same. */
@@ -163,7 +180,7 @@ export interface CronRecord {
   readonly follows?: string;
   /** Only nodes of version 0.3 read it. Without it, they take a job whose workers are down for switched off. */
   readonly enabledOn?: readonly number[];
-  /** In the record of a handler's pause: when that began. It has ended at `upTo`. */
+  /** In the record of a handler's pause, or of an imposed wait: when that began. It has ended at `upTo`. */
   readonly pausedAt?: number;
 }
 
@@ -199,6 +216,8 @@ export interface RunEnd {
   readonly stack?: string | undefined;
   /** The error says that another attempt is useless. */
   readonly isFinal?: boolean | undefined;
+  /** A lock, a permit or a rate limit has refused the postponed run. It asks again after so many milliseconds. */
+  readonly refusedForMs?: number | undefined;
   /** When it ended, in milliseconds since 1970. */
   readonly endedAt: number;
   /** The `id` of the schedule whose data it received. */
@@ -228,6 +247,8 @@ export interface JobChange {
   readonly missed?: Missed;
   /** The claimed run may have crashed its nodes. For so many milliseconds, no other such run may begin beside it. */
   readonly aloneMs?: number;
+  /** That run waits at most so many milliseconds to be alone. Then it begins beside the others. */
+  readonly patienceMs?: number;
   /** The run that its node did not complete. */
   readonly interrupted?: CronRun;
 }

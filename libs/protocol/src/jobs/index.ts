@@ -1,7 +1,9 @@
 export * from './ended-runs.js';
 export * from './stored-errors.js';
 export * from './identity.js';
+export { joinWaits } from './imposed-waits.js';
 export * from './instants.js';
+export * from './runner-health.js';
 export { createJob } from './job.js';
 export * from './machine.js';
 export { dropTicks, MISSED_COUNT_MAX, reviewAtOf, ticksBetween, waitingSinceOf } from './owed-ticks.js';
@@ -16,6 +18,7 @@ export {
   failuresOf,
   hasPlan,
   historyOf,
+  isLastAttempt,
   timingOf,
 } from './job-record.js';
 export type * from './job-record.js';

@@ -9,7 +9,7 @@
  *   cancelled                               delete it
  *   a run, its node is down or gave it up   run again; after the last attempt or `lateMs`, or with `atMostOnce`: record it as interrupted
  *   the same, an earlier attempt succeeded  record it as done
- *   the same, it threw                      run again after its delay
+ *   the same, it threw or was postponed     run again after its delay
  *   the same, it never began and is late    count it as missed
  *   the same, and the job is paused         wait until it is resumed, or a manual run is requested
  *   the same, another call has replaced it  record it as interrupted
@@ -35,6 +35,7 @@ import type {
   RunEnd,
   ScheduleDefinition,
 } from './cron-record.js';
+import { findOldestTick, isPostponedTooLong, LATE_MAX_MS, ON_TIME_MS, postponeRun } from './imposed-waits.js';
 import {
   dropTicks,
   dueAtOf,
@@ -55,14 +56,12 @@ export const ATTEMPTS = 5;
 const MOVES_MAX = 100;
 /** The delay between attempts stops doubling here, in milliseconds. */
 const BACKOFF_MAX_MS = 3_600_000;
-/** Older ticks do not run, in milliseconds. */
-const LATE_MAX_MS = 86_400_000;
-/** With `skip`, later ticks do not run, in milliseconds. */
-const ON_TIME_MS = 1_000;
 /** A run is repeated alone after so many crashes. After one, that would slow down each ordinary failover. */
 const CRASHES = 2;
 /** Bounds of the time for which it is alone, in milliseconds. */
 const ALONE_MS = { min: 60_000, max: 600_000 };
+/** The longest wait to be alone after one crash and after several, in milliseconds. */
+const PATIENCE_MS = { one: 6_000, several: 60_000 };
 
 /** How many runs a record keeps, and how much of their errors. There may be thousands of schedules. */
 const KEPT = {
@@ -121,7 +120,7 @@ export function decide(
   if (askedAt === null && isPaused) return wait(Infinity);
   if (plan.schedule === null) return onlyTick(plan, record, now, by);
   if (askedAt === null)
-    return nextTick(plan, plan.schedule, afterPause(plan, record), now, by, oldestFor(plan, reachedAt));
+    return nextTick(plan, plan.schedule, afterPause(plan, record), now, by, findOldestTick(plan, reachedAt));
   return claimed(
     { ...record, askedAt: null },
     { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
@@ -143,22 +142,24 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   const result = end.result === 'interrupted' && isLeaving(run) ? 'moved' : end.result;
   if (result === 'done' && plan?.schedule === null && !run.isReplaced) return null;
   if (run.doneBy && result !== 'done') return completed(record, run, run.doneBy, plan);
-  const left = { ...run, owner: null };
-  if (result === 'notStarted') return { ...record, run: { ...left, attempt: run.attempt - 1 } };
+  if (result === 'postponed') return { ...record, run: postponeRun(run, end, plan) };
+  if (result === 'notStarted') return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
+  const { postponedAt: _over, ...begun } = run;
+  const left = { ...begun, owner: null };
   const noted = withPastRun(record, run, result, error, endedAt, end.stack);
   if (result === 'interrupted') return { ...noted, run: left };
   if (result === 'moved') return { ...noted, run: moved(left, endedAt) };
   if (result === 'done' || end.isFinal || plan === undefined || !repeatsFailure(plan, record, endedAt))
     return withResult(noted, run, result, error, endedAt);
-  return { ...noted, run: postponed(plan, left, endedAt) };
+  return { ...noted, run: withBackoff(plan, left, endedAt) };
 }
 
 /** Whether the current run of the record gets another attempt if it throws at this time. */
 export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): boolean {
   const { run, isCancelled } = record;
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
-  if (plan.backoffMs === undefined || isLast(plan, run)) return false;
-  const next = postponed(plan, run, now);
+  if (plan.backoffMs === undefined || isLastAttempt(plan, run)) return false;
+  const next = withBackoff(plan, run, now);
   return !isStale(plan, next, next.retryAt);
 }
 
@@ -324,7 +325,7 @@ export function lateAfter(run: CronRun, stoppedAt: number): CronRun {
 }
 
 /** The run after an attempt that threw at this time. A threshold that leaves no time for even the first retry does not apply (C12). */
-function postponed(plan: JobPlan, run: CronRun, now: number): CronRun & { readonly retryAt: number } {
+function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { readonly retryAt: number } {
   const { lateMs = Infinity } = plan;
   const { scheduledAt, startedAt, lateFrom = scheduledAt } = run;
   const next = { ...run, retryAt: now + backoffOf(plan, run) };
@@ -356,7 +357,8 @@ function countedAttempts({ attempt, moves = 0 }: CronRun): number {
   return attempt - moves;
 }
 
-function isLast(plan: JobPlan, run: CronRun): boolean {
+/** Whether no attempt follows this one. */
+export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run: CronRun): boolean {
   return plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
 }
 
@@ -383,19 +385,21 @@ function retry(
   // The clock of this node may be behind that of the node which claimed it.
   if (record.definition && !run.isManual && record.askedAt === null && run.scheduledAt > now)
     return wait(run.scheduledAt);
-  const isTooLate = record.askedAt === null && isStale(plan, run, reachedAt);
-  if (run.owner === null && retryAt !== undefined) {
+  const isTooLate =
+    record.askedAt === null && (run.attempt === 0 ? isPostponedTooLong : isStale)(plan, run, reachedAt);
+  if (run.owner === null && (retryAt ?? run.postponedAt) !== undefined) {
     if (dueAtOf(record) > now && record.askedAt === null) return wait(dueAtOf(record));
     if (!isTooLate) return claimed({ ...record, askedAt: null }, tick, now, by);
+    if (run.attempt === 0) return drop(record);
     return drop(withResult(record, run, 'failed', record.history?.[0]?.error ?? null, now));
   }
   if (run.attempt === 0) {
     const { since = Infinity, until = 0 } = plan.pause ?? {};
     const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
-    const isInTime = run.scheduledAt >= oldestFor(plan, reachedAt) && !wasPaused;
+    const isInTime = run.scheduledAt >= findOldestTick(plan, reachedAt) && !wasPaused;
     return run.isManual || plan.schedule === null || isInTime ? claimed(record, tick, now, by) : drop(record);
   }
-  if (isLast(plan, run) || isTooLate)
+  if (isLastAttempt(plan, run) || isTooLate)
     return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
   const hasCrashed = run.owner !== null && !isLeaving(run);
   const counted = hasCrashed ? { ...tick, crashes: (run.crashes ?? 0) + 1 } : tick;
@@ -404,13 +408,16 @@ function retry(
 
 /**
  * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, take turns (C15). One that
- * lives for twice as long as the last attempt is no longer waited for.
+ * lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit, except
+ * for the last attempt after several crashes: one more would fail a healthy run for good.
  */
 function isolated(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
   if (decision.type === 'wait' || decision.claim?.crashes === undefined) return decision;
-  if (decision.claim.crashes < CRASHES && !isLast(plan, decision.claim)) return decision;
+  const [isRepeated, isAtStake] = [decision.claim.crashes >= CRASHES, isLastAttempt(plan, decision.claim)];
+  if (!isRepeated && !isAtStake) return decision;
+  const patienceMs = isRepeated && isAtStake ? Infinity : PATIENCE_MS[isRepeated ? 'several' : 'one'];
   const ms = 2 * (decision.claim.startedAt - before.startedAt);
-  return { ...decision, aloneMs: Math.min(Math.max(ms, ALONE_MS.min), ALONE_MS.max) };
+  return { ...decision, aloneMs: Math.min(Math.max(ms, ALONE_MS.min), ALONE_MS.max), patienceMs };
 }
 
 /** The attempt is recorded before it begins, so it counts even if it crashes its node. */
@@ -472,11 +479,6 @@ function nextTick(
   const replaced = mode === 'once' ? missed : 0;
   const tick = { scheduledAt: chosen, isManual: false, missed: replaced, attempt: 0 };
   return { ...report, ...claimed(report.record, tick, now, by) };
-}
-
-/** Ticks before this time do not begin. */
-function oldestFor({ missed, lateMs }: JobPlan, now: number): number {
-  return now - (lateMs ?? (missed === 'skip' ? ON_TIME_MS : LATE_MAX_MS));
 }
 
 function nextAfter(schedule: Instants | null, after: number): number | null {

@@ -35,8 +35,13 @@ type State =
   | { readonly type: 'deciding'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
   /** The change is stored and reported. A quorum has to store that no other node must report it. */
   | { readonly type: 'reported'; readonly change: JobChange }
-  /** `register` contains the claim. */
-  | { readonly type: 'running'; readonly run: CronRun; readonly register: JobRegister | undefined }
+  /** `register` contains the claim. `isSeen`: the copy of this node has shown that claim too. */
+  | {
+      readonly type: 'running';
+      readonly run: CronRun;
+      readonly register: JobRegister | undefined;
+      readonly isSeen?: boolean;
+    }
   /** A quorum has to store how the run ended. */
   | { readonly type: 'recording'; readonly end: RunEnd; readonly register: JobRegister }
   /** That has failed. Tried again at this monotonic time. */
@@ -88,10 +93,10 @@ class Job implements JobMachine {
     reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
     running: {
       changed: (state) => this.watch(state),
-      ended: ({ run, register }, { result, error, stack, isFinal, call }) => {
+      ended: ({ run, register }, { result, error, stack, isFinal, call, refusedForMs }) => {
         const definitionId = register && definitionOfRun(register.record)?.id;
         return this.record(
-          { run, result, error, stack, isFinal, call, endedAt: this.now.wall, definitionId },
+          { run, result, error, stack, isFinal, call, refusedForMs, endedAt: this.now.wall, definitionId },
           register,
         );
       },
@@ -218,14 +223,17 @@ class Job implements JobMachine {
     const [known, claimed] = [this.config.register()?.record, state.register?.record];
     if (known === undefined || claimed === undefined) return state;
     const isOwn = known.run?.owner === state.run.owner && known.run.startedAt === state.run.startedAt;
-    if (isOwn && known.isCancelled) this.effects.push({ type: 'abort', reason: 'cancelled' });
+    // An engine that has lost the claim lets another node claim the tick with the same token.
+    const hasTwin = state.isSeen && !isOwn && known.run?.owner && known.run.startedAt > state.run.startedAt;
+    if (isOwn && (known.isCancelled || known.run?.isCancelled))
+      this.effects.push({ type: 'abort', reason: 'cancelled' });
     else if (isOwn && known.run?.doneBy) this.effects.push({ type: 'abort', reason: 'done' });
     else if (
       definitionOfRun(known)?.id === definitionOfRun(claimed)?.id &&
-      (known.token ?? 0) > (claimed.token ?? 0)
+      (hasTwin || (known.token ?? 0) > (claimed.token ?? 0))
     )
       this.effects.push({ type: 'abort', reason: 'takenOver' });
-    return state;
+    return isOwn && !state.isSeen ? { ...state, isSeen: true } : state;
   }
 
   private planOf(register: JobRegister | undefined): JobPlan | undefined {

@@ -90,6 +90,14 @@ describe('a due tick (C4)', () => {
     }
   });
 
+  it('is not repeated if a caller whose clock is behind it moves the end date (C2)', () => {
+    const line = new Timeline({}, 4_000);
+    line.claim(0);
+    line.end('done', 10);
+    line.change(-100, timing(4_000, 2e12));
+    expect([line.claim(50), line.claim(4_000)?.scheduledAt]).toEqual([undefined, 4_000]);
+  });
+
   it('is reported if a pause begins before its run', () => {
     const line = new Timeline({}, 1_000);
     line.record = pausedRecord(line.record, 1_500, line.plan.schedule ?? undefined);

@@ -27,6 +27,11 @@ export function reviewAtOf(record: CronRecord): number {
   return isUndated && !isPaused ? 0 : dueAtOf(record);
 }
 
+/** Manual and interrupted runs go before a backlog. Only a review tells whether the owner of a run is down. */
+export function isUrgent({ run, askedAt }: CronRecord): boolean {
+  return askedAt !== null || (run !== null && (run.retryAt === undefined || isUnbegunRequest(run)));
+}
+
 export function isUnbegunRequest({ isManual, attempt }: CronRun): boolean {
   return isManual && attempt === 0;
 }

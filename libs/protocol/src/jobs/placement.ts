@@ -4,6 +4,9 @@ import { ownerOf } from '../rendezvous.js';
 import type { ClusterState } from '../event.js';
 import { bySeniority, type NodeInfo } from '../node.js';
 
+/** `failsAlone`: several ticks in a row have failed on the node, and another node does not say the same. */
+export type RunnerHealth = 'succeeds' | 'fails' | 'failsAlone';
+
 /** What a node announces about one of its methods. Nodes of version 0.2 announce no optional field. */
 export interface JobOffer {
   /** Class and method. */
@@ -30,6 +33,10 @@ export interface JobOffer {
   readonly concurrency?: number | undefined;
   /** For how many milliseconds the node keeps the runs of the method. */
   readonly keepRunsMs?: number | undefined;
+  /** How the runs of a method with `runOn: 'any'` go on this node. Unset while no node fails. */
+  readonly health?: RunnerHealth | undefined;
+  /** Since when a claimed tick has waited on this node: for the lock, permit or rate limit of its method, or to run alone. */
+  readonly waitingSince?: number | undefined;
 }
 
 /** An offer, as the other nodes see it. */

@@ -29,20 +29,31 @@ export function scheduledRecord(
   former?: Instants,
   after = now,
 ): CronRecord {
-  const empty = emptyRecord(timing, after);
+  const empty = emptyRecord(timing, Math.max(after, ...listClaimedTicks(record, timing)));
   const fresh = Object.assign(empty, { definition, nextAt: definition.at ?? empty.nextAt ?? null });
   if (record === undefined) return definition.at === null ? { ...fresh, createdAt: after } : fresh;
   const { run, isCancelled = false, history = [], token = 0, report } = record;
   // Applications repeat their schedules at each start. That must not drop a tick that is due.
   if (definition.at === null && record.plan === fresh.plan && !isCancelled) return { ...record, definition };
   const isPaused = record.isPaused && !isCancelled;
-  const current = run?.owner ? { ...run, isReplaced: true, isStillDue: false } : null;
+  const current = run?.owner
+    ? { ...run, isReplaced: true, isStillDue: false, ...(isCancelled && { isCancelled }) }
+    : null;
   const next = { ...fresh, isPaused, history, token, run: current, ...(report && { report }) };
   if (isCancelled) return next;
   const noted = record.unreported ? dropTicks(next, record.unreported) : next;
   // To replace a single tick is what the caller has asked for.
   if (record.definition?.at !== null) return noted;
   return withDueTicks(withOpenWork(noted, record, timing), record, [former, timing.schedule], now);
+}
+
+/** The known ticks of a recurring schedule that the new times have too. A caller whose clock is behind them must not repeat them (C2). */
+function listClaimedTicks(record: CronRecord | undefined, { schedule }: Timing): readonly number[] {
+  if (record?.definition?.at !== null) return [];
+  const runs = [...(record.history ?? []), ...(record.run ? [record.run] : [])];
+  return runs
+    .map(({ scheduledAt }) => scheduledAt)
+    .filter((at) => at <= record.upTo && hasTick(schedule, at));
 }
 
 /** The run of a recurring schedule stays owed if the new times have its tick too. One that waits is reported otherwise (C4). */

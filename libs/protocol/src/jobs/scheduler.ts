@@ -3,7 +3,7 @@
  * node claims, runs or records one of its ticks. Each method has its own scheduler, so none can starve another.
  *
  *   a name is in   while
- *   ready          it waits for a review, which needs a free place. First come, first served
+ *   ready          it waits for a review, which needs a free place. Manual and interrupted runs come first, then the oldest
  *   active         its machine works
  *   timed          its next tick or attempt is not due, or it is left to another node for a while
  *   polled         another node runs it, or its record could not be read or written
@@ -14,17 +14,23 @@ import type { Instant } from '../instant.js';
 import type { CronRecord, JobChange, JobPlan } from './job-record.js';
 import { createJob } from './job.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
+import { isUrgent } from './owed-ticks.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {
   /** Most runs at the same time. */
   readonly concurrency: number;
+  /** A lower limit that applies now. Default: none. */
+  readonly placesMax?: (() => number) | undefined;
   /** Whether a run gives up its place while its result is recorded. Default false. */
   readonly freesPlaceEarly?: () => boolean;
   /** If the record that changes now has waited for a place outside of this node: since when, as a wall clock time. */
   readonly backlogSince?: () => number | undefined;
   /** The place of the node for a run that must be alone. Default: no run waits for it. */
-  readonly quarantine?: { takePlace(name: string, ms: number): boolean; leavePlace(name: string): void };
+  readonly quarantine?: {
+    takePlace(name: string, ms: number, patienceMs: number): boolean;
+    leavePlace(name: string): void;
+  };
   /** For how many milliseconds the review of a record is left to other nodes; `Infinity` if it needs none. Default 0. */
   readonly deferMs?: ((name: string) => number) | undefined;
   /** The names of all records. */
@@ -70,6 +76,10 @@ const REVIEWS_MAX = 64;
 class Scheduler implements SchedulerMachine {
   /** With the wall clock time since which each has waited. */
   private readonly ready = new Map<string, number>();
+  /** The ready names that go before a backlog. */
+  private readonly urgent = new Set<string>();
+  /** The names that wait to be alone: since when as a monotonic time, and the wall clock time at which their lateness stands still. */
+  private readonly suspects = new Map<string, { readonly since: number; readonly waitedSince: number }>();
   private readonly active = new Map<string, JobMachine>();
   /** Active names whose record has changed meanwhile. */
   private readonly outdated = new Set<string>();
@@ -96,7 +106,11 @@ class Scheduler implements SchedulerMachine {
   }
 
   get freePlaces(): number {
-    return Math.max(0, this.config.concurrency - this.active.size + this.recording.size - this.ready.size);
+    return Math.max(0, this.places - this.active.size + this.recording.size - this.ready.size);
+  }
+
+  private get places(): number {
+    return Math.min(this.config.concurrency, this.config.placesMax?.() ?? Infinity);
   }
 
   private get canReview(): boolean {
@@ -104,7 +118,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   private get hasPlace(): boolean {
-    return this.active.size - this.recording.size < this.config.concurrency;
+    return this.active.size - this.recording.size < this.places;
   }
 
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
@@ -150,12 +164,24 @@ class Scheduler implements SchedulerMachine {
   }
 
   private enqueue(name: string, deferMs: number): void {
-    if (deferMs === Infinity) this.ready.delete(name);
-    else if (this.ready.has(name)) return;
-    else if (deferMs === 0) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
+    if (deferMs === Infinity)
+      for (const names of [this.ready, this.urgent, this.suspects]) names.delete(name);
+    else if (deferMs === 0 || this.ready.has(name))
+      this.markReady(name, this.ready.get(name) ?? this.config.backlogSince?.() ?? this.now.wall);
     else {
       this.deferred.add(name);
       this.wakeAt(name, this.now.wall + deferMs);
+    }
+  }
+
+  private markReady(name: string, since: number): void {
+    this.ready.set(name, since);
+    this.urgent.delete(name);
+    try {
+      const record = this.config.register(name)?.record;
+      if (record && isUrgent(record)) this.urgent.add(name);
+    } catch {
+      // The review reports a record that cannot be read.
     }
   }
 
@@ -186,29 +212,42 @@ class Scheduler implements SchedulerMachine {
     for (const [name, job] of this.active)
       if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
     let reviews = 0;
-    for (const [name, waitedSince] of this.ready) {
-      if (!this.canReview || reviews++ === REVIEWS_MAX) return;
-      this.ready.delete(name);
-      const { plan, self, isUp, delayMs, register } = this.config;
-      const job = createJob({
-        plan: (record) => plan(record, name),
-        self,
-        isUp,
-        delayMs,
-        waitedSince,
-        admits: (change) => this.admit(name, change),
-        leads: () => this.mayClaim,
-        register: () => register(name),
-      });
-      this.drive(name, job, { type: 'tick' });
-    }
+    for (const names of [this.urgent, this.ready])
+      for (const name of names.keys()) {
+        if (!this.canReview || reviews++ === REVIEWS_MAX) return;
+        this.activate(name);
+      }
+  }
+
+  private activate(name: string): void {
+    const wait = this.suspects.get(name) ?? {
+      since: this.now.mono,
+      waitedSince: this.ready.get(name) ?? this.now.wall,
+    };
+    for (const names of [this.ready, this.urgent, this.suspects]) names.delete(name);
+    const { plan, self, isUp, delayMs, register } = this.config;
+    const job = createJob({
+      plan: (record) => plan(record, name),
+      self,
+      isUp,
+      delayMs,
+      waitedSince: wait.waitedSince,
+      admits: (change) => {
+        const isAdmitted = this.admit(name, change, this.now.mono - wait.since);
+        if (!isAdmitted) this.suspects.set(name, wait);
+        return isAdmitted;
+      },
+      leads: () => this.mayClaim,
+      register: () => register(name),
+    });
+    this.drive(name, job, { type: 'tick' });
   }
 
   /** A run keeps the place until its result is recorded, because the next one may crash the node at once. */
-  private admit(name: string, { aloneMs }: JobChange): boolean {
+  private admit(name: string, { aloneMs, patienceMs = Infinity }: JobChange, waitedMs: number): boolean {
     const { quarantine } = this.config;
     quarantine?.leavePlace(name);
-    return aloneMs === undefined || (quarantine?.takePlace(name, aloneMs) ?? true);
+    return aloneMs === undefined || (quarantine?.takePlace(name, aloneMs, patienceMs - waitedMs) ?? true);
   }
 
   private drive(name: string, job: JobMachine, input: JobInput): void {
@@ -233,7 +272,7 @@ class Scheduler implements SchedulerMachine {
     // A leader that lacks the record refuses the write, and then merges the state of this node, whose copy therefore never changes.
     if (input.type === 'answered' && input.outcome.type === 'conflict') this.polled.add(name);
     const hasYielded = this.leads && !this.mayClaim && !hasFailed;
-    if (this.outdated.delete(name) || hasYielded) this.ready.set(name, this.now.wall);
+    if (this.outdated.delete(name) || hasYielded) this.markReady(name, this.now.wall);
     else if (job.dueAt !== undefined) this.wakeAt(name, job.dueAt);
     else if (this.leads || hasFailed) this.polled.add(name);
   }

@@ -18,6 +18,7 @@ import { RunWriters } from './history/run-writers.js';
 import { RunSearch } from './history/run-search.js';
 import { RunPruner } from './history/run-pruner.js';
 import { HistoryUpkeep } from './history/history-upkeep.js';
+import { WaitRecorder } from './reporting/wait-recorder.js';
 
 export const CRONS: Feature = {
   providers: [
@@ -28,6 +29,7 @@ export const CRONS: Feature = {
     JobStatus,
     JobWarnings,
     JobUpkeep,
+    WaitRecorder,
     LeaderCrons,
     JobListeners,
     JobBackup,

@@ -17,7 +17,7 @@ const USE: ProviderUse<ClusterLocks> = {
 /**
  * Runs the method while this node holds a lock. `key` is one key or several, or a function that returns them for the arguments of the call. The
  * method returns a promise. It rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free within `waitMs` (30,000 ms).
- * A returned Observable keeps the lock until it ends.
+ * A returned Observable keeps the lock until it ends. Without `waitMs`, the run of a job or a schedule is postponed instead of failing.
  */
 export function WithLock<Args extends never[]>(
   key: string | readonly string[] | ((...args: Args) => string | readonly string[]),
@@ -25,11 +25,17 @@ export function WithLock<Args extends never[]>(
 ): MethodDecorator {
   // Wrong permits stop the start. Programs of earlier releases may have other wrong options on a method that they never call.
   if (options?.permits !== undefined) requestOf(typeof key === 'function' ? 'any' : key, options);
-  return wrapMethod(USE, (locks, args, work) => {
+  return wrapMethod(USE, (locks, args, work, pass) => {
     const chosen = typeof key === 'function' ? key(...(args as Args)) : key;
-    return locks instanceof ClusterLocks
-      ? locks.run(chosen, work, options)
-      : runWithMock(locks, chosen, work, options);
+    if (!(locks instanceof ClusterLocks)) return runWithMock(locks, chosen, work, options);
+    if (pass === undefined) return locks.run(chosen, work, options);
+    return pass({ options, hasOwnKey: typeof key === 'function' }, (signal, open) => {
+      const begin = (): unknown => {
+        open();
+        return work();
+      };
+      return locks.run(chosen, begin, { ...options, signal });
+    });
   });
 }
 

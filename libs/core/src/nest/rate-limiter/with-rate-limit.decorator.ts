@@ -1,6 +1,7 @@
 /** `@WithRateLimit()`: a method that waits for its turn. */
 import { isObservable, type Observable } from 'rxjs';
 import { holdObservable } from '../application-call.js';
+import type { PassGate } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterRateLimiter } from './cluster-rate-limiter.js';
 import { rateRequestOf, type RateLimitOptions } from './rate-options.js';
@@ -17,6 +18,7 @@ const USE: ProviderUse<ClusterRateLimiter> = {
 /**
  * Runs the method when `ClusterRateLimiter.take()` gives it a turn. `key` and `options` may be functions of the call's arguments. The
  * method returns a promise. A returned Observable is subscribed at once, and each further subscription takes another turn.
+ * Without `waitMs`, the run of a job or a schedule is postponed instead of failing.
  */
 export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[]>(
   key: string | ((...args: KeyArgs) => string),
@@ -24,12 +26,16 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
 ): MethodDecorator {
   // Wrong settings stop the start, and not the first call.
   if (typeof options !== 'function') rateRequestOf(typeof key === 'function' ? 'any' : key, options);
-  return wrapMethod(USE, (limiter, args, method) => {
-    const runInTurn = async (work: () => unknown): Promise<unknown> => {
-      await limiter.take?.(
-        typeof key === 'function' ? key(...(args as KeyArgs)) : key,
-        typeof options === 'function' ? options(...(args as OptionArgs)) : options,
-      );
+  return wrapMethod(USE, (limiter, args, method, pass) => {
+    const runInTurn = async (work: () => unknown, gate?: PassGate): Promise<unknown> => {
+      const chosen = typeof key === 'function' ? key(...(args as KeyArgs)) : key;
+      const rate = typeof options === 'function' ? options(...(args as OptionArgs)) : options;
+      if (gate === undefined) await limiter.take?.(chosen, rate);
+      else
+        await gate({ options: rate, hasOwnKey: typeof key === 'function' }, async (signal, open) => {
+          await limiter.take?.(chosen, limiter instanceof ClusterRateLimiter ? { ...rate, signal } : rate);
+          open();
+        });
       const result = await work();
       if (!isObservable(result)) return result;
       // A turn cannot be lost, so this signal never aborts.
@@ -41,7 +47,7 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
         (error) => limiter.events?.emitFailure?.(error, 'observable', 'work under a rate limit'),
       ).values;
     };
-    return runInTurn(method);
+    return runInTurn(method, pass);
   });
 }
 

@@ -1,9 +1,11 @@
 /** What its share of a handler means for the scheduler of this node (Q13). Without `runOn: 'any'`, the share is the whole. */
-import { deferralOf, type JobShare } from '@nest-cluster/protocol';
+import { awaitsRetry, deferralOf, type JobShare } from '@nest-cluster/protocol';
 import type { JobRecords } from '../storing/job-records.js';
 
 /** A schedule may wait so long for another node before this one gets it, in milliseconds. */
 const ELSEWHERE_MS = 5_000;
+/** Nodes follow each other so many times faster for a retry. */
+const RETRY_HASTE = 4;
 const WHOLE: JobShare = { index: 0, count: 1, since: Infinity };
 
 type Records = Pick<JobRecords, 'peek'> & {
@@ -39,7 +41,9 @@ export class HandlerShare {
     try {
       const record = this.records.peek(key)?.record;
       if (record === undefined) return Infinity;
-      return this.records.index?.isActive && !record.run?.owner ? 0 : deferralOf(key, this.current);
+      if (this.records.index?.isActive && !record.run?.owner) return 0;
+      // The first node in the order has usually made the failed attempt, and leaves the retry to the next.
+      return Math.floor(deferralOf(key, this.current) / (awaitsRetry(record) ? RETRY_HASTE : 1));
     } catch {
       // The review reports a record that cannot be read.
       return 0;

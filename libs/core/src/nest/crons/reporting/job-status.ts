@@ -134,9 +134,11 @@ export class JobStatus {
         const nodes = this.nodesOf(method);
         const { dueAt: earliest, ...counts } = this.records.countsOf(method, now);
         const isPaused = this.records.pauseOf(method)?.until === Infinity;
-        const waitingSince = this.sinceDue(method, earliest);
+        const announced = counts.schedules > 0 ? this.findAnnouncedWait(method) : Infinity;
+        const waitingSince = this.sinceDue(method, Math.min(earliest, announced));
         // Schedules may be overdue because they wait for a place.
-        const isStuck = counts.running === 0 && (waitingSince ?? Infinity) < now - OVERDUE_MS;
+        const isStuck =
+          counts.running === 0 && (this.sinceDue(method, earliest) ?? Infinity) < now - OVERDUE_MS;
         const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);
         const own = this.local.all.get(method);
         const runners =
@@ -200,7 +202,10 @@ export class JobStatus {
     const isDisabled = nodes.length === 0 && (offers.length > 0 || own?.isDisabled === true);
     const { run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
     const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
-    const waitingSince = record && !isDisabled ? this.sinceDue(method, this.dueAtOf(method, record)) : null;
+    const waitingSince =
+      record && !isDisabled
+        ? this.sinceDue(method, Math.min(this.dueAtOf(method, record), this.findRunWait(key, record)))
+        : null;
     // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
     const isSwitchedOff = isDisabled && (record === undefined || (record.disabledAt ?? -Infinity) >= upTo);
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
@@ -239,6 +244,16 @@ export class JobStatus {
     // A schedule without a record is one that cannot be read.
     if (record ? isFailing(record) : isScheduleKey(key)) return 'failing';
     return (waitingSince ?? Infinity) < this.clock.now() - DELAYED_MS ? 'delayed' : null;
+  }
+
+  /** Only the node that has claimed a run knows whether it still waits for a lock or a rate limit. `Infinity` if none does. */
+  findAnnouncedWait(method: string): number {
+    return Math.min(...this.placement.offersOf(method).map(({ waitingSince = Infinity }) => waitingSince));
+  }
+
+  private findRunWait(key: string, { run, isPaused }: CronRecord): number {
+    if (run === null || isPaused) return Infinity;
+    return run.owner === null ? (run.postponedAt ?? Infinity) : this.findAnnouncedWait(key);
   }
 
   /** Null unless this time has come. The pause of a handler is no wait. */

@@ -15,6 +15,8 @@ import { handlerKeyOf, idOf, keyOf } from '../storing/records.js';
 const NAMED_MAX = 5;
 /** A run that began so far in the future comes from a wrong clock, in milliseconds. */
 const AHEAD_MS = 10_000;
+const ANNOUNCED_WAIT =
+  'waiting for the lock, permit or rate limit of the method, or to run alone after several crashes. Check the holder of the lock, or raise the limit';
 
 @Injectable()
 export class JobWarnings {
@@ -40,7 +42,9 @@ export class JobWarnings {
   review(): void {
     // Its own warning says why all work waits.
     if (this.options.holdWork) return;
-    const failing: string[] = [];
+    const failing = [...this.placement.methods()].flatMap((key) =>
+      describeBrokenNodes(key, this.placement.offersOf(key)),
+    );
     const blocked: string[] = [];
     const delayed: string[] = [];
     const shared: string[] = [];
@@ -54,6 +58,8 @@ export class JobWarnings {
       if (problem === 'failing')
         failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
       if (problem === 'blocked') blocked.push(`the job ${name} cannot run: ${this.explainBlock(job)}`);
+      else if (isDelayed(waitingSince) && this.status.findAnnouncedWait(keyOf(name)) < Infinity)
+        delayed.push(`the job ${name} has been due for minutes, ${ANNOUNCED_WAIT}`);
       else if (running !== null && isDelayed(waitingSince))
         delayed.push(
           `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
@@ -71,7 +77,9 @@ export class JobWarnings {
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
         delayed.push(
-          `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang. If none runs, end the transactions that hold them`,
+          this.status.findAnnouncedWait(handlerKeyOf(name)) < Infinity
+            ? `schedules of the handler ${name} have been due for minutes, ${ANNOUNCED_WAIT}`
+            : `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang. If none runs, end the transactions that hold them`,
         );
       const old = isPaused ? this.placement.findOldNode(handlerKeyOf(name)) : undefined;
       if (old !== undefined)
@@ -130,6 +138,21 @@ export class JobWarnings {
     const more = lines.length > NAMED_MAX ? `; and ${lines.length - NAMED_MAX} more` : '';
     this.warnings.raise(code, lines.slice(0, NAMED_MAX).join('; ') + more);
   }
+}
+
+function describeBrokenNodes(key: string, offers: readonly NodeOffer[]): string[] {
+  const [broken, healthy] = ['failsAlone', 'succeeds'].map((wanted) =>
+    offers
+      .flatMap(({ health, node }): string[] => (health === wanted ? [node.name] : []))
+      .sort()
+      .slice(0, NAMED_MAX)
+      .join(', '),
+  );
+  return broken && healthy
+    ? [
+        `the runs of ${idOf(key)} keep failing on ${broken}, but succeed on other nodes. Read the log there, or replace that node`,
+      ]
+    : [];
 }
 
 function causeOf(nodes: readonly string[]): string {

@@ -14,7 +14,9 @@ import {
   type Claimant,
   type CronRecord,
   type EndedRun,
+  type Instant,
   type JobInput,
+  type JobOffer,
   type JobOutcome,
   type JobPlan,
   type Placement,
@@ -30,10 +32,14 @@ import { codeOf } from '../../../ports/unknown-value.js';
 import { CronFailedEvent } from '../reporting/cron-event.js';
 import { summarizeError } from '../history/run-reports.js';
 import { HandlerShare } from '../placing/handler-share.js';
+import { MethodHealth } from '../placing/method-health.js';
+import { readWaits } from '../storing/wait-records.js';
+import { planReturn, type Refusal } from './refusals.js';
+import { WaitingRuns } from './waiting-runs.js';
 import type { JobListener, JobMethod, JobParts } from './job-parts.js';
 import { MethodCaller } from './method-caller.js';
 import { JobRun, type RunOutcome } from './job-run.js';
-import { dataOf, idOf } from '../storing/records.js';
+import { dataOf, handlerKeyOf, idOf } from '../storing/records.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
 import { RunOwners } from './run-owners.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
@@ -54,6 +60,10 @@ const TAKEOVER_MS = 2_000;
 const BLOCKED_MS = 5_000;
 /** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
 const REPORT_MS = 1_000;
+/** Minimum interval at which the offer follows the health and the waits of this node, in milliseconds. */
+const ANNOUNCE_MS = 500;
+/** A tick counts as waiting for this time after it is due again, in milliseconds. That covers its next wait and rest. */
+const WAITING_MS = 65_000;
 
 export class CronJob {
   private readonly machine: SchedulerMachine;
@@ -73,6 +83,11 @@ export class CronJob {
   private readonly owners: RunOwners;
   readonly caller: MethodCaller;
   private readonly share: HandlerShare;
+  /** Set with `runOn: 'any'`. */
+  private readonly health: MethodHealth | undefined;
+  private readonly waiting = new WaitingRuns();
+  private trouble: Pick<JobOffer, 'health' | 'waitingSince'> = {};
+  private announceAt = 0;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token: number | undefined;
   /** Monotonic time at which the event loop was last seen to turn. */
@@ -93,9 +108,21 @@ export class CronJob {
     });
     this.caller = new MethodCaller(method, parts, this.owners, () => this.place());
     this.share = new HandlerShare(records, () => parts.clock.now());
+    const health = (this.health = method.runsOnAny
+      ? new MethodHealth(
+          method.rules,
+          () => this.self,
+          () => parts.placement.offersOf(method.key),
+          () => parts.runtime.mono(),
+        )
+      : undefined);
     this.machine = createScheduler({
       concurrency: method.concurrency,
-      quarantine: parts.quarantine,
+      placesMax: health && !method.timing ? () => health.countPlaces() : undefined,
+      quarantine: parts.quarantine && {
+        takePlace: (...place) => this.takeQuarantine(...place),
+        leavePlace: (key) => parts.quarantine.leavePlace(key),
+      },
       names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
@@ -106,8 +133,7 @@ export class CronJob {
       deferMs: method.timing ? undefined : (key) => this.share.measureDeferral(key),
       isUp: (owner, run) =>
         this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
-      delayMs:
-        this.runOn === 'any' ? (record) => this.place().delayMs[record?.run ? 'run' : 'tick'] : undefined,
+      delayMs: health && ((record) => this.measureDelay(health, record)),
     });
     this.setOpen(false);
   }
@@ -150,7 +176,8 @@ export class CronJob {
   start(): void {
     const { name, incarnation } = this.parts.cluster.self;
     const { isDisabled, initialDelayMs } = this.method;
-    this.close();
+    this.opening?.();
+    if (this.takesRuns) this.setOpen(false);
     this.self = { node: name, owner: incarnation };
     if (isDisabled || this.parts.holdsWork) return;
     if (initialDelayMs === 0) return this.setOpen(true);
@@ -159,10 +186,11 @@ export class CronJob {
     );
   }
 
-  /** Starts no more runs. */
+  /** Starts no more runs, and gives up those that wait for a lock or a rate limit. */
   close(): void {
     this.opening?.();
     if (this.takesRuns) this.setOpen(false);
+    for (const { run } of this.runs.values()) run.withdraw(leaving());
   }
 
   /** Notes in the records that this node shuts down. A run that outlasts the shutdown then uses up no attempt (C7). Never rejects. */
@@ -178,8 +206,7 @@ export class CronJob {
   /** Also asks the current runs to stop, so that another node repeats them. */
   stop(): void {
     this.close();
-    for (const { run } of this.runs.values())
-      run.abort('moved', new ClusterError('CLUSTER_NOT_LEADER', 'this node leaves the cluster'));
+    for (const { run } of this.runs.values()) run.abort('moved', leaving());
   }
 
   /** The current runs do not count as completed, however they end. */
@@ -191,8 +218,13 @@ export class CronJob {
   /** Called when this record has changed; without a key, when the nodes have. */
   review(key?: string): void {
     if (!this.takesRuns && this.machine.isIdle) return;
-    if (key === undefined) this.feed({ type: 'changed' });
-    else if (this.mayActOn(key)) this.tell(key, { type: 'changed' });
+    if (key === undefined) {
+      this.health?.update();
+      return this.feed({ type: 'changed' });
+    }
+    if (!this.mayActOn(key)) return;
+    this.passOnRetry(key);
+    this.tell(key, { type: 'changed' });
   }
 
   /** Called when the pause of the handler has changed, or the record of a former name. */
@@ -216,11 +248,52 @@ export class CronJob {
     return this.parts.records.readable(key)?.run?.owner === this.self.owner || this.mayRun();
   }
 
+  private measureDelay(health: MethodHealth, record: CronRecord | undefined): number {
+    if (!this.method.timing) return health.measureDelay(record);
+    // A retry is no run that a shutdown has handed over, so it is not bound to the youngest node.
+    const kind = record?.run && record.run.retryAt === undefined ? 'run' : 'tick';
+    return Math.max(this.place().delayMs[kind], health.measureJobDelay(record));
+  }
+
+  /** The index has reserved the row for this node, so the others would not see a retry that it leaves to them. */
+  private passOnRetry(key: string): void {
+    const { records, clock } = this.parts;
+    if (this.runOn !== 'spread' || !records.index?.isActive) return;
+    const record = records.readable(key);
+    const delayMs = this.health?.measureDelay(record) ?? 0;
+    if (delayMs > 0 && (record?.run?.retryAt ?? 0) + delayMs > clock.now()) records.index.passOn(key);
+  }
+
+  private takeQuarantine(key: string, ms: number, patienceMs: number): boolean {
+    const hasPlace = this.parts.quarantine.takePlace(key, ms, patienceMs);
+    const now = this.parts.clock.now();
+    if (hasPlace) this.waiting.endWait(key);
+    else this.waiting.noteWait(key, now, now + WAITING_MS);
+    return hasPlace;
+  }
+
+  private announceTrouble({ mono, wall }: Instant): void {
+    if (mono < this.announceAt || !this.isOpen) return;
+    this.announceAt = mono + ANNOUNCE_MS;
+    this.health?.update();
+    const [health, waitingSince] = [this.health?.current, this.waiting.findEarliest(wall)];
+    if (health === this.trouble.health && waitingSince === this.trouble.waitingSince) return;
+    this.trouble = { ...(health && { health }), ...(waitingSince && { waitingSince }) };
+    this.announceOffer();
+  }
+
   private setOpen(isOpen: boolean): void {
-    const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
-    const { expression = '', timeZone = '' } = timing ?? {};
     this.isOpen = isOpen;
     this.runsForHook = false;
+    this.announceOffer();
+    // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
+    this.feed({ type: isOpen ? 'changed' : 'tick' });
+  }
+
+  private announceOffer(): void {
+    const { isOpen } = this;
+    const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
+    const { expression = '', timeZone = '' } = timing ?? {};
     const otherwise = isDisabled ? 'disabled' : 'closed';
     const handsOver = !isOpen &&
       this.runs.size > 0 && { hasRuns: true, stoodIn: this.caller.standInRuns > 0 };
@@ -230,6 +303,7 @@ export class CronJob {
       for (const former of formerKeys) placement.offer(former, { ...offer, isFormer: true });
       placement.offer(key, {
         ...offer,
+        ...(isOpen && this.trouble),
         ...(source && { source }),
         ...(!timing && { concurrency }),
         ...(keepRunsMs ? { keepRunsMs } : {}),
@@ -237,8 +311,6 @@ export class CronJob {
         ...(formerKeys.length > 0 && { formerKeys }),
       });
     });
-    // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
-    this.feed({ type: isOpen ? 'changed' : 'tick' });
   }
 
   private planOf(record: CronRecord | undefined, key: string): JobPlan | undefined {
@@ -248,13 +320,15 @@ export class CronJob {
       // A former record that has just moved must not be made again.
       if (key !== this.recordKey || (key !== this.method.key && record === undefined)) return undefined;
       const former = record && !hasPlan(record, timing) ? readFormerInstants(record) : undefined;
-      return { ...rules, ...timing, former };
+      return { ...rules, ...timing, former, waits: readWaits(this.parts.records, key) };
     }
     if (record?.definition === undefined) return undefined;
     const { expression, timeZone } = timingOf(record);
     const pause = this.parts.records.pauseOf(this.method.key);
+    const schedule = readInstants(record);
+    const waits = schedule ? readWaits(this.parts.records, this.method.key) : undefined;
     // V8 is slow to add properties after a leading spread.
-    return { expression, timeZone, schedule: readInstants(record), pause, ...rules };
+    return { expression, timeZone, schedule, pause, waits, ...rules };
   }
 
   /** Only a runner of a handler reads its indexed schedules. */
@@ -268,6 +342,8 @@ export class CronJob {
         isRunner: this.wasRunner,
         isPaused: this.runsForHook || records.pauseOf(key)?.until === Infinity,
         concurrency,
+        hasRun: (id) => this.runs.has(handlerKeyOf(id)),
+        takesRetry: (record) => this.health?.measureDelay(record) === 0,
         keepFailedMs: rules.keepFailedMs,
         freePlaces: this.machine.freePlaces,
         share: this.share.current,
@@ -298,7 +374,8 @@ export class CronJob {
     const { leader } = this.parts.leadership;
     const meetsLeader = (): boolean =>
       cluster.nodes.some((node) => node.incarnation === leader?.incarnation && isUp(node));
-    if (leader && (this.token !== undefined || meetsLeader())) this.token = leader.token;
+    if (leader && (this.token !== undefined || meetsLeader()))
+      this.token = Math.max(leader.token, this.token ?? 0);
     return this.token ?? Math.max(leader?.token ?? 0, Math.floor(cluster.self.startedAt));
   }
 
@@ -339,6 +416,7 @@ export class CronJob {
     for (const effect of this.machine.step(input, now))
       this.attempt(effect.name, () => this.carryOut(effect));
     this.schedule();
+    this.announceTrouble(now);
   }
 
   /** An error must not end the process, or the job. */
@@ -415,15 +493,21 @@ export class CronJob {
     this.runs.set(key, { run, ended });
     const outcome = await ended;
     const call = run.measureCall();
+    const refusedForMs = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
     run.stopWatch?.();
     this.noteAwake(this.parts.runtime.mono());
     await this.parts.records.passWrites();
     this.runs.delete(key);
     const { result, error } = outcome;
-    if (result !== 'notStarted') this.counts[result === 'moved' ? 'interrupted' : result]++;
+    if (result !== 'notStarted' && result !== 'postponed')
+      this.counts[result === 'moved' ? 'interrupted' : result]++;
+    if (!outcome.refusal) this.waiting.endWait(key);
     const isFinal = isUnrecoverable(error);
+    if (result === 'done') this.health?.noteSuccess();
+    // The application has said that a final error lies in the work, and not in this node.
+    if (result === 'failed' && !isFinal) this.health?.noteFailure(`${key} ${effect.run.scheduledAt}`);
     if (result === 'failed') this.attempt(key, () => this.reportFailure(effect, error, isFinal));
-    const end = { result, isFinal, call, ...summarizeError(error, result === 'failed') };
+    const end = { result, isFinal, call, refusedForMs, ...summarizeError(error, result === 'failed') };
     this.tell(key, { type: 'ended', ...end });
     this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
   }
@@ -431,6 +515,19 @@ export class CronJob {
   private reportEnd(key: string, run: EndedRun | undefined): void {
     if (run?.attempt)
       this.attempt(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
+  }
+
+  /** Resolves with the time after which the refused run is due again. */
+  private async restAfter(
+    refusal: Refusal,
+    run: JobRun,
+    { name: key, run: claim }: Effect<'run'>,
+  ): Promise<number> {
+    const { runtime, clock } = this.parts;
+    const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
+    this.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs + WAITING_MS);
+    await run.rest(restMs);
+    return delayMs;
   }
 
   private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {
@@ -478,4 +575,8 @@ export class CronJob {
   private nameRecord(key: string): string {
     return idOf(this.method.timing ? this.method.key : key);
   }
+}
+
+function leaving(): ClusterError {
+  return new ClusterError('CLUSTER_NOT_LEADER', 'this node leaves the cluster');
 }

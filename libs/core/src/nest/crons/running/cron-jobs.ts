@@ -11,6 +11,7 @@ import { HandlerExplorer } from '../../events/handler.explorer.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
 import { electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js';
 import type { Leadership } from '../../leadership/leadership.js';
+import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
@@ -60,7 +61,14 @@ export class CronJobs {
         ? undefined
         : hash('sha1', Function.prototype.toString.call(method)).slice(0, SOURCE_CHARS);
       return this.add(
-        { ...settings, label, source, handle, isLeaderOnly: isLeaderOnly(method) },
+        {
+          ...settings,
+          label,
+          source,
+          handle,
+          declaration: declarationOf(method),
+          isLeaderOnly: isLeaderOnly(method),
+        },
         // If a node that never runs the job won its election, no node would run it.
         settings.isDisabled ? leadership : (electionOf(method, leadership) ?? leadership),
       );
@@ -139,7 +147,7 @@ export class CronJobs {
     this.placement.completeOffers();
   }
 
-  /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish. */
+  /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish, and no new one begins. */
   private async drain(timeoutMs: number): Promise<void> {
     this.isStarted = false;
     // This stage has half of the time of a shutdown.
@@ -147,7 +155,7 @@ export class CronJobs {
     const finishing: Promise<unknown>[] = [];
     for (const job of this.jobs.values()) {
       const { missed, lateMs, guarantee } = job.method.rules;
-      if (missed !== 'skip' && lateMs === undefined) job.close();
+      if (guarantee === 'atMostOnce' || (missed !== 'skip' && lateMs === undefined)) job.close();
       if (guarantee === 'atMostOnce') finishing.push(job.worked());
       // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
       else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(stopsBy), this.runtime));

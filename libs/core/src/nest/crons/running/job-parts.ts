@@ -2,6 +2,7 @@
 import type { EndedRun, JobChange } from '@nest-cluster/protocol';
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { Leadership } from '../../leadership/leadership.js';
+import type { Declaration } from '../../methods.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from '../placing/job-placement.js';
 import type { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
@@ -16,6 +17,8 @@ export interface JobMethod extends JobSettings {
   readonly isLeaderOnly: boolean;
   /** A hash of its source, if it is a job without the option `name`. */
   readonly source?: string | undefined;
+  /** What the decorators of the method share. */
+  readonly declaration?: Declaration | undefined;
   handle(tick: ClusterTick): unknown;
 }
 
@@ -32,8 +35,13 @@ export interface JobParts extends OwnerParts {
     | 'change'
     | 'receiveWrites'
     | 'passWrites'
-  > & { readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince' | 'follow' | 'postpone'> };
-  readonly placement: Pick<JobPlacement, 'offer' | 'place'>;
+  > & {
+    readonly index?: Pick<
+      JobRecords['index'],
+      'isActive' | 'backlogSince' | 'follow' | 'postpone' | 'passOn'
+    >;
+  };
+  readonly placement: Pick<JobPlacement, 'offer' | 'place' | 'offersOf'>;
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;

@@ -1,13 +1,17 @@
 /** One call of a job's method: its signal, its timeout, and what its end means. The first cause of an abort decides. */
 import { ClusterError, type MethodCall, type RunResult } from '@nest-cluster/protocol';
-import { TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
+import { pause, TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
 import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
+import type { Gate, GateWait } from '../../method-gate.js';
+import { postponesRun, type Refusal } from './refusals.js';
 
 export interface RunOutcome {
   readonly result: RunResult;
   readonly error?: unknown;
+  /** Why the run is postponed, unless it was aborted. */
+  readonly refusal?: Refusal;
 }
 
 /** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
@@ -24,6 +28,12 @@ export class JobRun {
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;
   private isAbandoned = false;
+  /** A decorator of the method waits, or has refused the run. */
+  private isAtGate = false;
+  private refusal: Refusal | undefined;
+  /** The monotonic time at which the current wait at a gate began, and the duration of the earlier ones. */
+  private waitingSince: number | undefined;
+  private waitedMs = 0;
   private rejectWait: ((error: unknown) => void) | undefined;
 
   constructor(private readonly runtime: Runtime) {}
@@ -36,7 +46,7 @@ export class JobRun {
   measureCall(): MethodCall | undefined {
     const { calledAt, traceId, isCancelled } = this;
     if (calledAt === undefined) return undefined;
-    return { durationMs: Math.round(this.runtime.mono() - calledAt), traceId, isCancelled };
+    return { durationMs: Math.round(this.runtime.mono() - calledAt - this.waitedMs), traceId, isCancelled };
   }
 
   abort(result: 'moved' | 'interrupted' | 'failed', error: unknown): void {
@@ -60,8 +70,18 @@ export class JobRun {
     this.isAbandoned = true;
   }
 
+  /** Gives the run up if its method has not begun, so that a node which stops leaves it to another one. */
+  withdraw(error: unknown): void {
+    if (this.isAtGate) this.abort('moved', error);
+  }
+
+  /** Resolves after this time, or when the run is aborted. */
+  rest(ms: number): Promise<void> {
+    return pause(ms, this.controller.signal, this.runtime);
+  }
+
   /** Never rejects. `review` aborts the run if this node has lost the right to it. */
-  async perform(
+  perform(
     method: (work: LeasedWork) => unknown,
     token: number,
     timeoutMs: number,
@@ -70,23 +90,67 @@ export class JobRun {
     const call = async (): Promise<RunOutcome> => {
       try {
         await method(new LeasedWork(token, this.controller, review));
-        return { result: this.isAbandoned ? 'moved' : 'done' };
+        // Another decorator may have caught the error of the gate.
+        return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done' };
       } catch (error) {
         review();
-        return this.aborted ?? { result: 'failed', error };
+        return this.findPostponement() ?? this.aborted ?? { result: 'failed', error };
       } finally {
         this.ownsSchedule &&= this.aborted !== undefined;
       }
     };
     this.calledAt = this.runtime.mono();
-    const outcome = call();
-    if (timeoutMs > TIMER_MAX_MS || (await settlesWithin(timeoutMs, outcome, this.runtime))) return outcome;
+    return timeoutMs > TIMER_MAX_MS ? call() : this.limitTime(call(), timeoutMs);
+  }
+
+  /** The wait of a decorator ends with the run. `signal` is that of the tick. */
+  async passGate(gate: Gate, wait: GateWait, signal: AbortSignal): Promise<unknown> {
+    const { signal: given, waitMs } = gate.options ?? {};
+    let isOpen = false;
+    this.isAtGate = true;
+    this.refusal = undefined;
+    if (waitMs === undefined) this.waitingSince = this.runtime.mono();
+    try {
+      return await wait(given ? AbortSignal.any([given, signal]) : signal, () => {
+        signal.throwIfAborted();
+        isOpen = true;
+        this.isAtGate = false;
+        this.endWait();
+      });
+    } catch (error) {
+      if (!isOpen) this.refusal = { gate, error };
+      this.endWait();
+      throw error;
+    }
+  }
+
+  private endWait(): void {
+    if (this.waitingSince !== undefined) this.waitedMs += this.runtime.mono() - this.waitingSince;
+    this.waitingSince = undefined;
+  }
+
+  private findPostponement(): RunOutcome | undefined {
+    const { refusal, aborted } = this;
+    if (refusal === undefined || aborted?.result === 'failed') return undefined;
+    if (aborted) return { result: 'postponed' };
+    return postponesRun(refusal) ? { result: 'postponed', refusal } : undefined;
+  }
+
+  /** The wait at a gate does not count, unless the application has set its `waitMs`. */
+  private async limitTime(outcome: Promise<RunOutcome>, timeoutMs: number): Promise<RunOutcome> {
+    const { runtime } = this;
+    const until = runtime.mono() + timeoutMs;
+    for (let leftMs = timeoutMs; leftMs > 0;) {
+      if (await settlesWithin(leftMs, outcome, runtime)) return outcome;
+      leftMs =
+        this.waitingSince === undefined ? Math.floor(until + this.waitedMs - runtime.mono()) : timeoutMs;
+    }
     const error = new ClusterError(
       'CLUSTER_CALL_TIMEOUT',
       `the run did not end within ${timeoutMs} ms (timeoutMs)`,
     );
     this.abort('failed', error);
-    await settlesWithin(GRACE_MS, outcome, this.runtime);
+    await settlesWithin(GRACE_MS, outcome, runtime);
     return this.aborted ?? { result: 'failed', error };
   }
 }

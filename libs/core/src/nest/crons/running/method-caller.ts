@@ -4,6 +4,7 @@ import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
 import { currentWork, runWork } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
+import { watchGates } from '../../method-gate.js';
 import { isTracing, traced, traceparent } from '../../tracing/traced.js';
 import type { JobMethod, JobParts } from './job-parts.js';
 import type { JobRun, RunOutcome } from './job-run.js';
@@ -79,7 +80,9 @@ export class MethodCaller {
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
     const tick = createTick(this.method.key, key, record, run, work);
     const { job, scheduledAt, isManual } = tick;
-    if (!isManual) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
+    watchGates(this.method.declaration, tick, (gate, wait) => work.run.passGate(gate, wait, work.signal));
+    if (!isManual && run.postponedAt === undefined)
+      this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
     const handle = (): unknown => endOf(this.method.handle(tick), tick);
     if (!isTracing()) return handle();
     // The name of a schedule is data of the application.

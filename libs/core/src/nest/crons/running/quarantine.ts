@@ -8,7 +8,8 @@ import type { Cancel, Runtime } from '../../../ports/runtime.js';
 const REST_MS = 50;
 
 export class Quarantine {
-  private holder: { readonly key: string; readonly until: number } | undefined;
+  /** There are several once their patience has ended. None joins a holder that `isAtStake`. */
+  private readonly holders = new Map<string, { readonly until: number; readonly isAtStake: boolean }>();
   private waking: Cancel | undefined;
 
   constructor(
@@ -16,17 +17,20 @@ export class Quarantine {
     private readonly freed: () => void,
   ) {}
 
-  /** Whether this record has the place now. It keeps it for at most so many milliseconds, because its run may hang. */
-  takePlace(key: string, ms: number): boolean {
+  /**
+   * Whether this record has the place now. It keeps it for at most `ms`, because its run may hang. `patienceMs` is what is left of its
+   * wait, and infinite for a run that must be alone.
+   */
+  takePlace(key: string, ms: number, patienceMs: number): boolean {
     const now = this.runtime.mono();
-    if (this.holder !== undefined && this.holder.until > now) return false;
-    this.holder = { key, until: now + ms };
+    for (const { until, isAtStake } of this.holders.values())
+      if (until > now && (isAtStake || patienceMs > 0)) return false;
+    this.holders.set(key, { until: now + ms, isAtStake: patienceMs === Infinity });
     return true;
   }
 
   leavePlace(key: string): void {
-    if (this.holder?.key !== key) return;
-    this.holder = undefined;
+    if (!this.holders.delete(key)) return;
     this.waking?.();
     this.waking = this.runtime.background(REST_MS, this.freed);
   }

@@ -24,7 +24,11 @@ export function restoreRecord(
   const isOtherSchedule =
     definition !== undefined && (current.plan !== saved.plan || definition.at !== saved.definition?.at);
   if (isCancelled || isOtherSchedule)
-    return { ...saved, token, run: run?.owner ? { ...run, isReplaced: true } : saved.run };
+    return {
+      ...saved,
+      token,
+      run: run?.owner ? { ...run, isReplaced: true, ...(isCancelled && { isCancelled }) } : saved.run,
+    };
   if (!hasBegun || ((run ?? askedAt) === null && saved.upTo > current.upTo)) return { ...saved, token };
   const merged = {
     ...current,

@@ -1,6 +1,6 @@
 /** How many indexed schedules of each handler are due, and since when the earliest tick has waited. */
 import { waitingSinceOf } from '@nest-cluster/protocol';
-import type { DueQuery, ScheduleCounts } from '../../../../ports/schedule-index.js';
+import type { DueQuery, IndexedSchedule, ScheduleCounts } from '../../../../ports/schedule-index.js';
 import type { HandlerCounts } from '../schedule-counts.js';
 import type { IndexRequests } from './index-requests.js';
 import { NEVER, readableOf } from './rows.js';
@@ -11,12 +11,18 @@ const COUNTED_MAX = 250_000;
 const REST_MS = { handler: 50, row: 0.1 };
 /** Most rows that are read of one handler. */
 const READ_MAX = 100;
+/** Most rows that are read of all handlers whose backlog stands still. Their bytes are sent only once. */
+const STILL_MAX = 500;
 
 interface Seen {
   readonly id: string;
   readonly revision: number;
   /** A row says only when it was due, which may be before it was made. */
   readonly since: number;
+  /** The row waits only for a report or for its deletion, so it is no due work. */
+  readonly isIdle: boolean;
+  /** The previous read has found the same row. */
+  readonly isKnown: boolean;
 }
 
 export class IndexBacklog {
@@ -27,15 +33,22 @@ export class IndexBacklog {
   private countAt = 0;
 
   describe(handler: string): Pick<HandlerCounts, 'due' | 'dueAt'> {
-    const times = this.seen.get(handler)?.map(({ since }) => since) ?? [];
-    return { due: this.counted.get(handler) ?? 0, dueAt: Math.min(...times) };
+    const rows = this.seen.get(handler) ?? [];
+    const due = Math.max(0, (this.counted.get(handler) ?? 0) - rows.filter(({ isIdle }) => isIdle).length);
+    return { due, dueAt: Math.min(...rows.map(({ since }) => since)) };
   }
 
   async measure(requests: IndexRequests, all: readonly ScheduleCounts[], now: number): Promise<void> {
     const shared = { until: now, includesHeld: true };
     const late = all
       .filter(({ firstDueAt = NEVER }) => firstDueAt <= now)
-      .map(({ handler }): DueQuery => ({ handler, state: 'waiting', limit: 1, ...shared }));
+      .map(({ handler, running, firstDueAt }, _at, { length }): DueQuery => {
+        // Without a runner, rows that are no due work stay at the head.
+        const head = this.seen.get(handler)?.[0];
+        const isStill = head?.isKnown && (running === 0 || firstDueAt === 0);
+        const limit = isStill ? Math.ceil(STILL_MAX / length) : 1;
+        return { handler, state: 'waiting', limit, ...shared };
+      });
     // A tick also waits behind the run of its own schedule.
     const busy = all
       .filter(({ running }) => running > 0)
@@ -52,14 +65,18 @@ export class IndexBacklog {
     }));
     const answers = asked.length > 0 ? await requests.ask((index, signal) => index.due(queries, signal)) : [];
     this.seen = new Map();
-    for (const [at, { handler }] of queries.entries()) {
+    for (const [at, { handler, state, until }] of queries.entries()) {
       const rows = (answers[at] ?? []).map((row): Seen => {
         const { id, revision } = row;
         const known = before.get(handler)?.find((each) => each.id === id && each.revision === revision);
-        if (known) return known;
-        // One that cannot be read counts as failing.
-        const { record } = readableOf(row);
-        return { id, revision, since: record ? waitingSinceOf(record) : Infinity };
+        const since = known?.since ?? readWaitingSince(row);
+        return {
+          id,
+          revision,
+          since,
+          isIdle: state === 'waiting' && since > until,
+          isKnown: known !== undefined,
+        };
       });
       this.seen.set(handler, [...(this.seen.get(handler) ?? []), ...rows]);
     }
@@ -84,4 +101,10 @@ export class IndexBacklog {
     }
     this.countAt = Math.max(this.countAt, mono + restMs);
   }
+}
+
+/** A row that cannot be read counts as failing, and not as due. */
+function readWaitingSince(row: IndexedSchedule): number {
+  const { record } = readableOf(row);
+  return record ? waitingSinceOf(record) : Infinity;
 }

@@ -1,4 +1,4 @@
-/** The numbers of the indexed schedules. The leader counts them and deletes what is over its limit (Q6). All nodes see its numbers. */
+/** The numbers of the indexed schedules. One node, usually the leader, counts them and deletes what is over its limit (Q6). All nodes see its numbers. */
 import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../../../planes/index.js';
 import { answerWithin } from '../../../../ports/abort.js';
 import type { DueQuery, ScheduleCounts } from '../../../../ports/schedule-index.js';
@@ -36,7 +36,7 @@ export class IndexCounts {
 
   constructor(
     entries: EphemeralEntries,
-    private readonly leader: () => string | undefined,
+    private readonly counter: () => string | undefined,
   ) {
     this.space = entries.space('counts', {
       written: (entry) => this.learn(entry),
@@ -47,9 +47,9 @@ export class IndexCounts {
     });
   }
 
-  /** By handler. The numbers of a leader stay until the next one has shared its own. */
+  /** By handler. The numbers of a node stay until the next one has shared its own. */
   read(): ReadonlyMap<string, HandlerCounts | undefined> {
-    const counts = this.shared.get(this.leader() ?? '');
+    const counts = this.shared.get(this.counter() ?? '');
     if (counts?.has(COMPLETE)) this.shown = new Map([...counts].filter(([handler]) => handler !== COMPLETE));
     return this.shown;
   }
@@ -94,7 +94,7 @@ export class IndexCounts {
     for (const counts of all) await trim(requests, counts);
   }
 
-  /** This node does not lead. */
+  /** Another node counts. */
   withdraw(): void {
     this.share(new Map());
   }

@@ -44,6 +44,7 @@ interface Opened {
   readonly engine: ReservedStore;
   readonly requests: IndexRequests;
   readonly window: ScheduleWindow;
+  readonly wakeUps: WakeUps;
   readonly indexed: IndexedRecords;
   readonly records: SwitchedRecords;
   readonly switching: IndexSwitch;
@@ -73,7 +74,7 @@ export class IndexedSchedules {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    this.counts = new IndexCounts(entries, () => cluster.leader?.incarnation);
+    this.counts = new IndexCounts(entries, () => this.findCounter());
     this.order = new CallOrder(options.store, runtime);
     const review = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.reviewSwitch(this.opened));
@@ -146,7 +147,7 @@ export class IndexedSchedules {
       awaitIndex: (key) => switching.awaitIndex(key),
       storeIn: (call) => records.withMoves(indexed.storeIn(call)),
     });
-    this.opened = { engine, requests, window, indexed, records, switching, transactions };
+    this.opened = { engine, wakeUps, requests, window, indexed, records, switching, transactions };
     if (this.isChosen || this.options.role !== 'member') this.rollout.agree();
     return records;
   }
@@ -162,6 +163,11 @@ export class IndexedSchedules {
     const revision = this.opened?.window.revisionOf(idOf(key));
     if (revision !== undefined && isScheduleKey(key))
       this.opened?.indexed.postpone(key, revision, this.clock.now()).catch(() => undefined);
+  }
+
+  /** This node leaves a retry that it holds to the others. */
+  passOn(key: string): void {
+    this.opened?.wakeUps.passRetry(idOf(key));
   }
 
   /** Waits for a switch that all nodes have agreed to. Resolves with true if the schedules are in the index. */
@@ -212,6 +218,15 @@ export class IndexedSchedules {
   /** Asks the engine whether the schedules are in the index. */
   async readMarker(): Promise<boolean> {
     return (await this.opened?.records.readMarker()) === true;
+  }
+
+  /** The leader counts the schedules. Without one the oldest member does, because an autoscaler may have stopped all candidates. */
+  private findCounter(): string | undefined {
+    const members = this.cluster.nodes.filter(({ up, role }) => up && role === 'member');
+    return (
+      members.find(({ leader }) => leader) ??
+      members.sort((one, other) => one.startedAt - other.startedAt || (one.name < other.name ? -1 : 1))[0]
+    )?.incarnation;
   }
 
   private get backend(): string {
@@ -265,7 +280,7 @@ export class IndexedSchedules {
     this.reviewSwitch(opened);
     if (!this.isActive) return;
     this.run('read', () => opened.window.refresh());
-    if (cluster.self.leader)
+    if (this.findCounter() === cluster.self.incarnation)
       this.run('count', () => counts.count(opened.requests, () => this.clock.now(), ending));
     else counts.withdraw();
     if (this.options.role !== 'observer')

@@ -8,6 +8,9 @@ import type { Cluster } from '../../../cluster.js';
 import type { ScheduleWindow } from './window/schedule-window.js';
 
 const TOPIC = 'nest-cluster:schedules';
+/** Its body is the name of the sender, and the ids of at most `RETRIES_MAX` schedules. */
+const RETRIES_TOPIC = 'nest-cluster:retries';
+const RETRIES_MAX = 100;
 /** It follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. */
 const ONLY_YOU = '/';
 /** Time for which the causes of messages are gathered, in milliseconds. */
@@ -28,6 +31,7 @@ export class WakeUps {
   private readonly wanted = new Map<string, number>();
   /** The runner that has last got work, for the handlers that have had runners. */
   private readonly last = new Map<string, string>();
+  private readonly retries = new Set<string>();
 
   constructor(private readonly parts: WakeUpParts) {
     parts.window.passOn = (handler) => {
@@ -37,6 +41,10 @@ export class WakeUps {
   }
 
   listen(): void {
+    this.parts.bus.handle(RETRIES_TOPIC, ({ body }) => {
+      const [from, ...ids] = Array.isArray(body) ? body.map(String) : [];
+      if (from !== this.parts.cluster.self.name) for (const id of ids) this.parts.window.adoptRow(id);
+    });
     this.parts.bus.handle(TOPIC, ({ body }) => {
       if (!Array.isArray(body)) return;
       if (body[1] === ONLY_YOU) this.offer(String(body[0]));
@@ -55,6 +63,21 @@ export class WakeUps {
 
   wakeAll(handler: string): void {
     this.gather(handler, Infinity);
+  }
+
+  /** The other runners get the id of this schedule, because its reservation hides it from their reads. */
+  passRetry(id: string): void {
+    if (this.retries.size === 0) this.parts.runtime.background(GATHER_MS, () => this.sendRetries());
+    this.retries.add(id);
+  }
+
+  private sendRetries(): void {
+    const { bus, cluster, window, hasLeft } = this.parts;
+    const held = [...this.retries];
+    this.retries.clear();
+    if (hasLeft() || !cluster.isMember) return;
+    const ids = held.filter((id) => window.dropRow(id)).slice(0, RETRIES_MAX);
+    if (ids.length > 0) bus.publishGathered(RETRIES_TOPIC, [cluster.self.name, ...ids]);
   }
 
   private gather(handler: string, count: number): void {

@@ -1,4 +1,5 @@
 /** What the parts of the window know about a handler, and what they ask of the index. */
+import type { CronRecord } from '@nest-cluster/protocol';
 import type { DueQuery, IndexedSchedule } from '../../../../../ports/schedule-index.js';
 
 /** Twice the interval of reads, in milliseconds. */
@@ -11,6 +12,10 @@ export interface Demand {
   readonly isRunner: boolean;
   /** Only manual runs start. */
   readonly isPaused: boolean;
+  /** Whether this node would begin the retry of a record as soon as it is due. */
+  readonly takesRetry: (record: CronRecord) => boolean;
+  /** Whether this node has a run of this schedule, even if the engine has lost its claim. */
+  readonly hasRun: (id: string) => boolean;
   readonly concurrency: number;
   /** Places for which this node has no due schedule. */
   readonly freePlaces: number;

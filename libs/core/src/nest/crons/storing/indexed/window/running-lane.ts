@@ -55,7 +55,7 @@ export class RunningLane {
         held.keepOnly('running', rows);
         for (const id of foreign.keys()) if (!ids.has(id)) foreign.delete(id);
       } else this.flagged = [...ids];
-      for (const row of rows) if (known.get(row.id) !== row.revision) this.enter(row, owners);
+      for (const row of rows) if (known.get(row.id) !== row.revision) this.enter(row, owners, demand);
     };
     const limit = SPARE + 2 * demand.concurrency * demand.share.count;
     const until = isSurvey ? NEVER : 0;
@@ -78,11 +78,12 @@ export class RunningLane {
   }
 
   /** A run of this node must see that another node has taken it over. */
-  private enter(row: IndexedSchedule, { others }: Owners): void {
+  private enter(row: IndexedSchedule, { others }: Owners, { hasRun }: Demand): void {
     const { held } = this;
     const stored = readableOf(row);
     const owner = stored.record?.run?.owner ?? '';
-    if (!others.has(owner) || held.running.has(row.id)) return held.put('running', row, stored);
+    if (!others.has(owner) || held.running.has(row.id) || hasRun(row.id))
+      return held.put('running', row, stored);
     held.remove(row.id);
     this.foreign.set(row.id, { revision: row.revision, owner });
   }

@@ -2,7 +2,7 @@
  * The part of the index that this node holds in memory (Q9). The lanes of each handler say what they need. This class reads for all of
  * them together, and passes on the outcomes of this node's writes.
  */
-import { isUp } from '@nest-cluster/protocol';
+import { awaitsRetry, isUp } from '@nest-cluster/protocol';
 import type { Cancel } from '../../../../../ports/runtime.js';
 import {
   UNMOVED_REVISION,
@@ -112,6 +112,32 @@ export class ScheduleWindow {
     if (!handler || !demand?.isRunner || (demand.freePlaces === 0 && demand.share.count > 1)) return false;
     this.readSoon(handler, 0);
     return true;
+  }
+
+  /** Forgets a schedule that waits. Returns false if this node holds no such one. */
+  dropRow(id: string): boolean {
+    const handler = this.findHandler(id);
+    if (!handler?.held.waiting.has(id)) return false;
+    handler.held.remove(id);
+    if (handler.waiting.isLow) this.readSoon(handler);
+    return true;
+  }
+
+  /** Takes a retry that another node has reserved and passed on. If the read fails, the end of that reservation brings it back. */
+  adoptRow(id: string): void {
+    const handler = this.findHandler(id);
+    const demand = handler?.demand();
+    if (!handler || !demand?.isRunner || demand.freePlaces === 0) return;
+    this.requests.read(id).then(
+      (row) => {
+        const stored = row && readableOf(row);
+        if (!row || !stored?.record || handler.held.find(id) || row.bytes.length > this.holdings.freeBytes)
+          return;
+        if (awaitsRetry(stored.record) && demand.takesRetry(stored.record))
+          handler.held.put('waiting', row, stored);
+      },
+      () => undefined,
+    );
   }
 
   stop(): void {

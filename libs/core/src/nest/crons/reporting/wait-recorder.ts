@@ -1,0 +1,89 @@
+/** Records the holds and backlogs that last for minutes, so that the next runner does not take their ticks for late ones (C16). */
+import { Inject, Injectable } from '@nestjs/common';
+import { joinWaits, type ImposedWait } from '@nest-cluster/protocol';
+import { inBackground, onGrid, type Cancel, type Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { LocalNode } from '../../node/local-node.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { TextLogger } from '../../text-logger.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { JobPlacement } from '../placing/job-placement.js';
+import { CronJobs } from '../running/cron-jobs.js';
+import { JobRecords } from '../storing/job-records.js';
+import { isScheduleKey } from '../storing/records.js';
+import { ALL_METHODS, recordOfWait, waitKeyOf, waitOf } from '../storing/wait-records.js';
+
+const LOOK_MS = 2_000;
+/** A record may lag behind its wait by this time, in milliseconds. */
+const LAG_MS = 300_000;
+
+@Injectable()
+export class WaitRecorder {
+  /** Since when this node has seen each current wait, by method. */
+  private seen = new Map<string, number>();
+  private timer: Cancel | undefined;
+  private isWriting = false;
+  private hasFailed = false;
+
+  constructor(
+    @Inject(CronJobs) private readonly jobs: CronJobs,
+    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(JobPlacement) private readonly placement: JobPlacement,
+    @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+  ) {
+    if (options.role !== 'member') return;
+    node.register('imposed waits', {
+      enter: () => {
+        this.timer?.();
+        this.timer = onGrid(LOOK_MS, () => this.recordWaits(), inBackground(runtime));
+        this.recordWaits();
+      },
+      release: () => this.timer?.(),
+    });
+  }
+
+  private recordWaits(): void {
+    const now = this.clock.now();
+    const methods = this.options.holdWork
+      ? [ALL_METHODS]
+      : [...this.jobs.all.keys()].filter((method) => this.isKeptWaiting(method, now));
+    this.seen = new Map(methods.map((method) => [method, this.seen.get(method) ?? now]));
+    for (const [method, since] of this.seen) {
+      const key = waitKeyOf(method);
+      const stored = waitOf(this.records.readable(key));
+      const isCovered = stored !== undefined && stored.since < since + LAG_MS && stored.until > now - LAG_MS;
+      if (since < now - LAG_MS && !isCovered && !this.isWriting)
+        void this.writeWait(key, { since, until: now });
+    }
+  }
+
+  /** Work that no node takes is in an outage, which the threshold is meant for. */
+  private isKeptWaiting(method: string, now: number): boolean {
+    const open = this.placement.offersOf(method).filter(({ state }) => state === 'open');
+    if (open.some(({ waitingSince }) => waitingSince !== undefined)) return true;
+    if (open.length === 0 || !isScheduleKey(method)) return false;
+    const { due, running } = this.records.countsOf(method, now);
+    return due > 0 && running > 0;
+  }
+
+  /** The next look repeats a write that fails. */
+  private async writeWait(key: string, wait: ImposedWait): Promise<void> {
+    this.isWriting = true;
+    try {
+      await this.records.change(key, (record) => recordOfWait(joinWaits(waitOf(record), wait)));
+      this.hasFailed = false;
+    } catch (error) {
+      if (!this.hasFailed)
+        new TextLogger('ClusterCrons').warn(
+          `the time for which jobs have waited cannot be recorded yet: ${messageOf(error)}`,
+        );
+      this.hasFailed = true;
+    } finally {
+      this.isWriting = false;
+    }
+  }
+}

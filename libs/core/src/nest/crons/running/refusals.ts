@@ -1,0 +1,55 @@
+/** When a run asks again after the lock, permit or rate limit of its method has refused it. A long wait must cost the engine little. */
+import type { CronRun } from '@nest-cluster/protocol';
+import { codeOf } from '../../../ports/unknown-value.js';
+import type { Gate } from '../../method-gate.js';
+import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
+
+export interface Refusal {
+  readonly gate: Gate;
+  readonly error: unknown;
+}
+
+/** These errors pass by themselves. Others, such as an invalid key, fail the run. */
+const PASSING: readonly unknown[] = [
+  'CLUSTER_LOCK_TAKEN',
+  'CLUSTER_RATE_LIMITED',
+  'CLUSTER_BUSY',
+  'CLUSTER_MINORITY',
+  'CLUSTER_NO_LEADER',
+  'CLUSTER_QUORUM_UNAVAILABLE',
+  'CLUSTER_STORE_BUSY',
+  'CLUSTER_STORE_FULL',
+  'CLUSTER_STORE_NOT_READY',
+  'CLUSTER_STORE_UNAVAILABLE',
+  'CLUSTER_NOT_STARTED',
+];
+/** Bounds of the time for which a refused run keeps its place, in milliseconds. */
+const REST_MS = { min: 5_000, max: 30_000 };
+/** A run asks again so long before its rate limit is free, in milliseconds, and waits for the rest in the queue of that. */
+const LEAD_MS = 15_000;
+/** The longest delay at the beginning of a wait, and at all, in milliseconds. The limit may be raised or reset meanwhile. */
+const DELAY_MS = { first: 60_000, max: 3_600_000 };
+
+/** With `waitMs`, the application has asked for a failure. A shutdown ends the wait before that time. */
+export function postponesRun({ gate, error }: Refusal): boolean {
+  const code = codeOf(error);
+  return code === 'CLUSTER_STOPPED' || (gate.options?.waitMs === undefined && PASSING.includes(code));
+}
+
+/**
+ * The run keeps its place for `restMs`, and is due `delayMs` later. If all runs have one key, the next would be refused too, so it rests.
+ * Otherwise it leaves its place to other keys, and the runs of its key come back ever further apart.
+ */
+export function planReturn(
+  { gate, error }: Refusal,
+  { isManual, startedAt, postponedAt = startedAt }: CronRun,
+  random: () => number,
+): { readonly restMs: number; readonly delayMs: number } {
+  if (!(error instanceof RateLimitError))
+    return { restMs: codeOf(error) === 'CLUSTER_LOCK_TAKEN' ? 0 : REST_MS.min, delayMs: 0 };
+  const freeInMs = Math.max(error.retryAfterMs - LEAD_MS, REST_MS.min);
+  if (!gate.hasOwnKey || isManual) return { restMs: Math.min(freeInMs, REST_MS.max), delayMs: 0 };
+  const waitedMs = Math.min(Math.max(0, startedAt - postponedAt), DELAY_MS.max);
+  const longestMs = Math.max(waitedMs, DELAY_MS.first);
+  return { restMs: 0, delayMs: Math.ceil(Math.min(freeInMs + (random() * waitedMs) / 2, longestMs)) };
+}

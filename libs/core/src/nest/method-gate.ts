@@ -1,0 +1,48 @@
+/**
+ * Connects a run of a job with the `@WithLock()` and `@WithRateLimit()` of its own method. Each of those is a gate that the run passes
+ * before the method begins (C16). A lock that the method takes itself, even by another decorated method, is none.
+ */
+import { declarationOf, type Declaration } from './methods.js';
+
+/** What a decorator is about to wait for. */
+export interface Gate {
+  /** The options that the application has given to the decorator. */
+  readonly options: { readonly waitMs?: unknown; readonly signal?: AbortSignal } | undefined;
+  /** The key depends on the arguments, so another run may pass where this one waits. */
+  readonly hasOwnKey: boolean;
+}
+
+/** Waits until the signal aborts at most, and calls `open` just before the method. That throws if the method must not begin. */
+export type GateWait = (signal: AbortSignal, open: () => void) => Promise<unknown>;
+export type PassGate = (gate: Gate, wait: GateWait) => Promise<unknown>;
+
+interface GatedCall {
+  readonly declaration: Declaration;
+  readonly pass: PassGate;
+  /** The wrappers that have called the method. A method that calls itself meets them again. */
+  readonly opened: Set<object>;
+}
+
+/** The mark of a method with such a decorator. */
+export const HAS_GATE = 'gate';
+
+const calls = new WeakMap<object, GatedCall>();
+
+/** The decorators of this method use `pass` when they are called with this argument. */
+export function watchGates(declaration: Declaration | undefined, argument: object, pass: PassGate): void {
+  if (declaration?.marks.has(HAS_GATE)) calls.set(argument, { declaration, pass, opened: new Set() });
+}
+
+/** Undefined unless the cluster has called this wrapper for a run. */
+export function findGatePass(wrapper: object, argument: unknown): PassGate | undefined {
+  const call = calls.get(argument as object);
+  if (call === undefined || call.declaration !== declarationOf(wrapper) || call.opened.has(wrapper))
+    return undefined;
+  return (gate, wait) =>
+    call.pass(gate, (signal, open) =>
+      wait(signal, () => {
+        open();
+        call.opened.add(wrapper);
+      }),
+    );
+}

@@ -1,0 +1,92 @@
+/** Real processes work off a backlog under permits and a rate limit, with a broken replica and a kill (C16, C17). */
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Scope } from '../../integration/engines/nodes.js';
+import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
+import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
+import { forkNodes } from '../../support/fork-nodes.js';
+import { programOfRelease } from '../../support/release.js';
+import { green, type StoreDriver } from '../../support/store-driver.js';
+import { until } from '../../support/until.js';
+
+const PROGRAM = 'limited-node.mjs';
+const COUNT = 2_000;
+const PATIENCE_MS = 400_000;
+const scope = Scope.ofEachTest();
+let file: string;
+
+const journal = () =>
+  readFileSync(file, 'utf8')
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => line.split(' '));
+const isDone = async (node: StoreDriver) => (await node.ask<unknown[]>('list', 1)).length === 0;
+
+beforeEach(() => {
+  const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-limited-'));
+  scope.defer(() => rmSync(folder, { recursive: true }));
+  file = join(folder, 'journal');
+});
+
+async function start(names: string[], url?: string, program = PROGRAM): Promise<readonly StoreDriver[]> {
+  const engine = url && { CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' };
+  const nodes = await forkNodes(program, names, { JOURNAL: file, BROKEN: 'shop@broken', ...engine });
+  for (const node of nodes) scope.defer(() => node.end());
+  await green(nodes);
+  return nodes;
+}
+
+async function expectAllDone(url?: string): Promise<void> {
+  const [node, killed] = (await start(['shop@a', 'shop@killed', 'shop@broken', 'shop@b'], url)) as [
+    StoreDriver,
+    StoreDriver,
+  ];
+  // The pause exceeds the wait of the decorator, so the first runs are refused.
+  await node.ask('pause', 40_000);
+  await node.ask('make', COUNT);
+  await until('a third is done', () => journal().length > COUNT / 3, PATIENCE_MS);
+  expect(await node.ask('countRefused')).toBeGreaterThan(0);
+  expect(await node.ask('warnings')).toContain('keep failing on shop@broken, but');
+  killed.signal('SIGKILL');
+  await until('all have run', () => new Set(journal().map(([name]) => name)).size === COUNT, PATIENCE_MS);
+  await until('no schedule is left', () => isDone(node), PATIENCE_MS);
+  const repeated = journal().filter(([name], at, all) => all.findLastIndex(([other]) => other === name) > at);
+  expect(repeated.filter(([, where]) => where !== 'shop@killed')).toEqual([]);
+  expect(repeated.length).toBeLessThanOrEqual(20);
+}
+
+it('completes each schedule in a mesh', () => expectAllDone(), 2 * PATIENCE_MS);
+
+describeRedis('a limited backlog', () => {
+  const startServer = async () => `redis://127.0.0.1:${scope.own(await startRedis()).port}`;
+  it('completes in Redis', async () => expectAllDone(await startServer()), 2 * PATIENCE_MS);
+
+  it(
+    'is completed by 0.4.0 with first attempts, after this build has postponed it',
+    async () => {
+      const released = programOfRelease('0.4.0', PROGRAM);
+      const url = await startServer();
+      const [node] = (await start(['shop@new'], url)) as [StoreDriver];
+      await node.ask('pause', 600_000);
+      await node.ask('make', 100);
+      await until('runs are refused', async () => (await node.ask<number>('countRefused')) >= 10);
+      await node.ask('reset');
+      const [old] = (await start(['shop@old'], url, released)) as [StoreDriver];
+      node.signal('SIGTERM');
+      await once(node.process, 'exit');
+      await until('no schedule is left', () => isDone(old), PATIENCE_MS);
+      expect(journal().map(([, ...rest]) => rest.join())).toEqual(Array(100).fill('shop@old,1'));
+    },
+    2 * PATIENCE_MS,
+  );
+});
+
+describePostgres('a limited backlog', () => {
+  it(
+    'completes in PostgreSQL',
+    async () => expectAllDone(urlOf(scope.own(await PostgresServer.start()).port)),
+    2 * PATIENCE_MS,
+  );
+});
