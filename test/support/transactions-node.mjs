@@ -28,11 +28,29 @@ for (const [handler, transact] of Object.entries(transactions)) {
     await transact(async (transaction) => {
       await crons.schedule(handler, { name: `made ${ending}`, at }, { transaction });
       await crons.schedule(handler, { name: `made ${ending}`, at, data: "ż'$1" }, { transaction });
+      for (const condition of [undefined, 'absent'])
+        await crons.scheduleMany(handler, [{ name: `cancelled? ${ending}`, at, data: 1 }], {
+          transaction,
+          if: condition,
+        });
       await crons.cancel(handler, `cancelled? ${ending}`, { transaction });
       if (ending === 'rollback') throw rollback;
     }).catch((error) => {
       if (error !== rollback) left[`${handler} failed`] = error.message;
     });
+  }
+  // The rollback overtakes these calls, and the next transaction may get the same connection.
+  if (process.env.CLUSTER_ENGINE) {
+    let calls;
+    await transact((transaction) => {
+      calls = [
+        ...['a', 'b', 'made commit'].map((name) => crons.schedule(handler, { name, at }, { transaction })),
+        crons.scheduleMany(handler, [{ name: 'c', at }], { transaction }),
+        crons.cancel(handler, 'cancelled? rollback', { transaction }),
+      ];
+      return Promise.all([...calls, Promise.reject(rollback)]);
+    }).catch(() => undefined);
+    await transact(() => Promise.allSettled(calls));
   }
   left[handler] = (await crons.listSchedules({ handler })).map(({ name, data = null }) => [name, data]);
 }

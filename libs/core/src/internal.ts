@@ -156,6 +156,7 @@ export {
   readTransaction,
   timesOf,
 } from './nest/crons/declaring/job-options.js';
+export { checkItem, readList } from './nest/crons/declaring/schedule-list.js';
 export { WaitClock } from './ports/wait-clock.js';
 export { readRunQuery } from './nest/crons/history/cluster-run.js';
 export { RunSearch, type RunCounts, type RunCountStep } from './nest/crons/history/run-search.js';

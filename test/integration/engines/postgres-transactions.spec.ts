@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Pool, type PoolClient } from 'pg';
-import { ClusterCrons, OnClusterSchedule, type ClusterTick } from '@nest-cluster/core';
+import { ClusterCrons, OnClusterSchedule, type ClusterOptions, type ClusterTick } from '@nest-cluster/core';
 import { postgresEngine } from '@nest-cluster/postgres';
 import { seededRandom } from '@nest-cluster/protocol';
 import { until } from '../../support/until.js';
@@ -34,13 +34,18 @@ function openPool(port: number): Pool {
 }
 
 /** Starts a new cluster, and does not wait for its leader. */
-async function start(route: 'directly' | 'behind PgBouncer' = 'directly'): Promise<void> {
+async function start(
+  route: 'directly' | 'behind PgBouncer' = 'directly',
+  options: ClusterOptions = {},
+): Promise<void> {
   const { port } = route === 'directly' ? server : scope.own(await startPgBouncer(server.port));
   const engine = postgresEngine({ url: urlOf(port), leaseMs: 2_000 });
   runs = [];
-  const [node] = await scope.replicas([engine], { cluster: `shop-${++clusters}`, schedules: 'indexed' }, [
-    Handler,
-  ]);
+  const [node] = await scope.replicas(
+    [engine],
+    { cluster: `shop-${++clusters}`, schedules: 'indexed', ...options },
+    [Handler],
+  );
   crons = node!.get(ClusterCrons);
   pool = openPool(port);
 }
@@ -117,10 +122,82 @@ async function race(level: string, caller: number, seed: number, rounds: number)
   return committed;
 }
 
+/** What an application may pass for one client. Only the first shows which calls share a connection. */
+const WRAPPERS: readonly ((client: PoolClient) => object)[] = [
+  (client) => client,
+  (client) => (sql: string) => client.query(sql),
+  (client) => ({ $queryRawUnsafe: (sql: string, ...values: string[]) => client.query(sql, values) }),
+];
+
+/**
+ * Makes simultaneous calls on one connection, and rolls back without waiting for them. Beside each call, a plain statement does the same to
+ * a table. Resolves with the schedules and the rows, which must be equal.
+ */
+async function overtake(
+  seed: number,
+  rounds: number,
+  wrappers = WRAPPERS,
+): Promise<readonly [string[], string[]]> {
+  const random = seededRandom(seed);
+  const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!;
+  const client = await pool.connect();
+  scope.defer(() => client.release());
+  await client.query('truncate plain');
+  const started: Promise<unknown>[] = [];
+  const insert = 'insert into plain select unnest($1::text[]), $2 on conflict (name) do';
+  const call = (transaction: object): Promise<unknown>[] => {
+    const [name, data, kind] = [`n${Math.floor(random() * 8 * rounds)}`, String(random()), random()];
+    const names = kind < 0.7 ? [name] : [name, `${name}0`, name.slice(0, -1)];
+    if (kind < 0.3)
+      return [
+        crons.cancel('h', name, { transaction }),
+        client.query('delete from plain where name = $1', [name]),
+      ];
+    const options = pick([{ transaction }, { transaction, if: 'absent' }] as const);
+    const all = names.map((each) => ({ name: each, data, at: FAR }));
+    return [
+      all.length === 1 ? crons.schedule('h', all[0]!, options) : crons.scheduleMany('h', all, options),
+      client.query(`${insert} ${'if' in options ? 'nothing' : 'update set data = $2'}`, [names, data]),
+    ];
+  };
+  const failures = [
+    () => client.query('select 1 / 0'),
+    () => Promise.reject(new Error('at once')),
+    async () => {
+      for (let left = pick([1, 2, 3, 4, 5]); left > 0; left--) await client.query('select');
+      throw new Error('later');
+    },
+  ];
+  const callAll = async (transaction: object, fails: boolean): Promise<void> => {
+    const failsAt = fails ? pick([0, 1, 3, 5]) : -1;
+    const all = [0, 1, 2, 3, 4, 5].flatMap((at) => (at === failsAt ? pick(failures)() : call(transaction)));
+    started.push(...all);
+    await (fails ? Promise.all(all).catch(() => undefined) : Promise.all(all));
+  };
+  for (let round = 0; round < rounds; round++) {
+    const [transaction, isPartUndone, isUndone] = [pick(wrappers)(client), random() < 0.7, random() < 0.4];
+    await client.query(`begin isolation level ${pick(LEVELS)}`);
+    if (random() < 0.5) await callAll(transaction, false);
+    await client.query('savepoint part');
+    await callAll(transaction, isPartUndone);
+    await client.query(isPartUndone ? 'rollback to part' : 'release part');
+    await callAll(transaction, isUndone);
+    await client.query(isUndone ? 'rollback' : 'commit');
+  }
+  await Promise.allSettled(started);
+  const describe = (all: readonly { name: string; data?: unknown }[]): string[] =>
+    all.map(({ name, data }) => `${name} ${String(data)}`).sort();
+  return [
+    describe(await crons.listSchedules({ limit: 10_000 })),
+    describe((await client.query('table plain')).rows),
+  ];
+}
+
 describePostgres('schedules in racing transactions', () => {
   beforeAll(async () => {
     server = await PostgresServer.start();
     await execute(server.port, 'create table orders (id serial primary key)');
+    await execute(server.port, 'create table plain (name text primary key, data text)');
   });
   afterAll(() => server.close());
 
@@ -145,6 +222,89 @@ describePostgres('schedules in racing transactions', () => {
         expect(due.length).toBeGreaterThan(3 * rounds);
         expect(far.length).toBeGreaterThan(CALLERS);
       }, 120_000);
+
+  it.each([
+    [1, 30, 'directly', ''],
+    [2, 300, 'directly', ' (long)'],
+    [3, 300, 'behind PgBouncer', ' (long)'],
+  ] as const)(
+    'are rolled back like plain statements, with the seed %i in %i rounds %s%s',
+    async (seed, rounds, route, _) => {
+      await start(route);
+      const [schedules, rows] = await overtake(seed, rounds);
+      expect(schedules).toEqual(rows);
+      expect(rows.length).toBeGreaterThan(rounds);
+    },
+    180_000,
+  );
+
+  it('outlive a rollback if their statements accept any open transaction', async () => {
+    await start();
+    const mutant = (client: PoolClient) => (sql: string) =>
+      client.query(sql.replaceAll(" later'", " first'"));
+    const [schedules, rows] = await overtake(1, 10, [mutant]);
+    expect(schedules).not.toEqual(rows);
+  });
+
+  it('do not time out behind each other, and name the statements of the caller if they do behind those', async () => {
+    await start('directly', { store: { writeTimeoutMs: 2_000 } });
+    await transact(async (client) => {
+      let statements = 0;
+      // The calls beyond the hundredth wait in the node, and the statements that bind them take three seconds.
+      const slow = async (sql: string): Promise<unknown> => {
+        const isSlow = ++statements > 100 && statements <= 130;
+        return (await Promise.all([client.query(sql), isSlow && client.query('select pg_sleep(0.1)')]))[0];
+      };
+      await Promise.all(Array.from({ length: 130 }, (_, at) => make(`n${at}`, slow)));
+    });
+    await transact(async (client) => {
+      await client.query('lock table plain');
+      const behind = await pool.connect();
+      scope.defer(() => behind.release(true));
+      await behind.query('begin');
+      void behind.query('table plain').catch(() => undefined);
+      await expect(make('late', behind)).rejects.toThrow(/behind its own earlier statements/);
+    });
+    expect(await listNames()).toHaveLength(130);
+  });
+
+  it('are made, replaced and kept in bulk with few statements of bounded size', async () => {
+    await start();
+    const sizes: number[] = [];
+    const countStatements = async (count: number, data: string, options = {}): Promise<number> => {
+      const all = Array.from({ length: count }, (_, at) => ({ name: `ż' ,${at}`, at: FAR, data }));
+      const before = sizes.length;
+      await transact((client) =>
+        crons.scheduleMany('h', all, {
+          ...options,
+          transaction: (sql: string) => (sizes.push(sql.length), client.query(sql)),
+        }),
+      );
+      return sizes.length - before;
+    };
+    expect(await countStatements(1_500, 'made')).toBe(3);
+    expect(await countStatements(1_600, 'replaced')).toBe(5);
+    expect(await countStatements(1_700, 'added', { if: 'absent' })).toBe(5);
+    const all = (await crons.listSchedules({ limit: 10_000 })).map(({ data }) => data);
+    expect([all.length, all.filter((data) => data === 'replaced').length]).toEqual([1_700, 1_600]);
+    await countStatements(200, 'x'.repeat(16_000));
+    expect(Math.max(...sizes)).toBeLessThan(2 ** 21);
+  });
+
+  it('cause no deadlock in bulk, whatever the order of the lists', async () => {
+    await start();
+    const all = Array.from({ length: 1_500 }, (_, at) => ({ name: `n${at}`, at: FAR }));
+    await crons.scheduleMany(
+      'h',
+      all.filter((_, at) => at % 5 === 0),
+    );
+    await Promise.all(
+      [all, all.toReversed(), all.slice(300)].map((list) =>
+        transact((transaction) => crons.scheduleMany('h', list, { transaction })),
+      ),
+    );
+    expect(await listNames()).toHaveLength(1_500);
+  });
 
   it('cost one statement for a new name, and refuse what is no transaction', async () => {
     await start();

@@ -70,6 +70,7 @@ export {
   type RunPage,
   type RunQuery,
 } from './crons/history/cluster-run.js';
+export { ScheduleManyError } from './crons/declaring/schedule-list.js';
 export { UnrecoverableError } from './crons/declaring/unrecoverable-error.js';
 export {
   ClusterTick,

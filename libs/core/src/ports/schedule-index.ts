@@ -134,6 +134,23 @@ export interface ScheduleTransaction {
   write(write: ScheduleWrite): Promise<boolean>;
   /** Optional. Adds rows to `ScheduleIndex.runs` at the commit. False if it may not; the transaction then goes on. */
   appendRuns?(rows: readonly RunRow[]): Promise<boolean>;
+  /**
+   * Optional. Called in the same tick as `within`. Ties this access to the transaction and the savepoint that are current now: after
+   * their rollback, each request rejects without an effect. Resolves when the engine has answered.
+   */
+  bind?(): Promise<void>;
+  /** Optional. Called after the last request. */
+  release?(): void;
+  /**
+   * Optional, together with `replaceMany`. Like `create` for rows of one handler by their ids, in this order. The result has each id that
+   * was not created, with what `read` returns for this hold. It may have undefined instead, which leaves that id to single requests.
+   */
+  createMany?(
+    rows: ReadonlyMap<string, ScheduleRow>,
+    hold: ScheduleHold,
+  ): Promise<ReadonlyMap<string, IndexedSchedule | undefined>>;
+  /** Optional. Replaces schedules that this access holds with `change`. */
+  replaceMany?(rows: ReadonlyMap<string, ScheduleRow>): Promise<void>;
 }
 
 /** The schedules of one cluster. No call may wait for a transaction of the application, and none may repeat a write by itself. */

@@ -1,4 +1,4 @@
-/** One call for one schedule, on the connection of a transaction of the application. */
+/** One call for schedules, on the connection of a transaction of the application. */
 import { inspect } from 'node:util';
 import {
   ClusterError,
@@ -9,11 +9,12 @@ import {
   type ScheduleWrite,
 } from '@nest-cluster/core';
 import type { Preparation } from '@nest-cluster/core/engine';
+import type { Row } from '../client/rows.js';
 import type { Table } from '../client/table.js';
-import { bytesOf, encoded } from '../store/entry-table.js';
-import { firstRowOf, type RunStatement } from './transaction-client.js';
+import { bytesOf, textOf } from '../store/entry-table.js';
+import { firstRowOf, type TransactionClient } from './transaction-client.js';
+import { TransactionMark } from './transaction-mark.js';
 import type { TransactionStatements } from './transaction-statements.js';
-import { encodedText } from './values.js';
 
 /** The codes for a missing table and a missing schema. Each ORM keeps the code of the server in another place of its error. */
 const MISSING = /(?<![\w+/])(?:42P01|3F000)(?![\w+/])/;
@@ -31,30 +32,44 @@ export interface CallTarget {
 }
 
 export class PostgresCall implements ScheduleTransaction {
-  transactionId: string | undefined;
-  private isolation = '';
+  private readonly mark: TransactionMark;
   /** The row that this call may change. */
   private held: IndexedSchedule | undefined;
 
   constructor(
     private readonly target: CallTarget,
-    private readonly run: RunStatement,
+    private readonly client: TransactionClient,
     private readonly signal: AbortSignal,
-  ) {}
+  ) {
+    this.mark = TransactionMark.take(client.connection);
+  }
+
+  get transactionId(): string | undefined {
+    return this.mark.transactionId;
+  }
+
+  async bind(): Promise<void> {
+    await (this.mark.placed ?? this.exchange(this.target.sql.identify(), []));
+  }
 
   async identify(): Promise<void> {
-    if (this.transactionId === undefined) await this.ask(this.target.sql.identify(), []);
+    await this.bind();
+    if (this.mark.failure) throw this.mark.failure.error;
+  }
+
+  release(): void {
+    this.mark.release();
   }
 
   async create(id: string, row: ScheduleRow): Promise<boolean> {
-    return (await this.ask(this.target.sql.create(), this.listValues(id, row))) === 'done';
+    return (await this.ask(this.target.sql.create(), this.listValues([[id, row]]))) === 'done';
   }
 
   async read(id: string, hold: ScheduleHold = 'change'): Promise<IndexedSchedule | undefined> {
-    const search = (): Promise<string> => this.ask(this.target.sql.read(hold), [encodedText(id)]);
-    let answer = this.isolation === 'serializable' ? 'unknown' : await search();
+    const search = (): Promise<string> => this.ask(this.target.sql.read(hold), [base64Of(id)]);
+    let answer = this.mark.isolation === 'serializable' ? 'unknown' : await search();
     while (answer === 'unknown')
-      answer = await (this.isolation.startsWith('read') ? search() : this.askBlock(id, hold));
+      answer = await (this.mark.isolation.startsWith('read') ? search() : this.askBlock(id, hold));
     const [revision, bytes] = answer.split(' ');
     const found = bytes === undefined ? undefined : { id, revision: Number(revision), bytes: bytesOf(bytes) };
     this.held = hold === 'change' ? found : undefined;
@@ -66,18 +81,48 @@ export class PostgresCall implements ScheduleTransaction {
     const current = this.held?.id === id ? this.held : await this.read(id);
     this.held = undefined;
     if (current?.revision !== expected) return false;
-    if (row) await this.ask(this.target.sql.replace(), this.listValues(id, row));
-    else if (this.isolation === 'serializable') await this.askBlock(id, 'delete');
-    else await this.ask(this.target.sql.delete(), [encodedText(id)]);
+    if (row) await this.ask(this.target.sql.replace(), this.listValues([[id, row]]));
+    else if (this.mark.isolation === 'serializable') await this.askBlock(id, 'delete');
+    else await this.ask(this.target.sql.delete(), [base64Of(id)]);
     return true;
   }
 
-  private listValues(
-    id: string,
-    { revision, state, dueAt, isFailing, bytes }: ScheduleRow,
-  ): readonly string[] {
-    const queue = `${this.target.cluster} ${state} ${id.slice(0, id.indexOf('/'))}`;
-    return [encodedText(id), revision, encodedText(queue), dueAt, isFailing, encoded(bytes)].map(String);
+  async createMany(
+    rows: ReadonlyMap<string, ScheduleRow>,
+    hold: ScheduleHold,
+  ): Promise<ReadonlyMap<string, IndexedSchedule | undefined>> {
+    const { sql } = this.target;
+    const [first = ''] = rows.keys();
+    const values = [...this.listValues([...rows]), base64Of(handlerOf(first))];
+    const items = new Set((await this.ask(sql.createMany(hold), values)).split(','));
+    const found = new Map<string, IndexedSchedule | undefined>();
+    for (const [id, { revision }] of rows) if (!items.delete(String(revision))) found.set(id, undefined);
+    const keeps = hold !== 'change' && found.size > 0 && this.mark.isolation !== 'serializable';
+    const kept = keeps ? await this.ask(sql.keepMany(), [Array.from(found.keys(), base64Of).join(' ')]) : '';
+    for (const item of [...items, ...kept.split(',')]) {
+      const [revision, bytes = '', id] = item.split(' ');
+      if (id) found.set(textOf(id), { id: textOf(id), revision: Number(revision), bytes: bytesOf(bytes) });
+    }
+    return found;
+  }
+
+  async replaceMany(rows: ReadonlyMap<string, ScheduleRow>): Promise<void> {
+    await this.ask(this.target.sql.replaceMany(), this.listValues([...rows]));
+  }
+
+  /** A list for each column. The rows have one handler. */
+  private listValues(rows: readonly (readonly [id: string, row: ScheduleRow])[]): readonly string[] {
+    const queues: Record<string, string> = {};
+    return [
+      rows.map(([id]) => base64Of(id)),
+      rows.map(([, { revision }]) => revision),
+      rows.map(
+        ([id, { state }]) => (queues[state] ??= base64Of(`${this.target.cluster} ${state} ${handlerOf(id)}`)),
+      ),
+      rows.map(([, { dueAt }]) => dueAt),
+      rows.map(([, { isFailing }]) => Number(isFailing)),
+      rows.map(([, { bytes }]) => base64Of(bytes)),
+    ].map((column) => column.join(' '));
   }
 
   private async askBlock(id: string, act: ScheduleHold | 'delete'): Promise<string> {
@@ -86,9 +131,9 @@ export class PostgresCall implements ScheduleTransaction {
     settingsInUse.add(free);
     try {
       const [before, block, after] = this.target.sql.inBlock(`nest_cluster.call_${free}`, act);
-      await this.ask(before, [encodedText(id)]);
-      await this.send(block, []);
-      return await this.ask(after, [encodedText(id)]);
+      await this.ask(before, [base64Of(id)]);
+      await this.send(await this.target.table.qualify(block), []);
+      return await this.ask(after, [base64Of(id)]);
     } finally {
       settingsInUse.delete(free);
     }
@@ -96,34 +141,64 @@ export class PostgresCall implements ScheduleTransaction {
 
   /** A statement that its guard has stopped is repeated if its answer has brought what the guard lacked. */
   private async ask(sql: string, values: readonly string[]): Promise<string> {
-    const { target } = this;
+    const { target, mark } = this;
+    const text = target.table.qualifyNow(sql) ?? (await target.table.qualify(sql));
     for (;;) {
-      const [database, transaction] = [target.identity, this.transactionId ?? ''];
-      const result = await this.send(sql, [database, transaction, ...values]);
-      const [answer, identity, current, isolation] = firstRowOf(result, 4);
-      this.transactionId ??= String(current);
-      this.isolation = String(isolation);
+      const isFirst = mark.placed === undefined;
+      if (!isFirst) await mark.placed;
+      const database = target.identity;
+      const [answer, identity] = await this.exchange(text, values);
       if (typeof answer === 'string') return answer;
       if (identity !== target.identity) await target.preparation.wait();
       if (identity !== target.identity) throw otherDatabase();
-      if (identity === database && transaction !== '')
-        throw new ClusterError(
-          'CLUSTER_OPTIONS_INVALID',
-          'transaction is not open, so nothing was written; pass the client or manager of the transaction itself, and await the call before the commit',
-        );
+      if (identity === database && !isFirst) this.fail(notOpen());
     }
   }
 
-  private async send(sql: string, values: readonly string[]): Promise<unknown> {
-    const text = await this.target.table.qualify(sql);
+  private exchange(text: string, values: readonly string[]): Promise<Row> {
+    const { target, mark } = this;
+    const guard = [target.identity, mark.describe(mark.placed ? 'later' : 'first')];
+    const answer = this.send(text, [...guard, ...values]).then((result) => {
+      const row = firstRowOf(result, 5);
+      mark.transactionId ??= String(row[2]);
+      mark.isolation = String(row[3]);
+      return row;
+    });
+    mark.placed ??= answer.catch((error: unknown) => (mark.failure ??= { error }));
+    return answer;
+  }
+
+  private async send(text: string, values: readonly string[]): Promise<unknown> {
     this.signal.throwIfAborted();
+    if (this.mark.failure) throw this.mark.failure.error;
     try {
-      return await this.run(text, values);
+      return await this.client.run(text, values);
     } catch (error) {
       // The application may repeat its transaction after some errors, and recognises them only as its client has made them.
-      throw MISSING.test(inspect(error, { depth: 5 })) ? otherDatabase(error) : error;
+      return this.fail(MISSING.test(inspect(error, { depth: 5 })) ? otherDatabase(error) : error);
     }
   }
+
+  private fail(error: unknown): never {
+    this.mark.failure = { error };
+    throw error;
+  }
+}
+
+function handlerOf(id: string): string {
+  return id.slice(0, id.indexOf('/'));
+}
+
+/** The result needs no escapes in a literal. */
+function base64Of(value: string | Uint8Array): string {
+  return (Buffer.isBuffer(value) ? value : Buffer.from(value)).toString('base64');
+}
+
+function notOpen(): ClusterError {
+  return new ClusterError(
+    'CLUSTER_OPTIONS_INVALID',
+    'transaction is not open, so nothing was written; pass the client or manager of the transaction itself, and await the call before the commit or a rollback',
+  );
 }
 
 function otherDatabase(cause?: unknown): ClusterError {

@@ -30,7 +30,7 @@ export class ScheduleTransactions implements CallTarget {
   }
 
   open(transaction: object, signal: AbortSignal): ScheduleTransaction {
-    return new PostgresCall(this, clientOf(transaction).run, signal);
+    return new PostgresCall(this, clientOf(transaction), signal);
   }
 
   /** The server may have restarted. A call asks again if this fails. */

@@ -1,14 +1,15 @@
 /**
- * The statements that run in transactions of the application. `$1` is the identity of the right database, and `$2` is the id of the
- * transaction, or empty while that is unknown. A statement that finds another database, or cannot prove that its transaction is open,
- * neither writes nor locks.
+ * The statements that run in transactions of the application. `$1` is the identity of the right database, and `$2` is the mark of
+ * the call. A statement that finds another database, or cannot prove that its transaction is open, neither writes nor locks.
  *
  * In a serializable transaction, a search in the index would conflict with each insert into the same page. `on conflict` is the only
  * search that does not, so such a transaction finds its rows in a block of PL/pgSQL.
  */
 import type { ScheduleHold } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
+import { list } from '../store/entry-table.js';
 import { literalOf } from './transaction-client.js';
+import { MARK } from './transaction-mark.js';
 
 /** A copy of a server differs from the original only in its start time. */
 export const IDENTITY = `encode(textsend(current_database()) || timestamptz_send(pg_postmaster_start_time()), 'hex')`;
@@ -19,11 +20,15 @@ export const UNDONE = 'NC000';
  * An earlier statement has written in this transaction, or has begun it. The times prove that only for a statement without parameters:
  * one with parameters consists of several messages, each with its own time, and is listed as a cursor.
  */
-const IS_OPEN = `case when $2::text <> '' then txid_current_if_assigned()::text = $2::text
+const IS_OPEN = `case when not ${MARK.isFirst} then ${MARK.isPresent}
   else txid_current_if_assigned() is not null or (now() <> statement_timestamp() and not exists (select from pg_cursor())) end`;
 const ISOLATION = `current_setting('transaction_isolation')`;
 const ID = `decode($3::text, 'base64')`;
 const FOUND = `revision || ' ' || encode(bytes, 'base64')`;
+/** An item of the answer about many schedules. */
+const FOUND_WITH_ID = `${FOUND} || ' ' || encode(id, 'base64')`;
+const REPLACEMENT = `on conflict (cluster, id) do update
+  set revision = excluded.revision, queue = excluded.queue, due = excluded.due, failing = excluded.failing, bytes = excluded.bytes`;
 /** Those who keep a schedule wait neither for each other nor for one who replaces it. Claims and deletions wait for all. */
 const LOCKS = { change: 'for no key update', keep: 'for key share', keepWaiting: 'for key share' } as const;
 
@@ -32,7 +37,8 @@ function guarded(answer: string, ...steps: readonly string[]): string {
   const allowed = `allowed as materialized (select where ${IDENTITY} = $1::text and ${IS_OPEN})`;
   // The guard must be decided before the transaction gets an id.
   return `with ${[allowed, ...steps].join(', ')}
-    select (select ${answer} from allowed) as answer, ${IDENTITY} as identity, txid_current()::text as transaction, ${ISOLATION} as isolation`;
+    select (select ${answer} from allowed) as answer, ${IDENTITY} as identity, txid_current()::text as transaction, ${ISOLATION} as isolation,
+      case when ${MARK.isFirst} then length(${MARK.leave}) end as marked`;
 }
 
 /** Some clients take dollar quotes for parameters. */
@@ -49,13 +55,12 @@ export class TransactionStatements {
 
   constructor(
     private readonly table: string,
-    entries: string,
+    private readonly entries: string,
     cluster: string,
   ) {
     this.cluster = literalOf(cluster);
     this.isRunning = `position(convert_to(${literalOf(`${cluster} running `)}, 'UTF8') in queue) = 1`;
-    this.unmoved = `(select '${UNMOVED_REVISION} ' from ${entries}
-      where cluster = ${this.cluster} and key = '${SCHEDULE_ENTRY_PREFIX}'::bytea || ${ID} and bytes is not null)`;
+    this.unmoved = this.findUnmoved(ID);
     this.insert = `insert into ${table} as stored (cluster, id, revision, queue, due, failing, bytes)`;
   }
 
@@ -70,8 +75,34 @@ export class TransactionStatements {
 
   /** Like `create`, for a row that the transaction holds. */
   replace(): string {
-    return this.write(`on conflict (cluster, id) do update
-      set revision = excluded.revision, queue = excluded.queue, due = excluded.due, failing = excluded.failing, bytes = excluded.bytes`);
+    return this.write(REPLACEMENT);
+  }
+
+  /**
+   * `$3` to `$8` are lists, and `$9` is the handler. The answer has the revision of each new row. With `change`, it also has each row
+   * that exists. Those are locked in one order with the inserts, so two such statements cannot wait for each other.
+   */
+  createMany(hold: ScheduleHold): string {
+    const prefix = `'${SCHEDULE_ENTRY_PREFIX}'::bytea || decode($9::text, 'base64')`;
+    const hasEntries = `exists (select from ${this.entries} where cluster = ${this.cluster}
+      and key >= ${prefix} || '/'::bytea and key < ${prefix} || '0'::bytea and bytes is not null)`;
+    return guarded(
+      `coalesce((select string_agg(item, ',') from written), '')`,
+      this.writeMany(`where not ${hasEntries} or ${this.findUnmoved(`decode(given.id, 'base64')`)} is null
+        on conflict (cluster, id) do ${hold === 'change' ? 'update set revision = stored.revision' : 'nothing'}
+        returning case when xmax = 0 then revision::text else ${FOUND_WITH_ID} end as item`),
+    );
+  }
+
+  replaceMany(): string {
+    return guarded(`'done'`, this.writeMany(REPLACEMENT));
+  }
+
+  /** `$3` is a list of ids. The answer has those that do not run. */
+  keepMany(): string {
+    return guarded(`coalesce((select string_agg(${FOUND_WITH_ID}, ',') from unnest(${list('$3')}) as wanted,
+      lateral (select id, revision, bytes from ${this.table}
+        where cluster = ${this.cluster} and id = decode(wanted, 'base64') and not ${this.isRunning} ${LOCKS.keep}) as kept), '')`);
   }
 
   delete(): string {
@@ -114,7 +145,12 @@ export class TransactionStatements {
         ${act === 'delete' ? `delete from ${row}` : `perform ${set(`coalesce(${this.find(row, act)})`)}`};
         perform set_config('enable_seqscan', scans, true);
       end`;
-    return [guarded(set('$3::text')), blockOf(block), guarded(`coalesce(${value}, ${this.unmoved}, 'none')`)];
+    // A block that a rollback has overtaken must not find the result of an earlier one.
+    const after = guarded(
+      `(select result || ${set(`''`)} from taken)`,
+      `taken as materialized (select coalesce(${value}, ${this.unmoved}, 'none') as result)`,
+    );
+    return [guarded(set('$3::text')), blockOf(block), after];
   }
 
   /** For a connection of the node. It fails with `UNDONE` and a digit for each id: 1 if its insert would wait for a transaction. */
@@ -132,6 +168,17 @@ export class TransactionStatements {
         end loop;
         raise 'schedules that wait for open transactions: %', digits using errcode = '${UNDONE}';
       end`);
+  }
+
+  private findUnmoved(id: string): string {
+    return `(select '${UNMOVED_REVISION} ' from ${this.entries}
+      where cluster = ${this.cluster} and key = '${SCHEDULE_ENTRY_PREFIX}'::bytea || ${id} and bytes is not null)`;
+  }
+
+  private writeMany(rest: string): string {
+    return `written as (${this.insert} select ${this.cluster}, decode(id, 'base64'), revision::bigint, decode(queue, 'base64'),
+        due::bigint, failing::boolean, decode(bytes, 'base64')
+      from allowed, unnest(${['$3', '$4', '$5', '$6', '$7', '$8'].map(list).join(', ')}) as given (id, revision, queue, due, failing, bytes) ${rest})`;
   }
 
   private probe(): string {

@@ -16,10 +16,12 @@ import {
 } from '@nest-cluster/core';
 import {
   checkHandler,
+  checkItem,
   checkNames,
   jobRecords,
   readCondition,
   readRunQuery,
+  readList,
   readTransaction,
   StoreValue,
   timesOf,
@@ -105,6 +107,19 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
       next: next === Infinity ? null : next,
     });
     return keepsFirst || undefined;
+  }
+
+  async scheduleMany(
+    handler: string,
+    schedules: Iterable<ClusterSchedule>,
+    options?: ScheduleCallOptions,
+  ): Promise<boolean[] | void> {
+    readTransaction('crons.scheduleMany()', options);
+    const keepsFirst = readCondition(options, 'crons.scheduleMany()');
+    const all = readList(handler, schedules);
+    for (const [index, schedule] of all.entries()) checkItem(handler, schedule, index, this.now);
+    const results = await Promise.all(all.map((schedule) => this.schedule(handler, schedule, options)));
+    return keepsFirst ? results.map(Boolean) : undefined;
   }
 
   async cancel(handler: string, name?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {

@@ -11,14 +11,16 @@ import {
   type CronRecord,
   renewedRecord,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../planes/index.js';
+import { checkKey } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { flagOption, noteUnknown } from '../options/call-options.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
-import { RUNTIME } from '../tokens.js';
+import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { TurnBudget } from '../turn-budget.js';
+import { BulkCalls, type BulkCall, type ScheduleChange } from './bulk-calls.js';
 import type { CallingRun } from './running/method-caller.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
@@ -33,15 +35,17 @@ import {
   type ScheduleCallOptions,
 } from './declaring/job-options.js';
 import { notePastTicks } from './declaring/past-start.js';
+import { encodeData, readList } from './declaring/schedule-list.js';
 import type { HandlerOf, JobOrSchedule, ScheduleOf } from './declaring/typed-schedules.js';
 import { readRunQuery, type RunPage, type RunQuery } from './history/cluster-run.js';
 import { RunSearch } from './history/run-search.js';
 import { JobPlacement } from './placing/job-placement.js';
+import type { TransactionStep } from './storing/indexed/transaction-calls.js';
 import { JobRecords } from './storing/job-records.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
 import {
-  DATA_BYTES_MAX,
+  type Change,
   idOf,
   isPending,
   keyOf,
@@ -99,6 +103,7 @@ export interface CronCounters {
 @Injectable()
 export class ClusterCrons<Schedules = unknown> {
   private readonly turn: TurnBudget;
+  private readonly bulk: BulkCalls;
   private hasWarned = false;
   private hasWarnedOfList = false;
   private hasExplainedWait = false;
@@ -113,8 +118,10 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RunSearch) private readonly history: RunSearch,
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
   ) {
     this.turn = new TurnBudget(runtime);
+    this.bulk = new BulkCalls(runtime, options.store.writesMax);
   }
 
   /** The jobs of all nodes, sorted by `id`. */
@@ -200,55 +207,60 @@ export class ClusterCrons<Schedules = unknown> {
     options?: ScheduleCallOptions,
   ): Promise<boolean | void> {
     return this.turn.run(async () => {
-      const times = timesOf(handler, schedule, this.clock.now());
-      const { timing, at, after } = times;
       const transaction = readTransaction('crons.schedule()', options);
       const keepsFirst = readCondition(options);
-      const advice = 'keep large data in a database, and only its key in the schedule';
-      const data =
-        schedule.data === undefined ? '' : StoreValue.of(schedule.data, DATA_BYTES_MAX, advice).text;
-      const definition = { id: this.runtime.id(), at, data, ...(keepsFirst && { keepsFirst }) };
-      const key = scheduleKeyOf(handler, schedule.name);
-      const calling = this.callingRun(key);
-      let isKept = false;
-      const change = (record: CronRecord | undefined, isRunTooEarly = false): CronRecord | undefined => {
-        isKept = false;
-        // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
-        if (record?.definition?.id === definition.id) return undefined;
-        isKept = keepsFirst && isTaken(record, isRunTooEarly || calling?.run.ownsSchedule === true);
-        if (isKept) return undefined;
-        const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
-        const now = this.clock.now();
-        const from = after !== undefined && lastTickAt <= after ? after : now;
-        const former = readFormerInstants(record);
-        const continued = continueInterval(timing, record);
-        // A run that does not await this call may have ended by now.
-        if (!calling?.run.ownsSchedule) {
-          const next = scheduledRecord(record, continued, definition, now, former, from);
-          return notePastTicks(next, record, times);
-        }
-        const renewed = renewedRecord(record, calling.claim, continued, definition, now, former, from);
-        if (renewed) return notePastTicks(renewed, record, times);
-        if (record?.run?.isReplaced && !record.isCancelled) {
-          new TextLogger('ClusterCrons').log(
-            `${idOf(key)} keeps the schedule that another call has made during its run`,
-          );
-          return undefined;
-        }
-        const error = new ClusterError(
-          'CLUSTER_STOPPED',
-          `${idOf(key)} was not scheduled again, because this run of it was cancelled or given up`,
-        );
-        calling.run.abort('interrupted', error);
-        throw error;
+      const { key, change, creates, conclude } = this.prepareChange(
+        handler,
+        schedule,
+        keepsFirst,
+        this.clock.now(),
+      );
+      await this.changeRecord(key, change, creates, transaction);
+      const isMade = conclude();
+      return keepsFirst ? isMade : undefined;
+    });
+  }
+
+  /** Makes each schedule unless one with its name waits or runs. Resolves with true for each item that was made. */
+  scheduleMany<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
+    handler: Handler,
+    schedules: Iterable<ScheduleOf<Schedules, Handler, Data>>,
+    options: ScheduleCallOptions & { readonly if: 'absent' },
+  ): Promise<boolean[]>;
+  /**
+   * Like `schedule()` for each item in order, with few requests. It checks all items before it writes one, and they must not change until
+   * it has settled. Outside a transaction, a failed write rejects with a `ScheduleManyError`, which has the items to repeat.
+   */
+  scheduleMany<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
+    handler: Handler,
+    schedules: Iterable<ScheduleOf<Schedules, Handler, Data>>,
+    options?: ScheduleCallOptions,
+  ): Promise<void>;
+  scheduleMany(
+    handler: string,
+    schedules: Iterable<ClusterSchedule>,
+    options?: ScheduleCallOptions,
+  ): Promise<boolean[] | void> {
+    return this.turn.run(async () => {
+      const { records, bulk } = this;
+      const transaction = readTransaction('crons.scheduleMany()', options);
+      const keepsFirst = readCondition(options, 'crons.scheduleMany()');
+      const now = this.clock.now();
+      const call: BulkCall = {
+        handler,
+        schedules: readList(handler, schedules),
+        keepsFirst,
+        now,
+        prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
+        write: ({ key, change, creates }, step) =>
+          this.repeatAtStart(key, () => records.change(key, change, creates, step)),
       };
-      await this.changeRecord(key, change, calling === undefined, transaction);
-      if (timing.schedule?.next(after ?? this.clock.now()) === Infinity)
-        new TextLogger('ClusterCrons').warn(
-          `the schedule ${idOf(key)} has no tick left before its endAt, so it will not run; pass a later endAt`,
-        );
-      this.warnOfMemory();
-      return keepsFirst ? !isKept : undefined;
+      const storeIn = (step: TransactionStep): Promise<boolean[]> =>
+        bulk.storeIn((keys, act) => this.repeatAtStart(handlerKeyOf(handler), () => step(keys, act)), call);
+      const results = await (transaction && call.schedules.length > 0
+        ? records.index.within(transaction, undefined, storeIn)
+        : bulk.store(call));
+      return keepsFirst ? results : undefined;
     });
   }
 
@@ -357,6 +369,61 @@ export class ClusterCrons<Schedules = unknown> {
     return this.changePause(handler, (record) => record && this.endPause(record));
   }
 
+  private prepareChange(
+    handler: string,
+    schedule: ClusterSchedule,
+    keepsFirst: boolean,
+    calledAt: number,
+  ): ScheduleChange {
+    const times = timesOf(handler, schedule, calledAt);
+    const { timing, at, after } = times;
+    const data = encodeData(schedule);
+    const definition = { id: this.runtime.id(), at, data, ...(keepsFirst && { keepsFirst }) };
+    const key = scheduleKeyOf(handler, schedule.name);
+    const calling = this.callingRun(key);
+    let isKept = false;
+    const change = (record: CronRecord | undefined, isRunTooEarly = false): CronRecord | undefined => {
+      isKept = false;
+      // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
+      if (record?.definition?.id === definition.id) return undefined;
+      isKept = keepsFirst && isTaken(record, isRunTooEarly || calling?.run.ownsSchedule === true);
+      if (isKept) return undefined;
+      const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
+      const now = this.clock.now();
+      const from = after !== undefined && lastTickAt <= after ? after : now;
+      const former = readFormerInstants(record);
+      const continued = continueInterval(timing, record);
+      // A run that does not await this call may have ended by now.
+      if (!calling?.run.ownsSchedule) {
+        const next = scheduledRecord(record, continued, definition, now, former, from);
+        return notePastTicks(next, record, times);
+      }
+      const renewed = renewedRecord(record, calling.claim, continued, definition, now, former, from);
+      if (renewed) return notePastTicks(renewed, record, times);
+      if (record?.run?.isReplaced && !record.isCancelled) {
+        new TextLogger('ClusterCrons').log(
+          `${idOf(key)} keeps the schedule that another call has made during its run`,
+        );
+        return undefined;
+      }
+      const error = new ClusterError(
+        'CLUSTER_STOPPED',
+        `${idOf(key)} was not scheduled again, because this run of it was cancelled or given up`,
+      );
+      calling.run.abort('interrupted', error);
+      throw error;
+    };
+    const conclude = (): boolean => {
+      if (timing.schedule?.next(after ?? this.clock.now()) === Infinity)
+        new TextLogger('ClusterCrons').warn(
+          `the schedule ${idOf(key)} has no tick left before its endAt, so it will not run; pass a later endAt`,
+        );
+      this.warnOfMemory();
+      return !isKept;
+    };
+    return { key, change, creates: calling === undefined, dataBytes: data.length, conclude };
+  }
+
   /** Each call is logged, because a name that is undefined by mistake changes the schedules of all users. */
   private redirectToHandler(action: 'pause' | 'resume', handler: string): Promise<void> {
     new TextLogger('ClusterCrons').warn(
@@ -383,7 +450,7 @@ export class ClusterCrons<Schedules = unknown> {
     );
   }
 
-  private changePause(handler: string, change: Parameters<JobRecords['change']>[1]): Promise<void> {
+  private changePause(handler: string, change: Change): Promise<void> {
     return this.turn.run(async () => {
       checkHandler(handler);
       if (!this.hasHandler(handler))
@@ -412,17 +479,28 @@ export class ClusterCrons<Schedules = unknown> {
     return calling?.key === key ? calling : undefined;
   }
 
+  private changeRecord(
+    key: string,
+    change: Change,
+    creates = false,
+    transaction?: object,
+  ): Promise<ReturnType<Change>> {
+    const call = (step?: TransactionStep): Promise<ReturnType<Change>> =>
+      this.repeatAtStart(key, () => this.records.change(key, change, creates, step));
+    return transaction
+      ? this.records.index.within(transaction, key, call)
+      : this.bulk.runAfterEarlier(key, call);
+  }
+
   /** At a first deploy, the other nodes or the engine may come minutes later. An error in a hook would end this process before they can meet it. */
-  private async changeRecord(
-    ...[key, change, creates, transaction]: Parameters<JobRecords['change']>
-  ): ReturnType<JobRecords['change']> {
+  private async repeatAtStart<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
     const { runtime } = this;
     const since = runtime.mono();
     const deadline = this.isInHooks ? since + FIRST_LEADER_MS : 0;
     for (;;) {
       const { awaitsEngine } = this.records;
       try {
-        return await this.records.change(key, change, creates, transaction);
+        return await call();
       } catch (error) {
         const code = codeOf(error);
         const isEarly = NOT_YET.includes(code) || (awaitsEngine && code === 'CLUSTER_STORE_UNAVAILABLE');

@@ -299,9 +299,9 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
 }
 
 /** Whether the call keeps a schedule that exists. */
-export function readCondition(options: ScheduleCallOptions | undefined): boolean {
-  noteUnknown('crons.schedule()', options, ['if', 'transaction']);
-  return !isUnset(options?.if) && choice('if of crons.schedule()', options?.if, ['absent']) === 'absent';
+export function readCondition(options: ScheduleCallOptions | undefined, call = 'crons.schedule()'): boolean {
+  noteUnknown(call, options, ['if', 'transaction']);
+  return !isUnset(options?.if) && choice(`if of ${call}`, options?.if, ['absent']) === 'absent';
 }
 
 /** A transaction that is passed in place of the options would be left out in silence. */

@@ -23,6 +23,7 @@ import { TextLogger } from '../../text-logger.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { RunKeeper } from '../history/run-keeper.js';
 import { IndexedSchedules } from './indexed/indexed-schedules.js';
+import type { TransactionStep } from './indexed/transaction-calls.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
 import { MovingRecords } from './moving-records.js';
 import { RegisterRecords, type RecordListener, type RecordStore, type WritePurpose } from './record-store.js';
@@ -33,6 +34,7 @@ import {
   isScheduleKey,
   methodKeyOf,
   pauseKeyOf,
+  type Change,
   type StoredRecord,
 } from './records.js';
 import { ScheduleCounts, type HandlerCounts } from './schedule-counts.js';
@@ -46,9 +48,6 @@ const MORE_ROOM =
 const CONFLICTS_MAX = 1_000;
 /** Interval at which the leader moves records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
 const MOVE_MS = 330;
-
-/** `isRunTooEarly`: a current run of the record has begun while the call waited for the runner. */
-type Change = (record: CronRecord | undefined, isRunTooEarly?: boolean) => CronRecord | null | undefined;
 
 @Injectable()
 export class JobRecords {
@@ -183,10 +182,15 @@ export class JobRecords {
    * Changes the current record. `change` returns null to delete it, and undefined to leave it. Resolves with its last result.
    * `creates`: `change` makes a record where there is none. An unknown key then needs no read, because a conflict returns the record.
    */
-  change(key: string, change: Change, creates = false, transaction?: object): Promise<ReturnType<Change>> {
+  change(
+    key: string,
+    change: Change,
+    creates = false,
+    inTransaction?: TransactionStep,
+  ): Promise<ReturnType<Change>> {
     const { index } = this;
-    if (transaction)
-      return index.within(transaction, key, (store, call) =>
+    if (inTransaction)
+      return inTransaction([key], (store, call) =>
         this.changeIn(store, key, (record) => change(record, call.hasStoodBack), creates),
       );
     // The write must not overtake an earlier call that still reads, such as a `cancel()`.

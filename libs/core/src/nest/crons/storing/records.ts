@@ -21,6 +21,15 @@ export const DATA_BYTES_MAX = 16 * 1024;
 /** An encoded record. The node that has just written it may keep `record`, which saves it the decoding. */
 export type StoredRecord = Pick<Register, 'value' | 'revision'> & { readonly record?: CronRecord };
 
+/**
+ * Makes the next record: null deletes it, and undefined leaves it. `isRunTooEarly`: a current run of the record has begun while the call
+ * waited for the runner.
+ */
+export type Change = (
+  record: CronRecord | undefined,
+  isRunTooEarly?: boolean,
+) => CronRecord | null | undefined;
+
 /** A later version or another program has written this revision of a record. */
 export class UnreadableRecord extends ClusterError {
   constructor(readonly revision: number) {

@@ -96,12 +96,16 @@ export class IndexSwitch {
     return records.isSwitched;
   }
 
-  /** Resolves when a transaction can change this schedule. */
-  async awaitIndex(key: string): Promise<void> {
+  /** Resolves when a transaction can change these schedules; undefined if it can already. */
+  awaitIndex(keys: readonly string[]): Promise<void> | undefined {
+    return this.isPrepared && !this.parts.records.hasEntries ? undefined : this.prepareFor(keys);
+  }
+
+  private async prepareFor(keys: readonly string[]): Promise<void> {
     if (!this.isPrepared) await this.preparation.wait();
     if (!this.isPrepared && !(await this.awaitSwitch())) throw this.explainNoSwitch();
     if (!this.isPrepared) await this.preparation.wait();
-    await this.parts.records.moveEntry(key);
+    await Promise.all(keys.map((key) => this.parts.records.moveEntry(key)));
   }
 
   private get leads(): boolean {

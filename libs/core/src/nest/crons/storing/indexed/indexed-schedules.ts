@@ -25,7 +25,7 @@ import { IndexedRecords } from './indexed-records.js';
 import { storedOf } from './rows.js';
 import { RunnerTurns } from './runner-turns.js';
 import { SwitchedRecords } from './switched-records.js';
-import { noTransactions, TransactionCalls, type CallInTransaction } from './transaction-calls.js';
+import { noTransactions, TransactionCalls, type TransactionStep } from './transaction-calls.js';
 import { WakeUps } from './wake-ups.js';
 import { HORIZON_MS, type Demand } from './window/demand.js';
 import { ScheduleWindow } from './window/schedule-window.js';
@@ -144,7 +144,7 @@ export class IndexedSchedules {
       requests,
       order,
       turns,
-      awaitIndex: (key) => switching.awaitIndex(key),
+      awaitIndex: (keys) => switching.awaitIndex(keys),
       storeIn: (call) => records.withMoves(indexed.storeIn(call)),
     });
     this.opened = { engine, wakeUps, requests, window, indexed, records, switching, transactions };
@@ -180,8 +180,12 @@ export class IndexedSchedules {
     return this.order.run(key, undefined, () => this.opened?.switching.awaitOrigin()?.then(call) ?? call());
   }
 
-  /** Makes a call for one schedule in a transaction of the application. */
-  async within<Result>(transaction: object, key: string, call: CallInTransaction<Result>): Promise<Result> {
+  /** Makes a call in a transaction of the application. Without a key, it may change any schedule. */
+  async within<Result>(
+    transaction: object,
+    key: string | undefined,
+    call: (step: TransactionStep) => Promise<Result>,
+  ): Promise<Result> {
     if (this.opened === undefined) throw noTransactions(this.backend);
     return this.opened.transactions.run(transaction, key, call);
   }

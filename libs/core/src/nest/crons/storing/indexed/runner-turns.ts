@@ -55,20 +55,32 @@ export class RunnerTurns {
     if (this.kept.size > KEPT_MAX) this.kept.delete(oldest);
   }
 
-  /** Resolves with true if the call had to wait. */
-  async standBack(id: string, access: ScheduleTransaction): Promise<boolean> {
+  /** A call for this schedule would have to stand back. */
+  isRunnerFirst(id: string): boolean {
+    const kept = this.kept.get(id);
+    return kept !== undefined && (this.inTurn.has(kept) || this.isTurnDue(kept));
+  }
+
+  /** False if the call need not wait. */
+  standBack(id: string, access: ScheduleTransaction): Promise<void> | false {
     const kept = this.kept.get(id);
     if (kept === undefined) return false;
-    const until = endOfTurn(kept.dueAt, this.now());
-    if (until > Math.max(this.now(), kept.turnUntil) && !this.inTurn.has(kept)) {
-      kept.turnUntil = until;
+    if (this.isTurnDue(kept) && !this.inTurn.has(kept)) {
+      kept.turnUntil = endOfTurn(kept.dueAt, this.now());
       this.inTurn.add(kept);
       // The regular reads report an engine that fails.
       void this.watchTurn(kept)
         .catch(() => undefined)
         .finally(() => this.inTurn.delete(kept));
     }
-    if (!this.inTurn.has(kept)) return false;
+    return this.inTurn.has(kept) && this.awaitRunner(kept, access);
+  }
+
+  private isTurnDue({ dueAt, turnUntil }: Kept): boolean {
+    return endOfTurn(dueAt, this.now()) > Math.max(this.now(), turnUntil);
+  }
+
+  private async awaitRunner(kept: Kept, access: ScheduleTransaction): Promise<void> {
     await access.identify?.();
     // The runner waits for the end of such a transaction.
     const isAwaited = (): boolean =>
@@ -76,7 +88,6 @@ export class RunnerTurns {
     const { runtime, timeoutMs } = this.requests.settings;
     const waitMs = Math.min(kept.turnUntil - this.now(), timeoutMs / 2);
     await holdsWithin(waitMs, () => !this.inTurn.has(kept) || isAwaited(), runtime);
-    return true;
   }
 
   /** Resolves when the schedule has run, or when it waits for something else than transactions. */

@@ -1,4 +1,4 @@
-/** One call for one schedule in a transaction of the application: what it holds, and whom it waits for. */
+/** One step of a call in a transaction of the application: what it holds, and whom it waits for. */
 import type {
   IndexedSchedule,
   ScheduleRow,
@@ -6,8 +6,8 @@ import type {
   ScheduleWrite,
 } from '../../../../ports/schedule-index.js';
 import { UNMOVED_REVISION } from '../../../../ports/schedule-index.js';
-import { decoded } from '../records.js';
-import { storedOf } from './rows.js';
+import { decoded, idOf, type Change } from '../records.js';
+import { rowOf, storedOf } from './rows.js';
 import type { RunnerTurns } from './runner-turns.js';
 
 /** `done`, or what the index has instead of the expected revision. */
@@ -20,6 +20,7 @@ export class TransactionCall {
   constructor(
     readonly access: ScheduleTransaction,
     private readonly turns: RunnerTurns,
+    private readonly nextRevision: () => number,
   ) {}
 
   async write(write: ScheduleWrite, keepsFirst: boolean): Promise<Outcome> {
@@ -32,9 +33,42 @@ export class TransactionCall {
     return (await access.create(id, row)) ? 'done' : access.read(id);
   }
 
+  /** Makes different schedules of one handler with at most two requests. Resolves with those that need a step of their own. */
+  async changeMany<Item extends { readonly key: string; readonly change: Change }>(
+    items: readonly Item[],
+    keepsFirst: boolean,
+  ): Promise<readonly Item[]> {
+    const { access, turns } = this;
+    if (!access.createMany || !access.replaceMany) return items;
+    const rows = new Map<string, ScheduleRow>();
+    for (const { key, change } of items) {
+      const record = keepsFirst && turns.isRunnerFirst(idOf(key)) ? undefined : change(undefined);
+      if (record) rows.set(idOf(key), rowOf(record, this.nextRevision()));
+    }
+    if (rows.size === 0) return items;
+    const found = await access.createMany(rows, keepsFirst ? 'keepWaiting' : 'change');
+    if (found.size === 0 && rows.size === items.length) return [];
+    const replacements = new Map<string, ScheduleRow>();
+    const rest = items.filter(({ key, change }) => {
+      const id = idOf(key);
+      const record = decoded(storedOf(found.get(id)))?.record;
+      if (record === undefined) return found.has(id) || !rows.has(id);
+      const next = change(record);
+      if (keepsFirst) turns.noteCall(id, record, access.transactionId);
+      else if (next) replacements.set(id, rowOf(next, this.nextRevision()));
+      return keepsFirst && (next !== undefined || Boolean(record.run?.owner));
+    });
+    if (replacements.size > 0) await access.replaceMany(replacements);
+    return rest;
+  }
+
   private async createOrKeep(id: string, row: ScheduleRow): Promise<Outcome> {
     const { access, turns } = this;
-    this.hasStoodBack ||= await turns.standBack(id, access);
+    const wait = !this.hasStoodBack && turns.standBack(id, access);
+    if (wait) {
+      await wait;
+      this.hasStoodBack = true;
+    }
     const found = (await access.create?.(id, row)) ? 'done' : await access.read(id, 'keepWaiting');
     const isRow = typeof found === 'object' && found.revision !== UNMOVED_REVISION;
     const record = isRow ? decoded(storedOf(found))?.record : undefined;

@@ -3,8 +3,8 @@
  * does. Only the engine knows then which calls share a transaction, and must keep their order (Q2).
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import { answerWithin } from '../../../../ports/abort.js';
-import { inBackground } from '../../../../ports/runtime.js';
+import { orAborted } from '../../../../ports/abort.js';
+import { inBackground, type Cancel } from '../../../../ports/runtime.js';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { afterWaiting } from '../../../../ports/wait-clock.js';
 import { holdsWithin } from '../../../with-timeout.js';
@@ -19,89 +19,133 @@ const SHARED_MAX = 100;
 /** The time by which a client may delay an earlier statement of a transaction against a later one, in milliseconds. */
 const REORDER_MS = 100;
 
-export type CallInTransaction<Result> = (store: RecordStore, call: TransactionCall) => Promise<Result>;
+/** Runs the requests for these schedules within one deadline. */
+export type TransactionStep = <Result>(
+  keys: readonly string[],
+  act: (store: RecordStore, call: TransactionCall) => Promise<Result>,
+) => Promise<Result>;
 
 export interface CallParts {
   readonly requests: IndexRequests;
   readonly order: CallOrder;
   readonly turns: RunnerTurns;
-  /** Resolves when the index is the place of this schedule. */
-  readonly awaitIndex: (key: string) => Promise<void>;
+  /** Resolves when the index is the place of these schedules; undefined if it is already. */
+  readonly awaitIndex: (keys: readonly string[]) => Promise<void> | undefined;
   readonly storeIn: (call: TransactionCall) => RecordStore;
 }
 
 interface Pending {
-  readonly key: string;
-  access?: ScheduleTransaction;
+  /** Undefined for a call with many schedules. */
+  readonly key: string | undefined;
+  /** It is greater for later calls. */
+  readonly number: number;
+  readonly access: ScheduleTransaction;
+  readonly timeout: AbortController;
+  /** Monotonic time at which its transaction last answered for a call that waits in this node. */
+  advancedAt: number;
   result?: Promise<unknown>;
 }
 
 export class TransactionCalls {
   /** By connection, or else by the object that the application has passed. */
   private readonly pending = new WeakMap<object, Set<Pending>>();
+  private calls = 0;
 
   constructor(private readonly parts: CallParts) {}
 
-  /** The errors of the transaction pass unchanged. */
-  async run<Result>(transaction: object, key: string, act: CallInTransaction<Result>): Promise<Result> {
-    const { requests, order, turns, awaitIndex, storeIn } = this.parts;
-    const { index, settings } = requests;
-    const open = index.within?.bind(index);
-    if (open === undefined) throw noTransactions(settings.engine);
+  /** The errors of the transaction pass unchanged. Nothing may be awaited before `bind`, or a rollback could come first. */
+  async run<Result>(
+    transaction: object,
+    key: string | undefined,
+    work: (step: TransactionStep) => Promise<Result>,
+  ): Promise<Result> {
+    const { index, settings } = this.parts.requests;
+    const timeout = new AbortController();
+    const access = index.within?.(transaction, timeout.signal);
+    if (access === undefined) throw noTransactions(settings.engine);
     const connection = index.connectionOf ? index.connectionOf(transaction) : transaction;
     const line = connection ?? transaction;
     const all = this.pending.get(line) ?? new Set();
     this.pending.set(line, all);
-    const own: Pending = { key };
+    const own: Pending = { key, number: this.calls++, access, timeout, advancedAt: -Infinity };
     const execute = async (): Promise<Result> => {
-      const earlier = [...all].filter((other) => other.key === key);
+      const earlier = [...all].filter((other) => key === undefined || (other.key ?? key) === key);
       all.add(own);
-      await awaitIndex(key);
-      settings.checkWriter();
-      return this.runInTime(async (signal) => {
-        const call = new TransactionCall((own.access = open(transaction, signal)), turns);
-        if (earlier.length > 0)
-          await this.followEarlier(call.access, () => earlier.filter((other) => all.has(other)));
-        return act(storeIn(call), call);
-      });
+      if (earlier.length > 0) await this.followEarlier(own, () => earlier.filter((other) => all.has(other)));
+      return work(this.stepOf(own));
     };
-    return (own.result = order.run(
-      key,
+    const width = connection ? 1 : SHARED_MAX;
+    const result = this.parts.order.run(
+      key ?? '',
       line,
       () => execute().finally(() => all.delete(own)),
-      connection ? 1 : SHARED_MAX,
-    ));
+      width,
+    );
+    own.result = result;
+    const isSurplus = !connection && !all.has(own);
+    // The next request of the call reports a failure.
+    access.bind?.().then(
+      () => isSurplus && this.noteAdvance(own, all),
+      () => undefined,
+    );
+    return result.finally(() => access.release?.());
+  }
+
+  private stepOf(own: Pending): TransactionStep {
+    const { requests, turns, awaitIndex, storeIn } = this.parts;
+    return async (keys, act) => {
+      // A first request in the tick of the call saves the one for `bind`.
+      const wait = awaitIndex(keys);
+      if (wait) await wait;
+      requests.settings.checkWriter();
+      const call = new TransactionCall(own.access, turns, () => requests.nextRevision());
+      return this.awaitInTime(own, act(storeIn(call), call));
+    };
   }
 
   /** A connection answers in order. So a call that has no answer when this one has its own waits in another transaction. */
-  private async followEarlier(
-    access: ScheduleTransaction,
-    listEarlier: () => readonly Pending[],
-  ): Promise<void> {
-    await access.identify?.();
-    const areKnown = (): boolean => listEarlier().every((other) => other.access?.transactionId !== undefined);
+  private async followEarlier(own: Pending, listEarlier: () => readonly Pending[]): Promise<void> {
+    const { access } = own;
+    if (access.identify) await this.awaitInTime(own, access.identify());
+    const areKnown = (): boolean => listEarlier().every((other) => other.access.transactionId !== undefined);
     await holdsWithin(REORDER_MS, areKnown, this.parts.requests.settings.runtime);
     for (const other of listEarlier())
-      if (other.access?.transactionId === access.transactionId) await other.result?.catch(() => undefined);
+      if (other.access.transactionId === access.transactionId) await other.result?.catch(() => undefined);
   }
 
-  private async runInTime<Result>(act: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    const { timeoutMs, runtime } = this.parts.requests.settings;
-    let deadline: AbortSignal | undefined;
-    try {
-      return await answerWithin(timeoutMs, 'the transaction', (signal) => act((deadline = signal)), [], {
-        ...runtime,
-        background: (ms, expire) => afterWaiting(ms, expire, inBackground(runtime)),
-      });
-    } catch (cause) {
-      if (!deadline?.aborted) throw cause;
-      throw new ClusterError(
-        'CLUSTER_BUSY',
-        `the transaction has waited for ${timeoutMs} ms, perhaps for another one that holds the same schedule; roll it back, because the call may still be executed in it`,
-        { cause },
-      );
+  /** Thousands of calls may bind themselves ahead of the next request of one that runs. That wait does not count. */
+  private noteAdvance(bound: Pending, running: ReadonlySet<Pending>): void {
+    const now = this.parts.requests.settings.runtime.mono();
+    for (const other of running) {
+      const id = other.access.transactionId;
+      if (id === undefined ? other.number > bound.number : id === bound.access.transactionId)
+        other.advancedAt = now;
     }
   }
+
+  private async awaitInTime<Result>(own: Pending, answer: Promise<Result>): Promise<Result> {
+    const { timeoutMs, runtime } = this.parts.requests.settings;
+    const expireAfter = (ms: number): Cancel => afterWaiting(ms, expire, inBackground(runtime));
+    const expire = (): void => {
+      const leftMs = Math.ceil(own.advancedAt + timeoutMs - runtime.mono());
+      if (leftMs > 0) callOff = expireAfter(leftMs);
+      else own.timeout.abort(waitedTooLong(timeoutMs));
+    };
+    let callOff = expireAfter(timeoutMs);
+    try {
+      return await orAborted(answer, own.timeout.signal);
+    } finally {
+      callOff();
+    }
+  }
+}
+
+function waitedTooLong(ms: number): ClusterError {
+  return new ClusterError(
+    'CLUSTER_BUSY',
+    `the transaction has waited for ${ms} ms, behind its own earlier statements or for another one that holds the same schedule; ` +
+      'roll it back, because the call may still be executed in it. If it sends many statements at once, await them first, and then call scheduleMany()',
+  );
 }
 
 export function noTransactions(backend: string): ClusterError {

@@ -1,0 +1,159 @@
+/** The calls of `scheduleMany()`. Each encodes and writes one batch at a time, so it holds little more than the list of its caller. */
+import { ClusterError } from '@nest-cluster/protocol';
+import { inTurns, nextTurn } from '../../ports/in-turns.js';
+import type { Runtime } from '../../ports/runtime.js';
+import type { ClusterSchedule } from './declaring/job-options.js';
+import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
+import { BATCH_MAX } from './storing/indexed/index-requests.js';
+import type { TransactionStep } from './storing/indexed/transaction-calls.js';
+import { handlerKeyOf, type Change } from './storing/records.js';
+
+/** A batch in a transaction ends at so many schedules, and any batch at so many bytes of their data. */
+const LIMITS = { inTransaction: 1_000, bytes: 1024 * 1024 };
+
+/** What a call does to one schedule. */
+export interface ScheduleChange {
+  readonly key: string;
+  readonly change: Change;
+  /** False if the call comes from the run of this schedule, which needs its record. */
+  readonly creates: boolean;
+  readonly dataBytes: number;
+  /** Called after the write. Returns false if another schedule was kept. */
+  readonly conclude: () => boolean;
+}
+
+export interface BulkCall {
+  readonly handler: string;
+  readonly schedules: readonly ClusterSchedule[];
+  readonly keepsFirst: boolean;
+  /** The time from which delays count. */
+  readonly now: number;
+  readonly prepare: (schedule: ClusterSchedule) => ScheduleChange;
+  readonly write: (change: ScheduleChange, step?: TransactionStep) => Promise<unknown>;
+}
+
+/** A call outside a transaction that is under way. */
+interface Progress {
+  readonly isPending: (key: string) => boolean;
+  /** Each is called once, after the current batch. */
+  readonly waiting: (() => void)[];
+}
+
+type Item = readonly [index: number, schedule: ClusterSchedule];
+/** Changes of different schedules, each with the index of its item. */
+type Batch = Map<ScheduleChange, number>;
+
+export class BulkCalls {
+  private underWay: readonly Progress[] = [];
+
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly writesMax: number,
+  ) {}
+
+  /** A later call for a name must not overtake an item that waits for its batch (Q2). Each batch has a deadline. */
+  runAfterEarlier<Result>(
+    key: string,
+    call: () => Promise<Result>,
+    earlier = this.underWay,
+  ): Promise<Result> {
+    const last = earlier.findLast(({ isPending }) => isPending(key));
+    if (last === undefined) return call();
+    return new Promise((resolve) =>
+      last.waiting.push(() => resolve(this.runAfterEarlier(key, call, earlier))),
+    );
+  }
+
+  /** Resolves with true for each item that was made. */
+  async store(call: BulkCall): Promise<boolean[]> {
+    const { handler, schedules } = call;
+    const results = schedules.map((): boolean | undefined => undefined);
+    const prefix = `${handlerKeyOf(handler)}/`;
+    const lastItems = new Map(schedules.map((schedule, index) => [schedule?.name, index]));
+    const isPending = (key: string): boolean => {
+      const index = key.startsWith(prefix) ? lastItems.get(key.slice(prefix.length)) : undefined;
+      return index !== undefined && results[index] === undefined;
+    };
+    const waiting: Progress['waiting'] = [];
+    const earlier = this.underWay;
+    this.underWay = [...earlier, { isPending, waiting }];
+    const storeOne = async ([change, index]: readonly [ScheduleChange, number]): Promise<void> => {
+      await this.runAfterEarlier(change.key, () => call.write(change), earlier);
+      results[index] = change.conclude();
+    };
+    try {
+      await this.check(call);
+      // The other calls of this node must still be admitted.
+      const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
+      for (const batch of listBatches(call, schedules.entries(), size)) {
+        const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
+          (each) => each.status === 'rejected',
+        );
+        const remaining = failure && schedules.filter((_, index) => results[index] === undefined);
+        if (remaining)
+          throw new ScheduleManyError(failure.reason, remaining, schedules.length - remaining.length);
+        for (const resume of waiting.splice(0)) resume();
+        await nextTurn(this.runtime);
+      }
+      return results.map(Boolean);
+    } finally {
+      lastItems.clear();
+      this.underWay = this.underWay.filter((other) => other.waiting !== waiting);
+      for (const resume of waiting.splice(0)) resume();
+    }
+  }
+
+  /** Like `store`. All calls take their names in one order, so two of them cannot wait for each other. */
+  async storeIn(step: TransactionStep, call: BulkCall): Promise<boolean[]> {
+    await this.check(call);
+    const results = call.schedules.map(() => false);
+    const items = [...call.schedules.entries()].sort(([, one], [, other]) =>
+      one.name < other.name ? -1 : Number(one.name > other.name),
+    );
+    let hasWritten = false;
+    try {
+      for (const batch of listBatches(call, items, LIMITS.inTransaction)) {
+        const changes = [...batch.keys()];
+        const usual = changes.filter(({ creates }) => creates);
+        const keys = usual.map(({ key }) => key);
+        const rest = await step(keys, (_, transaction) => transaction.changeMany(usual, call.keepsFirst));
+        hasWritten = true;
+        for (const change of [...rest, ...changes.filter(({ creates }) => !creates)])
+          await call.write(change, step);
+        for (const [change, index] of batch) results[index] = change.conclude();
+      }
+    } catch (cause) {
+      // The application recognises the errors of its client only as they are, and those have aborted the transaction.
+      if (!hasWritten || !(cause instanceof ClusterError)) throw cause;
+      const advice =
+        'crons.scheduleMany() may have written a part of its schedules; roll the transaction back, and repeat the whole call';
+      throw new ClusterError(cause.code, `${advice}. The cause for the others: ${cause.message}`, { cause });
+    }
+    return results;
+  }
+
+  private check({ handler, schedules, now }: BulkCall): Promise<void> {
+    return inTurns(schedules.entries(), this.runtime, ([index, schedule]) =>
+      checkItem(handler, schedule, index, now),
+    );
+  }
+}
+
+/** An item whose name has come before goes into a later batch than that one. */
+function* listBatches({ prepare }: BulkCall, items: Iterable<Item>, size: number): Generator<Batch> {
+  const batches: Batch[] = [];
+  const repetitions = new Map<string, number>();
+  let [count, bytes] = [0, 0];
+  for (const [index, schedule] of items) {
+    const change = prepare(schedule);
+    const repetition = repetitions.get(schedule.name) ?? 0;
+    repetitions.set(schedule.name, repetition + 1);
+    (batches[repetition] ??= new Map()).set(change, index);
+    bytes += change.dataBytes;
+    if (++count < size && bytes < LIMITS.bytes) continue;
+    yield* batches.splice(0);
+    repetitions.clear();
+    [count, bytes] = [0, 0];
+  }
+  yield* batches;
+}
