@@ -63,6 +63,7 @@ const NEEDS = {
   'test/integration/engines/etcd': ['etcd'],
   'test/integration/engines/nats': ['nats-server'],
   'test/integration/engines/postgres': ['Linux', 'initdb', 'pgbouncer'],
+  'test/features/sessions/evicting-redis': ['redis-server'],
   'test/integration/engines/redis': ['redis-server'],
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],

@@ -24,16 +24,8 @@ import {
 } from '@nest-cluster/core/engine';
 import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
-import {
-  changesIn,
-  entriesIn,
-  entryFrom,
-  memoryIn,
-  packed,
-  partsOf,
-  revisionFrom,
-  textsIn,
-} from './responses.js';
+import { RedisMemory } from './redis-memory.js';
+import { changesIn, entriesIn, entryFrom, packed, partsOf, revisionFrom, textsIn } from './responses.js';
 import {
   CHANGES,
   CHANGES_KEPT,
@@ -41,7 +33,6 @@ import {
   LIST,
   READ_CLOCK,
   READ_MANY,
-  MEMORY,
   PAGE_BYTES,
   scriptsOf,
 } from './scripts.js';
@@ -90,6 +81,7 @@ export class RedisStoreEngine implements EngineSpace {
   private readonly reading: CachedScript;
   private readonly readingMany = new CachedScript(READ_MANY);
   private readonly paging = new CachedScript(CHANGES);
+  private readonly meter = new RedisMemory((script, args, signal) => this.run(script, args, signal));
   /** Marks notifications of this node. */
   private readonly writer = randomUUID();
   /** Identifies the server whose entries were listed, until it may have lost some. */
@@ -174,7 +166,7 @@ export class RedisStoreEngine implements EngineSpace {
   }
 
   async memory(signal: AbortSignal): Promise<StoreEngineMemory | undefined> {
-    const memory = memoryIn(textsIn(await this.run(MEMORY, [], signal))[0] ?? '');
+    const memory = await this.meter.measure(signal);
     this.bytesMax = memory?.bytesMax ?? Infinity;
     return memory;
   }

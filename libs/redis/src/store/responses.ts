@@ -1,11 +1,6 @@
 /** Values in Redis, and the responses of the scripts. All their parts are bytes. Throws if a response is not valid. */
 import { isAscii } from 'node:buffer';
-import type {
-  StoreEngineChange,
-  StoreEngineEntry,
-  StoreEngineMemory,
-  StoreEngineWrite,
-} from '@nest-cluster/core';
+import type { StoreEngineChange, StoreEngineEntry, StoreEngineWrite } from '@nest-cluster/core';
 import { UNKNOWN_REVISION } from './scripts.js';
 
 const SPACE = 32;
@@ -74,18 +69,6 @@ export function changesIn(response: unknown, from: number): readonly StoreEngine
     changes.push({ key, revision, bytes: value?.length ? (entryFrom(key, value)?.bytes ?? null) : null });
   }
   return changes;
-}
-
-/** From the text of `INFO memory`. Undefined without a limit. */
-export function memoryIn(info: string): StoreEngineMemory | undefined {
-  const field = (name: string): number => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1] ?? 0);
-  const bytesMax = field('maxmemory');
-  if (bytesMax === 0) return undefined;
-  const isEvicting = /^maxmemory_policy:(?!noeviction)/m.test(info);
-  return {
-    bytesMax,
-    usedBytes: isEvicting ? undefined : field('used_memory') - field('mem_not_counted_for_evict'),
-  };
 }
 
 export function partsOf(response: unknown): readonly Buffer[] {

@@ -213,9 +213,6 @@ if #redis.call('XRANGE', KEYS[2], ARGV[1], ARGV[1]) > 0 then return { '1' } end
 local isFull = #redis.call('XRANGE', KEYS[2], ARGV[1], '+', 'COUNT', ${CHANGES_KEPT.min}) == ${CHANGES_KEPT.min}
 return { era == ARGV[2] and isFull and '1' or '0' }`;
 
-/** The result is the section of `INFO` about memory. It is empty if the server does not tell. */
-export const MEMORY = `${INFO} return { infoOf('memory') }`;
-
 /** `ARGV`: keys. The result has the value of each, or `''`. */
 export const READ_MANY = `${PRIMARY}
 local values = {}

@@ -22,6 +22,8 @@ const CALM_SHARE = SHARES.warning - 0.02;
 const ROOM_BYTES_MIN = 1_024;
 /** Memory that an engine takes for one estimated byte. Its allocator rounds sizes up. */
 const ENGINE_BYTES = 4 / 3;
+/** A session counts for so much more until the next measurement, because an engine also keeps its date, and doubles its tables at once. */
+const SESSION_MARGIN_BYTES = 100;
 
 /** The entries of a cache. */
 export interface EvictableEntries {
@@ -129,7 +131,7 @@ export class StoreBudget {
     if (this.bytes > this.limitOf('cache')) this.makeRoom();
     this.refuseIf(() => this.lastingBytes + bytes > this.engineBytesAt(SHARES.session));
     // A flood reaches all nodes alike.
-    this.unmeasured.bytes += bytes * Math.max(1, this.limits.nodeCount);
+    this.unmeasured.bytes += (bytes + SESSION_MARGIN_BYTES) * Math.max(1, this.limits.nodeCount);
   }
 
   /** Reviews the budget soon, and again until there is nothing left to report. */
@@ -174,12 +176,11 @@ export class StoreBudget {
   private engineBytesAt(share: number): number {
     const memory = this.access.provider?.engineMemory;
     if (memory === undefined) return Infinity;
-    const { bytesMax, usedBytes, storeBytes } = memory;
+    const { bytesMax, usedBytes, lastingBytes, storeBytes } = memory;
     const addedBytes = this.unmeasured.since === memory ? this.unmeasured.bytes : 0;
+    const measuredBytes = usedBytes === undefined ? lastingBytes : usedBytes - storeBytes * ENGINE_BYTES;
     const otherBytes =
-      usedBytes === undefined
-        ? this.recordBytes
-        : Math.max(0, usedBytes / ENGINE_BYTES - storeBytes + addedBytes);
+      measuredBytes === undefined ? this.recordBytes : Math.max(0, measuredBytes / ENGINE_BYTES + addedBytes);
     return (share * bytesMax) / ENGINE_BYTES - otherBytes;
   }
 
