@@ -35,7 +35,11 @@ export type ClusterEventOf<Type extends ListenedType> = Type extends ClusterEven
     : ClusterEvent;
 
 /** Calls one listener of an event, for an emitter that must know when its listeners end. */
-export type ListenerCall = (handle: () => unknown) => unknown;
+export type ListenerCall = (
+  handle: (event: ClusterEvent) => unknown,
+  event: ClusterEvent,
+  label: string,
+) => unknown;
 
 type AnyListener = (event: never) => unknown;
 
@@ -84,7 +88,7 @@ export class ClusterEvents {
       const handle = listener as (event: ClusterEvent) => unknown;
       const deliver = (event: ClusterEvent): unknown => {
         const call = type === '*' ? undefined : this.calls.get(event);
-        return call ? call(() => handle(event)) : handle(event);
+        return call ? call(handle, event, label) : handle(event);
       };
       listeners.set(listener, new Delivery(deliver, this.deliveryListener(label, type)));
     }

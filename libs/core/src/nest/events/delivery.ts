@@ -2,7 +2,7 @@
  * Queue of one listener. Delivers events in order and one at a time: while a promise or Observable of the listener is
  * pending, later events wait. Errors of the listener are caught (N4, S6).
  */
-import { callHandler } from '../application-call.js';
+import { callHandler, isAbortOf } from '../application-call.js';
 
 /** Maximum number of queued events for a slow listener. Newer ones are dropped and counted. */
 const WAITING_MAX = 10_000;
@@ -53,7 +53,7 @@ export class Delivery<Event> {
         ended.then(
           () => this.settled(),
           (error: unknown) => {
-            if (!this.closed || error !== this.closing.signal.reason) this.reportFailure(error, event);
+            if (!isAbortOf(this.closing.signal, error)) this.reportFailure(error, event);
             this.settled();
           },
         );

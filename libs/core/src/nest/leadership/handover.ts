@@ -2,7 +2,7 @@
 import type { Logger } from '@nestjs/common';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { settlesWithin } from '../with-timeout.js';
-import type { Runtime } from '../../ports/runtime.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { UnsettledTerms } from './leader-term.js';
 
 /** Limit of the wait for the provider to step down, in milliseconds. */
@@ -24,6 +24,22 @@ export async function workEnded(
   const limitMs = terms.isWorking ? timeoutMs : Math.min(timeoutMs, STEP_DOWN_MS);
   if ((await settlesWithin(limitMs, terms.settled(), runtime)) || !terms.isWorking) return;
   warnOfWork(logger, timeoutMs);
+}
+
+/** A handler without its signal cannot know of the shutdown. It gets half of the time, and the application's hooks keep the rest. */
+export function limitDeafHandlers(
+  terms: UnsettledTerms,
+  timeoutMs: number,
+  logger: Logger,
+  runtime: Runtime,
+): Cancel {
+  const limitMs = Math.floor(timeoutMs / 2);
+  return runtime.background(limitMs, () => {
+    for (const label of terms.abandonDeafHandlers())
+      logger.warn(
+        `${label} still runs ${limitMs} ms after its term ended, so the shutdown and the next leader go on without it. Make it stop on the signal of its event`,
+      );
+  });
 }
 
 export function warnOfWork(logger: Logger, timeoutMs: number): void {

@@ -14,13 +14,20 @@ export interface LeaderWork {
   readonly signal: AbortSignal;
 }
 
+/** A running handler of the start of a term. */
+export interface TermHandler {
+  readonly label: string;
+  /** It has taken its signal, so it can end when the term does. */
+  hasSignal: boolean;
+}
+
 export class LeaderTerm {
   private controller = new AbortController();
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
   private readonly running = new Map<LeaderWork, AbortController>();
   /** The running handlers of the start of this term. */
-  private readonly handlers = new Set<symbol>();
+  readonly handlers = new Set<TermHandler>();
   /** Called when the last of them has ended. */
   handlersEnded: (() => void) | undefined;
   private over = false;
@@ -64,16 +71,15 @@ export class LeaderTerm {
     return this.running.size > 0;
   }
 
-  /** Keeps the lease until the returned function is called. A slow handler may get its event after the term. */
-  holdForHandler(): () => void {
-    if (this.over) return () => undefined;
-    const handler = Symbol('handler');
-    this.handlers.add(handler);
-    return () => {
-      if (!this.handlers.delete(handler) || this.hasHandlers) return;
-      if (this.settled) this.settle();
-      else this.handlersEnded?.();
-    };
+  /** Keeps the lease until `endHandler`. A slow handler may get its event after the term. */
+  beginHandler(handler: TermHandler): void {
+    if (!this.over) this.handlers.add(handler);
+  }
+
+  endHandler(handler: TermHandler): void {
+    if (!this.handlers.delete(handler) || this.hasHandlers) return;
+    if (this.settled) this.settle();
+    else this.handlersEnded?.();
   }
 
   begin(): LeaderWork {
@@ -146,6 +152,15 @@ export class UnsettledTerms {
 
   get hasCalledWork(): boolean {
     return [...this.terms].some((term) => term.hasCalledWork);
+  }
+
+  /** Stops waiting for the handlers that have not taken their signal, and returns their labels. */
+  abandonDeafHandlers(): string[] {
+    return [...this.terms].flatMap((term) => {
+      const deaf = [...term.handlers].filter(({ hasSignal }) => !hasSignal);
+      for (const handler of deaf) term.endHandler(handler);
+      return deaf.map(({ label }) => label);
+    });
   }
 
   add(term: LeaderTerm): void {

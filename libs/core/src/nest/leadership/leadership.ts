@@ -18,7 +18,7 @@ import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TurnBudget } from '../turn-budget.js';
 import { currentWork, runWork } from './current-work.js';
-import { workEnded, warnOfWork } from './handover.js';
+import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
 import { TermReports } from './term-reports.js';
@@ -137,6 +137,7 @@ export abstract class Leadership {
   get signal(): AbortSignal {
     const work = currentWork(this);
     if (work !== undefined) return work.signal;
+    this.reports?.noteSignalTaken();
     return this.isLeader() ? (this.term?.signal ?? NOT_LEADING) : NOT_LEADING;
   }
 
@@ -294,8 +295,10 @@ export abstract class Leadership {
     this.provider?.setEagerness?.(this.eagerness);
     term.end('this node is shutting down');
     this.reports?.reportEnd('steppedDown');
+    const cancelLimit = limitDeafHandlers(this.unsettled, timeoutMs, this.logger, this.runtime);
     if (!(await holdsWithin(timeoutMs, () => !this.unsettled.isWorking, this.runtime)))
       warnOfWork(this.logger, timeoutMs);
+    cancelLimit();
   }
 
   /** @internal The error for callers when this node does not lead. */
@@ -345,7 +348,9 @@ export abstract class Leadership {
     this.isEndingWork = true;
     this.provider?.setEagerness?.(this.eagerness);
     this.stepDown();
+    const cancelLimit = limitDeafHandlers(this.unsettled, timeoutMs, this.logger, this.runtime);
     await workEnded(this.unsettled, timeoutMs, this.logger, this.runtime);
+    cancelLimit();
     if (this.term?.hasHandlers) this.provider?.stepDown();
   }
 

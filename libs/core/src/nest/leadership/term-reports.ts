@@ -9,10 +9,10 @@
  */
 import type { LossReason } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
-import { endOf } from '../application-call.js';
+import { endOf, isAbortOf } from '../application-call.js';
 import type { ListenerCall } from '../events/cluster-events.js';
 import { settlesWithin } from '../with-timeout.js';
-import type { LeaderTerm } from './leader-term.js';
+import type { LeaderTerm, TermHandler } from './leader-term.js';
 
 /** Longest time for which the handlers of ended work delay its next start, in milliseconds. */
 const CLEAN_UP_MS = 10_000;
@@ -28,6 +28,8 @@ type State =
 
 export class TermReports {
   private state: State = { type: 'silent' };
+  /** The handler that is being called, until its first `await`. */
+  private calling: TermHandler | undefined;
 
   constructor(
     private readonly term: LeaderTerm,
@@ -46,7 +48,15 @@ export class TermReports {
   reportStart(): void {
     const { signal } = this.term;
     this.state = { type: 'reported', signal };
-    this.listener.acquired(signal, (handle) => this.runHandler(handle, signal));
+    this.listener.acquired(signal, (handle, event, label) => {
+      const handler = { label, hasSignal: false };
+      return this.runHandler(handler, () => handle(watchSignal(event, handler)), signal);
+    });
+  }
+
+  /** The application has read `Leadership.signal`. After an `await`, any running handler may be the reader. */
+  noteSignalTaken(): void {
+    for (const handler of this.calling ? [this.calling] : this.term.handlers) handler.hasSignal = true;
   }
 
   reportEnd(reason: LossReason): void {
@@ -59,8 +69,8 @@ export class TermReports {
   private async restartWork(): Promise<void> {
     this.state = { type: 'restarting' };
     const cleanUps: Promise<void>[] = [];
-    this.listener.lost('expired', (handle) => {
-      const ended = endOf(handle());
+    this.listener.lost('expired', (handle, event) => {
+      const ended = endOf(handle(event));
       if (ended) cleanUps.push(ended);
       return ended;
     });
@@ -70,8 +80,9 @@ export class TermReports {
   }
 
   /** A handler that ignores its signal must not keep the lease for ever. A shutdown has its own timeout. */
-  private holdLease(signal: AbortSignal): () => void {
-    const end = this.term.holdForHandler();
+  private holdLease(handler: TermHandler, signal: AbortSignal): () => void {
+    this.term.beginHandler(handler);
+    const end = (): void => this.term.endHandler(handler);
     let timer: Cancel | undefined;
     const limit = (): void => {
       timer = this.runtime.background(CLEAN_UP_MS, () => this.listener.isShuttingDown() || end());
@@ -86,16 +97,34 @@ export class TermReports {
   }
 
   /** The lease is released only after the handler has ended (L4). */
-  private runHandler(handle: () => unknown, signal: AbortSignal): Promise<void> | undefined {
-    const release = this.holdLease(signal);
+  private runHandler(
+    handler: TermHandler,
+    handle: () => unknown,
+    signal: AbortSignal,
+  ): Promise<void> | undefined {
+    const release = this.holdLease(handler, signal);
     let ended: Promise<void> | undefined;
+    this.calling = handler;
     try {
       ended = endOf(handle(), { signal });
+    } catch (error) {
+      if (!isAbortOf(signal, error)) throw error;
     } finally {
+      this.calling = undefined;
       if (ended === undefined) release();
     }
     return ended?.finally(release).catch((error: unknown) => {
-      if (!signal.aborted || error !== signal.reason) throw error;
+      if (!isAbortOf(signal, error)) throw error;
     });
   }
+}
+
+/** All handlers share one event, so each gets a view of it that notes who reads the signal. */
+function watchSignal<Event extends object>(event: Event, handler: TermHandler): Event {
+  return new Proxy(event, {
+    get(target, name): unknown {
+      if (name === 'signal') handler.hasSignal = true;
+      return Reflect.get(target, name);
+    },
+  });
 }
