@@ -38,9 +38,14 @@ export function choiceOption<const Choice extends string>(
   choices: readonly Choice[],
 ): Choice | undefined {
   const choice = choiceOf(value, choices);
-  if (choice === undefined && !isUnset(value) && isNew(name))
-    logger.warn(`check the settings: ${invalidOption(name, value, choices.join(' or ')).message}`);
+  if (choice === undefined && !isUnset(value)) noteInvalid(name, value, choices.join(' or '));
   return choice;
+}
+
+/** Logs once what `invalidOption` would say, for a value that released programs may pass. */
+export function noteInvalid(name: string, value: unknown, rule: string): void {
+  if (isNew(`${name} ${rule}`))
+    logger.warn(`check the settings: ${invalidOption(name, value, rule).message}`);
 }
 
 /** Configuration gives null or an empty text for a missing value. */

@@ -3,20 +3,25 @@ import { ClusterError, type AckLevel, type RecoveryMode } from '@nest-cluster/pr
 import type { StoreRevision } from '../../ports/store-provider.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { choiceOf, numberOf } from '../../ports/typed-value.js';
-import { invalidOption, noteUnknown, readMs } from '../options/call-options.js';
+import { invalidOption, noteInvalid, noteUnknown, readMs } from '../options/call-options.js';
 import type { Duration } from '../../ports/duration-options.js';
 
 export const TTL_MS_MAX = 2 ** 43;
 
-/** 0 means never. Released programs may pass `ttlMs` beside `ttl`, or as 0, so neither is an error. */
+/** 0 means never. Released programs may pass `ttlMs` beside `ttl`, as 0 or as NaN, so none of these is an error. */
 export function readTtl(options: { readonly ttl?: Duration; readonly ttlMs?: Duration } | undefined): number {
-  if (options?.ttl === undefined) return checkedTtl('ttlMs', options?.ttlMs || undefined);
-  if (options.ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs: options.ttlMs }, ['ttl']);
-  return checkedTtl('ttl', options.ttl);
+  const { ttl, ttlMs } = options ?? {};
+  if (ttl !== undefined) {
+    if (ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs }, ['ttl']);
+    return checkedTtl('ttl', ttl);
+  }
+  if (ttlMs) return checkedTtl('ttlMs', ttlMs);
+  if (ttlMs !== undefined && ttlMs !== 0)
+    noteInvalid('ttlMs', ttlMs, 'a positive number of milliseconds, or the entry never expires');
+  return 0;
 }
 
-function checkedTtl(name: string, given: Duration | undefined): number {
-  if (given === undefined) return 0;
+function checkedTtl(name: string, given: Duration): number {
   const ttl = readMs(name, given);
   if (!(ttl > 0 && ttl <= TTL_MS_MAX)) throw invalidOption(name, given, 'a positive number of milliseconds');
   // Rounds up, because 0 means never.
