@@ -201,7 +201,7 @@ describe('the history beside indexed schedules', () => {
   });
 
   it('has a cancellation by a node without the handler only after its transaction has committed', async () => {
-    await start((node) => (node === 'a' ? [] : handlerWith()()));
+    await start((node) => (node === 'shop@a' ? [] : handlerWith()()));
     await schedule('later', 60_000);
     for (const end of ['rollback', 'commit'] as const) {
       const transaction = new MemoryTransaction();

@@ -43,6 +43,7 @@ describe('scheduled jobs', () => {
   beforeEach(async () => {
     [ticks, interrupted, running, most] = [[], [], 0, 0];
     cluster = await ClusterTestingModule.start({
+      nodes: ['shop@a', 'shop@b', 'shop@c'],
       time: 'virtual',
       module: (node) => ({ imports: [node], providers: [Jobs] }),
     });

@@ -97,19 +97,24 @@ describe('the identity of a job (C11)', () => {
     expect(done).toEqual(done.map((_, at) => stage.ticks[0]!.scheduledAt + 1_000 * at));
   });
 
-  it('is its name, even if a later node has another job in the same class and method', async () => {
-    await stage.start((name) => (name === 'c' ? [] : job(EACH_SECOND, { name: 'api' })));
-    if (stage.leader.name === 'c') stage.leader.leadership.stepDown();
-    await deploy(job(EACH_SECOND, { name: 'worker' }), [stage.cluster.node('c')]);
+  it.each([
+    ['on nodes without a base name', '', {}],
+    ['that is declared as new', 'shop@', { formerNames: [] }],
+  ])('is its name, beside a later job in the same class and method %s', async (_how, base, options) => {
+    stage.nodes = ['a', 'b', 'c'].map((host) => base + host);
+    const worker = `${base}c`;
+    await stage.start((name) => (name === worker ? [] : job(EACH_SECOND, { name: 'api' })));
+    if (stage.leader.name === worker) stage.leader.leadership.stepDown();
+    await deploy(job(EACH_SECOND, { name: 'worker', ...options }), [stage.cluster.node(worker)]);
     expect(new Set(stage.ticks.slice(-4).map((tick) => tick.job))).toEqual(new Set(['api', 'worker']));
   });
 
   it('is warned of if two jobs share a default name, but not if a deploy changes one', async () => {
-    await stage.start((name) => [[ClusterCron(name === 'c' ? HOURLY : RARELY)]]);
+    await stage.start((name) => [[ClusterCron(name === 'shop@c' ? HOURLY : RARELY)]]);
     await stage.until(() => stage.warnings('CLUSTER_JOB_NAME_SHARED').length === 3);
     expect(stage.warnings('CLUSTER_JOB_NAME_SHARED')[0]).toMatch(/Jobs.run.*option name/);
-    await deploy([[ClusterCron(HOURLY)]], [stage.cluster.node('a'), stage.cluster.node('b')]);
-    await deploy([[ClusterCron(RARELY)]], [stage.cluster.node('c')]);
+    await deploy([[ClusterCron(HOURLY)]], [stage.cluster.node('shop@a'), stage.cluster.node('shop@b')]);
+    await deploy([[ClusterCron(RARELY)]], [stage.cluster.node('shop@c')]);
     expect(stage.warnings('CLUSTER_JOB_NAME_SHARED')).toEqual([]);
   });
 });
@@ -119,13 +124,13 @@ describe('a tick that is due during a deploy (C4, C12)', () => {
     ['0,30 * * * *', 1, 0],
     ['30 * * * *', 0, 1],
   ])('is run or reported if the expression becomes %s', async (expression, runs, missed) => {
-    await stage.start((name) => (name === 'a' ? job(HOURLY) : []));
+    await stage.start((name) => (name === 'shop@a' ? job(HOURLY) : []));
     await stage.until(() => status()?.next);
     await stage.cluster.advance(2_000);
-    await stage.cluster.node('a').stop();
+    await stage.cluster.node('shop@a').stop();
     const hour = await passHour();
     stage.methods = () => job(expression);
-    await stage.cluster.node('a').start();
+    await stage.cluster.node('shop@a').start();
     await stage.cluster.advance(10_000);
     expect(stage.ticks.map(({ scheduledAt }) => scheduledAt)).toEqual(Array(runs).fill(hour));
     expect(status()?.missed).toBe(missed);
@@ -143,12 +148,12 @@ describe('a tick that is due during a deploy (C4, C12)', () => {
   });
 
   it('runs late if only the nodes that never run the job were up', async () => {
-    await stage.start((name) => job(HOURLY, { disabled: name !== 'c' }));
+    await stage.start((name) => job(HOURLY, { disabled: name !== 'shop@c' }));
     await stage.cluster.advance(5_000);
-    await stage.cluster.node('c').stop();
+    await stage.cluster.node('shop@c').stop();
     await stage.cluster.advance(10_000);
     const hour = await passHour();
-    await stage.cluster.node('c').start();
+    await stage.cluster.node('shop@c').start();
     await stage.until(() => stage.ticks.length > 0);
     expect(stage.ticks).toMatchObject([{ scheduledAt: hour }]);
   });
@@ -222,7 +227,7 @@ describe('a run on a stand-in, after an old worker has become the leader (C14)',
     ['a schedule that stops at its signal (long)', handler, aborted],
     ['a schedule that outlasts the shutdown (long)', handler, never],
   ])('restarts once for %s', async (_what, methods, work) => {
-    stage.nodes = ['a', 'b', 'c', 'd'];
+    stage.nodes = ['shop@a', 'shop@b', 'shop@c', 'shop@d'];
     stage.work = work;
     await stage.start(() => [], { shutdownTimeoutMs: 2_000 });
     await stage.giveFollowers(methods);
@@ -292,7 +297,7 @@ describe('a run', () => {
   });
 
   it('is not repeated after the threshold (C12)', async () => {
-    stage.nodes = ['a'];
+    stage.nodes = ['shop@a'];
     stage.work = () => Promise.reject(new Error('no'));
     await stage.start(() => job(HOURLY, { threshold: '65s', attempts: 9, backoffMs: '2s' }));
     await stage.cluster.advance(1_000);
@@ -302,7 +307,7 @@ describe('a run', () => {
   });
 
   it('that hangs is warned of while ticks wait behind it (C13)', async () => {
-    stage.nodes = ['a'];
+    stage.nodes = ['shop@a'];
     let finish = (): void => undefined;
     stage.work = () => stage.ticks.length === 1 && new Promise<void>((resolve) => (finish = resolve));
     await stage.start(() => job(EACH_SECOND));
@@ -340,7 +345,7 @@ describe("runOn: 'any'", () => {
   });
 
   it('is refused beside @LeaderOnly()', async () => {
-    stage.nodes = ['a'];
+    stage.nodes = ['shop@a'];
     const started = stage.start(() => [[ClusterCron(HOURLY, { runOn: 'any' }), LeaderOnly()]]);
     await expect(started).rejects.toThrow('remove one of them');
   });
@@ -357,12 +362,12 @@ it('a job with a very long name keeps its record where its cluster keeps the oth
 
 it('C6: a node that has a job disabled does not take its election from the workers', async () => {
   await stage.start((name) => [
-    [ClusterCron(EACH_SECOND, { name: 'job', disabled: name !== 'c' }), LeaderOnly('jobs')],
+    [ClusterCron(EACH_SECOND, { name: 'job', disabled: name !== 'shop@c' }), LeaderOnly('jobs')],
   ]);
-  await stage.cluster.node('c').stop();
+  await stage.cluster.node('shop@c').stop();
   await stage.cluster.advance(10_000);
   const before = stage.ticks.length;
-  await stage.cluster.node('c').start();
+  await stage.cluster.node('shop@c').start();
   await stage.cluster.advance(10_000);
   expect(stage.ticks.length).toBeGreaterThan(before);
 });

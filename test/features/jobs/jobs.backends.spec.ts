@@ -47,7 +47,7 @@ describe('the node of a job (C6)', () => {
     const web = stage.leader;
     stage.cluster.split(
       [name],
-      ['a', 'b', 'c'].filter((other) => other !== name),
+      ['shop@a', 'shop@b', 'shop@c'].filter((other) => other !== name),
     );
     await stage.until(() => web.get(ClusterCrons).list()[0]?.last?.result === 'done');
     expect(stage.ticks[1]?.token).toBeGreaterThan(stage.ticks[0]?.token ?? Infinity);
@@ -77,7 +77,7 @@ describe('the node of a job (C6)', () => {
   });
 
   it('is missed by all nodes when it has gone, until the job is cancelled', async () => {
-    await stage.start((name) => (name === 'c' ? [[ClusterCron(EACH_SECOND, { name: 'job' })]] : []));
+    await stage.start((name) => (name === 'shop@c' ? [[ClusterCron(EACH_SECOND, { name: 'job' })]] : []));
     await stage.until(() => stage.ticks.length > 0);
     await expect(stage.call((crons) => crons.cancel('job'))).rejects.toThrow('use pause()');
     await runner().stop();
@@ -177,7 +177,7 @@ it('a job takes its expression from its instance, and runs only where and when i
     [
       ClusterCron(
         (jobs: { configured: string }) => jobs.configured,
-        () => ({ name: 'job', disabled: name !== 'b' }),
+        () => ({ name: 'job', disabled: name !== 'shop@b' }),
       ),
     ],
     [ClusterCron(EACH_SECOND, { name: 'off', disabled: true })],
@@ -186,7 +186,7 @@ it('a job takes its expression from its instance, and runs only where and when i
   await stage.until(() => stage.ticks.length > 2);
   expect(
     new Set(stage.ticks.map(({ job, node, scheduledAt }) => `${job} ${node} ${scheduledAt % 2_000}`)),
-  ).toEqual(new Set(['job b 0']));
+  ).toEqual(new Set(['job shop@b 0']));
   await expect(stage.call((crons) => crons.run('off'))).rejects.toThrow('disabled');
   await stage.until(() => stage.ticks.some(({ job }) => job === 'later'));
 });

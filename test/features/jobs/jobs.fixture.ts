@@ -17,7 +17,7 @@ export class JobStage {
   methods: (node: string) => readonly (readonly MethodDecorator[])[] = () => [];
   /** The name of the class of each node's methods. */
   className: (node: string) => string = () => 'Jobs';
-  nodes = ['a', 'b', 'c'];
+  nodes = ['shop@a', 'shop@b', 'shop@c'];
   cluster!: ClusterTestingModule;
 
   constructor(private readonly setting: Pick<NodesOptions, 'backend' | 'seed' | 'logger'> = {}) {}

@@ -30,7 +30,7 @@ interface Call {
 /** The packages do not export these classes, so they are looked up by name in a running node. Providers go first. */
 export async function findPrototypes(): Promise<ReadonlyMap<string, object>> {
   const stage = new JobStage({ backend: 'engine' });
-  stage.nodes = ['a'];
+  stage.nodes = ['shop@a'];
   await stage.start(() => [[ClusterCron('0 0 29 2 *')]]);
   const providers = [...stage.leader.get(ModulesContainer).values()].flatMap((module) => [
     ...module.providers.values(),
@@ -106,13 +106,20 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     fault: 'jobs that look alike count as one without a deploy',
     scenario: 'two jobs that look alike',
     apply: replace('JobPlacement', 'findPredecessor', ({ args: [key] }) =>
-      key === 'cron:a' ? undefined : 'cron:a',
+      key === 'cron:shop@a' ? undefined : 'cron:shop@a',
     ),
   },
   {
     fault: 'a renamed job repeats the ticks of its old name',
     scenario: 'a rename of a class and its rollback',
-    apply: replace('JobUpkeep', 'endWait', ({ args: [key], original }) => original(key, undefined)),
+    apply: replace('JobUpkeep', 'endWait', ({ args: [key, , timing], original }) =>
+      original(key, undefined, timing),
+    ),
+  },
+  {
+    fault: 'no node confirms a rename, so its rollback repeats ticks',
+    scenario: 'a rename of a class and its rollback',
+    apply: replace('JobUpkeep', 'judgeRename', () => undefined),
   },
   {
     fault: 'a job that waits for a possible rename owes no tick',

@@ -69,7 +69,7 @@ async function passHour({ cluster }: JobStage, afterMs: number): Promise<void> {
 /** The node of the run keeps its connection, but none of its requests is answered until the returned function is called. */
 async function blockRun({ stage }: Trial): Promise<() => void> {
   let finish = (): void => undefined;
-  stage.nodes = ['a', 'b'];
+  stage.nodes = ['shop@a', 'shop@b'];
   stage.work = ({ attempt }) => attempt === 1 && new Promise<void>((resolve) => (finish = resolve));
   await stage.start(() => job(RARELY));
   await startRun(stage);
@@ -87,7 +87,7 @@ function deployBesideRun(methods: Methods, onWorkers = false): Scenario {
   return {
     rule: 'C14',
     async run({ stage, draw, check }) {
-      stage.nodes = ['a', 'b', 'c', 'd', 'e'];
+      stage.nodes = ['shop@a', 'shop@b', 'shop@c', 'shop@d', 'shop@e'];
       stage.work = draw(0, 1) === 0 ? aborted : never;
       await stage.start(() => (onWorkers ? [] : methods), {
         rebalanceAfterMs: 4_000,
@@ -118,7 +118,7 @@ function disableForAnHour(isOfWorkers: boolean): Scenario {
     async run(trial) {
       const { stage, draw, check } = trial;
       const version = (isOff: boolean) => (name: string) =>
-        job(HOURLY, { disabled: isOff || (name === 'a' && isOfWorkers) });
+        job(HOURLY, { disabled: isOff || (name === 'shop@a' && isOfWorkers) });
       await stage.start(version(false));
       await deploy(trial, version(true), stage.nodes);
       await passHour(stage, draw(5_000, 600_000));
@@ -236,7 +236,7 @@ export const SCENARIOS = {
       const methods = (): Methods => [[ClusterCron('* * * * *', { missed: 'each' })]];
       await stage.start(methods);
       stage.className = () => 'Other';
-      await deploy(trial, methods, ['c']);
+      await deploy(trial, methods, ['shop@c']);
       await stage.cluster.advance(100_000);
       check(
         stage.warnings('CLUSTER_JOB_BLOCKED').join().includes("formerNames: ['Jobs.run']"),
@@ -313,7 +313,7 @@ export const SCENARIOS = {
     rule: 'C12',
     async run({ stage, draw, check }) {
       let finish = (): void => undefined;
-      stage.nodes = ['a'];
+      stage.nodes = ['shop@a'];
       stage.work = () => stage.ticks.length === 1 && new Promise<void>((resolve) => (finish = resolve));
       await stage.start(() => [[OnClusterSchedule('job', { missed: 'skip', concurrency: 1 })]]);
       const [count, startAt] = [draw(3, 9), stage.cluster.now + 2_000];
@@ -329,7 +329,7 @@ export const SCENARIOS = {
     rule: 'C12',
     async run({ stage, draw, check }) {
       const threshold = draw(63_000, 66_000);
-      stage.nodes = ['a'];
+      stage.nodes = ['shop@a'];
       stage.work = () => Promise.reject(new Error('no'));
       await stage.start(() => job(HOURLY, { threshold, attempts: 9, backoffMs: 1_000 }));
       await stage.cluster.advance(1_000);
@@ -373,13 +373,13 @@ export const SCENARIOS = {
     rule: 'C12',
     async run(trial) {
       const { stage, draw, check } = trial;
-      await stage.start((name) => job(HOURLY, { disabled: name !== 'c' }));
+      await stage.start((name) => job(HOURLY, { disabled: name !== 'shop@c' }));
       await stage.cluster.advance(5_000);
-      await stage.cluster.node('c').stop();
-      await deploy(trial, stage.methods, ['a']);
+      await stage.cluster.node('shop@c').stop();
+      await deploy(trial, stage.methods, ['shop@a']);
       await stage.cluster.advance(5_000);
       await passHour(stage, draw(5_000, 600_000));
-      await stage.cluster.node('c').start();
+      await stage.cluster.node('shop@c').start();
       await stage.cluster.advance(15_000);
       check(stage.ticks.length === 1, 'the tick is lost');
     },
@@ -388,7 +388,7 @@ export const SCENARIOS = {
     rule: 'C13',
     async run({ stage, draw, check }) {
       const isJob = draw(0, 1) === 0;
-      stage.nodes = ['a'];
+      stage.nodes = ['shop@a'];
       stage.work = aborted;
       await stage.start(() => (isJob ? job(EACH_SECOND) : [[OnClusterSchedule('job')]]));
       if (!isJob) await stage.call((crons) => crons.schedule('job', { name: 'x', every: '1s' }));

@@ -6,7 +6,7 @@ let stage: JobStage;
 beforeEach(() => (stage = new JobStage()));
 afterEach(() => stage.cluster.close());
 
-function start(options: ClusterScheduleOptions = {}, nodes = ['a']): Promise<void> {
+function start(options: ClusterScheduleOptions = {}, nodes = ['shop@a']): Promise<void> {
   stage.nodes = nodes;
   return stage.start(() => [[OnClusterSchedule('mail', options)]]);
 }
@@ -16,7 +16,7 @@ const instants = (name: string) =>
   stage.ticks.filter((tick) => tick.name === name).map((tick) => tick.scheduledAt);
 
 it("if: 'absent' keeps the first schedule, but replaces one that has failed for good", async () => {
-  await start({ attempts: 1 }, ['a', 'b', 'c']);
+  await start({ attempts: 1 }, ['shop@a', 'shop@b', 'shop@c']);
   stage.work = ({ data }) => data === 'first' && Promise.reject(new Error('no'));
   const offer = (data: string) =>
     stage.call((crons) =>
@@ -66,7 +66,7 @@ it('the tick at startAt runs once, although the interval changes right after it'
 });
 
 it('a paused handler runs its timers afterwards, drops recurring ticks, and reports no problem', async () => {
-  await start({ missed: 'each' }, ['a', 'b', 'c']);
+  await start({ missed: 'each' }, ['shop@a', 'shop@b', 'shop@c']);
   await schedule({ name: 'often', every: '5s' });
   await stage.call((crons) => crons.pause('mail'));
   await schedule({ name: 'once', at: stage.cluster.now });

@@ -16,7 +16,7 @@ const schedule = (times: Omit<ClusterSchedule, 'name'>): Promise<void> =>
 
 beforeEach(async () => {
   stage = new JobStage({ backend: 'engine' });
-  stage.nodes = ['a'];
+  stage.nodes = ['shop@a'];
   const options = ({ configured }: { configured: string }): object => ({ threshold: configured && '1w' });
   await stage.start(() => [[OnClusterSchedule('mail', options)]]);
   missed = [];

@@ -26,7 +26,7 @@ describe('a schedule', () => {
     await schedule('7/a', 4_000, 'old');
     const [at, data] = [new Date(stage.cluster.now + 8_000), { since: new Date(5), text: 'żółć' }];
     await stage.cluster.finish(
-      stage.cluster.node('c').get(ClusterCrons).schedule('seat', { name: '7/a', at, data }),
+      stage.cluster.node('shop@c').get(ClusterCrons).schedule('seat', { name: '7/a', at, data }),
     );
     await stage.leader.stop();
     await allGone();

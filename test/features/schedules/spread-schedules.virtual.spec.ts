@@ -90,11 +90,11 @@ for (const setup of ['a mesh', 'an engine', 'the index', 'an index without the o
     it('leaves nothing to nodes that hang after quick runs, and cancels a run there', async () => {
       await start(setup, ANY);
       stage.work = (tick) =>
-        tick.node !== 'c' && runsOn(tick.node).length > 10 ? aborted(tick) : lasting(20)(tick);
+        tick.node !== 'shop@c' && runsOn(tick.node).length > 10 ? aborted(tick) : lasting(20)(tick);
       await make(120, { delay: 2_000 });
       await stage.cluster.advance(7_000);
       expect(stage.nodes.map((node) => runsOn(node).length)).toEqual([12, 12, 96]);
-      const { name, signal } = runsOn('b').at(-1)!;
+      const { name, signal } = runsOn('shop@b').at(-1)!;
       expect(await stage.call((crons) => crons.cancel('mail', name))).toBe('running');
       await stage.cluster.advance(200);
       expect(signal.aborted).toBe(true);
@@ -145,13 +145,13 @@ for (const setup of ['a mesh', 'an engine', 'the index', 'an index without the o
 
     it('skips no tick that has only waited for a place, also on a node that joins', async () => {
       await start(setup, { ...ANY, missed: 'skip' });
-      await stage.cluster.node('c').stop();
+      await stage.cluster.node('shop@c').stop();
       stage.work = lasting(2_000);
       await make(50, { every: '1h', startAt: stage.cluster.now + 2_000 });
       await stage.cluster.advance(5_000);
-      await stage.cluster.node('c').start();
+      await stage.cluster.node('shop@c').start();
       await stage.until(() => names().length === 50);
-      expect(runsOn('c').length).toBeGreaterThan(0);
+      expect(runsOn('shop@c').length).toBeGreaterThan(0);
     });
   });
 
@@ -167,7 +167,7 @@ describe('reservations (Q13)', () => {
         reserve(queries, { ...range, after: range.after - earlier }, signal);
     }
     stage.work = (tick) =>
-      tick.node !== 'c' && runsOn(tick.node).length > 10 ? aborted(tick) : lasting(20)(tick);
+      tick.node !== 'shop@c' && runsOn(tick.node).length > 10 ? aborted(tick) : lasting(20)(tick);
     await make(90, { delay: 2_000 });
     await stage.cluster.advance(7_000);
     expect(names().length === 90).toBe(runs);

@@ -178,10 +178,26 @@ export interface CronRecord {
   readonly kinds?: readonly NodeKind[];
   /** The key of the job of which this one may be the new name. Its ticks wait until that is decided. */
   readonly follows?: string;
+  /** The cluster has taken this job for the new name of another one. Releases before 0.5 do not note that. */
+  readonly rename?: SuspectedRename;
+  /** When a kind was last removed from `kinds`. */
+  readonly kindRemovedAt?: number;
   /** Only nodes of version 0.3 read it. Without it, they take a job whose workers are down for switched off. */
   readonly enabledOn?: readonly number[];
   /** In the record of a handler's pause, or of an imposed wait: when that began. It has ended at `upTo`. */
   readonly pausedAt?: number;
+}
+
+/** What is needed to confirm an undeclared rename, or to take it back. */
+export interface SuspectedRename {
+  /** The key of the other job. */
+  readonly from: string;
+  /** Hashes of the names of the nodes that had the other job. */
+  readonly nodes: readonly number[];
+  /** One of those nodes has come back with this job in its place. */
+  readonly isConfirmed?: boolean;
+  /** The ticks that this job has left out, because the other one had run them. */
+  readonly skipped?: Missed;
 }
 
 /** The nodes of one base name that have a job enabled. */

@@ -67,7 +67,7 @@ it.each([
   ['waits if its class is new', 'shop2', 'Mails.send()', false, true],
   ['waits if only its option name is new', 'shop2', 'Billing.send()', true, true],
   ['runs if its class and its method are new', 'shop2', 'Mails.mail()', false, false],
-  ['waits if its option name and its method are new', 'shop2', 'Billing.mail()', true, true],
+  ['runs if its option name and its method are new', 'shop2', 'Billing.mail()', true, false],
   ['runs if its option name and its class are new', 'shop2', 'Mails.send()', true, false],
   ['runs on another kind of node', 'worker1', 'Billing.mail()', false, false],
 ])('a new job beside one with its expression %s (C11)', (_what, name, label, isNamed, waits) => {

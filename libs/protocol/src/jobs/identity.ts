@@ -1,7 +1,9 @@
 /** What the declarations of all nodes say about a job: whether it is another one under a new name (C11), and whether it is off (C12). */
 import { hashText } from '../hash.js';
-import type { CronRecord, NodeKind } from './cron-record.js';
+import type { CronRecord, NodeKind, SuspectedRename } from './cron-record.js';
+import { dropTicks, ticksBetween } from './owed-ticks.js';
 import type { NodeOffer } from './placement.js';
+import type { Instants } from './schedule.js';
 
 /** A job, as all nodes declare and record it. */
 export interface KnownJob {
@@ -24,11 +26,15 @@ const REMEMBERED_MAX = 16;
 export const isEnabled = ({ state }: NodeOffer): boolean => state !== 'disabled';
 const firstStartOf = (offers: readonly NodeOffer[]): number =>
   Math.min(...offers.map(({ node }) => node.startedAt));
+const isDeclaredNew = ({ offers }: KnownJob): boolean =>
+  offers.some(({ formerKeys }) => formerKeys?.length === 0);
+const hashNodes = ({ offers }: KnownJob): number[] =>
+  offers.filter(isEnabled).map(({ node }) => hashText(node.name));
 
 /** The key of the job that runs in place of this one for now, because this one may be its new name. */
 export function findPredecessor(job: KnownJob, others: Iterable<KnownJob>, now: number): string | undefined {
   const since = firstStartOf(job.offers.filter(isEnabled));
-  if (since <= now - ROLLING_MS) return undefined;
+  if (since <= now - ROLLING_MS || isDeclaredNew(job)) return undefined;
   if (job.record !== undefined) return job.record.follows;
   for (const other of others)
     if (other.record && (other.record.createdAt ?? 0) < since && looksAlike(job, other)) return other.key;
@@ -48,9 +54,55 @@ function looksAlike(job: KnownJob, other: KnownJob): boolean {
     .split('.')
     .map((part, at) => part === two.label.split('.')[at]);
   if (!one.isNamed && !two.isNamed) return hasClass || hasMethod;
+  if (one.isNamed && two.isNamed && !hasMethod) return false;
   // Without a base name, only its own name shows that a node is of the kind that had the other job.
   const isSameKind = one.base !== '' || kind?.nodes.includes(hashText(one.node.name)) === true;
   return hasClass && (isSameKind || (hasMethod && one.isNamed !== two.isNamed));
+}
+
+/** What a job notes when it begins to wait for this one. */
+export function suspectRename(former: KnownJob): SuspectedRename {
+  return { from: former.key, nodes: hashNodes(former).slice(0, REMEMBERED_MAX) };
+}
+
+/** Whether a job is not the one that it follows: it says so, or it is the older one and has come back. */
+export function isDistinctFrom(job: KnownJob, { record: other }: KnownJob): boolean {
+  const isOlder = (job.record?.createdAt ?? 0) < (other?.createdAt ?? 0);
+  const isRollback = other?.rename?.from === job.key && other.rename.isConfirmed === true;
+  return isDeclaredNew(job) || (isOlder && !isRollback);
+}
+
+/** The record of a job that waits no longer. `former`: the record of the job that it has replaced, if it has. */
+export function withoutWait(
+  { follows, rename, ...record }: CronRecord,
+  former: CronRecord | undefined,
+  instants: Instants | null,
+): CronRecord {
+  if (former === undefined || follows === undefined) return record;
+  const next = continueAfter(record, former);
+  const until = next.run?.scheduledAt === next.upTo ? next.upTo - 1 : next.upTo;
+  const { skipped: _earlier, ...known }: SuspectedRename =
+    rename?.from === follows ? rename : { from: follows, nodes: [] };
+  const skips = instants !== null && !record.isPaused && instants.next(record.upTo) <= until;
+  return {
+    ...next,
+    rename: { ...known, ...(skips && { skipped: ticksBetween(instants, record.upTo, until) }) },
+  };
+}
+
+/** The record after the nodes have confirmed or refuted that this job has replaced the former one. Undefined if they show nothing new. */
+export function judgeRename(job: KnownJob, former: KnownJob): CronRecord | undefined {
+  if (job.record?.rename === undefined || job.record.follows !== undefined) return undefined;
+  const { rename, ...record } = job.record;
+  // A later deploy has declared the rename, or has moved the record to the key that it names.
+  if (job.key === former.key || [...job.offers, ...former.offers].some(({ isFormer }) => isFormer))
+    return record;
+  const isBack = former.offers.some(isEnabled);
+  if (isDeclaredNew(job) || (isBack && former.record?.follows === undefined))
+    return rename.skipped ? dropTicks(record, rename.skipped) : record;
+  const confirms =
+    !isBack && !rename.isConfirmed && hashNodes(job).some((name) => rename.nodes.includes(name));
+  return confirms ? { ...record, rename: { ...rename, isConfirmed: true } } : undefined;
 }
 
 /** The record of a job that has replaced another one. It repeats no tick of that job, and takes over what that job still owes. */
@@ -74,30 +126,33 @@ export function continueAfter(record: CronRecord, former: CronRecord): CronRecor
 export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now: number): CronRecord {
   // An earlier release has noted no kinds, so the nodes that run the job may only be down.
   if (record.kinds === undefined && !offers.some(isEnabled)) return record;
-  const known = new Map(record.kinds?.map((kind) => [kind.base, kind]));
+  const known = record.kinds?.map(({ base }) => base) ?? [];
   const bases = new Set([
     ...offers
       .filter(isEnabled)
       .map(({ base }) => base)
       .sort(),
-    ...known.keys(),
+    ...known,
   ]);
   const kinds = [...bases]
     .slice(0, REMEMBERED_MAX)
-    .flatMap((base) => reviewKind(base, known.get(base), offers, now) ?? []);
+    .flatMap((base) => reviewKind(base, record, offers, now) ?? []);
+  const hasRemoved = known.some((base) => !kinds.some((kind) => kind.base === base));
+  const next = { ...record, kinds, ...(hasRemoved && { kindRemovedAt: now }) };
   if (kinds.length === 0 && (record.disabledAt ?? -Infinity) < record.upTo)
-    return { ...record, kinds, disabledAt: Math.max(now, record.upTo) };
+    return { ...next, disabledAt: Math.max(now, record.upTo) };
   const warnsOldNodes = kinds.length > 0 && !record.enabledOn && !offers.every(isEnabled);
-  return { ...record, kinds, ...(warnsOldNodes && { enabledOn: [] }) };
+  return { ...next, ...(warnsOldNodes && { enabledOn: [] }) };
 }
 
 /** Undefined if the job no longer waits for this kind. */
 function reviewKind(
   base: string,
-  known: NodeKind | undefined,
+  { kinds, kindRemovedAt = -Infinity }: CronRecord,
   all: readonly NodeOffer[],
   now: number,
 ): NodeKind | undefined {
+  const known = kinds?.find((kind) => kind.base === base);
   const offers = all.filter((offer) => offer.base === base);
   const [enabled, disabled] = [offers.filter(isEnabled), offers.filter((offer) => !isEnabled(offer))];
   const { isShared: wasShared = false, nodes: former = [], unconfirmedAt = now } = known ?? {};
@@ -107,7 +162,9 @@ function reviewKind(
     return known && (isRemembered || !runsElsewhere) ? { ...known, unconfirmedAt } : undefined;
   // A deploy that disables a job adds only disabled nodes, and ends. Any other mixture is of two kinds with one base name.
   const since = firstStartOf(disabled);
-  const isMixed = enabled.some(({ node }) => !known || node.startedAt >= since || since <= now - ROLLING_MS);
+  // A node that is older than the removal of its kind was only cut off.
+  const newFrom = known ? since : Math.min(since, kindRemovedAt);
+  const isMixed = enabled.some(({ node }) => node.startedAt >= newFrom || since <= now - ROLLING_MS);
   const isShared = disabled.length > 0 ? wasShared || isMixed : wasShared && isRemembered;
   const [on = [], off = []] = [enabled, disabled].map((some) => some.map(({ node }) => hashText(node.name)));
   const names = isShared || base === '' ? new Set([...on.sort((a, b) => a - b), ...former]) : [];

@@ -19,7 +19,9 @@ export interface JobOffer {
   readonly state: 'open' | 'closed' | 'disabled';
   /** A hash of the method's source. Only a job without the option `name` has one. */
   readonly source?: string | undefined;
-  /** The keys of its `formerNames`. */
+  /** The `CLUSTER_NODE_BASENAME` of the node. Releases before 0.5 do not announce it. */
+  readonly declaredBase?: string | undefined;
+  /** The keys of its `formerNames`. An empty list declares the job as new. */
   readonly formerKeys?: readonly string[] | undefined;
   /** This offer is made under a former name, so that nodes with that name find the job on this node. */
   readonly isFormer?: boolean | undefined;

@@ -60,6 +60,14 @@ export function baseOf(name: string): string | undefined {
   return /^(.+?)(?:-\d+){0,2}@./.exec(name)?.[1];
 }
 
+/** What nodes of one kind share. A strategy or the option `name` may have named the node without its `CLUSTER_NODE_BASENAME`. */
+export function kindOfNode(name: string, declaredBase: string | undefined): string {
+  const base = baseOf(name) ?? '';
+  if (typeof declaredBase !== 'string') return base;
+  const [named, declared] = [base, declaredBase].map((each) => each.replace(/(-\d+)+$/, ''));
+  return named === declared ? base : `${base}/${declaredBase}`;
+}
+
 /** A replacement for a generated name that another process has. */
 export function otherName(taken: string, random: () => number): string {
   const suffix = OTHER_MIN + Math.floor(random() * (OTHER_MAX - OTHER_MIN));

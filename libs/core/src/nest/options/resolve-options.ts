@@ -110,6 +110,8 @@ export interface ResolvedOptions
   readonly isSingleHostKnown: boolean;
   /** Name of this node if neither an option nor the strategy sets one. Unique on this host. */
   readonly fallbackName: string;
+  /** `CLUSTER_NODE_BASENAME`, which tells jobs the kind of this node. */
+  readonly declaredBase?: string | undefined;
   /** Lines for the log about settings that have no effect, or that may be meant in another way. */
   readonly notes: readonly string[];
   /** The environment that the variables were read from. */
@@ -168,6 +170,7 @@ export function readOptions(
     env,
     notes: [],
     fallbackName: defaultNodeName(env),
+    declaredBase: reader.variable('CLUSTER_NODE_BASENAME'),
     cluster: reader.text(reader.at('cluster', 'CLUSTER_NAME'), NAME_RULE, isName, defaultClusterName(env)),
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
     role,
@@ -273,11 +276,9 @@ function clientSettings(
 }
 
 function notesOf(reader: OptionReader, settings: Omit<ResolvedOptions, 'admission'>): readonly string[] {
-  const { strategy, leadershipProvider, storeEngine, env, insecure, security, name } = settings;
+  const { strategy, leadershipProvider, storeEngine, env, insecure, security } = settings;
   if (insecure && security.kind !== 'plain')
     reader.note('insecure (CLUSTER_INSECURE) has no effect: there is a secret or a certificate');
-  if (name !== undefined && reader.variable('CLUSTER_NODE_BASENAME'))
-    reader.note('CLUSTER_NODE_BASENAME has no effect: name (CLUSTER_NODE_NAME) is set');
   const parts = [...partsOf(strategy), leadershipProvider?.name ?? '', storeEngine?.name ?? ''];
   const engine = settings.engine?.name;
   if (engine !== undefined) parts.push(`${engine}-lease`, `${engine}-engine`);

@@ -54,7 +54,7 @@ export interface ClusterRunOptions {
 export interface ClusterCronOptions extends ClusterRunOptions {
   /** Identifies the job in the cluster. A new name is a new job, unless `formerNames` has the old one. Default: `Class.method`. */
   readonly name: string;
-  /** Names that the job had before. It takes over their history, pause and due ticks, and runs once while a deploy renames it. Default: none. */
+  /** Names that the job had before. It takes over their history, pause and due ticks, and runs once while a deploy renames it. Default: none. An empty list declares the job as new. */
   readonly formerNames?: readonly string[];
   /**
    * `leader` (default): the leader runs the job if it has it. `any`: another node takes a tick that the leader has not begun after
@@ -165,6 +165,8 @@ export interface JobSettings {
   /** It has the option `name`, or is a handler. */
   readonly isNamed: boolean;
   readonly formerKeys: readonly string[];
+  /** The option `formerNames` is set, if only to an empty list. */
+  readonly listsFormerNames?: boolean;
   readonly runsOnAny: boolean;
 }
 
@@ -237,6 +239,7 @@ export function jobSettingsOf(
     initialDelayMs: duration(`initialDelay of ${whose}`, options.initialDelay, 0) ?? 0,
     isNamed: !isUnset(options.name),
     formerKeys: readFormerNames(whose, name, options.formerNames).map(keyOf),
+    listsFormerNames: !isUnset(options.formerNames),
     runsOnAny: choice(`runOn of ${whose}`, options.runOn ?? 'leader', ['leader', 'any']) === 'any',
   };
 }

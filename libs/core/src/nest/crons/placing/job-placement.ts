@@ -20,8 +20,9 @@ import type { Runtime } from '../../../ports/runtime.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
 import { LocalNode } from '../../node/local-node.js';
-import { baseOf } from '../../options/node-address.js';
-import { OWN_LEADERSHIP, RUNTIME } from '../../tokens.js';
+import { kindOfNode } from '../../options/node-address.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { JobRecords } from '../storing/job-records.js';
 import { idOf, isScheduleKey } from '../storing/records.js';
 
@@ -49,6 +50,7 @@ export class JobPlacement {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     this.space = entries.space('jobs', {
       written: (entry) => this.learn(entry, entry.value.peek()),
@@ -63,7 +65,8 @@ export class JobPlacement {
   }
 
   offer(method: string, offer: JobOffer): void {
-    this.space.write(method, offer);
+    const { declaredBase } = this.options;
+    this.space.write(method, declaredBase ? { ...offer, declaredBase } : offer);
   }
 
   completeOffers(): void {
@@ -166,7 +169,7 @@ export class JobPlacement {
         offers.push({
           ...value,
           node,
-          base: baseOf(node.name) ?? '',
+          base: kindOfNode(node.name, value.declaredBase),
           isNamed: value.label !== `${idOf(key)}()`,
         });
       else if (before?.hasRuns) {

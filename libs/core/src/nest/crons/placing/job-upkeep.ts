@@ -5,10 +5,13 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   bySeniority,
-  continueAfter,
   emptyRecord,
+  isDistinctFrom,
   isEnabled,
+  judgeRename,
+  suspectRename,
   withKinds,
+  withoutWait,
   type CronRecord,
   type Timing,
 } from '@nest-cluster/protocol';
@@ -88,10 +91,13 @@ export class JobUpkeep {
     if (record.follows !== undefined && isWanted) {
       const theirs = placement.offersOf(record.follows);
       const hasBoth = theirs.some(({ node }) => node.incarnation === this.cluster.self.incarnation);
-      const isRenamed = record.follows === method || !theirs.some(isEnabled);
-      if (isRenamed || hasBoth || other === undefined)
-        return () => this.endWait(key, isRenamed ? record.follows : undefined);
+      const isDistinct = isDistinctFrom(placement.describeJob(key), placement.describeJob(record.follows));
+      const isRenamed = record.follows === method || (!isDistinct && !theirs.some(isEnabled));
+      if (isRenamed || isDistinct || hasBoth || other === undefined)
+        return () => this.endWait(key, isRenamed ? record.follows : undefined, timing);
     }
+    if (this.judgeRename(key, record))
+      return async () => void (await records.change(key, (now) => this.judgeRename(key, now)));
     if (key !== method && !placement.isOffered(key) && !record.run?.owner)
       return () => records.move(key, method);
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
@@ -100,24 +106,36 @@ export class JobUpkeep {
   /** Usually the runner of a new job makes its record. Without one, no tick would be owed during a possible rename or a hold (R9). */
   private async beginWait(key: string, follows: string | undefined, timing: Timing): Promise<void> {
     const now = this.clock.now();
-    const record = { ...emptyRecord(timing, now), createdAt: now, ...(follows && { follows }) };
+    const suspicion = follows && { follows, rename: suspectRename(this.placement.describeJob(follows)) };
+    const record = { ...emptyRecord(timing, now), createdAt: now, ...suspicion };
     await this.records.write(key, record, undefined);
     if (follows) this.logger.warn(`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`);
   }
 
-  /** `from`: the job has replaced that one, and goes on after its ticks. A rollback then waits in the same way. */
-  private async endWait(key: string, from: string | undefined): Promise<void> {
+  /** `from`: the job has replaced that one, and goes on after its ticks. That one then follows it, so that its return is judged before it runs. */
+  private async endWait(key: string, from: string | undefined, timing: Timing): Promise<void> {
     const former =
       from === undefined
         ? undefined
         : await this.records.change(from, (now) => now && { ...now, follows: key });
-    await this.records.change(key, (record) => {
-      if (record?.follows === undefined) return undefined;
-      const { follows: _decided, ...rest } = record;
-      return former ? continueAfter(rest, former) : rest;
-    });
-    if (from !== undefined)
-      this.logger.log(`the job ${idOf(key)} has replaced ${idOf(from)}, and does not repeat its ticks`);
+    const written = await this.records.change(key, (record) =>
+      record?.follows === undefined ? undefined : withoutWait(record, former ?? undefined, timing.schedule),
+    );
+    if (from === undefined) return;
+    const line = `the job ${idOf(key)} has replaced ${idOf(from)}, and does not repeat its ticks`;
+    const skipped = written?.rename?.skipped;
+    if (skipped === undefined) return this.logger.log(line);
+    this.logger.warn(
+      `${line}: it skips ${skipped.count} since ${new Date(skipped.since).toISOString()}. If these are two jobs, call run() to make up for that`,
+    );
+  }
+
+  private judgeRename(key: string, record: CronRecord | undefined): CronRecord | undefined {
+    const { placement } = this;
+    return (
+      record?.rename &&
+      judgeRename({ ...placement.describeJob(key), record }, placement.describeJob(record.rename.from))
+    );
   }
 
   private async noteKinds(key: string, before: CronRecord): Promise<void> {

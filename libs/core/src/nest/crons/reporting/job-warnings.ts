@@ -162,7 +162,7 @@ function causeOf(nodes: readonly string[]): string {
 }
 
 export function explainPredecessor(key: string): string {
-  return `it is declared like ${idOf(key)}, so it waits for up to ten minutes. If it is that job, add formerNames: ['${idOf(key)}']. Otherwise give its nodes a CLUSTER_NODE_BASENAME of their own`;
+  return `it is declared like ${idOf(key)}, so it waits for up to ten minutes. If it is that job, add formerNames: ['${idOf(key)}']. If it is a new job, add formerNames: [] to end the wait, or give its nodes a CLUSTER_NODE_BASENAME of their own`;
 }
 
 /** Two offers of different jobs that have the same default name. A job that has changed since it was recorded gets time for its deploy. */

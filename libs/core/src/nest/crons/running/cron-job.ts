@@ -308,7 +308,7 @@ export class CronJob {
         ...(!timing && { concurrency }),
         ...(keepRunsMs ? { keepRunsMs } : {}),
         ...(this.runOn === 'spread' && { isSpread: true }),
-        ...(formerKeys.length > 0 && { formerKeys }),
+        ...(this.method.listsFormerNames && { formerKeys }),
       });
     });
   }
