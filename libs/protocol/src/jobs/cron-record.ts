@@ -43,9 +43,9 @@ export interface JobPlan {
 
 /** A time in which no schedule of a handler starts, in milliseconds since 1970. */
 export interface HandlerPause {
-  /** When it began. */
+  /** When the pause began. */
   readonly since: number;
-  /** `Infinity` while it lasts. */
+  /** When the pause ended; `Infinity` while it lasts. */
   readonly until: number;
 }
 
@@ -59,13 +59,13 @@ export interface ImposedWait {
 
 /** A schedule that was made at run time. */
 export interface ScheduleDefinition {
-  /** Identifies the call that made it. */
+  /** Identifies the call that made the schedule. */
   readonly id: string;
   /** The time of its only tick; null if the plan of the record has an expression. */
   readonly at: number | null;
   /** What the handler receives, as the driver encoded it. */
   readonly data: string;
-  /** That call was not to replace another schedule. */
+  /** The call had `if: 'absent'`, so it must not replace another schedule. */
   readonly keepsFirst?: boolean;
 }
 
@@ -75,7 +75,7 @@ export interface CronRun {
   readonly scheduledAt: number;
   /** True for `ClusterCrons.run()`. */
   readonly isManual: boolean;
-  /** Number of missed ticks that it replaces. */
+  /** Number of missed ticks that the run replaces. */
   readonly missed: number;
   /** 1 for the first run. 0 if the run was given up before it began. */
   readonly attempt: number;
@@ -83,7 +83,7 @@ export interface CronRun {
   readonly node: string;
   /** Incarnation of that node; null if it gave up the run. */
   readonly owner: string | null;
-  /** When the node claimed it. */
+  /** When the node claimed the run. */
   readonly startedAt: number;
   /** Number of attempts that a shutdown or a handover has interrupted. They do not count for the limit. */
   readonly moves?: number;
@@ -91,11 +91,11 @@ export interface CronRun {
   readonly retryAt?: number;
   /** Since when this attempt has waited for the lock, permit or rate limit of its method. */
   readonly postponedAt?: number;
-  /** Its schedule was cancelled, and a new one has taken the name. */
+  /** The schedule of the run was cancelled, and a new one has taken the name. */
   readonly isCancelled?: boolean;
-  /** Its schedule was replaced meanwhile, so it is not repeated, unless the run itself has replaced it. */
+  /** The schedule was replaced during the run. The run is then not repeated, unless it has replaced the schedule itself. */
   readonly isReplaced?: boolean;
-  /** The schedule that has replaced its own has this tick too, so it is repeated all the same. */
+  /** The new schedule has this tick too, so the run is repeated all the same. */
   readonly isStillDue?: boolean;
   /** Number of attempts during which its node went down. */
   readonly crashes?: number;
@@ -182,7 +182,7 @@ export interface CronRecord {
   readonly rename?: SuspectedRename;
   /** When a kind was last removed from `kinds`. */
   readonly kindRemovedAt?: number;
-  /** Only nodes of version 0.3 read it. Without it, they take a job whose workers are down for switched off. */
+  /** Only nodes of version 0.3 read this field. Without it, they take a job whose workers are down for switched off. */
   readonly enabledOn?: readonly number[];
   /** In the record of a handler's pause, or of an imposed wait: when that began. It has ended at `upTo`. */
   readonly pausedAt?: number;
@@ -202,7 +202,7 @@ export interface SuspectedRename {
 
 /** The nodes of one base name that have a job enabled. */
 export interface NodeKind {
-  /** Empty for the nodes whose names have no base. */
+  /** The base name; empty for the nodes whose names have no base. */
   readonly base: string;
   /** Other nodes with this base name always have the job disabled. */
   readonly isShared: boolean;
@@ -214,9 +214,9 @@ export interface NodeKind {
 
 /** Ticks that do not run. */
 export interface Missed {
-  /** 100 stands for 100 or more. */
+  /** The number of ticks; 100 stands for 100 or more. */
   readonly count: number;
-  /** The first of them. */
+  /** When the first of these ticks was due. */
   readonly since: number;
 }
 
@@ -224,7 +224,7 @@ export interface Missed {
 export interface RunEnd {
   /** The run that has ended. */
   readonly run: CronRun;
-  /** How it ended. */
+  /** How the run ended. */
   readonly result: RunResult;
   /** Message of the error of a failed run. */
   readonly error: string | null;
@@ -234,21 +234,21 @@ export interface RunEnd {
   readonly isFinal?: boolean | undefined;
   /** A lock, a permit or a rate limit has refused the postponed run. It asks again after so many milliseconds. */
   readonly refusedForMs?: number | undefined;
-  /** When it ended, in milliseconds since 1970. */
+  /** When the run ended, in milliseconds since 1970. */
   readonly endedAt: number;
-  /** The `id` of the schedule whose data it received. */
+  /** The `id` of the schedule whose data the run received. */
   readonly definitionId?: string | undefined;
-  /** Only for the history of runs. */
+  /** What was measured during the call. Only the history of runs uses it. */
   readonly call?: MethodCall | undefined;
 }
 
 /** What a node has measured during the call of a method. */
 export interface MethodCall {
-  /** How long it took, in milliseconds. */
+  /** How long the call took, in milliseconds. */
   readonly durationMs: number;
-  /** Null without tracing. */
+  /** The id of the trace; null without tracing. */
   readonly traceId: string | null;
-  /** It was asked to stop, because its schedule was cancelled. */
+  /** The method was asked to stop, because its schedule was cancelled. */
   readonly isCancelled: boolean;
 }
 
@@ -274,9 +274,9 @@ export type JobDecision = { readonly type: 'wait'; readonly until: number } | Jo
 
 /** The node that decides. */
 export interface Claimant {
-  /** Its name. */
+  /** The name of the node. */
   readonly node: string;
-  /** Its incarnation. */
+  /** The incarnation of the node. */
   readonly owner: string;
   /** Fencing token of the leader under which it runs the job. */
   readonly token?: number;

@@ -8,7 +8,7 @@ export type EndedRunResult = (typeof RUN_RESULTS)[number];
 
 /** An attempt that has ended, or work that will get none. Times are milliseconds since 1970. */
 export interface EndedRun {
-  /** What became of it. */
+  /** What became of the work. */
   readonly result: EndedRunResult;
   /** When its tick was due. */
   readonly scheduledAt: number;

@@ -9,9 +9,9 @@ import type { Instants } from './schedule.js';
 export interface KnownJob {
   /** The key of its record. */
   readonly key: string;
-  /** One for each node that has it. */
+  /** One offer for each node that has the job. */
   readonly offers: readonly NodeOffer[];
-  /** Undefined until a node has taken it. */
+  /** The record of the job; undefined until a node has created it. */
   readonly record: CronRecord | undefined;
 }
 
@@ -105,7 +105,7 @@ export function judgeRename(job: KnownJob, former: KnownJob): CronRecord | undef
   return confirms ? { ...record, rename: { ...rename, isConfirmed: true } } : undefined;
 }
 
-/** The record of a job that has replaced another one. It repeats no tick of that job, and takes over what that job still owes. */
+/** The record of a job that has replaced another one. It repeats no tick of that job, and takes over the pending ticks of that job. */
 export function continueAfter(record: CronRecord, former: CronRecord): CronRecord {
   const isAhead = record.upTo > former.upTo && record.upTo !== record.createdAt;
   if (former.plan !== record.plan || isAhead) return record;
@@ -145,7 +145,7 @@ export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now:
   return { ...next, ...(warnsOldNodes && { enabledOn: [] }) };
 }
 
-/** Undefined if the job no longer waits for this kind. */
+/** Returns the current state of a kind of nodes, or undefined if the job no longer waits for this kind. */
 function reviewKind(
   base: string,
   { kinds, kindRemovedAt = -Infinity }: CronRecord,

@@ -1,6 +1,6 @@
 /**
  * A wait that the cluster imposes costs a tick no attempt, and does not count for the default threshold (C16). A tick waits like that for
- * the lock, permit or rate limit of its method, behind a backlog, and while the nodes hold their work. A `threshold` or `missed: 'skip'`
+ * the lock, permit or rate limit of its method, behind a backlog, and in maintenance mode. A `threshold` or `missed: 'skip'`
  * that the application has set still applies.
  */
 import type { CronRun, ImposedWait, JobPlan, RunEnd } from './cron-record.js';
@@ -23,7 +23,7 @@ export function findOldestTick({ missed, lateMs, waits }: JobPlan, now: number):
   return at - leftMs;
 }
 
-/** A restart interrupts a wait, so a new one continues the stored one while ticks of that can still be in time. */
+/** A restart interrupts a wait, so a new one continues the stored one while the ticks of the stored wait can still be in time. */
 export function joinWaits(stored: ImposedWait | undefined, wait: ImposedWait): ImposedWait {
   if (stored === undefined || stored.until < wait.since - LATE_MAX_MS) return wait;
   return { since: Math.min(stored.since, wait.since), until: wait.until };

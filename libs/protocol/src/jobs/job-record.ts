@@ -1,6 +1,6 @@
 /**
- * The record of a job, and what its leader does next (C2 to C4). The record is a register of the cluster. A tick belongs to the
- * leader whose conditional write claimed it.
+ * Decides what happens next to the record of a job or schedule, so that each tick runs once or is reported (C2 to C4). A tick belongs to
+ * the node whose conditional write has claimed it.
  *
  *   record                                  decision
  *   none                                    begin after the current time
@@ -58,7 +58,7 @@ const MOVES_MAX = 100;
 const BACKOFF_MAX_MS = 3_600_000;
 /** A run is repeated alone after so many crashes. After one, that would slow down each ordinary failover. */
 const CRASHES = 2;
-/** Bounds of the time for which it is alone, in milliseconds. */
+/** Bounds of the time for which such a run is alone, in milliseconds. */
 const ALONE_MS = { min: 60_000, max: 600_000 };
 /** The longest wait to be alone after one crash and after several, in milliseconds. */
 const PATIENCE_MS = { one: 6_000, several: 60_000 };
@@ -88,8 +88,9 @@ export function emptyRecord(plan: Timing, now: number): CronRecord {
 }
 
 /**
- * The deciding node runs nothing now. `isUp`: whether the owner of this run may still work on it. `waitedSince`: since when the record
- * has waited for a free place on the deciding node. That time makes no tick late.
+ * Returns the next write of the record, or how long to wait. The deciding node has no run of this record. `isUp`: whether the owner of this
+ * run may still work on it. `waitedSince`: since when the record has waited for a free place on the deciding node. That time makes no tick
+ * late.
  */
 export function decide(
   plan: JobPlan,
@@ -246,7 +247,7 @@ function withPastRun(
   return { ...record, failures, history: [past, ...earlier].slice(0, runs) };
 }
 
-/** The tick is over. */
+/** Returns the record with the final result of its tick. */
 function withResult(
   { renewedFrom: _renewed, ...record }: CronRecord,
   { scheduledAt, node }: Pick<CronRun, 'scheduledAt' | 'node'>,
@@ -259,7 +260,10 @@ function withResult(
   return { ...record, run: null, last: { scheduledAt, endedAt, node, result, error }, succeededAt };
 }
 
-/** The node of this run was given up, but only blocked or cut off. Its success still counts (C3). */
+/**
+ * The node of this run was given up, but only blocked or cut off. Its success still counts, so that the tick is not repeated needlessly
+ * (C3).
+ */
 function endedLate(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
   const { run, last, isCancelled } = record;
   const { scheduledAt, attempt, node } = end.run;
@@ -273,7 +277,7 @@ function endedLate(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord 
     past.scheduledAt === scheduledAt && past.attempt === attempt && past.result === 'interrupted';
   const noted = { ...rest, history: history.filter((past) => !isOutdated(past)) };
   const doneBy = { node, endedAt: end.endedAt };
-  // The next tick must wait until the other attempt has ended (C2).
+  // The next tick must wait until the other attempt has ended, because runs must not overlap (C2).
   return run?.owner ? { ...noted, run: { ...run, doneBy } } : completed(noted, run ?? end.run, doneBy, plan);
 }
 
@@ -287,7 +291,7 @@ function completed(
   return withResult(record, { scheduledAt, node }, 'done', null, endedAt);
 }
 
-/** The job has another expression, or is enabled again. */
+/** Returns the record of a job that has another expression now, or is enabled again. */
 function replanned(plan: JobPlan, { disabledAt = Infinity, ...record }: CronRecord, now: number): CronRecord {
   const isSamePlan = hasPlan(record, plan);
   // A node of version 0.2 has run the job since, and does not know the field.
@@ -333,11 +337,11 @@ function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { read
   const delayMs = startedAt - lateFrom;
   if (next.retryAt - (delayMs > ON_TIME_MS ? startedAt : lateFrom) >= lateMs)
     return { ...next, lateFrom: null };
-  // It has begun beyond the threshold, because it has waited for a place, or because it runs however late it is.
+  // The run has begun beyond the threshold, because it has waited for a place, or because it runs however late it is.
   return delayMs > lateMs ? { ...next, lateFrom: startedAt } : next;
 }
 
-/** The node of the run may only be cut off, and still work with the token of this leader. */
+/** Raises the fencing token, because the node of the run may only be cut off, and still work with the token of this leader. */
 function fenced(record: CronRecord): CronRecord {
   return { ...record, token: (record.token ?? 0) + 1 };
 }
@@ -407,9 +411,9 @@ function retry(
 }
 
 /**
- * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, take turns (C15). One that
- * lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit, except
- * for the last attempt after several crashes: one more would fail a healthy run for good.
+ * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, run one at a time (C15).
+ * One that lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit,
+ * except for the last attempt after several crashes: one more would fail a healthy run for good.
  */
 function isolated(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
   if (decision.type === 'wait' || decision.claim?.crashes === undefined) return decision;
@@ -436,7 +440,7 @@ function claimed(
   };
 }
 
-/** It runs however late it is. A manual run brings it forward, or repeats it after its last attempt. */
+/** The tick of a one-off schedule runs however late it is. A manual run brings it forward, or repeats it after its last attempt. */
 function onlyTick(plan: JobPlan, record: CronRecord, now: number, by: Claimant): JobDecision {
   if (givenUpAt(record) !== undefined) return expire(plan, record, now);
   const isManual = record.askedAt !== null;

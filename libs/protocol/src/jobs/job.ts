@@ -10,8 +10,8 @@
  *   recording               (review)              recording   retrying
  *   retrying    recording
  *
- * A review results in `deciding` if something is due, in `recording` if this node must give up a tick, or else in `idle`. A decision that
- * gives up a tick passes through `reported`.
+ * `(decide)` stands for `decideNext()`, which results in `deciding` if something is due, in `recording` if this node must give up a tick,
+ * or else in `idle`. A decision that gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
 import { runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
@@ -44,7 +44,7 @@ type State =
     }
   /** A quorum has to store how the run ended. */
   | { readonly type: 'recording'; readonly end: RunEnd; readonly register: JobRegister }
-  /** That has failed. Tried again at this monotonic time. */
+  /** The write of the result has failed. It is tried again at this monotonic time. */
   | {
       readonly type: 'retrying';
       readonly end: RunEnd;
@@ -105,7 +105,7 @@ class Job implements JobMachine {
     retrying: { tick: ({ end, register }) => this.record(end, register) },
   };
 
-  /** Undefined once a run has begun: a tick that waits for the previous run is late. */
+  /** Since when the record has waited for a place. It is undefined once a run has begun: a tick that waits for the previous run is late. */
   private waitedSince: number | undefined;
 
   constructor(private readonly config: JobConfig) {
@@ -124,7 +124,7 @@ class Job implements JobMachine {
     const { state } = this;
     this.now = now;
     this.effects = [];
-    // It remains idle if another version has written a record that this one cannot read, so that a rule throws.
+    // The machine remains idle if another version has written a record that this one cannot read, so that a rule throws.
     this.state = { type: 'idle', until: now.mono + CHECK_MS };
     const rules = this.rules[state.type] as AnyRules;
     this.state = rules[input.type]?.(state, input) ?? state;
@@ -216,7 +216,7 @@ class Job implements JobMachine {
     return { type: 'running', run, register };
   }
 
-  /** The copy of this node may be older than the claim. */
+  /** Aborts the run if it was cancelled, taken over or completed elsewhere. The copy of this node may be older than the claim. */
   private watch(state: Of<State, 'running'>): State {
     // An unreadable record must not end the state.
     this.state = state;
@@ -241,7 +241,7 @@ class Job implements JobMachine {
     return typeof plan === 'function' ? plan(register?.record) : plan;
   }
 
-  /** Another node may have recorded the run as interrupted by then. */
+  /** Writes the result of the run. Another node may have recorded the run as interrupted by then. */
   private record(end: RunEnd, register: JobRegister | undefined): State {
     const record = register && ended(register.record, end, this.planOf(register));
     const runs = runsOfEnd(register?.record, end);

@@ -1,6 +1,6 @@
 /**
- * One job on one node as a state machine (C2 to C5). Its record is a register of the cluster. The driver encodes the record, executes
- * the writes, and runs the method.
+ * One job on one node as a state machine, which claims each tick before it runs it (C2 to C5). Its record is a register of the cluster. The
+ * driver encodes the record, executes the writes, and runs the method.
  */
 import type { Instant } from '../instant.js';
 import type { EndedRun } from './ended-runs.js';
@@ -45,7 +45,7 @@ export type JobOutcome =
 
 /** Inputs of the machine. */
 export type JobInput =
-  /** The register, the leader or a member has changed. The job is reviewed with the next `tick`. */
+  /** The register, the leader or a member has changed. The job decides again with the next `tick`. */
   | { readonly type: 'changed' }
   | { readonly type: 'answered'; readonly outcome: JobOutcome }
   /** The method has ended, or did not begin. */
@@ -58,7 +58,7 @@ export type JobEffect =
   /** Write the record if the register still has this revision; undefined: if it is absent. Ends with `answered`. */
   | {
       readonly type: 'write';
-      /** Null deletes it. */
+      /** The new record; null deletes it. */
       readonly record: CronRecord | null;
       readonly revision: number | undefined;
       /** The write records how a run ended. */

@@ -1,4 +1,7 @@
-/** When the work of a record is due, and what becomes of its due ticks when its times change. A tick runs, or passes `dropTicks` (C4). */
+/**
+ * When the work of a record is due, and what becomes of its due ticks when its times change. A tick runs, or passes `dropTicks`, so that
+ * none is lost without a report (C4).
+ */
 import type { CronRecord, CronRun, JobChange, Missed } from './cron-record.js';
 import type { Instants } from './schedule.js';
 
@@ -13,7 +16,7 @@ export function dueAtOf({ run, askedAt, isPaused, nextAt }: CronRecord): number 
   return Math.min(isHeld ? Infinity : (attemptAt ?? nextAt ?? Infinity), askedAt ?? Infinity);
 }
 
-/** Since when that work has waited. It cannot have waited before it was recorded, or before the last run had ended. */
+/** Since when the due work of a record has waited. It cannot have waited before it was recorded, or before the last run had ended. */
 export function waitingSinceOf(record: CronRecord): number {
   return Math.max(dueAtOf(record), record.upTo, record.history?.[0]?.endedAt ?? 0);
 }
@@ -27,7 +30,7 @@ export function reviewAtOf(record: CronRecord): number {
   return isUndated && !isPaused ? 0 : dueAtOf(record);
 }
 
-/** Manual and interrupted runs go before a backlog. Only a review tells whether the owner of a run is down. */
+/** Manual and interrupted runs go before a backlog. Only `decide()` finds out whether the owner of a run is down. */
 export function isUrgent({ run, askedAt }: CronRecord): boolean {
   return askedAt !== null || (run !== null && (run.retryAt === undefined || isUnbegunRequest(run)));
 }

@@ -9,9 +9,9 @@ export type RunnerHealth = 'succeeds' | 'fails' | 'failsAlone';
 
 /** What a node announces about one of its methods. Nodes of version 0.2 announce no optional field. */
 export interface JobOffer {
-  /** Class and method. */
+  /** The names of the class and the method. */
   readonly label: string;
-  /** Empty for a handler. */
+  /** The cron expression; empty for a handler. */
   readonly expression: string;
   /** Time zone of the expression. */
   readonly timeZone: string;
@@ -27,9 +27,9 @@ export interface JobOffer {
   readonly isFormer?: boolean | undefined;
   /** The node had runs of the method when it closed this offer. */
   readonly hasRuns?: boolean | undefined;
-  /** It ran one of those without the lease. */
+  /** The node ran one of those runs without the lease. */
   readonly stoodIn?: boolean | undefined;
-  /** It is a handler with `runOn: 'any'`. */
+  /** The method is a handler with `runOn: 'any'`. */
   readonly isSpread?: boolean | undefined;
   /** The option of a handler, for operators. */
   readonly concurrency?: number | undefined;
@@ -43,7 +43,7 @@ export interface JobOffer {
 
 /** An offer, as the other nodes see it. */
 export interface NodeOffer extends JobOffer {
-  /** The node that has made it. */
+  /** The node that has made the offer. */
   readonly node: NodeInfo;
   /** The base name of the node; empty if it has none. */
   readonly base: string;
@@ -53,9 +53,9 @@ export interface NodeOffer extends JobOffer {
 
 /** A node with runs has just left. */
 export interface RunHandover {
-  /** The incarnations that have seen it. */
+  /** The incarnations that have seen the node leave. */
   readonly witnesses: ReadonlySet<string>;
-  /** It ran one of them without the lease. */
+  /** The node ran one of its runs without the lease. */
   readonly stoodIn: boolean;
 }
 
@@ -63,11 +63,11 @@ export interface RunHandover {
 export interface PlacementRequest {
   /** The key of the method. */
   readonly key: string;
-  /** Its incarnation. */
+  /** The incarnation of the asking node. */
   readonly self: string;
   /** `any`: any one node runs a tick of this job. `spread`: all nodes run schedules of this handler. */
   readonly runOn: 'leader' | 'leaderOnly' | 'any' | 'spread';
-  /** It leads the election of the method. */
+  /** The node leads the election of the method. */
   readonly holdsLease: boolean;
   /** One of its bootstrap hooks waits for a manual run. */
   readonly isInHook: boolean;
@@ -75,9 +75,11 @@ export interface PlacementRequest {
 
 /** What that node knows of the cluster. */
 export interface PlacementView {
-  /** One for each node that has the method. */
+  /** One offer for each node that has the method. */
   readonly offers: readonly NodeOffer[];
-  /** `mayOffer`: it may have the job without having said so. `isLate`: it is still starting, and jobs wait for it no longer (L7). */
+  /**
+   * `mayOffer`: the leader may have the job without having said so. `isLate`: it is still starting, and jobs wait for it no longer (L7).
+   */
   readonly leader: {
     readonly incarnation: string;
     readonly mayOffer: boolean;
@@ -87,7 +89,7 @@ export interface PlacementView {
   readonly handover: RunHandover | undefined;
   /** A node of version 0.2 has the method, and would not leave a run to the youngest node. */
   readonly hasOldNode: boolean;
-  /** Another job runs in its place (C11). */
+  /** The job may be a new name of another one, which runs in its place for now (C11). */
   readonly hasPredecessor: boolean;
 }
 
@@ -97,13 +99,13 @@ export interface Placement {
   readonly role: 'leader' | 'standIn' | 'none';
   /** For how many milliseconds the node leaves a due tick to others, and a run that is to be repeated. */
   readonly delayMs: { readonly tick: number; readonly run: number };
-  /** Set for `spread`. */
+  /** The node's share of the schedules, if all nodes run the handler. */
   readonly share?: JobShare;
 }
 
 /** The place of a node among those that run a handler side by side. It is only a hint, so nodes need not agree on it (Q13). */
 export interface JobShare {
-  /** From 0 on. */
+  /** The position of this node, from 0 on. */
   readonly index: number;
   /** The number of those nodes. */
   readonly count: number;

@@ -56,7 +56,7 @@ function listClaimedTicks(record: CronRecord | undefined, { schedule }: Timing):
     .filter((at) => at <= record.upTo && hasTick(schedule, at));
 }
 
-/** The run of a recurring schedule stays owed if the new times have its tick too. One that waits is reported otherwise (C4). */
+/** The run of a recurring schedule stays pending if the new times have its tick too. One that waits is reported otherwise (C4). */
 function withOpenWork(next: CronRecord, record: CronRecord, { schedule }: Timing): CronRecord {
   const { run, askedAt } = record;
   const asked = schedule === null ? next : { ...next, askedAt };
@@ -75,7 +75,7 @@ export function pausedRecord(record: CronRecord, now: number, instants?: Instant
 }
 
 /**
- * Like `scheduledRecord`, for a run that makes its own successor. Its tick is still owed until it has ended (Q8). Undefined if another
+ * Like `scheduledRecord`, for a run that makes its own successor. Its tick is still pending until it has ended (Q8). Undefined if another
  * call has cancelled or replaced the schedule meanwhile, or if the tick is over: the run must not undo that (Q2, Q4).
  */
 export function renewedRecord(
@@ -104,7 +104,10 @@ export function renewedRecord(
     : { ...next, run: { ...record.run, isReplaced: true }, renewedFrom };
 }
 
-/** The record after the owner of its run has begun to shut down (C7). Undefined if it has no run of this owner. */
+/**
+ * The record after the owner of its run has begun to shut down, so that an interruption costs no attempt (C7). Undefined if it has no run
+ * of this owner.
+ */
 export function leavingRecord(
   record: CronRecord | undefined,
   owner: string,

@@ -7,7 +7,7 @@ import type { NodeOffer, RunnerHealth } from './placement.js';
 
 /** A node fails if so many different ticks have failed on it since its last success. */
 const TICKS = 3;
-/** It counts as failing for this time after its last failure, in milliseconds. */
+/** A node counts as failing for this time after its last failure, in milliseconds. */
 const FAILING_MS = 300_000;
 /** Bounds of the pause between two probes, in milliseconds. */
 const PROBE_MS = { min: 1_000, max: 30_000 };

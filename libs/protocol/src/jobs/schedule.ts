@@ -10,7 +10,7 @@
 export interface LocalTimes {
   /** Matches in every hour of a day. */
   readonly isHourly: boolean;
-  /** The first one after this local time. */
+  /** The first matching time after this local time. */
   next(after: number): number;
 }
 

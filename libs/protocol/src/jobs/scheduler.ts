@@ -3,7 +3,7 @@
  * node claims, runs or records one of its ticks. Each method has its own scheduler, so none can starve another.
  *
  *   a name is in   while
- *   ready          it waits for a review, which needs a free place. Manual and interrupted runs come first, then the oldest
+ *   ready          it waits for a decision, which needs a free place. Manual and interrupted runs come first, then the oldest
  *   active         its machine works
  *   timed          its next tick or attempt is not due, or it is left to another node for a while
  *   polled         another node runs it, or its record could not be read or written
@@ -18,7 +18,7 @@ import { isUrgent } from './owed-ticks.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {
-  /** Most runs at the same time. */
+  /** The number of places. Each run takes one, so at most this many run at the same time. */
   readonly concurrency: number;
   /** A lower limit that applies now. Default: none. */
   readonly placesMax?: (() => number) | undefined;
@@ -31,7 +31,7 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
     takePlace(name: string, ms: number, patienceMs: number): boolean;
     leavePlace(name: string): void;
   };
-  /** For how many milliseconds the review of a record is left to other nodes; `Infinity` if it needs none. Default 0. */
+  /** For how many milliseconds the decision about a record is left to other nodes; `Infinity` if it needs none. Default 0. */
   readonly deferMs?: ((name: string) => number) | undefined;
   /** The names of all records. */
   readonly names: () => Iterable<string>;
@@ -70,11 +70,11 @@ export interface SchedulerMachine {
 
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
 const POLL_MS = 1_000;
-/** Most reviews in one step, so that the event loop goes on. */
+/** Most decisions in one step, so that the event loop goes on. */
 const REVIEWS_MAX = 64;
 
 class Scheduler implements SchedulerMachine {
-  /** With the wall clock time since which each has waited. */
+  /** The names that wait for a free place, each with the wall clock time since which it has waited. */
   private readonly ready = new Map<string, number>();
   /** The ready names that go before a backlog. */
   private readonly urgent = new Set<string>();
@@ -122,7 +122,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
-    // After the clock was set back, all records are reviewed as at the start of a term.
+    // After the clock was set back, all records are woken as at the start of a term.
     if (now.wall < this.now.wall - POLL_MS || input.type === 'replanned') this.leads = false;
     this.now = now;
     this.effects = [];
@@ -181,7 +181,7 @@ class Scheduler implements SchedulerMachine {
       const record = this.config.register(name)?.record;
       if (record && isUrgent(record)) this.urgent.add(name);
     } catch {
-      // The review reports a record that cannot be read.
+      // `drive()` reports a record that cannot be read.
     }
   }
 

@@ -35,7 +35,7 @@ export interface BulkCall {
 /** A call outside a transaction that is under way. */
 interface Progress {
   readonly isPending: (key: string) => boolean;
-  /** Each is called once, after the current batch. */
+  /** Each callback is called once, after the current batch. */
   readonly waiting: (() => void)[];
 }
 

@@ -54,7 +54,7 @@ export function OnClusterSchedule<Instance>(
   handler: string,
   options?: ClusterScheduleOptions | ((instance: Instance) => ClusterScheduleOptions),
 ): MethodDecorator;
-/** The same with fixed options. */
+/** Runs the schedules of this handler, with fixed options. */
 export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator;
 export function OnClusterSchedule(
   handler: string,

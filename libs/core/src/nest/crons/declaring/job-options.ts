@@ -89,14 +89,14 @@ export interface ClusterScheduleOptions extends ClusterRunOptions {
   readonly concurrency?: number;
   /**
    * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until new schedules
-   * need its room.
+   * need its memory.
    */
   readonly keepFailedMs?: number | string;
 }
 
 /** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `delay`, `cron` and `every`. */
 export interface ClusterSchedule<Data = unknown> {
-  /** Identifies it among those of its handler. At most 256 bytes. */
+  /** Identifies the schedule among those of its handler. At most 256 bytes. */
   readonly name: string;
   /**
    * Runs the schedule once, at this time. Pass a `Date`, milliseconds since 1970, or an ISO string with an offset. A past time is
@@ -143,9 +143,9 @@ export interface ScheduleCallOptions extends ScheduleTransactionOptions {
 /** When the ticks of a new schedule are. */
 export interface ScheduleTimes {
   readonly timing: Timing;
-  /** Its only tick; null if it recurs. */
+  /** The only tick of the schedule; null if it recurs. */
   readonly at: number | null;
-  /** Its ticks follow this time. Default: that of the write. */
+  /** The ticks of the schedule come after this time. Default: the time of the write. */
   readonly after?: number | undefined;
   readonly startAt?: number | undefined;
 }
@@ -153,7 +153,7 @@ export interface ScheduleTimes {
 /** What a decorator says about its method. */
 export interface JobSettings {
   readonly key: string;
-  /** Undefined for a handler: each of its schedules has its own. */
+  /** Undefined for a handler: each of its schedules has its own timing. */
   readonly timing: Timing | undefined;
   readonly rules: Omit<JobPlan, keyof Timing>;
   readonly concurrency: number;
@@ -162,7 +162,7 @@ export interface JobSettings {
   /** Undefined: the option of the module applies. */
   readonly keepRunsMs?: number | undefined;
   readonly isDisabled: boolean;
-  /** It has the option `name`, or is a handler. */
+  /** The method has the option `name`, or is a handler. */
   readonly isNamed: boolean;
   readonly formerKeys: readonly string[];
   /** The option `formerNames` is set, if only to an empty list. */
@@ -199,7 +199,7 @@ const EVERY_MIN_MS = 1_000;
 const SPAN_MAX_MS = 10 * 366 * 86_400_000;
 /** A `startAt` that is so recent was meant as now, and its tick still runs, in milliseconds. */
 const JUST_NOW_MS = 5_000;
-/** They must fit into one ephemeral entry. */
+/** The former names must fit into one ephemeral entry. */
 const FORMER_BYTES_MAX = 1_024;
 const HANDLER_BYTES_MAX = 128;
 const NAME_BYTES_MAX = 256;
@@ -278,7 +278,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
   const given = [at, cron, every].filter((each) => !isUnset(each)).length;
   const isDelayed = given === 0 && !isUnset(delay);
   if (given !== 1 && !isDelayed) throw refuse('needs either at or cron or every or delay');
-  // It is no error, because released programs may pass objects with such a field.
+  // A surplus `delay` is no error, because released programs may pass objects with such a field.
   if (!isDelayed && !isUnset(delay)) noteUnknown('a schedule with at, cron or every', { delay }, []);
   const [startAt, endAt] = (['startAt', 'endAt'] as const).map((field) =>
     isUnset(schedule[field]) ? undefined : instantOf(`${field} of ${whose}`, schedule[field]),
@@ -332,7 +332,7 @@ export function checkNames(handler: string, name: string): void {
   checkKey(name, NAME_BYTES_MAX);
 }
 
-/** Undefined if it is not set. */
+/** Reads a whole number. Returns undefined if the option is not set. */
 export function whole(name: string, value: unknown, min: number, max: number): number | undefined {
   if (isUnset(value)) return undefined;
   const number = numberOf(value) ?? NaN;

@@ -18,7 +18,7 @@ export function notePastTicks(
   return dropTicks(next, ticksBetween(schedule, startAt - 1, next.upTo));
 }
 
-/** A schedule with the same start or the same tick has run or reported what was owed. */
+/** A schedule with the same start or the same tick has run or reported the past ticks already. */
 function coversStart(record: CronRecord, startAt: number, first: number): boolean {
   return (
     record.plan.includes(describeRecurrence('', startAt)) ||

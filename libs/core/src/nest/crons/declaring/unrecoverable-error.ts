@@ -1,7 +1,7 @@
 import { isObject } from '../../../ports/unknown-value.js';
 import { classesOf } from '../../methods.js';
 
-/** A job or a handler of schedules throws it if another attempt is useless. The tick has failed, and is not repeated. */
+/** A job or a handler of schedules throws this error if another attempt is useless. The tick has failed, and is not repeated. */
 export class UnrecoverableError extends Error {
   override name = 'UnrecoverableError';
 }

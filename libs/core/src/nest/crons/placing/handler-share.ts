@@ -1,10 +1,13 @@
-/** What its share of a handler means for the scheduler of this node (Q13). Without `runOn: 'any'`, the share is the whole. */
+/**
+ * Tells the scheduler which of a handler's schedules to leave to other nodes, so that the nodes rarely contend for one (Q13). Without
+ * `runOn: 'any'`, this node takes all of them.
+ */
 import { awaitsRetry, deferralOf, type JobShare } from '@nest-cluster/protocol';
 import type { JobRecords } from '../storing/job-records.js';
 
 /** A schedule may wait so long for another node before this one gets it, in milliseconds. */
 const ELSEWHERE_MS = 5_000;
-/** Nodes follow each other so many times faster for a retry. */
+/** The time for which a node leaves a retry to others is divided by this number. */
 const RETRY_HASTE = 4;
 const WHOLE: JobShare = { index: 0, count: 1, since: Infinity };
 
@@ -28,7 +31,7 @@ export class HandlerShare {
     this.began = { at, backlogSince: this.began ? at : Math.min(at, this.current.since) };
   }
 
-  /** See `SchedulerConfig`. A wait for a place makes no tick late, on whichever node it was. */
+  /** Returns since when due schedules have waited for a place. A wait for a place makes no tick late, on whichever node it was. */
   findBacklogSince(): number | undefined {
     const here = this.records.index?.backlogSince;
     if (this.current.count === 1 || this.began === undefined) return here;
@@ -36,7 +39,7 @@ export class HandlerShare {
     return since < this.began.at ? this.began.backlogSince : since;
   }
 
-  /** See `SchedulerConfig`. The index has reserved a waiting schedule for this node. */
+  /** Returns for how many milliseconds other nodes may go first. None may if the index has reserved the schedule for this node. */
   measureDeferral(key: string): number {
     try {
       const record = this.records.peek(key)?.record;
@@ -45,7 +48,7 @@ export class HandlerShare {
       // The first node in the order has usually made the failed attempt, and leaves the retry to the next.
       return Math.floor(deferralOf(key, this.current) / (awaitsRetry(record) ? RETRY_HASTE : 1));
     } catch {
-      // The review reports a record that cannot be read.
+      // The scheduler reports a record that cannot be read.
       return 0;
     }
   }

@@ -37,7 +37,7 @@ const START_MS = 30_000;
 @Injectable()
 export class JobPlacement {
   private readonly listeners: ((method: string | undefined) => void)[] = [];
-  /** By the key of the method. */
+  /** The offers of all nodes, by the key of the method. */
   private readonly offers = new Map<string, readonly NodeOffer[]>();
   private readonly handovers = new Map<string, RunHandover & { readonly until: number }>();
   /** The values of the entries `COMPLETE`, by incarnation. */
@@ -59,7 +59,7 @@ export class JobPlacement {
     records.index.listRunners = (method) => this.listRunners(method);
   }
 
-  /** The method is undefined if the change concerns all. */
+  /** Calls `changed` when an offer changes. Its argument is undefined if the change concerns all methods. */
   subscribe(changed: (method: string | undefined) => void): void {
     this.listeners.push(changed);
   }
@@ -73,12 +73,12 @@ export class JobPlacement {
     this.space.write(COMPLETE, VERSION);
   }
 
-  /** Whether this node notes kinds and renames in the records. */
+  /** Whether the given node notes kinds and renames in the records. */
   keepsRecords(incarnation: string): boolean {
     return typeof this.complete.get(incarnation) === 'string';
   }
 
-  /** Whether the methods of this node are known. */
+  /** Whether the given node has announced all its methods. */
   knows(incarnation: string): boolean {
     return this.complete.has(incarnation);
   }

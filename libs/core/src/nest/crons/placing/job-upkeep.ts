@@ -1,6 +1,6 @@
 /**
  * Writes into the records of jobs what only the offers of all nodes show: renames (C11), and the kinds of nodes that run a job (C12). The
- * oldest node that has a job does it.
+ * oldest node that has a job writes them.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import {
@@ -63,7 +63,7 @@ export class JobUpkeep {
       },
       release: () => this.timer?.(),
     });
-    // A record moves only between two runs, and a node may be gone again before the next review.
+    // A record moves only between two runs, and a node may be gone again before the next regular check.
     const reviewNow = (key: string): void => {
       const job = jobs.all.get(key) ?? jobs.renamed.get(key);
       if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun) this.review(job.method);
@@ -103,7 +103,10 @@ export class JobUpkeep {
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
   }
 
-  /** Usually the runner of a new job makes its record. Without one, no tick would be owed during a possible rename or a hold (R9). */
+  /**
+   * Usually the runner of a new job makes its record. Without a record, the ticks during a possible rename or in maintenance mode would be
+   * forgotten (R9).
+   */
   private async beginWait(key: string, follows: string | undefined, timing: Timing): Promise<void> {
     const now = this.clock.now();
     const suspicion = follows && { follows, rename: suspectRename(this.placement.describeJob(follows)) };
@@ -112,7 +115,10 @@ export class JobUpkeep {
     if (follows) this.logger.warn(`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`);
   }
 
-  /** `from`: the job has replaced that one, and goes on after its ticks. That one then follows it, so that its return is judged before it runs. */
+  /**
+   * `from`: the key of the job that this one has replaced, and after whose ticks it goes on. The replaced job then follows this one, so
+   * that it does not run unchecked if it returns.
+   */
   private async endWait(key: string, from: string | undefined, timing: Timing): Promise<void> {
     const former =
       from === undefined
@@ -146,7 +152,7 @@ export class JobUpkeep {
       );
   }
 
-  /** Undefined if the record is right. */
+  /** Returns the record with the current kinds of nodes, or undefined if it needs no write. */
   private updateKinds(key: string, record: CronRecord): CronRecord | undefined {
     const next = withKinds(record, this.placement.offersOf(key), this.clock.now());
     const [is, was] = [next, record].map(({ kinds, disabledAt, enabledOn }) =>
@@ -171,11 +177,11 @@ export class JobUpkeep {
     );
   }
 
-  /** The next review repeats a write that fails. */
+  /** The next regular check repeats a write that fails. */
   private async write(key: string, write: () => Promise<void>): Promise<void> {
     this.writing.add(key);
     try {
-      // The entries or the records that have caused it are still changing.
+      // The entries or the records that have caused the write are still changing.
       await Promise.resolve().then(write);
       this.failed.delete(key);
     } catch (error) {

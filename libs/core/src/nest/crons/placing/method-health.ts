@@ -11,7 +11,10 @@ import {
   type RunnerHealth,
 } from '@nest-cluster/protocol';
 
-/** The longest time for which the tick of a job is left to others, in milliseconds. They claim it before, and `skip` allows it. */
+/**
+ * The longest time for which the tick of a job is left to others, in milliseconds. Healthy nodes claim the tick sooner, and `missed:
+ * 'skip'` still counts it as on time.
+ */
 const JOB_DELAY_MS = 700;
 
 export class MethodHealth {
@@ -51,7 +54,7 @@ export class MethodHealth {
     return measureRetryDelay(record, isLast, own, this.listOthers());
   }
 
-  /** Like `measureDelay`, for a job. Other nodes always have a place for that. */
+  /** Like `measureDelay`, for a job. Other nodes always have a free place for a job. */
   measureJobDelay(record: CronRecord | undefined): number {
     return this.current === 'failsAlone' || this.measureDelay(record) > 0 ? JOB_DELAY_MS : 0;
   }

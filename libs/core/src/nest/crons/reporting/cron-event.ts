@@ -46,9 +46,9 @@ export class CronMissedEvent {
     readonly job: string,
     /** Number of ticks that do not run; 100 stands for 100 or more. */
     readonly missed: number,
-    /** The instant of the first of them, in milliseconds since 1970. */
+    /** The instant of the first missed tick, in milliseconds since 1970. */
     readonly since: number,
-    /** One run replaces them. */
+    /** One run replaces the missed ticks. */
     readonly isReplaced: boolean,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,
@@ -92,7 +92,7 @@ export class CronFailedEvent {
     readonly at: number,
   ) {}
 
-  /** Has the error as a text, and no data, for logs and streams. */
+  /** Returns the event with its error as a text, and without its data, for logs and streams. */
   toJSON(): object {
     const { type, job, error, scheduledAt, attempt, isRepeated, at } = this;
     return { type, job, error: describeError(error), scheduledAt, attempt, isRepeated, at };

@@ -21,7 +21,7 @@ export class JobListeners {
     });
   }
 
-  /** Undefined for a job, whose name may also contain a slash. */
+  /** Returns the handler in the id of a schedule. Returns undefined for a job, whose name may also contain a slash. */
   private findHandler(id: string): string | undefined {
     const { all } = this.jobs;
     const [handler = id] = id.split('/', 1);

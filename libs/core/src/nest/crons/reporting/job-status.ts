@@ -37,11 +37,11 @@ export type CronProblem = 'failing' | 'blocked' | 'delayed';
 export interface CronStatus {
   /** The name of a job, or `handler/name` for a schedule. */
   readonly id: string;
-  /** Its name. */
+  /** The name of the job or schedule. */
   readonly name: string;
   /** The handler of a schedule; null for a job. */
   readonly handler: string | null;
-  /** Its cron expression or interval, with its dates; empty for a schedule with `at`. */
+  /** The cron expression or interval, with its dates; empty for a schedule with `at`. */
   readonly expression: string;
   /** Time zone of the expression. */
   readonly timeZone: string;
@@ -53,7 +53,7 @@ export interface CronStatus {
   readonly next: number | null;
   /** True after `pause()`, or while its handler is paused. */
   readonly isPaused: boolean;
-  /** It has `disabled: true` on all nodes that have it. */
+  /** The method has `disabled: true` on all nodes that have it. */
   readonly isDisabled: boolean;
   /** Names of the nodes that can run it. */
   readonly nodes: readonly string[];
@@ -81,17 +81,17 @@ export interface ScheduleHandlerStatus {
   readonly name: string;
   /** Names of the nodes that can run it. */
   readonly nodes: readonly string[];
-  /** Names of those that take its schedules now. */
+  /** Names of the nodes that take its schedules now. */
   readonly runners: readonly string[];
   /** The sum of the `concurrency` of its runners. It is missing while one of them has a release before 0.5. */
   readonly concurrency?: number;
   /** Number of its schedules. */
   readonly schedules: number;
-  /** Number of those that are due and have not begun; 0 while the handler is paused. */
+  /** Number of schedules that are due and have not begun; 0 while the handler is paused. */
   readonly due: number;
-  /** Number of those that run now. */
+  /** Number of schedules that run now. */
   readonly running: number;
-  /** Number of those that keep failing, or were given up. */
+  /** Number of schedules that keep failing, or were given up. */
   readonly failing: number;
   /** Schedules wait, and no node runs them. */
   readonly isBlocked: boolean;
@@ -171,7 +171,7 @@ export class JobStatus {
     return page;
   }
 
-  /** Like `schedules`, wherever they are kept. */
+  /** Like `schedules`, but also finds indexed schedules. */
   async listSchedules(...query: Parameters<JobStatus['schedules']>): Promise<CronStatus[]> {
     const { index } = this.records;
     if (!index.isActive) return this.schedules(...query);
@@ -256,7 +256,7 @@ export class JobStatus {
     return run.owner === null ? (run.postponedAt ?? Infinity) : this.findAnnouncedWait(key);
   }
 
-  /** Null unless this time has come. The pause of a handler is no wait. */
+  /** Returns since when work for this time has been due, or null if it is not due yet. The pause of a handler is no wait. */
   private sinceDue(method: string, at: number): number | null {
     const since = Math.max(at, this.records.pauseOf(method)?.until ?? 0);
     return since <= this.clock.now() ? since : null;

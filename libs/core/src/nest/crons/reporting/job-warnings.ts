@@ -1,4 +1,7 @@
-/** Warns on every node while jobs or schedules keep failing, cannot run, or wait long (Q5, Q7, C13). One warning names all of a kind. */
+/**
+ * Warns on every node while jobs or schedules keep failing, cannot run, or wait long (Q5, Q7, C13). One warning names all jobs with the
+ * same problem.
+ */
 import { Inject, Injectable } from '@nestjs/common';
 import { isEnabled, ROLLING_MS, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
@@ -20,7 +23,7 @@ const ANNOUNCED_WAIT =
 
 @Injectable()
 export class JobWarnings {
-  /** What was blocked at the last review. A node that restarts or takes over blocks work for a moment. */
+  /** What was blocked at the last check. A node that restarts or takes over blocks work for a moment. */
   private blocked: readonly string[] = [];
   private readonly failed: ScheduleSamples;
   private readonly first: ScheduleSamples;
@@ -40,7 +43,7 @@ export class JobWarnings {
   }
 
   review(): void {
-    // Its own warning says why all work waits.
+    // The warning about maintenance mode says why all work waits.
     if (this.options.holdWork) return;
     const failing = [...this.placement.methods()].flatMap((key) =>
       describeBrokenNodes(key, this.placement.offersOf(key)),
@@ -105,7 +108,10 @@ export class JobWarnings {
     return page[0] ? `, such as ${page[0].id}` : '';
   }
 
-  /** No tick runs twice (C2), so the work of a clock that was ahead rests until that time. A new leader or a corrected clock shows it. */
+  /**
+   * No tick runs twice (C2), so a job that ran by a clock that was ahead pauses until the true time has caught up. That shows when the
+   * leader changes, or when the clock is corrected.
+   */
   private reviewClocks(jobs: readonly CronStatus[], handlers: readonly ScheduleHandlerStatus[]): void {
     const now = this.clock.now();
     const sampled = handlers.filter(({ schedules }) => schedules > 0 && this.cluster.self.leader);

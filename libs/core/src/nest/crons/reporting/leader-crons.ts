@@ -19,7 +19,7 @@ interface Announced {
   readonly expression: string;
   readonly timeZone: string;
   readonly isDisabled: boolean;
-  /** Latest first. */
+  /** The last runs on the announcing node, latest first. */
   readonly runs: readonly {
     readonly startedAt: number;
     readonly endedAt: number;
@@ -27,7 +27,7 @@ interface Announced {
   }[];
 }
 
-/** They must fit into one ephemeral entry. */
+/** The announced runs must fit into one ephemeral entry. */
 const RUNS_MAX = 10;
 const ERROR_CHARS_MAX = 140;
 
@@ -110,7 +110,7 @@ export class LeaderCrons {
     try {
       return scheduleOf(expression, timeZone).next(this.runtime.wall());
     } catch {
-      // It is a date, or this node has no parser.
+      // The expression is a date, or this node has no parser.
       return null;
     }
   }

@@ -7,7 +7,7 @@ const PAGE = 20;
 const REST_MS = 5_000;
 
 interface Sample {
-  /** Undefined after a read that has failed. */
+  /** Why the page was last read; undefined after a read that has failed. */
   reason: string | undefined;
   restsUntil: number;
   page: readonly CronStatus[];

@@ -1,4 +1,7 @@
-/** Records the holds and backlogs that last for minutes, so that the next runner does not take their ticks for late ones (C16). */
+/**
+ * Records the times of maintenance mode and the backlogs that last for minutes, so that the next runner does not take their ticks for late
+ * ones (C16).
+ */
 import { Inject, Injectable } from '@nestjs/common';
 import { joinWaits, type ImposedWait } from '@nest-cluster/protocol';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../../ports/runtime.js';

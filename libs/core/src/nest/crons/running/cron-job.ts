@@ -70,20 +70,20 @@ export class CronJob {
   private timer: { readonly at: number; readonly cancel: Cancel } | undefined;
   private opening: Cancel | undefined;
   private isOpen = false;
-  /** Free places are filled at the end of this turn. */
+  /** Free places are filled at the end of this iteration of the event loop. */
   private isFilling = false;
-  /** The last answer to the scheduler. It reviews all records when the answer changes to true. */
+  /** Whether this node could run the method when the scheduler last asked. The scheduler wakes all records when this becomes true. */
   private wasRunner = false;
   /** A bootstrap hook has asked for a run, and may be waiting for it. Only manual runs start (N10). */
   private runsForHook = false;
-  /** This node since its last start. */
+  /** The name and incarnation under which this node claims ticks. */
   private self: Claimant = { node: '', owner: '' };
   private readonly awaitingIdle: (() => void)[] = [];
   private readonly runs = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
   private readonly owners: RunOwners;
   readonly caller: MethodCaller;
   private readonly share: HandlerShare;
-  /** Set with `runOn: 'any'`. */
+  /** Only a method with `runOn: 'any'` tracks its health. */
   private readonly health: MethodHealth | undefined;
   private readonly waiting = new WaitingRuns();
   private trouble: Pick<JobOffer, 'health' | 'waitingSince'> = {};
@@ -203,7 +203,7 @@ export class CronJob {
     );
   }
 
-  /** Also asks the current runs to stop, so that another node repeats them. */
+  /** Closes the job, and asks the current runs to stop, so that another node repeats them. */
   stop(): void {
     this.close();
     for (const { run } of this.runs.values()) run.abort('moved', leaving());
@@ -215,7 +215,7 @@ export class CronJob {
     for (const { run } of this.runs.values()) run.abandon();
   }
 
-  /** Called when this record has changed; without a key, when the nodes have. */
+  /** Lets the scheduler decide again, because this record has changed. Without a key, the nodes have changed. */
   review(key?: string): void {
     if (!this.takesRuns && this.machine.isIdle) return;
     if (key === undefined) {
@@ -227,7 +227,7 @@ export class CronJob {
     this.tell(key, { type: 'changed' });
   }
 
-  /** Called when the pause of the handler has changed, or the record of a former name. */
+  /** Lets the scheduler decide again about all records, because the pause of the handler or the record of a former name has changed. */
   reviewRecords(): void {
     if (this.takesRuns) this.feed({ type: 'replanned' });
   }
@@ -242,7 +242,7 @@ export class CronJob {
     if (!this.machine.isIdle) await new Promise<void>((resolve) => this.awaitingIdle.push(resolve));
   }
 
-  /** A node that does not run the method only has to give up a claim of its own (C4). */
+  /** A node that does not run the method only has to give up a claim of its own, for whose result other nodes would wait (C4). */
   private mayActOn(key: string): boolean {
     if (this.wasRunner || !this.machine.isIdle) return true;
     return this.parts.records.readable(key)?.run?.owner === this.self.owner || this.mayRun();
@@ -286,7 +286,7 @@ export class CronJob {
     this.isOpen = isOpen;
     this.runsForHook = false;
     this.announceOffer();
-    // A closed scheduler gets no changes. It must see that it does not lead, so that it reviews all records when it does again.
+    // A closed scheduler gets no changes. It must see that it does not lead, so that it wakes all records when it does again.
     this.feed({ type: isOpen ? 'changed' : 'tick' });
   }
 
@@ -331,7 +331,7 @@ export class CronJob {
     return { expression, timeZone, schedule, pause, waits, ...rules };
   }
 
-  /** Only a runner of a handler reads its indexed schedules. */
+  /** Notes and returns whether this node runs the method. A node that begins to run a handler also begins to read its indexed schedules. */
   private reviewRunner(): boolean {
     const { records } = this.parts;
     const { key, timing, concurrency, rules } = this.method;

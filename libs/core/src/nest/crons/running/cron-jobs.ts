@@ -35,7 +35,7 @@ const SOURCE_CHARS = 12;
 export class CronJobs {
   private readonly logger = new TextLogger('ClusterCrons');
   private readonly jobs = new Map<string, CronJob>();
-  /** By the keys of their former names. */
+  /** The jobs, by the keys of their former names. */
   readonly renamed = new Map<string, CronJob>();
   /** The handlers, by the key of the record of their pause. */
   private readonly byPause = new Map<string, CronJob>();
@@ -95,7 +95,7 @@ export class CronJobs {
       events.subscribe(type, () => this.reviewAll(), 'scheduled jobs');
   }
 
-  /** By the key of their method. */
+  /** The jobs and handlers, by the key of their method. */
   get all(): ReadonlyMap<string, CronJob> {
     return this.jobs;
   }

@@ -11,11 +11,11 @@ import type { Quarantine } from './quarantine.js';
 import type { OwnerParts } from './run-owners.js';
 
 export interface JobMethod extends JobSettings {
-  /** Class and method. */
+  /** The names of the class and the method, for messages. */
   readonly label: string;
   /** With `@LeaderOnly()`: no other node than the leader of its election may run it. */
   readonly isLeaderOnly: boolean;
-  /** A hash of its source, if it is a job without the option `name`. */
+  /** A hash of the method's source, if it is a job without the option `name`. */
   readonly source?: string | undefined;
   /** What the decorators of the method share. */
   readonly declaration?: Declaration | undefined;
@@ -45,22 +45,22 @@ export interface JobParts extends OwnerParts {
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;
-  /** The job stays closed, as on a node that is still starting (R9). */
+  /** In maintenance mode the job starts no run, as on a node that is still starting (R9). */
   readonly holdsWork?: boolean;
   readonly quarantine: Quarantine;
 }
 
-/** `id`: that of the job or schedule. */
+/** Receives what happens to the runs of a method. `id` identifies the job or schedule. */
 export interface JobListener {
   decided(id: string, change: JobChange): void;
-  /** An attempt has ended. `key`: that of the job or schedule. */
+  /** An attempt has ended. `key` identifies the job or schedule. */
   ended?(key: string, run: EndedRun): void;
-  /** These runs are part of no write. */
+  /** These runs have ended without changing their record, so the history must store them separately. */
   outdated?(key: string, runs: readonly EndedRun[]): void;
   threw(event: CronFailedEvent): void;
   /** The record could not be read or written. It is tried again. */
   failed(id: string, error: unknown): void;
-  /** A run is left to this node, which is not up but may be blocked. */
+  /** A run is left to the named node, which is not up but may be blocked. */
   awaited(id: string, node: string): void;
   /** This process did not run for so many milliseconds, during a run. */
   blocked(id: string, ms: number): void;

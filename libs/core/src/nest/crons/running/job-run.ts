@@ -18,7 +18,10 @@ export interface RunOutcome {
 const GRACE_MS = 1_000;
 
 export class JobRun {
-  /** False once the method has ended without an abort, or has cancelled its own schedule. Its later calls are like any other. */
+  /**
+   * False once the method has ended without an abort, or has cancelled its own schedule. If the method calls `schedule()` after that, the
+   * call no longer counts as a renewal.
+   */
   ownsSchedule = true;
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
@@ -42,7 +45,7 @@ export class JobRun {
     return this.aborted !== undefined;
   }
 
-  /** Undefined if the method was not called. */
+  /** Returns the duration and the trace of the call, or undefined if the method was not called. */
   measureCall(): MethodCall | undefined {
     const { calledAt, traceId, isCancelled } = this;
     if (calledAt === undefined) return undefined;
@@ -80,7 +83,7 @@ export class JobRun {
     return pause(ms, this.controller.signal, this.runtime);
   }
 
-  /** Never rejects. `review` aborts the run if this node has lost the right to it. */
+  /** Calls the method, and never rejects. `review` aborts the run if this node has lost the right to it. */
   perform(
     method: (work: LeasedWork) => unknown,
     token: number,

@@ -37,7 +37,7 @@ export class MethodCaller {
     private readonly place: () => Placement,
   ) {}
 
-  /** Undefined unless the current call comes from a run of this method. */
+  /** The run of this method from which the current call comes, if there is one. */
   get callingRun(): CallingRun | undefined {
     return currentWork(this) as CallingRun | undefined;
   }

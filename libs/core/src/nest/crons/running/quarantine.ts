@@ -8,7 +8,7 @@ import type { Cancel, Runtime } from '../../../ports/runtime.js';
 const REST_MS = 50;
 
 export class Quarantine {
-  /** There are several once their patience has ended. None joins a holder that `isAtStake`. */
+  /** The runs in quarantine. A run that has waited too long joins the others, unless one of them is on its last attempt (`isAtStake`). */
   private readonly holders = new Map<string, { readonly until: number; readonly isAtStake: boolean }>();
   private waking: Cancel | undefined;
 

@@ -9,7 +9,7 @@ export interface Refusal {
   readonly error: unknown;
 }
 
-/** These errors pass by themselves. Others, such as an invalid key, fail the run. */
+/** These errors are temporary. Others, such as an invalid key, fail the run. */
 const PASSING: readonly unknown[] = [
   'CLUSTER_LOCK_TAKEN',
   'CLUSTER_RATE_LIMITED',
@@ -25,7 +25,7 @@ const PASSING: readonly unknown[] = [
 ];
 /** Bounds of the time for which a refused run keeps its place, in milliseconds. */
 const REST_MS = { min: 5_000, max: 30_000 };
-/** A run asks again so long before its rate limit is free, in milliseconds, and waits for the rest in the queue of that. */
+/** A run asks again so long before its rate limit is free, in milliseconds, and then waits in the queue of the rate limiter. */
 const LEAD_MS = 15_000;
 /** The longest delay at the beginning of a wait, and at all, in milliseconds. The limit may be raised or reset meanwhile. */
 const DELAY_MS = { first: 60_000, max: 3_600_000 };

@@ -1,7 +1,7 @@
 /**
  * How long the runs of one method are left to an owner that is not up (C10). A process that blocks its event loop sends an engine no
- * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. That proves no life, so the wait
- * has a limit.
+ * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. An open connection does not prove
+ * that the process lives, so the wait has a limit.
  */
 import { isUp, mayStandIn, type CronRun } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
@@ -34,7 +34,7 @@ interface Absence {
 }
 
 interface NodeCounts {
-  /** The view of the cluster from which they come. */
+  /** The view of the cluster from which the counts come. */
   readonly view: object | undefined;
   readonly up: number;
   readonly trusted: number;
@@ -49,7 +49,7 @@ export class RunOwners {
     private readonly listener: OwnerListener,
   ) {}
 
-  /** `leastMs`: any owner gets this time. */
+  /** Whether the owner may still work on its run. A missing owner is awaited for at least `leastMs`. */
   mayWork(owner: string, run: CronRun, leastMs: number): boolean {
     const { nodes } = this.parts.cluster;
     const known = nodes.find(({ incarnation }) => incarnation === owner);
@@ -69,7 +69,7 @@ export class RunOwners {
     return isAwaited || now < absence.since + leastMs;
   }
 
-  /** Whether this node may own runs without a lease (C9). */
+  /** Whether this node may own runs without a lease. It may not if it is cut off, because the majority would repeat them (C9). */
   reachesQuorum(): boolean {
     return mayStandIn(this.parts.cluster, this.countNodes().trusted);
   }

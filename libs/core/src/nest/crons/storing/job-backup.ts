@@ -83,7 +83,7 @@ export class JobBackup implements RecordBackup {
   }
 
   async write(item: Item, existing: Existing): Promise<Outcome> {
-    // A node of version 0.2 exports it like a schedule.
+    // A node of version 0.2 exports the notice like a schedule.
     if (item.key === NOTICE_KEY) return 'kept';
     const saved = recordOf(item);
     const record = await this.records.change(

@@ -40,7 +40,10 @@ import {
 import { ScheduleCounts, type HandlerCounts } from './schedule-counts.js';
 import { SortedKeys } from './sorted-keys.js';
 
-/** Names, expressions and data of all schedules together (Q6). What their runs add is bounded for each, and never refused here. */
+/**
+ * The limit for the names, expressions and data of all schedules together (Q6). What their runs add is bounded for each, and never refused
+ * here.
+ */
 const SCHEDULE_BYTES_MAX = 8 * 1024 * 1024;
 const MORE_ROOM =
   "set schedules: 'indexed' (CLUSTER_SCHEDULES) on all nodes, with PostgreSQL or Redis as the engine";
@@ -56,9 +59,9 @@ export class JobRecords {
   private readonly givenUp = new Map<string, number>();
   private evicting: Promise<void> | undefined;
   private readonly listeners: ((key: string) => void)[] = [];
-  /** By the key of their method, and by their own. An error stands for a record that cannot be read. */
+  /** The cached records, by the key of their method and then by their own key. An error stands for a record that cannot be read. */
   private readonly known = new Map<string, Map<string, JobRegister | Error>>();
-  /** By the key of their handler. */
+  /** The counts of the schedules, by the key of their handler. */
   private readonly counts = new Map<string, ScheduleCounts>();
   /** The size of each schedule in the copy, or that this node is writing. */
   private readonly sizes = new Map<string, number>();
@@ -98,23 +101,26 @@ export class JobRecords {
     });
   }
 
-  /** They survive a stop of all nodes. */
+  /** Whether the records survive a stop of all nodes. */
   get isDurable(): boolean {
     return this.engine !== undefined || this.options.disk !== undefined;
   }
 
-  /** They are in an engine from which this node has not received its copy yet. */
+  /** Whether the records are in an engine from which this node has not received its copy yet. */
   get awaitsEngine(): boolean {
     return this.engine?.isReady === false;
   }
 
-  /** A run reads what earlier runs have written (C8). Nodes that do not know their voters have no quorum to ask. */
+  /**
+   * Catches up with the store, so that a run reads what earlier runs have written (C8). Nodes that do not know their voters have no quorum
+   * to ask.
+   */
   async receiveWrites(key: string): Promise<void> {
     if (isScheduleKey(key) && this.index.hasEarlierWrites) return;
     if (this.decisions.hasGuarantee || this.engine) await this.access.catchUp();
   }
 
-  /** Returns undefined if the next run will find this node's writes anyway. */
+  /** Sends this node's writes to the others. Returns undefined if the next run will find them anyway. */
   passWrites(): Promise<void> | undefined {
     return this.decisions.hasGuarantee ? this.access.spreadWrites() : undefined;
   }

@@ -1,4 +1,6 @@
-/** The records of jobs whose name is too long for a key of the engine. It keeps them under a hash. All other records pass through. */
+/**
+ * The records of jobs whose name is too long for a key of the engine. The engine keeps them under a hash. All other records pass through.
+ */
 import { hash } from 'node:crypto';
 import type { CronRecord } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
@@ -10,7 +12,9 @@ import { decoded, RECORD_SPACES, type StoredRecord } from './records.js';
 
 const HASHED = 'long-cron';
 
-/** For nodes that talk only to an engine. Such a record contains its own key, so that nodes without the job can show it. */
+/**
+ * Stores the records for nodes that talk only to an engine. Such a record contains its own key, so that nodes without the job can show it.
+ */
 export class HashedRecords implements RecordStore {
   private readonly engine: RecordStore;
   /** The keys of the records that exist, by their hashed keys. */
@@ -41,8 +45,8 @@ export class HashedRecords implements RecordStore {
 }
 
 /**
- * For a mesh. The record is in a register, where released versions look for it. The engine keeps a copy, which restores the register
- * after a stop of all nodes.
+ * Stores the records for a mesh. The record is in a register, where released versions look for it. The engine keeps a copy, which restores
+ * the register after a stop of all nodes.
  */
 export class LongNameRecords implements RecordStore {
   constructor(

@@ -18,7 +18,7 @@ export class MovingRecords implements RecordStore {
   readonly registers: RecordStore;
   readonly engine: RecordStore;
   private readonly inRegisters = new Map<string, StoredRecord>();
-  /** Only those of jobs. */
+  /** The records of jobs in the engine. Those of schedules never move. */
   private readonly inEngine = new Map<string, StoredRecord>();
 
   /** `protocol`: the version that all live nodes speak; undefined while that of one is unknown. */

@@ -54,7 +54,7 @@ export class RegisterRecords implements RecordStore {
     revision: number | undefined,
     purpose?: WritePurpose,
   ): Promise<Written> {
-    // A call needs a receipt (K5). When it is repeated, its schedule may have run and be gone, and would be made again.
+    // The leader must recognise a repeated call (K5). Its schedule may have run and be gone, and would otherwise be made again.
     return this.decisions.execute(
       writeOf(key, record, revision, purpose !== 'call'),
       undefined,

@@ -3,7 +3,10 @@ import { dropTicks, ticksBetween, type CronRecord } from '@nest-cluster/protocol
 import type { Existing } from '../../store/backup/backup-options.js';
 import { readFormerInstants } from '../timing/recurrence.js';
 
-/** Undefined if the record stays. A run in this cluster goes on, and a tick that it has claimed is not claimed again (C2). */
+/**
+ * Returns the record to write, or undefined if the current one stays. A run in this cluster goes on, and a tick that it has claimed is not
+ * claimed again (C2).
+ */
 export function restoreRecord(
   current: CronRecord | undefined,
   saved: CronRecord,
@@ -58,7 +61,7 @@ function addOwedTicks(record: CronRecord, saved: CronRecord): CronRecord {
     askedAt: record.askedAt ?? saved.askedAt,
   };
   if (unreported) joined = dropTicks(joined, unreported);
-  // A record has room for one run.
+  // A record holds only one run.
   if (record.run && run) joined = dropTicks(joined, { count: 1, since: run.scheduledAt });
   if (record.upTo === createdAt && record.plan === saved.plan && disabledAt === Infinity)
     return { ...joined, upTo, nextAt };

@@ -12,7 +12,7 @@ export interface HandlerCounts {
   readonly schedules: number;
   readonly running: number;
   readonly failing: number;
-  /** Those that are due and do not run. */
+  /** The number of schedules that are due and do not run. */
   readonly due: number;
   /** When the earliest tick that has not begun is or was due; `Infinity` if there is none. */
   readonly dueAt: number;
@@ -30,7 +30,7 @@ export class ScheduleCounts {
   /** Entries that differ from `due` are obsolete. */
   private heap: { readonly at: number; readonly key: string }[] = [];
 
-  /** Without a time, none counts as due. */
+  /** Without a time, no schedule counts as due. */
   read(now = -Infinity): HandlerCounts {
     const { heap, due, running, failing } = this;
     while (heap[0] !== undefined && due.get(heap[0].key) !== heap[0].at) takeEarliest(heap);

@@ -44,14 +44,14 @@ export function continueInterval(timing: Timing, record: CronRecord | undefined)
   return { ...timing, schedule: readRecurrence(timing.expression, timing.timeZone, anchor) };
 }
 
-/** Null for a schedule with one tick. Throws if this version cannot read them. */
+/** Returns the instants of the record, or null for a schedule with one tick. Throws if this version cannot read them. */
 export function readInstants(record: CronRecord): Instants | null {
   if (typeof record.definition?.at === 'number') return null;
   const { expression, timeZone } = timingOf(record);
   return readRecurrence(expression, timeZone, record.nextAt ?? record.upTo);
 }
 
-/** The instants of a record that gets other ones. An unreadable expression must not prevent its own replacement. */
+/** The instants of a record whose times are being replaced. An unreadable expression must not prevent its own replacement. */
 export function readFormerInstants(record: CronRecord | undefined): Instants | undefined {
   try {
     return (record && readInstants(record)) ?? undefined;

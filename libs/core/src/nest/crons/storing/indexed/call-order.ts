@@ -1,4 +1,6 @@
-/** Calls that nothing awaits take effect in their order, although each may need several requests (Q2). */
+/**
+ * Keeps the calls for a schedule in their order even if the application does not await them, although each may need several requests (Q2).
+ */
 import { ClusterError, TransientMap } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../../ports/runtime.js';
 import { afterWaiting } from '../../../../ports/wait-clock.js';

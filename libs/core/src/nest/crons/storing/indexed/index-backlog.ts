@@ -26,7 +26,7 @@ interface Seen {
 }
 
 export class IndexBacklog {
-  /** By handler. */
+  /** The rows of the last read, by handler. */
   private seen = new Map<string, readonly Seen[]>();
   private readonly counted = new Map<string, number>();
   /** Monotonic time from which known backlogs are counted again. */

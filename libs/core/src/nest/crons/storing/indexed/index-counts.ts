@@ -24,7 +24,7 @@ const COMPLETE = '';
 
 export class IndexCounts {
   private readonly space: EphemeralSpace;
-  /** By incarnation, and by handler. */
+  /** The counts that nodes have shared, by incarnation and by handler. */
   private readonly shared = new Map<string, Map<string, HandlerCounts | undefined>>();
   private shown: ReadonlyMap<string, HandlerCounts | undefined> = new Map();
   /** What this node shares, as text. */
@@ -47,7 +47,7 @@ export class IndexCounts {
     });
   }
 
-  /** By handler. The numbers of a node stay until the next one has shared its own. */
+  /** Returns the counts by handler. The numbers of a node stay until the next one has shared its own. */
   read(): ReadonlyMap<string, HandlerCounts | undefined> {
     const counts = this.shared.get(this.counter() ?? '');
     if (counts?.has(COMPLETE)) this.shown = new Map([...counts].filter(([handler]) => handler !== COMPLETE));
@@ -94,7 +94,7 @@ export class IndexCounts {
     for (const counts of all) await trim(requests, counts);
   }
 
-  /** Another node counts. */
+  /** Removes the counts that this node has shared, because another node counts now. */
   withdraw(): void {
     this.share(new Map());
   }

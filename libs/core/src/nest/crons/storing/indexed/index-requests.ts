@@ -1,6 +1,6 @@
 /**
  * The requests of this node to the index: batches, deadlines and errors. Revisions have no order, so writes and the reads of the window
- * take turns, and their answers are applied in that order. A write is never sent twice: its schedule may have run and be gone.
+ * run one after another, and their answers are applied in that order. A write is never sent twice: its schedule may have run and be gone.
  */
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@nest-cluster/protocol';
@@ -55,7 +55,7 @@ interface Waiting {
 export class IndexRequests {
   /** Called for each write, in the order of the answers. */
   observe: (write: ScheduleWrite, outcome: WriteOutcome) => void = () => undefined;
-  /** From the last batch of writes. */
+  /** The revision of the store, as the last batch of writes has reported it. */
   storeRevision: number | undefined;
   /** The number of requests that have failed. Each may still have been executed. */
   failures = 0;
@@ -120,7 +120,7 @@ export class IndexRequests {
     return (await this.reads.request(id)).get(id);
   }
 
-  /** `isCall`: the application waits for it. `stored`: the record in its row, for `observe`. */
+  /** `isCall`: the application waits for the write. `stored`: the record in its row, for `observe`. */
   write(write: ScheduleWrite, isCall: boolean, stored?: StoredRecord): Promise<WriteOutcome> {
     const { timeoutMs, checkWriter } = this.settings;
     return new Promise((resolve, reject) => {
@@ -150,7 +150,7 @@ export class IndexRequests {
     this.isSending = true;
     this.timeouts.clock.beginWait();
     while (this.waiting.length > 0) {
-      // Those that got an answer can take part in the next batch.
+      // Callers that have just got an answer can take part in the next batch.
       await nextTurn(this.settings.runtime);
       await this.inTurn(async () => {
         const batch = this.takeBatch();

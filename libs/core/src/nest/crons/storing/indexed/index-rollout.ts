@@ -5,7 +5,7 @@ import type { Cluster } from '../../../cluster.js';
 export class IndexRollout {
   private readonly space: EphemeralSpace;
   private readonly agreeing = new Set<string>();
-  /** The nodes that had not agreed at the last review, and at the one before. */
+  /** The nodes that had not agreed at the last check, and at the one before. */
   private reviews: readonly (readonly string[])[] = [[], []];
 
   constructor(
@@ -22,7 +22,7 @@ export class IndexRollout {
     });
   }
 
-  /** The nodes that have not agreed for two reviews. One that has just joined, or has just found the marker, needs a moment. */
+  /** The nodes that have not agreed for two checks. One that has just joined, or has just found the marker, needs a moment. */
   get lasting(): readonly string[] {
     return this.findLacking().filter((name) => this.reviews.every((names) => names.includes(name)));
   }
@@ -31,7 +31,9 @@ export class IndexRollout {
     this.reviews = [this.findLacking(), ...this.reviews.slice(0, 1)];
   }
 
-  /** This node has the option, has found the marker, or is no member and would follow it. */
+  /**
+   * Announces that the switch need not wait for this node. It has the option, has found the marker, or is no member and would follow it.
+   */
   agree(): void {
     this.space.write('', true);
   }

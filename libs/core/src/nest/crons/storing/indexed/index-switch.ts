@@ -61,7 +61,7 @@ export class IndexSwitch {
     if (leads) await records.moveAll();
   }
 
-  /** The marker has arrived. The regular task repeats this, and reports a failure. */
+  /** Prepares for transactions as soon as the marker has arrived. The regular task repeats this, and reports a failure. */
   prepareAhead(): void {
     // The copy of the store is still taking the marker in.
     if (this.parts.options.role !== 'observer')
@@ -73,7 +73,7 @@ export class IndexSwitch {
     const { requests, options, records, cluster } = this.parts;
     if (!requests.index.prepare || options.schedules !== 'indexed' || options.role === 'observer') return;
     let hasFailed = false;
-    // The regular task repeats it, and reports the failure.
+    // The regular task repeats the preparation, and reports the failure.
     this.preparation.start().catch(() => (hasFailed = true));
     const needsLeader = (): boolean => this.origin === 'used' && !records.isSwitched;
     await this.waitFor(START_MS, () => hasFailed || needsLeader() || (this.isPrepared && cluster.hasJoined));

@@ -96,17 +96,17 @@ export class IndexedSchedules {
     return this.opened?.records.isSwitched === true;
   }
 
-  /** They are in the index, or this node waits for that. */
+  /** The schedules are in the index, or this node waits for that. */
   get isChosen(): boolean {
     return this.isActive || (this.opened !== undefined && this.options.schedules === 'indexed');
   }
 
-  /** See `ScheduleWindow`. */
+  /** Since when the schedules that are entering the window have waited in the index. */
   get backlogSince(): number | undefined {
     return this.opened?.window.backlogSince;
   }
 
-  /** The store was at this node's copy when the last claims were written, so their runs need not catch up (C8). */
+  /** This node's copy of the store was up to date when the last claims were written, so their runs need not catch up (C8). */
   get hasEarlierWrites(): boolean {
     const revision = this.opened?.requests.storeRevision;
     return revision !== undefined && this.opened?.engine.isAt(revision) === true;
@@ -152,20 +152,20 @@ export class IndexedSchedules {
     return records;
   }
 
-  /** This node has become the runner of a handler. */
+  /** Begins to read the due schedules of a handler, because this node has become its runner. */
   follow(method: string, demand: () => Demand): void {
     this.opened?.window.follow(idOf(method), demand);
     if (this.isActive) this.opened?.window.wake(idOf(method));
   }
 
-  /** This node cannot run the schedule. The scheduler asks again if the write fails. */
+  /** Moves a schedule that this node cannot run to a later time. The scheduler asks again if the write fails. */
   postpone(key: string): void {
     const revision = this.opened?.window.revisionOf(idOf(key));
     if (revision !== undefined && isScheduleKey(key))
       this.opened?.indexed.postpone(key, revision, this.clock.now()).catch(() => undefined);
   }
 
-  /** This node leaves a retry that it holds to the others. */
+  /** Hands a retry that this node has reserved to the other runners. */
   passOn(key: string): void {
     this.opened?.wakeUps.passRetry(idOf(key));
   }

@@ -26,7 +26,7 @@ export function storedOf(row: IndexedSchedule | undefined): StoredRecord | undef
   return row && { value: valueOfBytes(row.bytes), revision: row.revision };
 }
 
-/** Includes the record, unless that cannot be read. */
+/** Returns the row with its decoded record, or without it if the record cannot be read. */
 export function readableOf(row: IndexedSchedule): StoredRecord {
   const stored = storedOf(row);
   try {
@@ -36,7 +36,10 @@ export function readableOf(row: IndexedSchedule): StoredRecord {
   }
 }
 
-/** 0 stands for what must be seen at once, even during a pause or a run. Other runs are sorted by the tick that follows them. */
+/**
+ * Returns the due time by which the row is sorted. 0 stands for what must be seen at once, even during a pause or a run. Other runs are
+ * sorted by the tick that follows them.
+ */
 function placeOf(record: CronRecord): number {
   const { run, isCancelled, history, askedAt, nextAt } = record;
   // A schedule for the time 0 is like any other that is due.

@@ -1,7 +1,8 @@
 /**
  * A call with `if: 'absent'` that keeps a waiting schedule holds it until its commit, so the run sees what the transaction wrote (Q14).
- * Transactions that overlap would hold it for ever. So when it is overdue, further calls stand back until it has run. All nodes derive
- * these turns from the due time, and need no message. A turn only delays calls, so a wrong one costs no safety.
+ * Transactions that overlap would hold it for ever. So when it is overdue, further calls stand back until it has run. Such a time, in which
+ * the runner goes first, is a turn. All nodes derive the turns from the due time, and need no message. A turn only delays calls, so a wrong
+ * one costs no safety.
  */
 import { waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
@@ -24,9 +25,9 @@ const HOLDERS_MAX = 100;
 interface Kept {
   readonly id: string;
   readonly dueAt: number;
-  /** The ids of the last transactions that have kept it. */
+  /** The ids of the last transactions that have kept the schedule. */
   readonly holders: (string | undefined)[];
-  /** The latest end of its last turn. */
+  /** The time by which the last turn for this schedule ends. */
   turnUntil: number;
 }
 
@@ -41,7 +42,7 @@ export class RunnerTurns {
     private readonly wake: (handler: string) => void,
   ) {}
 
-  /** A call has kept this record; undefined if it has made its own. */
+  /** Notes that a call has kept this record. The record is undefined if the call has made a new schedule. */
   noteCall(id: string, record: CronRecord | undefined, transactionId: string | undefined): void {
     const known = this.kept.get(id);
     this.kept.delete(id);
@@ -61,7 +62,7 @@ export class RunnerTurns {
     return kept !== undefined && (this.inTurn.has(kept) || this.isTurnDue(kept));
   }
 
-  /** False if the call need not wait. */
+  /** Resolves when the runner has had its chance to claim the schedule. Returns false if the call need not wait. */
   standBack(id: string, access: ScheduleTransaction): Promise<void> | false {
     const kept = this.kept.get(id);
     if (kept === undefined) return false;

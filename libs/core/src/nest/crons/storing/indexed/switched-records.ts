@@ -61,7 +61,7 @@ export interface SwitchParts {
 }
 
 export class SwitchedRecords implements RecordStore {
-  /** It stays true if the engine loses the marker. */
+  /** Whether the switch has begun. This stays true if the engine loses the marker. */
   isSwitched = false;
   private readonly former: RecordStore;
   private readonly indexed: RecordStore;
@@ -208,7 +208,7 @@ export class SwitchedRecords implements RecordStore {
     return moving;
   }
 
-  /** Undefined if the write belongs into the index. */
+  /** Writes the schedule as an entry of the store. Resolves with undefined if the write belongs into the index. */
   private async writeEntry(
     key: string,
     record: CronRecord | null,

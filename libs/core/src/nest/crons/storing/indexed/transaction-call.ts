@@ -14,7 +14,7 @@ import type { RunnerTurns } from './runner-turns.js';
 type Outcome = 'done' | IndexedSchedule | undefined;
 
 export class TransactionCall {
-  /** It has let the runner go first, so a run that it finds has begun too early for it. */
+  /** The call has let the runner go first. A run that it finds has then begun too early to see what the transaction writes. */
   hasStoodBack = false;
 
   constructor(

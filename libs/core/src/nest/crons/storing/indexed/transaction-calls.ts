@@ -35,9 +35,9 @@ export interface CallParts {
 }
 
 interface Pending {
-  /** Undefined for a call with many schedules. */
+  /** The key of the schedule; undefined for a call with many schedules. */
   readonly key: string | undefined;
-  /** It is greater for later calls. */
+  /** The sequence number, which is greater for later calls. */
   readonly number: number;
   readonly access: ScheduleTransaction;
   readonly timeout: AbortController;
@@ -47,7 +47,7 @@ interface Pending {
 }
 
 export class TransactionCalls {
-  /** By connection, or else by the object that the application has passed. */
+  /** The calls that are under way, by connection, or else by the object that the application has passed. */
   private readonly pending = new WeakMap<object, Set<Pending>>();
   private calls = 0;
 

@@ -8,10 +8,10 @@ import type { Cluster } from '../../../cluster.js';
 import type { ScheduleWindow } from './window/schedule-window.js';
 
 const TOPIC = 'nest-cluster:schedules';
-/** Its body is the name of the sender, and the ids of at most `RETRIES_MAX` schedules. */
+/** The body of such a message is the name of the sender, and the ids of at most `RETRIES_MAX` schedules. */
 const RETRIES_TOPIC = 'nest-cluster:retries';
 const RETRIES_MAX = 100;
-/** It follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. */
+/** This mark follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. */
 const ONLY_YOU = '/';
 /** Time for which the causes of messages are gathered, in milliseconds. */
 const GATHER_MS = 10;
@@ -22,7 +22,7 @@ export interface WakeUpParts {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
   readonly hasLeft: () => boolean;
-  /** Sorted names. */
+  /** Returns the sorted names of the nodes that run the handler. */
   readonly listRunners: (handler: string) => readonly string[];
 }
 

@@ -4,7 +4,7 @@
  */
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
 
-/** The handler of these rows. That of a schedule is never empty. */
+/** The handler of these rows. The handler of a real schedule is never empty. */
 export const WITNESSES = '';
 
 export class WriteWitness {
@@ -26,7 +26,7 @@ export class WriteWitness {
     return this.isOwed || this.needed > 0;
   }
 
-  /** Schedules were written, which the next revision stands for. */
+  /** Notes that schedules are being written, so the loss of the next revision must be reported. */
   noteSchedules(): void {
     this.isOwed = true;
   }

@@ -4,7 +4,7 @@ import type { DueQuery, IndexedSchedule } from '../../../../../ports/schedule-in
 
 /** Twice the interval of reads, in milliseconds. */
 export const HORIZON_MS = 2_000;
-/** Beside those for its places, a handler holds at most so many schedules in each state. */
+/** Besides one schedule for each free place, a handler holds at most so many schedules in each state. */
 export const SPARE = 500;
 
 /** What a handler needs now. */

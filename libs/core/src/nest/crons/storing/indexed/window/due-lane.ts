@@ -1,6 +1,6 @@
 /**
  * The schedules of one handler that this node will soon run, or delete. It holds one for each free place, and a stock that follows its
- * pace. It asks for more only when it has room, so a backlog that does not move costs nothing (Q9).
+ * pace. It asks for more only when it can hold more, so a backlog that does not move costs nothing (Q9).
  */
 import type { IndexedSchedule } from '../../../../../ports/schedule-index.js';
 import { HORIZON_MS, SPARE, type Demand, type Question } from './demand.js';
@@ -24,7 +24,7 @@ export class DueLane {
   private reserves = false;
   /** The number of schedules that the last read took, if it left others for the other nodes. */
   private lastPart = 0;
-  /** The number of recent ends. It fades with the monotonic time since `at`. */
+  /** The number of runs that have recently ended. It fades with the monotonic time since `at`. */
   private readonly pace = { ends: 0, at: 0 };
 
   /** `passOn` asks another runner to read. */
@@ -72,7 +72,7 @@ export class DueLane {
     return this.reserves && isRunner && !isPaused && isIdle && dueAt <= this.held.all.now() + NOW_MS;
   }
 
-  /** `allowance`: the budget has room for so many more rows. */
+  /** `allowance`: the budget allows so many more rows. */
   ask(demand: Demand, allowance: number): Question | undefined {
     const { held, state } = this;
     const now = held.all.now();
@@ -97,7 +97,7 @@ export class DueLane {
     return undefined;
   }
 
-  /** The answer replaces what this node holds. */
+  /** Asks for the earliest rows. The answer replaces what this node holds. */
   private askForFirst({ freePlaces }: Demand, stock: number, until: number, now: number): Question {
     const { held, state } = this;
     // Rows that are due and do not begin in a free place must not keep out the others.
@@ -114,7 +114,7 @@ export class DueLane {
     return { query: { handler: held.handler, state, until, limit, known }, reserves: false, take };
   }
 
-  /** The answer adds to what this node holds. Schedules that are not due yet never keep out due ones. */
+  /** Asks to reserve further rows. The answer adds to what this node holds. Schedules that are not due yet never keep out due ones. */
   private askForMore({ freePlaces, share }: Demand, stock: number, now: number): Question {
     const { held, state } = this;
     const looksAhead = this.size < freePlaces + stock;

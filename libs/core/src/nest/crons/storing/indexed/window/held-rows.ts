@@ -7,11 +7,11 @@ import { storedOf } from '../rows.js';
 export interface HeldRow {
   readonly state: ScheduleState;
   readonly revision: number;
-  /** What it takes of the budget. A run needs its row anyway, so that takes nothing. */
+  /** What the row takes of the memory budget. A run needs its row anyway, so that takes nothing. */
   readonly bytes: number;
-  /** Monotonic time at which it came. */
+  /** Monotonic time at which this node received the row. */
   readonly since: number;
-  /** The incarnation that has claimed it. */
+  /** The incarnation that has claimed the schedule. */
   readonly owner: string | undefined;
 }
 

@@ -15,7 +15,7 @@ const SURVEY_MS = { min: 15_000, node: 2_000 };
 /** So many nodes look for abandoned runs although they have other work. */
 const WATCHERS = 2;
 
-/** Incarnations. */
+/** The incarnations that may own a run. */
 export interface Owners {
   readonly self: string;
   /** The other nodes that are up. */
@@ -33,7 +33,7 @@ export class RunningLane {
 
   constructor(private readonly held: HeldRows) {}
 
-  /** There may be claims that nobody works on. */
+  /** Causes surveys for a while, because there may be claims that nobody works on. */
   doubt(whose: 'own' | 'others'): void {
     this.doubts[whose] = this.held.all.mono() + DOUBT_MS;
   }

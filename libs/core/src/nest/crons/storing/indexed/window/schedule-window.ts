@@ -43,11 +43,11 @@ export class ScheduleWindow {
   /** Called when a read has left schedules of this handler for another runner. */
   passOn: (handler: string) => void = () => undefined;
   private readonly handlers = new Map<string, Handler>();
-  /** Those that take part in the next read. */
+  /** The handlers that take part in the next read. */
   private readonly asking = new Set<Handler>();
   private readonly holdings: Holdings;
   private owners: Owners = { self: '', others: new Set() };
-  /** A read waits for its turn. */
+  /** The read that waits for earlier requests to end. */
   private next: Promise<void> | undefined;
   private restsUntil = 0;
   private failures = 0;
@@ -68,7 +68,7 @@ export class ScheduleWindow {
     return this.holdings.backlogSince;
   }
 
-  /** This node has become a runner of the handler. */
+  /** Includes the handler in the reads, because this node has become one of its runners. */
   follow(name: string, demand: () => Demand): void {
     const handler =
       this.handlers.get(name) ??
@@ -87,7 +87,7 @@ export class ScheduleWindow {
     return this.findHandler(id)?.held.find(id)?.revision;
   }
 
-  /** Reads for all handlers. */
+  /** Reads the due and the claimed schedules of all handlers. */
   refresh(): Promise<void> {
     if (this.handlers.size === 0) return Promise.resolve();
     for (const handler of this.handlers.values()) {
@@ -97,7 +97,7 @@ export class ScheduleWindow {
     return this.readInTurn();
   }
 
-  /** Another node has changed a schedule of this handler that may belong here. */
+  /** Reads soon, because another node has changed a schedule of this handler that may belong here. */
   wake(name: string): void {
     const handler = this.handlers.get(name);
     if (handler === undefined) return;
@@ -162,7 +162,7 @@ export class ScheduleWindow {
     });
   }
 
-  /** The regular read reports a failure. */
+  /** Ignores a failure, because the regular read reports it. */
   private readQuietly(handler: Handler): void {
     this.asking.add(handler);
     if (this.next === undefined) this.readInTurn().catch(() => undefined);
