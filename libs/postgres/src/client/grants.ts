@@ -22,7 +22,7 @@ export function modelGrantsIn(schema: string): string {
 export async function describeLockedTables(database: Database, schema: string): Promise<string | undefined> {
   const rows = await database.query(`select 'grant ' || string_agg(privilege, ', ' order by privilege)
       || ' on "${schema}".' || relname || ' to ' || receiver as statement
-    from (${tablesIn(schema)} and relname in ('nest_cluster_records', 'nest_cluster_schedules')) as later, (${modelGrantsIn(schema)}) as model
+    from (${tablesIn(schema)} and relname in ('nest_cluster_records', 'nest_cluster_schedules', 'nest_cluster_runs')) as later, (${modelGrantsIn(schema)}) as model
     where privilege in ('select', 'insert', 'update', 'delete') and not has_table_privilege(role, later.oid, privilege)
     group by relname, receiver order by statement`);
   if (rows.length === 0) return undefined;

@@ -15,7 +15,7 @@ const UNDEFINED: readonly unknown[] = ['42P01', '3F000'];
 const DUPLICATE: readonly unknown[] = ['23505', '42P06', '42P07', '42710'];
 
 /** Stands for the schema, which is only known once the server has answered. */
-const SCHEMA = '"{schema}"';
+export const SCHEMA = '"{schema}"';
 
 /** A column that makes the commit wait for the disk and for synchronous standbys. It keeps the one setting that waits longer. */
 export const DURABILITY = `set_config('synchronous_commit',
@@ -70,6 +70,16 @@ export class Table {
         // Behind a pooler, a session cannot choose its isolation level. The statement has had no effect.
         else if (code !== SERIALIZATION_FAILURE || monotonicMs() > deadline) throw error;
       }
+    }
+  }
+
+  /** Creates no table, and returns no rows without one. */
+  async queryIfExists(sql: string, values: readonly string[]): Promise<readonly Row[]> {
+    try {
+      return await this.database.query(inSchema(await this.schema.choose(), sql), values);
+    } catch (error) {
+      if (UNDEFINED.includes(codeOf(error))) return [];
+      throw codeOf(error) === INSUFFICIENT_PRIVILEGE ? await this.refused(error) : error;
     }
   }
 

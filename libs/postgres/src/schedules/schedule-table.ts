@@ -13,9 +13,12 @@ import type {
 } from '@nest-cluster/core';
 import { codeOf } from '@nest-cluster/core/engine';
 import type { Database } from '../client/database.js';
+import { isConnectionError } from '../client/errors.js';
 import type { Row } from '../client/rows.js';
 import type { Schema } from '../client/schema.js';
 import { Table } from '../client/table.js';
+import { RunTable } from '../history/run-table.js';
+import { KEEP_RUNS, listOfRuns } from '../history/statements.js';
 import { encoded, entryTable, listOf, textOf } from '../store/entry-table.js';
 import { ScheduleTransactions } from './schedule-transactions.js';
 import { COLUMNS, INDEXES, NAME, statements, type Statements } from './statements.js';
@@ -33,6 +36,8 @@ export class ScheduleTable implements ScheduleIndex {
   private readonly table: Table;
   private readonly entries: Table;
   private readonly sql: Statements;
+  private readonly sqlWithHistory: Statements;
+  readonly runs: RunTable;
   readonly transactions: ScheduleTransactions;
 
   constructor(
@@ -43,15 +48,30 @@ export class ScheduleTable implements ScheduleIndex {
     this.table = new Table(database, schema, NAME, COLUMNS, '', INDEXES);
     this.entries = entryTable(database, schema);
     this.sql = statements(this.table.name, this.entries.name);
+    this.sqlWithHistory = statements(this.table.name, this.entries.name, `, ${KEEP_RUNS}`);
+    this.runs = new RunTable(database, schema, cluster);
     this.transactions = new ScheduleTransactions(this.table, this.entries, cluster);
   }
 
-  write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
+  async write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
     const areRuns = writes.every(
       ({ expected, row }) => expected !== undefined && (row === null || row.state === 'running'),
     );
-    const sql = areRuns ? this.sql.writeRuns : this.sql.write;
-    return this.execute(writes, (part) => this.query(sql, valuesOf(part)), signal);
+    const kind = areRuns ? 'writeRuns' : 'write';
+    let hasStoredRuns = this.runs.isWritable && writes.some(({ runs }) => runs);
+    const send = async (part: readonly ScheduleWrite[]): Promise<readonly Row[]> => {
+      try {
+        if (hasStoredRuns && part.some(({ runs }) => runs)) return await this.query(this.sqlWithHistory[kind], [...valuesOf(part), listOfRuns(part)]);
+      } catch (error) {
+        if (BLOCKED.includes(codeOf(error)) && part.length > 1) throw error;
+        hasStoredRuns = this.runs.isWritable = false;
+        // A statement that the server has refused has had no effect, so it is repeated without the history (H1).
+        if (isConnectionError(error)) throw error;
+      }
+      return this.query(this.sql[kind], valuesOf(part));
+    };
+    const written = await this.execute(writes, send, signal);
+    return hasStoredRuns ? { ...written, hasStoredRuns } : written;
   }
 
   async adopt(moves: readonly ScheduleMove[], signal: AbortSignal): Promise<readonly boolean[]> {

@@ -71,8 +71,8 @@ export function writesTo(table: string, kinds: 'runs' | 'all' = 'all'): string {
 /** The places of the writes that were not executed. */
 export const REFUSED = `(select string_agg(place::text, ' ') from given where id not in (select id from written)) as refused`;
 
-/** `entries`: the table of the store. */
-export function statements(table: string, entries: string) {
+/** `entries`: the table of the store. `more`: further steps of each write, with a leading comma. */
+export function statements(table: string, entries: string, more = '') {
   const head = `${entries} ${byPrimaryKey(`''`)}`;
   /** Null if the schedule has no entry. With `exists`, the planner could read all entries. */
   const unmoved = (id: string): string =>
@@ -108,11 +108,11 @@ export function statements(table: string, entries: string) {
   return {
     write: `with given as materialized (${inputOf()}),
       input as (select * from given where (select ${IMPATIENCE}) is not null
-        and (expected is not null or ${unmoved('given.id')} is null)), ${writesTo(table)}
+        and (expected is not null or ${unmoved('given.id')} is null)), ${writesTo(table)}${more}
       select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,
     // Each step takes time even without rows, so the batch of a backlog has a shorter statement.
     writeRuns: `with given as materialized (${inputOf()}),
-      input as (select * from given where (select ${IMPATIENCE}) is not null), ${writesTo(table, 'runs')}
+      input as (select * from given where (select ${IMPATIENCE}) is not null), ${writesTo(table, 'runs')}${more}
       select ${REFUSED}, (select latest from ${head})::text as latest, ${DURABILITY}`,
     // Like each write to the store, this locks the head first, and gives each deletion a revision.
     adopt: `with given as materialized (${inputOf(['key', 'entry'])}),
