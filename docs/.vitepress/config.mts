@@ -24,6 +24,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Scheduled jobs', 'guides/jobs'],
     ['Schedules at run time', 'guides/schedules'],
     ['Schedules in your transaction', 'guides/transactions'],
+    ['History of runs', 'guides/history'],
     ['Leader election', 'guides/leadership'],
     ['Elections by name', 'guides/elections'],
     ['Distributed locks', 'guides/locks'],

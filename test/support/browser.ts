@@ -29,7 +29,7 @@ export function openBrowser(executablePath = CHROMIUM): Promise<Browser> {
   return chromium.launch({ executablePath, args: FLAGS });
 }
 
-export const VIEWS = ['Overview', 'Nodes', 'Jobs', 'Store', 'Locks', 'Events'] as const;
+export const VIEWS = ['Overview', 'Nodes', 'Jobs', 'Runs', 'Store', 'Locks', 'Events'] as const;
 export type View = (typeof VIEWS)[number];
 
 export class OpenPage {

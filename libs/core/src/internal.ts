@@ -158,6 +158,7 @@ export {
 } from './nest/crons/declaring/job-options.js';
 export { checkItem, readList } from './nest/crons/declaring/schedule-list.js';
 export { WaitClock } from './ports/wait-clock.js';
-export { readRunQuery } from './nest/crons/history/cluster-run.js';
-export { RunSearch, type RunCounts, type RunCountStep } from './nest/crons/history/run-search.js';
+export { readRunQuery, RUN_CURSOR } from './nest/crons/history/cluster-run.js';
+export { JobStatus } from './nest/crons/reporting/job-status.js';
+export { RunSearch } from './nest/crons/history/run-search.js';
 export { RUN_RESULTS, shortenMessage } from '@nest-cluster/protocol';

@@ -19,6 +19,7 @@ import { KeyMask } from './access/key-mask.js';
 import { SessionBypass } from './http/session-bypass.js';
 import { UnknownRouteController } from './routing/unknown-route.controller.js';
 import { CronsController } from './crons/crons.controller.js';
+import { RunsController } from './crons/runs.controller.js';
 import { HandlersController } from './crons/handlers.controller.js';
 import { SchedulesController } from './crons/schedules.controller.js';
 import { LoadController } from './load/load.controller.js';
@@ -75,6 +76,7 @@ const CONTROLLERS = [
   CronsController,
   SchedulesController,
   HandlersController,
+  RunsController,
   PartitionsController,
   EventsController,
   HistoryController,

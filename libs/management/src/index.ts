@@ -21,3 +21,4 @@ export type { ScheduleCountsResponse } from './crons/schedule-census.js';
 export type { SchedulesResponse } from './crons/schedules.controller.js';
 export type { LoadHistoryResponse } from './load/load-history.js';
 export type { LoadPoint } from './load/load-series.js';
+export type { RunCountsResponse, RunsResponse } from './crons/runs.controller.js';

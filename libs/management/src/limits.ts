@@ -1,5 +1,5 @@
 /** Limits for input. The calls enforce them, and the OpenAPI document contains them. */
-export { TTL_MS_MAX } from '@nest-cluster/core/internal';
+export { RUN_CURSOR, TTL_MS_MAX } from '@nest-cluster/core/internal';
 
 export const KEYS_PER_PAGE = 100;
 export const KEYS_PER_PAGE_MAX = 1_000;
@@ -23,3 +23,4 @@ export const JOB_STATES = [
   'paused',
   'disabled',
 ] as const;
+export const RUN_PERIODS = ['hour', 'day', 'week', 'month'] as const;

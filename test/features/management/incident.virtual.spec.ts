@@ -1,13 +1,19 @@
 /** What an operator needs in an incident, from a node that took no part in it. Each response is validated against the document. */
 import { ClusterCrons, OnClusterSchedule } from '@nest-cluster/core';
-import type { ClusterResponse, HistoryResponse, LoadHistoryResponse } from '@nest-cluster/management';
+import type {
+  ClusterResponse,
+  HistoryResponse,
+  LoadHistoryResponse,
+  RunCountsResponse,
+  RunsResponse,
+} from '@nest-cluster/management';
 import { MemoryEngine } from '@nest-cluster/testing';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ManagedNode, MemoryDiscovery } from '../../support/management-app.js';
 import { answered, time } from '../../support/virtual-nodes.js';
 
 class Mails {
-  @OnClusterSchedule('mail', { attempts: 1, concurrency: 100 })
+  @OnClusterSchedule('mail', { attempts: 1, concurrency: 100, keepRunsMs: '1d' })
   send(): void {
     throw new Error('the mail server is down');
   }
@@ -58,6 +64,32 @@ it('has the failed runs of another node among its events, and counts those of a 
   const failed = (await read<HistoryResponse>('/history')).events.filter(({ type }) => type === 'cronFailed');
   expect(failed[0]).toMatchObject({ teller: 'worker', error: 'the mail server is down', isRepeated: false });
   expect([failed.length, failed.at(-1)?.['omitted']]).toEqual([50, 40]);
+});
+
+it('lists, counts and deletes the past runs of another node', async () => {
+  const first = await read<RunsResponse>(
+    '/runs?handler=mail&result=failed&since=2020-01-01T00:00:00+01:00&limit=60',
+  );
+  const second = await read<RunsResponse>(`/runs?cursor=${first.cursor}`);
+  expect([new Set([...first.runs, ...second.runs].map(({ name }) => name)).size, second.cursor]).toEqual([
+    90,
+    null,
+  ]);
+  expect(first.runs[0]).toMatchObject({ node: 'worker', stack: expect.stringContaining('Mails.send') });
+  const { body } = await answered(
+    new DocumentedApi(api.origin, api.document).call('DELETE', '/cluster/runs?handler=mail&name=7'),
+  );
+  const { steps } = await read<RunCountsResponse>('/runs/counts?period=week');
+  expect([body, steps.filter(({ failed }) => failed > 0)]).toMatchObject([
+    { deleted: 1 },
+    [{ failed: 89, done: 0 }],
+  ]);
+  for (const query of ['since=yesterday', 'result=ok', 'cursor=1', 'name='])
+    expect(await read(`/runs?${query}`)).toMatchObject({ statusCode: 400 });
+  expect(await read('/schedules?due=true')).toMatchObject({
+    schedules: [],
+    handlers: [{ concurrency: 100 }],
+  });
 });
 
 it('has the runs and the failures in its load', async () => {

@@ -55,6 +55,8 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/partitions/{id}/diff',
       '/cluster/partitions/{id}/resolve',
       '/cluster/recover',
+      '/cluster/runs',
+      '/cluster/runs/counts',
       '/cluster/schedules',
       '/cluster/schedules/counts',
       '/cluster/schedules/{name}/{action}',

@@ -29,6 +29,7 @@ import {
   RUNTIME,
 } from './tokens.js';
 import { logNotes } from './options/option-reader.js';
+import { JobStatus } from './crons/reporting/job-status.js';
 import { RunSearch } from './crons/history/run-search.js';
 import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
@@ -178,6 +179,7 @@ function clusterModule(
       ]),
     ],
     exports: [
+      JobStatus,
       RunSearch,
       ClusterRuntime,
       LocalNode,

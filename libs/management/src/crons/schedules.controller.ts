@@ -2,20 +2,20 @@
 import { inspect } from 'node:util';
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus, type ScheduleHandlerStatus } from '@nest-cluster/core';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { nameOf, oneOf, pageOf, parameter } from '../http/input.js';
+import { flagOf, nameOf, oneOf, pageOf, parameter } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { notFound } from '../http/problem.js';
-import { JOB_STATES } from '../limits.js';
+import { JOB_STATES, KEYS_PER_PAGE_MAX } from '../limits.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { scheduleOperations } from '../openapi/operations.js';
 import { encodeCursor } from '../paging/key-page.js';
 import { actionOf, responseOf, stateOf, type CronResponse } from './crons.controller.js';
 import { ScheduleCensus } from './schedule-census.js';
-import { findSchedules, type ScheduleSearch } from './schedule-search.js';
+import { findSchedules, type FoundSchedules, type ScheduleSearch } from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
 import { maySeeValues } from '../http/request-access.js';
 
@@ -44,6 +44,7 @@ export class SchedulesController {
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterCrons) private readonly crons: ClusterCrons,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     this.census = new ScheduleCensus(crons, runtime);
@@ -53,7 +54,8 @@ export class SchedulesController {
   @OpenTo('readers')
   @Operation(scheduleOperations.list)
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const found = await findSchedules(this.crons, searchOf(request));
+    const search = searchOf(request);
+    const found = await (flagOf(request, 'due') ? this.findDue(search) : findSchedules(this.crons, search));
     const schedules = found.schedules.map((status) => ({
       ...responseOf(status, request),
       at: status.at,
@@ -79,6 +81,22 @@ export class SchedulesController {
       this.changeSchedule(id, action),
     );
     answer(response, 202, { job: id, accepted: action });
+  }
+
+  /** There is one page, because the head of a queue changes all the time. */
+  private async findDue({
+    handler,
+    failing,
+    prefix,
+    limit,
+    matches,
+  }: ScheduleSearch): Promise<FoundSchedules> {
+    const due = await this.status.listDue(handler, failing || prefix || matches ? KEYS_PER_PAGE_MAX : limit);
+    const schedules = due.filter(
+      (each) =>
+        each.id.startsWith(prefix) && (!failing || each.problem === 'failing') && (matches?.(each) ?? true),
+    );
+    return { schedules: schedules.slice(0, limit), last: undefined };
   }
 
   private async changeSchedule(id: string, action: ReturnType<typeof actionOf>): Promise<void> {

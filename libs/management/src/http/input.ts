@@ -34,10 +34,10 @@ const METHODS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'GET, HEAD, PUT'],
   [/^import$/, 'GET, HEAD, POST'],
   [
-    /^(events|export|history|load(\/history)?|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules(\/counts)?|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
+    /^(events|export|history|load(\/history)?|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules(\/counts)?|runs\/counts|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
     'GET, HEAD',
   ],
-  [/^(keys|leader|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
+  [/^(keys|leader|runs|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
   [/^keys\/.+$/, 'GET, HEAD, PUT, DELETE'],
   [/^locks\/.+$/, 'DELETE'],
   [/^elections\/[^/]+$/, 'DELETE'],

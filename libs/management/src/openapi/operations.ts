@@ -181,6 +181,9 @@ export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHan
       ...page('only those whose handler/name begins with this text', 'schedules per page'),
       handler: text('only those of this handler'),
       failing: flag(),
+      due: flag(
+        'one page with the due schedules that have waited longest; other filters look at 1,000 of them',
+      ),
       state: choice(...JOB_STATES),
       search: text('only those whose name contains this text, in any case'),
     },

@@ -341,18 +341,21 @@ export const cron: Schema = object(cronProperties);
 
 export const schedules: Schema = object({
   handlers: list(
-    object({
-      name: text(),
-      nodes: names,
-      runners: names,
-      schedules: whole(),
-      due: whole('schedules that are due and have not begun'),
-      running: whole(),
-      failing: whole(),
-      isBlocked: flag(),
-      isPaused: flag(),
-      waitingSince: orNull(whole('since when a due schedule has waited, in milliseconds since 1970')),
-    }),
+    withOptional(
+      object({
+        name: text(),
+        nodes: names,
+        runners: names,
+        schedules: whole(),
+        due: whole('schedules that are due and have not begun'),
+        running: whole(),
+        failing: whole(),
+        isBlocked: flag(),
+        isPaused: flag(),
+        waitingSince: orNull(whole('since when a due schedule has waited, in milliseconds since 1970')),
+      }),
+      { concurrency: whole('the sum for all runners') },
+    ),
   ),
   schedules: list(
     object({ ...cronProperties, at: orNull(milliseconds), data: orNull(text('a short text for people')) }),

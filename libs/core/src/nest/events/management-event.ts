@@ -10,6 +10,7 @@ export type ManagementAction =
   | `partition.${'resolve' | 'export'}`
   | 'lock.release'
   | 'recovery.set'
+  | 'runs.delete'
   | 'voters.recover';
 
 /** An operator has changed or exported something through `@nest-cluster/management`. Only the node that took the request emits it. */

@@ -13,6 +13,8 @@ import type {
   LoadHistoryResponse,
   LocksResponse,
   NodeDetailResponse,
+  RunCountsResponse,
+  RunsResponse,
   ScheduleCountsResponse,
   SchedulesResponse,
 } from '@nest-cluster/management';
@@ -83,6 +85,9 @@ export class Api {
       'GET',
       `/schedules/counts${handler && `?${new URLSearchParams({ handler })}`}`,
     );
+  runs = (query: Record<string, string>) =>
+    this.call<RunsResponse>('GET', `/runs?${new URLSearchParams(query)}`);
+  runCounts = (query: string) => this.call<RunCountsResponse>('GET', `/runs/counts?${query}`);
   changeJob = (kind: string, name: string, action: string) =>
     this.call('POST', `/${kind}/${encodeURIComponent(name)}/${action}`);
   stepDown = () => this.call('DELETE', '/leader');

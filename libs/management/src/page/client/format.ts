@@ -50,3 +50,12 @@ export function named(names: readonly string[], shown = 6): string {
   const rest = names.length - shown;
   return names.slice(0, shown).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
 }
+
+/** Like `duration`, with milliseconds for a short one. */
+export function exactDuration(ms: number): string {
+  return ms < 10_000 ? `${Math.max(0, Math.round(ms))} ms` : duration(ms);
+}
+
+export function dateTime(at: number): string {
+  return new Date(at).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
+}

@@ -20,7 +20,7 @@ export class HandlerList {
     show(part('handlers'), handlers.length > 0);
     arrange(
       part('schedule-handlers'),
-      handlers,
+      [...handlers].sort((one, other) => rankTrouble(other) - rankTrouble(one)),
       ({ name }) => name,
       ({ name }) => this.makeRow(name),
       fillRow,
@@ -40,6 +40,7 @@ export class HandlerList {
       button(name, filter, { class: 'name' }),
       ' ',
       element('span', { class: 'facts grow' }),
+      element('span', { class: 'small concurrency' }),
       pause,
     );
   }
@@ -48,6 +49,10 @@ export class HandlerList {
     await attempt(`the handler ${name} was ${action}d`, () => this.api.changeJob('handlers', name, action));
     this.changed();
   }
+}
+
+function rankTrouble({ failing, isBlocked }: ScheduleHandlerStatus): number {
+  return failing > 0 ? 2 : Number(isBlocked);
 }
 
 function nameNodes(names: readonly string[]): string {
@@ -70,6 +75,7 @@ function fillRow(row: Element, handler: ScheduleHandlerStatus): void {
     due + running > 0 && runners.length > 0 && `on ${nameNodes(runners)}`,
   ];
   setText(find('.facts'), facts.filter(Boolean).join(', '));
+  setText(find('.concurrency'), handler.concurrency ? `concurrency ${quantity(handler.concurrency)}` : '');
   setText(find('.pause'), isPaused ? 'Resume' : 'Pause');
   find('.name').setAttribute('aria-pressed', String(name === parameterOf('handler')));
 }

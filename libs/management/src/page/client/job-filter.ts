@@ -24,10 +24,16 @@ export function areMany(counts: ScheduleCountsResponse | undefined): boolean {
 /** Among many schedules, the query uses what their index can answer: the start of the name, and those that keep failing. */
 export function queryOf({ state, search, handler }: JobFilter, usesIndex: boolean): string {
   const prefix = search && handler && !search.startsWith(`${handler}/`) ? `${handler}/${search}` : search;
+  const condition = state === 'due' ? { due: 'true' } : { state };
   const query = usesIndex
-    ? { handler, prefix, ...(state === 'failed' ? { failing: 'true' } : { state }) }
-    : { handler, search, state };
+    ? { handler, prefix, ...(state === 'failed' ? { failing: 'true' } : condition) }
+    : { handler, search, ...condition };
   return String(new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')));
+}
+
+/** A job waits for no place, so it is due only while no node runs it. */
+export function isInState(job: CronResponse, state: string): boolean {
+  return !state || job.state === (state === 'due' ? 'blocked' : state);
 }
 
 /** An empty state stands for all. */
@@ -38,13 +44,13 @@ export function countOf(
   counts: ScheduleCountsResponse,
 ): FilterCount {
   const { count, isLowerBound } = countSchedules(state, handlers, counts);
-  return { count: count + jobs.filter((job) => !state || job.state === state).length, isLowerBound };
+  return { count: count + jobs.filter((job) => isInState(job, state)).length, isLowerBound };
 }
 
 function countSchedules(state: string, handlers: Handlers, counts: ScheduleCountsResponse): FilterCount {
   const sumOf = (count: (handler: Handlers[number]) => number): number =>
     handlers.reduce((sum, handler) => sum + count(handler), 0);
-  const exact: Record<string, number> = { '': counts.total };
+  const exact: Record<string, number> = { '': counts.total, due: sumOf(({ due }) => due) };
   const seen: Record<string, number> = { ...counts.states };
   if (areMany(counts)) exact['failed'] = sumOf(({ failing }) => failing);
   if (counts.isPartial) {

@@ -5,10 +5,10 @@ import type { Finding } from './diagnosis.js';
 import { arrange, button, field, part, setText, show } from './dom.js';
 import { counted, named, quantity } from './format.js';
 import { HandlerList } from './handler-list.js';
-import { areMany, countOf, queryOf, type JobFilter } from './job-filter.js';
+import { areMany, countOf, isInState, queryOf, type JobFilter } from './job-filter.js';
 import { fillJobRow, jobRow, kindOf, type ShownJob } from './job-row.js';
 import { JobSelection } from './job-selection.js';
-import { bindField, currentView, parameterOf, setParameters } from './route.js';
+import { addressOf, bindField, currentView, parameterOf, setParameters } from './route.js';
 import { showToast } from './toast.js';
 
 const SCHEDULES_PER_PAGE = 50;
@@ -16,7 +16,7 @@ const PAGE_MAX = 1_000;
 /** Each selected schedule takes a request of its own. */
 const SELECTED_MAX = 10_000;
 const FINDINGS_MAX = 3;
-const STATES = ['', 'failed', 'retrying', 'blocked', 'running', 'scheduled', 'paused', 'disabled'];
+const STATES = ['', 'failed', 'retrying', 'blocked', 'due', 'running', 'scheduled', 'paused', 'disabled'];
 
 export class JobList {
   /** The page reports the first failure, before the nodes warn. */
@@ -52,6 +52,11 @@ export class JobList {
       else this.selection.clear();
       this.draw();
     });
+  }
+
+  /** The names of the jobs and handlers that can have a history. */
+  get methods(): readonly string[] {
+    return [...this.page.handlers, ...this.jobs.filter(({ recorded }) => recorded)].map(({ name }) => name);
   }
 
   /** A slow search is not repeated before it has ended. */
@@ -92,9 +97,7 @@ export class JobList {
   private get matchingJobs(): readonly ShownJob[] {
     const [state, search] = [parameterOf('state'), parameterOf('search').toLowerCase()];
     if (parameterOf('handler')) return [];
-    return this.jobs.filter(
-      (job) => (!state || job.state === state) && job.name.toLowerCase().includes(search),
-    );
+    return this.jobs.filter((job) => isInState(job, state) && job.name.toLowerCase().includes(search));
   }
 
   private get shown(): readonly ShownJob[] {
@@ -241,15 +244,17 @@ export class JobList {
     show(part('schedules-next'), cursor !== null);
     const nothing =
       cursor === null ? 'No schedule matches.' : 'None of these schedules matches. Next searches on.';
-    setText(part('schedules-page'), schedules.length > 0 ? `Page ${this.cursors.length + 1}` : nothing);
+    const some =
+      parameterOf('state') === 'due' ? 'These have waited longest.' : `Page ${this.cursors.length + 1}`;
+    setText(part('schedules-page'), schedules.length > 0 ? some : nothing);
+    show(part('schedules-past'), parameterOf('search') !== '');
+    part('schedules-past').setAttribute('href', addressOf('runs', { handler, name: parameterOf('search') }));
     this.handlers.draw(handlers);
     this.drawRows('schedule-list', schedules);
   }
 
   private drawRows(list: string, jobs: readonly ShownJob[]): void {
-    const { selection, pausedHandlers } = this;
-    const isHandlerPaused = (job: ShownJob): boolean =>
-      kindOf(job) === 'schedules' && pausedHandlers.some((name) => job.name.startsWith(`${name}/`));
+    const { selection, page } = this;
     const select = (job: ShownJob, isSelected: boolean): void => {
       selection.selectJobs([job], isSelected);
       selection.drawBar(this.shown);
@@ -267,7 +272,9 @@ export class JobList {
       (row, job) =>
         fillJobRow(row, job, Date.now(), {
           isSelected: selection.has(job),
-          isHandlerPaused: isHandlerPaused(job),
+          handler: page.handlers.find(
+            ({ name }) => kindOf(job) === 'schedules' && job.name.startsWith(`${name}/`),
+          ),
         }),
     );
   }

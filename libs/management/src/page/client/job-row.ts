@@ -1,12 +1,15 @@
 /** One job or schedule in one line. A click on its name opens its data, its error with the stack, and its last runs. */
+import type { ScheduleHandlerStatus } from '@nest-cluster/core';
 import type { CronResponse } from '@nest-cluster/management';
 import { arrange, button, element, setText, show } from './dom.js';
-import { counted, duration, named } from './format.js';
+import { counted, dateTime, duration, exactDuration, named } from './format.js';
+import { explainDelay } from './lateness.js';
+import { addressOf } from './route.js';
+import { RESULT_SIGNS } from './run-row.js';
 
 export type ShownJob = CronResponse & { readonly at?: number | null; readonly data?: string | null };
 export type JobAction = 'run' | 'pause' | 'resume' | 'cancel';
 
-const RUN_SIGNS = { done: '✓', failed: '✕', interrupted: '!' } as const;
 const MARKS_MAX = 5;
 const RUN_COLUMNS = ['Started', 'Duration', 'Node', 'Attempt', 'Result', 'Error'];
 
@@ -40,6 +43,7 @@ export function jobRow(
     line('stack'),
     line('data'),
     element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': `Runs of ${name}` }, table),
+    element('a', { class: 'past', href: addressOf('runs', { name }) }, 'History of its runs'),
   );
   const toggle = (): void => {
     opener.setAttribute('aria-expanded', String(details.hidden));
@@ -65,6 +69,7 @@ export function jobRow(
       pause,
       button('Delete…', () => act('cancel'), { class: 'danger' }),
     ),
+    line('small delay'),
     details,
   );
 }
@@ -73,7 +78,10 @@ export function fillJobRow(
   row: Element,
   job: ShownJob,
   now: number,
-  { isSelected, isHandlerPaused }: { readonly isSelected: boolean; readonly isHandlerPaused: boolean },
+  {
+    isSelected,
+    handler,
+  }: { readonly isSelected: boolean; readonly handler: ScheduleHandlerStatus | undefined },
 ): void {
   const { history, next, running, recorded, nodes } = job;
   const [latest] = history;
@@ -93,6 +101,7 @@ export function fillJobRow(
     '.badge': job.state,
     '.next': running && job.state === 'running' ? `runs for ${duration(now - running.startedAt)}` : upcoming,
     '.last': (ended ?? 'no run yet') + (job.missed > 0 ? `; ${job.missed} missed` : ''),
+    '.delay': explainDelay(job, handler, now),
     '.pause': job.paused ? 'Resume' : 'Pause',
     '.timing': [
       timing,
@@ -116,7 +125,8 @@ export function fillJobRow(
   (find('input') as HTMLInputElement).checked = isSelected;
   for (const selector of ['input', '.actions']) show(find(selector), takesAction(job, 'run'));
   // Resuming one schedule does not end the pause of its handler.
-  show(find('.pause'), !isHandlerPaused);
+  show(find('.pause'), !handler?.isPaused);
+  show(find('.past'), recorded);
   show(find('.danger'), takesAction(job, 'cancel'));
   find('.last').classList.toggle('bad', job.failures > 0);
   show(find('.stack'), failed !== undefined);
@@ -124,7 +134,7 @@ export function fillJobRow(
   find('.marks').replaceChildren(
     ...history
       .slice(0, MARKS_MAX)
-      .map(({ result }) => element('span', { class: result }, RUN_SIGNS[result]))
+      .map(({ result }) => element('span', { class: result }, RESULT_SIGNS[result]))
       .reverse(),
   );
   arrange(
@@ -145,16 +155,11 @@ function pastRunRow({
   error,
 }: CronResponse['history'][number]): Element {
   const ms = endedAt - (startedAt ?? endedAt);
-  const times =
-    startedAt === null ? ['–', '–'] : [dateTime(startedAt), ms < 10_000 ? `${ms} ms` : duration(ms)];
-  const cells = [...times, node, String(attempt ?? '–'), `${RUN_SIGNS[result]} ${result}`, error ?? ''];
+  const times = startedAt === null ? ['–', '–'] : [dateTime(startedAt), exactDuration(ms)];
+  const cells = [...times, node, String(attempt ?? '–'), `${RESULT_SIGNS[result]} ${result}`, error ?? ''];
   return element(
     'tr',
     {},
     ...cells.map((text, index) => element('td', { 'data-label': RUN_COLUMNS[index] }, text)),
   );
-}
-
-function dateTime(at: number): string {
-  return new Date(at).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
 }

@@ -17,6 +17,7 @@ import { drawConnection, drawOverview } from './overview.js';
 import { PartitionList } from './partition-list.js';
 import { currentView, onRoute, showView } from './route.js';
 import { RunChart } from './run-chart.js';
+import { RunList } from './run-list.js';
 import { drawTimeline } from './timeline.js';
 import { drawTopology } from './topology.js';
 import { AccessToken } from './access-token.js';
@@ -44,6 +45,7 @@ class Page {
   private readonly load = new LoadCharts(this.api);
   private readonly jobs = new JobList(this.api, () => this.draw());
   private readonly runs = new RunChart(this.api);
+  private readonly pastRuns = new RunList(this.api);
   private readonly elections = new ElectionList(this.api);
   private readonly partitions = new PartitionList(this.api, () => this.askNow());
   private cluster: ClusterResponse | undefined;
@@ -130,6 +132,7 @@ class Page {
     if (view === 'overview' || this.log.hasGap) void this.readHistory();
     if (view === 'overview') void this.load.load();
     if (view === 'jobs') void this.runs.load();
+    if (view === 'runs') this.pastRuns.refresh();
     if (view === 'nodes' && !this.cluster.engine) void this.nodes.look();
     if (view === 'locks') for (const list of [this.locks, this.elections, this.groups]) void list.load();
   }
@@ -211,6 +214,7 @@ class Page {
     const view = currentView();
     drawOverview(cluster, now, this.jobs.findings);
     if (view === 'overview') this.load.drawMenus(cluster.nodes);
+    if (view === 'runs') this.pastRuns.drawFilters(this.jobs.methods);
     if (view === 'store') this.store.followRoute(cluster.store.ready);
     if (view === 'events') this.log.drawSoon();
     if (view !== 'nodes') return;

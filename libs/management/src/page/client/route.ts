@@ -1,7 +1,7 @@
 /** The address holds the view and its filters, as in `#/jobs?state=failed`, so a link or a reload shows the same. */
 import { field, part, show } from './dom.js';
 
-const VIEWS = ['overview', 'nodes', 'jobs', 'store', 'locks', 'events'] as const;
+const VIEWS = ['overview', 'nodes', 'jobs', 'runs', 'store', 'locks', 'events'] as const;
 /** Time between the last typed character and the search, in milliseconds. */
 const TYPING_MS = 200;
 

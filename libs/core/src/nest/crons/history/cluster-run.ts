@@ -82,6 +82,7 @@ export interface RunFilter {
 
 const TIME_MAX = 1e14 - 1;
 export const ALL_TIMES = { from: firstRunIdAt(0), before: firstRunIdAt(TIME_MAX) } as const;
+export const RUN_CURSOR = /^\d{14}[\da-f]{18}$/;
 const CALL = 'crons.listRuns()';
 
 /** Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`. */
@@ -92,7 +93,7 @@ export function readRunQuery(query: RunQuery): RunFilter {
   const { result, after } = query;
   const [handler, name] = [query.handler ?? undefined, query.name ?? undefined];
   for (const key of [handler, name]) if (key !== undefined) checkKey(key, STORE_DEFAULTS.keyBytesMax);
-  if (after && !/^\d{14}[\da-f]{18}$/.test(after))
+  if (after && !RUN_CURSOR.test(after))
     throw invalidOption(`after of ${CALL}`, after, 'the next of the page before');
   const until = readTime('until', query.until) ?? ALL_TIMES.before;
   return {

@@ -180,6 +180,27 @@ export class JobStatus {
     return page;
   }
 
+  /** The due schedules that have waited longest for their start. */
+  async listDue(handler: string | undefined, limit: number): Promise<CronStatus[]> {
+    const { index } = this.records;
+    const found: CronStatus[] = [];
+    for (const { name, isPaused } of this.handlers()) {
+      if (isPaused || (handler ?? name) !== name) continue;
+      if (index.isActive)
+        for (const [key, stored] of await index.listDue(name, limit))
+          found.push(this.describe(key, readable(stored)));
+      else
+        for (const key of this.records.keysOf(handlerKeyOf(name))) {
+          const record = this.records.readable(key);
+          if (record && waitingSinceOf(record) <= this.clock.now()) found.push(this.describe(key, record));
+        }
+    }
+    return found
+      .filter(({ waitingSince, running }) => waitingSince !== null && !running?.owner)
+      .sort((one, other) => Number(one.waitingSince) - Number(other.waitingSince))
+      .slice(0, limit);
+  }
+
   isOffered(method: string): boolean {
     return this.local.all.has(method) || this.placement.isOffered(method);
   }

@@ -215,6 +215,20 @@ export class IndexedSchedules {
     }
   }
 
+  /** The first due schedules of a handler, each with its key. */
+  async listDue(handler: string, limit: number): Promise<(readonly [key: string, stored: StoredRecord])[]> {
+    const query = {
+      handler,
+      state: 'waiting',
+      until: Math.floor(this.clock.now()),
+      limit,
+      includesHeld: true,
+    } as const;
+    const [rows = []] =
+      (await this.opened?.requests.ask((index, signal) => index.due([query], signal))) ?? [];
+    return rows.map((row) => [handlerKeyOf(row.id), storedOf(row)]);
+  }
+
   async read(key: string): Promise<StoredRecord | undefined> {
     return this.opened?.records.read(key);
   }

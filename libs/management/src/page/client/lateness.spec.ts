@@ -1,0 +1,19 @@
+import { explainDelay } from './lateness.js';
+
+const JOB = { state: 'scheduled', next: 0, at: 0, nodes: ['a'], running: null, paused: false } as const;
+const HANDLER = { name: 'mail', runners: ['a'], running: 2, due: 5, concurrency: 2, isPaused: false };
+const RUN = { node: 'a', scheduledAt: 0, startedAt: 0, attempt: 1 };
+
+it.each([
+  [/^$/, { next: 59_000 }, {}],
+  [/^$/, { state: 'failed', next: null }, {}],
+  [/^$/, { state: 'running', next: null, running: RUN }, {}],
+  [/still under way on a/, { state: 'running', running: RUN }, {}],
+  [/No node has its method/, { state: 'blocked', nodes: [] }, {}],
+  [/mail is paused/, { state: 'paused', paused: true, next: null }, { isPaused: true }],
+  [/No node takes it/, {}, { runners: [] }],
+  [/free place.* concurrency of 2/, {}, {}],
+  [/open transaction/, {}, { running: 0 }],
+] as const)('explains a delay with %s for %j', (text, job, handler) => {
+  expect(explainDelay({ ...JOB, ...job }, { ...HANDLER, ...handler }, 60_000)).toMatch(text);
+});

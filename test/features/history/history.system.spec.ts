@@ -1,0 +1,144 @@
+/** The history of runs on real servers that refuse it. */
+import { Client } from 'pg';
+import { ClusterCrons, OnClusterSchedule, type ClusterEngine, type ClusterTick } from '@nest-cluster/core';
+import { postgresEngine } from '@nest-cluster/postgres';
+import { redisEngine } from '@nest-cluster/redis';
+import { Scope, works } from '../../integration/engines/nodes.js';
+import {
+  describePostgres,
+  execute,
+  PostgresServer,
+  urlOf,
+} from '../../integration/engines/postgres-server.js';
+import { ask, describeRedis, startRedis } from '../../integration/engines/redis-server.js';
+import { until } from '../../support/until.js';
+
+const TABLE = 'nest_cluster.nest_cluster_runs';
+const scope = Scope.ofEachTest();
+const ran: string[] = [];
+let crons: ClusterCrons;
+
+class Mails {
+  @OnClusterSchedule('mail')
+  send({ name }: ClusterTick): void {
+    ran.push(name);
+  }
+}
+
+async function start(engine: ClusterEngine, keepRunsMs = 3_600_000): Promise<void> {
+  const [node] = await scope.replicas([engine], { schedules: 'indexed', keepRunsMs, sessionMs: 15_000 }, [
+    Mails,
+  ]);
+  await works(node!);
+  crons = node!.get(ClusterCrons);
+  await expectEachRunsOnce('first', 1);
+  await crons.listRuns();
+}
+
+async function expectEachRunsOnce(prefix: string, length: number): Promise<void> {
+  const names = Array.from({ length }, (_, at) => prefix + at);
+  ran.length = 0;
+  await Promise.all(names.map((name) => crons.schedule('mail', { name, delay: 0 })));
+  await until('all have ended', async () => (await crons.listSchedules()).length === 0);
+  expect(ran.sort()).toEqual(names.sort());
+}
+
+/** More runs end than the nodes keep without the engine. */
+async function expectGap(warning: RegExp): Promise<void> {
+  const begun = Date.now();
+  await expectEachRunsOnce('refused', 130);
+  await scope.logged(warning);
+  const { runs, keptSince } = await crons.listRuns({ limit: 1_000 });
+  expect([runs.length, keptSince! > begun]).toEqual([101, true]);
+}
+
+describePostgres('the history of runs in PostgreSQL', () => {
+  let server: PostgresServer;
+  const run = (sql: string) => execute(server.port, sql);
+  const engineOf = (login?: string) => postgresEngine({ url: urlOf(server.port, login), leaseMs: 15_000 });
+
+  async function begin(login?: string): Promise<Client> {
+    const client = new Client(urlOf(server.port, login));
+    scope.defer(() => client.end());
+    await client.connect();
+    await client.query('begin');
+    return client;
+  }
+
+  async function cancelIn(transaction: Client, end: string): Promise<string[]> {
+    await crons.schedule('mail', { name: 'later', delay: '1d' });
+    await crons.cancel('mail', 'later', { transaction });
+    expect((await transaction.query(end)).command).toBe(end);
+    return (await crons.listRuns({ name: 'later' })).runs.map(({ result }) => result);
+  }
+
+  beforeAll(async () => {
+    server = await PostgresServer.start();
+    await run(`create role shop login password 'shop'`);
+  });
+  afterAll(() => server.close());
+  beforeEach(() => run('drop schema if exists nest_cluster cascade'));
+
+  it('gets its table only when it is on, with the grants of the others, and all work goes on without them (H1)', async () => {
+    await start(engineOf(), 0);
+    expect([
+      await crons.deleteRuns('mail', 'first0'),
+      await run(`select to_regclass('${TABLE}') as found`),
+    ]).toEqual([0, [{ found: null }]]);
+    await run(
+      'grant usage on schema nest_cluster to shop; grant select, insert, update, delete on all tables in schema nest_cluster to shop',
+    );
+    await scope.close();
+    await start(engineOf());
+    await crons.deleteRuns('mail', 'first0');
+    await scope.close();
+    await start(engineOf('shop:shop'));
+    await run(`revoke insert on ${TABLE} from shop`);
+    await expectGap(/all work goes on.*grant select, insert, update, delete on .*nest_cluster_runs to shop/);
+    expect(await cancelIn(await begin('shop:shop'), 'COMMIT')).toEqual([]);
+    await run(`drop table ${TABLE}`);
+    await expectEachRunsOnce('without', 5);
+    expect(await cancelIn(await begin('shop:shop'), 'COMMIT')).toEqual([]);
+  });
+
+  it('follows a transaction, begins anew without its table, and does not wait for a lock on it (H1, H2)', async () => {
+    await start(engineOf());
+    expect([await cancelIn(await begin(), 'ROLLBACK'), await cancelIn(await begin(), 'COMMIT')]).toEqual([
+      [],
+      ['cancelled'],
+    ]);
+    const droppedAt = Date.now();
+    await run(`drop table ${TABLE}`);
+    await expectEachRunsOnce('dropped', 20);
+    const { runs, keptSince } = await crons.listRuns();
+    expect([runs.length, keptSince! >= droppedAt]).toEqual([20, true]);
+    await (await begin()).query(`lock table ${TABLE}`);
+    await expectEachRunsOnce('locked', 50);
+  });
+});
+
+describeRedis('the history of runs in Redis', () => {
+  it('leaves the last of the memory to the schedules, and needs no further permission (H1)', async () => {
+    const { port } = scope.own(await startRedis());
+    const commands =
+      'eval info time getrange set hset hgetall hdel pttl pexpire publish subscribe unsubscribe evalsha hget hscan del xadd xrange scan hlen hsetnx zadd zrem zcard zlexcount zrangebylex';
+    await ask(
+      port,
+      'ACL',
+      'SETUSER',
+      'shop',
+      'on',
+      '>shop',
+      '~nest-cluster:*',
+      '&nest-cluster:*',
+      ...commands.split(' ').map((name) => `+${name}`),
+    );
+    await start(redisEngine({ url: `redis://shop:shop@127.0.0.1:${port}` }));
+    await ask(port, 'SETRANGE', 'ballast', '40000000', 'x');
+    const [, used] = /used_memory:(\d+)/.exec(await ask(port, 'INFO', 'memory')) ?? [];
+    await ask(port, 'CONFIG', 'SET', 'maxmemory', String(Math.round(Number(used) / 0.85)));
+    await expectGap(/all work goes on.*raise maxmemory/);
+    await ask(port, 'CONFIG', 'SET', 'maxmemory', '1');
+    expect(await crons.deleteRuns('mail', 'first0')).toBe(1);
+  });
+});
