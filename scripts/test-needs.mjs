@@ -57,6 +57,7 @@ const NEEDS = {
   'test/cluster/start': ['SQLite'],
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
+  'test/features/history/history-rollback': ['the git history', 'tar'],
   'test/hosts/': ['root', 'ip', 'nft'],
   'test/hosts/epmd': ['epmd'],
   'test/integration/dns': ['nsd'],

@@ -1,4 +1,6 @@
 /** The history of runs on real servers that refuse it. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Client } from 'pg';
 import { ClusterCrons, OnClusterSchedule, type ClusterEngine, type ClusterTick } from '@nest-cluster/core';
 import { postgresEngine } from '@nest-cluster/postgres';
@@ -99,6 +101,13 @@ describePostgres('the history of runs in PostgreSQL', () => {
     await run(`drop table ${TABLE}`);
     await expectEachRunsOnce('without', 5);
     expect(await cancelIn(await begin('shop:shop'), 'COMMIT')).toEqual([]);
+    const page = readFileSync(join(__dirname, '../../../docs/deploy/orms.md'), 'utf8');
+    await run(/create table if not exists \S+_runs[^`]+/.exec(page)![0]);
+    await expectEachRunsOnce('migrated', 1);
+    await until(
+      'the table of the manual is in use',
+      async () => (await run(`select from ${TABLE}`)).length > 0,
+    );
   });
 
   it('follows a transaction, begins anew without its table, and does not wait for a lock on it (H1, H2)', async () => {

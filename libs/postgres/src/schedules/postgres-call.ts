@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import {
   ClusterError,
   type IndexedSchedule,
+  type RunRow,
   type ScheduleHold,
   type ScheduleRow,
   type ScheduleTransaction,
@@ -14,6 +15,7 @@ import type { Table } from '../client/table.js';
 import { bytesOf, textOf } from '../store/entry-table.js';
 import { firstRowOf, type TransactionClient } from './transaction-client.js';
 import { TransactionMark } from './transaction-mark.js';
+import { listOfRuns } from '../history/statements.js';
 import type { TransactionStatements } from './transaction-statements.js';
 
 /** The codes for a missing table and a missing schema. Each ORM keeps the code of the server in another place of its error. */
@@ -74,6 +76,13 @@ export class PostgresCall implements ScheduleTransaction {
     const found = bytes === undefined ? undefined : { id, revision: Number(revision), bytes: bytesOf(bytes) };
     this.held = hold === 'change' ? found : undefined;
     return found;
+  }
+
+  async appendRuns(runs: readonly RunRow[]): Promise<boolean> {
+    const [check, append] = this.target.sql.appendRuns();
+    return (
+      (await this.ask(check, [])) === 'true' && (await this.ask(append, [listOfRuns([{ runs }])])) === 'done'
+    );
   }
 
   async write({ id, expected, row }: ScheduleWrite): Promise<boolean> {

@@ -8,6 +8,7 @@
 import type { ScheduleHold } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
 import { list } from '../store/entry-table.js';
+import { insertRuns, MAY_INSERT_RUNS } from '../history/statements.js';
 import { literalOf } from './transaction-client.js';
 import { MARK } from './transaction-mark.js';
 
@@ -108,6 +109,11 @@ export class TransactionStatements {
   delete(): string {
     const condition = `cluster = ${this.cluster} and id = ${ID} and exists (select from allowed)`;
     return guarded(`'done'`, `deleted as (delete from ${this.table} where ${condition})`);
+  }
+
+  appendRuns(): readonly [check: string, append: string] {
+    const kept = `kept as (${insertRuns(this.cluster, '$3')}, allowed on conflict do nothing)`;
+    return [guarded(`${MAY_INSERT_RUNS}::text`), guarded(`'done'`, kept)];
   }
 
   /**
