@@ -40,7 +40,6 @@ export class RunList {
     const isNew = location.hash !== this.address;
     this.address = location.hash;
     if (isNew || this.request === undefined) void this.load(isNew ? [] : this.cursors);
-    void this.chart.refresh(parameterOf('handler'), parameterOf('period') || 'week');
   }
 
   /** `methods`: the names of the jobs and handlers. */
@@ -106,6 +105,7 @@ export class RunList {
       addressOf('jobs', { handler: parameterOf('handler'), search: parameterOf('name') }),
     );
     this.drawRows(page);
+    void this.chart.refresh(parameterOf('handler'), parameterOf('period') || choosePeriod(keptSince));
   }
 
   private drawRows({ runs, cursor }: Pick<RunsResponse, 'runs' | 'cursor'>): void {
@@ -122,4 +122,10 @@ export class RunList {
       () => undefined,
     );
   }
+}
+
+/** A young history would fill only one bar of a week. */
+function choosePeriod(keptSince: number | null): string {
+  const hours = Math.round((Date.now() - (keptSince ?? 0)) / 60_000) / 60;
+  return ['hour', 'day'].find((period) => hours <= Number(PERIOD_HOURS[period])) ?? 'week';
 }

@@ -114,7 +114,9 @@ export class HistoryUpkeep {
           dueAt.set(task, runtime.mono() + Math.max(TICK_MS, TASK_MS[task] / 10));
           // An outage has warnings of its own.
           if (this.isMember && this.cluster.state === 'green')
-            this.keeper.warn(`all work goes on, but its runs may not be kept or pruned: ${messageOf(error)}`);
+            this.keeper.raiseWarning(
+              `all work goes on, but its runs may not be kept or pruned: ${messageOf(error)}`,
+            );
         },
       );
   }
@@ -135,7 +137,7 @@ export class HistoryUpkeep {
     const { log, startedAt } = this;
     if (startedAt === undefined && (await log.readOrigin()) !== undefined) return;
     if (startedAt === undefined)
-      this.keeper.warn('the history of runs was deleted in the engine, and begins anew');
+      this.keeper.raiseWarning('the history of runs was deleted in the engine, and begins anew');
     await log.writeOrigin(startedAt ?? this.clock.now());
     this.startedAt = undefined;
   }

@@ -88,7 +88,7 @@ export class RunKeeper {
       ({ type, history }) => {
         if (type !== 'done' || history === 'stored') return;
         if (history !== 'dropped') return this.enqueue(runs);
-        this.warn(
+        this.raiseWarning(
           'a transaction may not write to the history of runs, so its cancellations are missing there',
         );
         this.noteGap(runs);
@@ -129,7 +129,7 @@ export class RunKeeper {
     return this.nextFlush;
   }
 
-  warn(text: string): void {
+  raiseWarning(text: string): void {
     if (!this.isClosed) this.warnings.raise('CLUSTER_HISTORY_INCOMPLETE', text, { lastsMs: WARNING_MS });
   }
 
@@ -152,7 +152,7 @@ export class RunKeeper {
       const waiting = this.openWaiting(run);
       if (waiting.runs.length < WAITING_MAX) waiting.runs.push(run);
       else {
-        this.warn(`the history drops runs, because ${WAITING_MAX} wait to be stored`);
+        this.raiseWarning(`the history drops runs, because ${WAITING_MAX} wait to be stored`);
         this.noteGap([run]);
       }
     }
@@ -199,7 +199,7 @@ export class RunKeeper {
         runs.splice(0, batch.length);
       }
     } catch (error) {
-      this.warn(`all work goes on, but only its latest runs are kept, because ${messageOf(error)}`);
+      this.raiseWarning(`all work goes on, but only its latest runs are kept, because ${messageOf(error)}`);
     }
   }
 
@@ -208,7 +208,9 @@ export class RunKeeper {
     try {
       await this.changeHistory(method, (history) => withGap(withRuns(history, runs), gapBefore));
     } catch (error) {
-      return this.warn(`runs wait on this node until the history can store them: ${messageOf(error)}`);
+      return this.raiseWarning(
+        `runs wait on this node until the history can store them: ${messageOf(error)}`,
+      );
     }
     waiting.runs.splice(0, runs.length);
     if (waiting.runs.length === 0 && waiting.gapBefore === gapBefore) this.waiting.delete(method);
