@@ -32,6 +32,8 @@ export interface CronResponse {
     readonly scheduledAt: number;
     readonly startedAt: number;
     readonly attempt: number;
+    /** Since when it has waited for the lock, permit or rate limit of its method. */
+    readonly postponedAt?: number;
   } | null;
   /** The last run that has ended; null before the first one. */
   readonly last: CronStatus['last'];
@@ -132,6 +134,7 @@ export function responseOf(status: CronStatus, request: HttpRequest): CronRespon
     scheduledAt: running.scheduledAt,
     startedAt: running.startedAt,
     attempt: running.attempt,
+    ...(running.postponedAt !== undefined && { postponedAt: running.postponedAt }),
   };
   return {
     name,

@@ -323,7 +323,10 @@ const cronProperties = {
   paused: flag(),
   missed: whole('number of missed ticks since the start of the cluster'),
   running: orNull(
-    object({ node: text(), scheduledAt: milliseconds, startedAt: milliseconds, attempt: whole() }),
+    withOptional(
+      object({ node: text(), scheduledAt: milliseconds, startedAt: milliseconds, attempt: whole() }),
+      { postponedAt: milliseconds },
+    ),
   ),
   last: orNull(object(runEnd)),
   state: choice(...JOB_STATES),

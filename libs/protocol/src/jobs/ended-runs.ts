@@ -50,7 +50,7 @@ export function describeAttempt(end: Omit<RunEnd, 'endedAt'>, isCancelled = fals
 
 /** The runs that end when a node writes its result into this record. */
 export function runsOfEnd(record: CronRecord | undefined, end: RunEnd): readonly EndedRun[] {
-  const isCancelled = record?.isCancelled === true && isSameClaim(record.run, end.run);
+  const isCancelled = record !== undefined && hasCancelledRun(record) && isSameClaim(record.run, end.run);
   const attempt = describeAttempt(end, isCancelled);
   if (attempt) return [attempt];
   return isCancelled ? [describeUnbegun('cancelled', end.run.scheduledAt, end.endedAt)] : [];
@@ -61,7 +61,7 @@ export function runsOfDecision(before: CronRecord | undefined, change: JobChange
   const { missed, record } = change;
   const runs: EndedRun[] = [];
   if (before?.run?.owner && !isSameClaim(record?.run, before.run))
-    runs.push(describeClaim(before.run, before.isCancelled ? 'cancelled' : 'interrupted'));
+    runs.push(describeClaim(before.run, hasCancelledRun(before) ? 'cancelled' : 'interrupted'));
   // A repeated report has the same times, so it adds nothing.
   if (missed) runs.push({ ...describeUnbegun('missed', missed.since, missed.since), missed: missed.count });
   return runs;
@@ -95,6 +95,10 @@ export function describeClaim(
 
 function describeUnbegun(result: EndedRunResult, scheduledAt: number, startedAt: number): EndedRun {
   return describeClaim({ scheduledAt, startedAt, node: null, attempt: 0 }, result);
+}
+
+function hasCancelledRun({ isCancelled, run }: CronRecord): boolean {
+  return isCancelled === true || run?.isCancelled === true;
 }
 
 function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {

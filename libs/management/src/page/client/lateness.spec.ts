@@ -9,6 +9,11 @@ it.each([
   [/^$/, { state: 'failed', next: null }, {}],
   [/^$/, { state: 'running', next: null, running: RUN }, {}],
   [/still under way on a/, { state: 'running', running: RUN }, {}],
+  [
+    /rate limit of its method for 1 min/,
+    { state: 'retrying', next: 61_000, running: { ...RUN, postponedAt: 0 } },
+    {},
+  ],
   [/No node has its method/, { state: 'blocked', nodes: [] }, {}],
   [/mail is paused/, { state: 'paused', paused: true, next: null }, { isPaused: true }],
   [/No node takes it/, {}, { runners: [] }],

@@ -1,7 +1,7 @@
 /** Why a job or a schedule is late, as far as the numbers of its handler show that. */
 import type { ScheduleHandlerStatus } from '@nest-cluster/core';
 import type { CronResponse } from '@nest-cluster/management';
-import { named, quantity } from './format.js';
+import { duration, named, quantity } from './format.js';
 
 /** A shorter delay is usual, and the numbers of a handler are about as old, in milliseconds. */
 const LATE_MS = 3_000;
@@ -17,6 +17,8 @@ type Handler = Pick<
 /** Empty unless it is late. */
 export function explainDelay(job: Job, handler: Handler | undefined, now: number): string {
   const { state, nodes, running } = job;
+  if (state === 'retrying' && running?.postponedAt !== undefined)
+    return `It has waited for the lock, permit or rate limit of its method for ${duration(now - running.postponedAt)}.`;
   const dueAt = job.next ?? (state === 'paused' || state === 'retrying' ? job.at : undefined);
   const isLate = (dueAt ?? Infinity) < now - LATE_MS || (state === 'blocked' && handler === undefined);
   if (!isLate) return '';
@@ -28,6 +30,6 @@ export function explainDelay(job: Job, handler: Handler | undefined, now: number
   const { name, runners, due, concurrency } = handler;
   const load = `${name} runs ${quantity(handler.running)} on ${named(runners)}, with ${quantity(due)} due`;
   if (concurrency !== undefined && handler.running + due > concurrency && handler.running > 0)
-    return `It waits for a free place: ${load} and a concurrency of ${quantity(concurrency)}. Raise that, or use more nodes with runOn: 'any'.`;
+    return `It waits for a free place: ${load} and a concurrency of ${quantity(concurrency)}. Unless those runs wait for a lock or a rate limit, raise that, or use more nodes with runOn: 'any'.`;
   return `${load}. An open transaction may hold it, or the overview has a warning.`;
 }
