@@ -201,11 +201,12 @@ describe.each([
   });
 
   it('a deploy drops no tick of a backlog that has lasted for two days', async () => {
-    await stage.startWith(OnClusterSchedule('mail', { concurrency: 1 }));
+    await stage.startWith(OnClusterSchedule('mail', { concurrency: 1, attempts: 20 }));
     stage.work = aborted;
     await stage.add(5, { every: '1w', startAt: stage.cluster.now + 1_000 });
     await stage.cluster.advance(10_000);
-    await stage.pass(2 * DAY_MS);
+    // A jump suspends all nodes, so one of more than a day would be an outage that drops the ticks.
+    for (let step = 0; step < 3; step++) await stage.pass(0.7 * DAY_MS);
     stage.work = stage.lasting(0);
     await stage.leader.stop();
     await stage.cluster.advance(15_000);

@@ -18,13 +18,15 @@ import { isScheduleKey } from '../storing/records.js';
 import { ALL_METHODS, recordOfWait, waitKeyOf, waitOf } from '../storing/wait-records.js';
 
 const LOOK_MS = 2_000;
+/** A wait has ended after so many looks without it. One look may fall between two runs of a backlog. */
+const GAPS_MAX = 30;
 /** A record may lag behind its wait by this time, in milliseconds. */
 const LAG_MS = 300_000;
 
 @Injectable()
 export class WaitRecorder {
   /** Since when this node has seen each current wait, by method. */
-  private seen = new Map<string, number>();
+  private readonly seen = new Map<string, { readonly since: number; gaps: number }>();
   private timer: Cancel | undefined;
   private isWriting = false;
   private hasFailed = false;
@@ -51,26 +53,31 @@ export class WaitRecorder {
 
   private recordWaits(): void {
     const now = this.clock.now();
-    const methods = this.options.holdWork
-      ? [ALL_METHODS]
-      : [...this.jobs.all.keys()].filter((method) => this.isKeptWaiting(method, now));
-    this.seen = new Map(methods.map((method) => [method, this.seen.get(method) ?? now]));
-    for (const [method, since] of this.seen) {
+    const { holdWork } = this.options;
+    for (const method of holdWork ? [ALL_METHODS] : this.jobs.all.keys()) {
+      const dueAt = holdWork ? -Infinity : this.findWaitingWork(method, now);
+      const seen = this.seen.get(method) ?? { since: now, gaps: 0 };
+      if (dueAt > now) {
+        if (++seen.gaps > GAPS_MAX) this.seen.delete(method);
+        continue;
+      }
+      const { since } = seen;
+      this.seen.set(method, { since, gaps: 0 });
       const key = waitKeyOf(method);
       const stored = waitOf(this.records.readable(key));
       const isCovered = stored !== undefined && stored.since < since + LAG_MS && stored.until > now - LAG_MS;
-      if (since < now - LAG_MS && !isCovered && !this.isWriting)
+      if (Math.max(since, dueAt) < now - LAG_MS && !isCovered && !this.isWriting)
         void this.writeWait(key, { since, until: now });
     }
   }
 
-  /** Work that no node takes is in an outage, which the threshold is meant for. */
-  private isKeptWaiting(method: string, now: number): boolean {
+  /** Since when work has been kept waiting, or `Infinity`. Work that no node takes is in an outage, which the threshold is meant for. */
+  private findWaitingWork(method: string, now: number): number {
     const open = this.placement.offersOf(method).filter(({ state }) => state === 'open');
-    if (open.some(({ waitingSince }) => waitingSince !== undefined)) return true;
-    if (open.length === 0 || !isScheduleKey(method)) return false;
-    const { due, running } = this.records.countsOf(method, now);
-    return due > 0 && running > 0;
+    const announced = Math.min(...open.map(({ waitingSince = Infinity }) => waitingSince));
+    if (open.length === 0 || !isScheduleKey(method)) return announced;
+    const { due, dueAt, running } = this.records.countsOf(method, now);
+    return due > 0 && running > 0 ? Math.min(announced, dueAt) : announced;
   }
 
   /** The next look repeats a write that fails. */
