@@ -22,11 +22,13 @@ export class FailureStreak {
   private hasSucceeded = false;
   private isAlone = false;
 
+  /** One success ends the streak. */
   noteSuccess(): void {
     if (this.ticks.size > 0) this.ticks.clear();
     this.hasSucceeded = true;
   }
 
+  /** `tick` identifies the work, because the retries of one bad tick say nothing about the node. */
   noteFailure(tick: string, now: number): void {
     if (this.ticks.size === 0) this.firstAt = now;
     if (this.ticks.size < TICKS) this.ticks.add(tick);
