@@ -13,7 +13,7 @@ import { reviewAtOf } from './owed-ticks.js';
 import { leavingRecord, pausedRecord, scheduledRecord } from './requests.js';
 
 const timing = (everyMs: number, endAt = 1e12) => ({
-  expression: `${everyMs} ${endAt}`,
+  expression: `${everyMs} until ${endAt}`,
   timeZone: 'UTC',
   schedule: new Period(new Interval(everyMs, 0), 0, endAt),
 });
@@ -59,6 +59,12 @@ class Timeline {
 }
 
 describe('a due tick (C4)', () => {
+  it('stays due behind hundreds of others when the end date moves', () => {
+    const line = new Timeline({}, 1_000);
+    line.change(500_500, timing(1_000, 2e12));
+    expect([line.claim(500_600)?.scheduledAt, line.reported]).toEqual([0, 0]);
+  });
+
   it.each([
     ['succeeds once, however its end date moves', [4_000]],
     ['succeeds once or is reported, however its interval changes', [2_000, 4_000, 6_000]],

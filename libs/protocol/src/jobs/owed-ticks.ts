@@ -62,6 +62,11 @@ export function ticksBetween(instants: Instants, after: number, until: number): 
   };
 }
 
+/** The expression or interval and the time zone, without a start and an end. */
+function seriesOf({ plan }: CronRecord): string {
+  return plan.replace(/ (from|until) \S+/g, '');
+}
+
 export function hasTick(instants: Instants | null, at: number): boolean {
   return instants?.next(at - 1) === at;
 }
@@ -83,7 +88,10 @@ export function withDueTicks(
   const last = former.last(since, until);
   if (instants === null || !hasTick(instants, last)) return dropTicks(next, { count, since });
   const skipped = ticksBetween(instants, upTo, next.upTo);
-  if (count < MISSED_COUNT_MAX && skipped.count === count && skipped.since === since)
+  // A long backlog is not counted to its end, so its ticks are known to match only if nothing but the dates has changed.
+  const isComparable =
+    count < MISSED_COUNT_MAX || (seriesOf(record) === seriesOf(next) && instants.next(last) > next.upTo);
+  if (isComparable && skipped.count === count && skipped.since === since)
     return { ...next, upTo, nextAt: since };
   const earlier = { count: former.count(upTo, last, MISSED_COUNT_MAX), since };
   if (last > next.upTo) return dropTicks(next, earlier);
