@@ -4,18 +4,29 @@ import { copyDaysToRelease, DAYS_MS, runDays } from '../support/days.js';
 jest.setTimeout(DAYS_MS + 60_000);
 
 it('gets the work of new days done', async () => {
-  expect(await runDays(`--days ${process.env['DAYS'] ?? 300} --keep test-results/days`)).toMatch(
-    /^0 of \d+ days/m,
-  );
+  const args = [
+    '--days',
+    process.env['DAYS'] ?? '300',
+    '--keep',
+    'test-results/days',
+    '--former',
+    copyDaysToRelease('0.4.0'),
+  ];
+  const output = await runDays(args);
+  expect(output).toMatch(/^0 of \d+ days/m);
+  expect(output).not.toContain('It never happened');
 });
 
-it('finds the faults of 0.3.0', async () => {
-  const output = await runDays('--seed 3,4,23', copyDaysToRelease('0.3.0'));
-  for (const fault of [
-    '0 nodes work on the feed',
-    'a ready store lacks an update',
-    'the token of the wallet does not grow',
-    'a tick of report vanishes',
-  ])
-    expect(output).toContain(fault);
+it.each([
+  ['0.3.0', '0 nodes work on the feed', 1],
+  ['0.3.0', 'a ready store lacks an update', 1],
+  ['0.3.0', 'the token of the wallet does not grow', 1],
+  ['0.3.0', 'a tick of report vanishes', 1],
+  ['0.4.0', 'an attempt fails although its method was not called', 12],
+  ['0.4.0', 'a method begins after its run has ended', 2],
+  ['0.4.0', 'one replica uses up all attempts', 13],
+  ['0.4.0', 'the cache serves an outdated value', 19],
+])('finds in %s that %s', async (version, fault, seed) => {
+  const args = ['--seed', String(seed), '--days', '300', '--until', fault];
+  expect(await runDays(args, copyDaysToRelease(version))).toContain(fault);
 });

@@ -9,13 +9,21 @@ export const DAYS = join(root, 'test/days/dist');
 export const DAYS_MS = 1_200_000;
 
 /** Resolves with all that `npm run days` prints. */
-export function runDays(args: string, folder = DAYS): Promise<string> {
-  const command = ['--max-semi-space-size=64', join(folder, 'main.js'), ...args.split(' ')];
+export function runDays(
+  args: string | readonly string[],
+  folder = DAYS,
+  env: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  const command = [
+    '--max-semi-space-size=64',
+    join(folder, 'main.js'),
+    ...(typeof args === 'string' ? args.split(' ') : args),
+  ];
   return new Promise((resolve) => {
     execFile(
       process.execPath,
       command,
-      { env: {}, timeout: DAYS_MS, killSignal: 'SIGKILL' },
+      { env, timeout: DAYS_MS, killSignal: 'SIGKILL' },
       (_, output, errors) => resolve(output + errors),
     );
   });

@@ -1,22 +1,22 @@
 /** One process of the application. It uses only the public API, and is the same in virtual and in real time. */
 import 'reflect-metadata';
-import { Cluster, ClusterLeadership, ClusterModule, type ClusterOptions } from '@nest-cluster/core';
+import { ClusterModule, type ClusterOptions } from '@nest-cluster/core';
 import type { INestApplicationContext, LoggerService } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import type { Call, Order } from '../story/notes.js';
+import type { Order } from '../story/notes.js';
 import { defineAlerts, defineJobs } from './jobs.js';
 import { defineListeners } from './listeners.js';
 import { Runs } from './runs.js';
-import { Shop, WORLD } from './shop.js';
-import type { Surroundings } from './surroundings.js';
+import { DEPARTMENTS, Shop } from './shop.js';
+import { WORLD, type Surroundings } from './surroundings.js';
 
 export class Application {
   private readonly runs: Runs;
   private app: INestApplicationContext | undefined;
-  private lastStatus = '';
+  private shop: Shop | undefined;
 
   constructor(private readonly world: Surroundings) {
-    this.runs = new Runs(world);
+    this.runs = new Runs(world, () => this.shop);
   }
 
   async open(given: ClusterOptions, log: (text: string) => void): Promise<void> {
@@ -32,6 +32,9 @@ export class Application {
     const providers = [
       { provide: WORLD, useValue: world },
       Shop,
+      ...DEPARTMENTS,
+      // The shop is watched while its hooks still run.
+      { provide: 'watch', inject: [Shop], useFactory: (shop: Shop) => void (this.shop = shop) },
       defineAlerts(world),
       ...defineJobs(world, this.runs),
       ...defineListeners(world),
@@ -54,34 +57,10 @@ export class Application {
   obey(order: Order): void {
     if (order.type === 'trouble') this.runs.trouble = order;
     else if (order.type === 'hurry') this.runs.isHurried = true;
-    else if (this.app === undefined) return;
-    else if (order.type === 'call') void this.answer(this.app.get(Shop), order);
-    else this.noteStatus(this.app);
-  }
-
-  private async answer(shop: Shop, call: Call): Promise<void> {
-    const { note } = this.world;
-    note({ ...call, type: 'called' });
-    try {
-      note({ type: 'answered', id: call.id, result: await shop[call.verb](call) });
-    } catch (error) {
-      note({
-        type: 'refused',
-        id: call.id,
-        code: String(error instanceof Error && 'code' in error ? error.code : error),
-      });
+    else if (order.type === 'call') void (this.app && this.shop?.answer(order));
+    else {
+      this.shop?.noteLeader();
+      if (this.app) this.shop?.noteStatus();
     }
-  }
-
-  private noteStatus(app: INestApplicationContext): void {
-    const { state, warnings } = app.get(Cluster);
-    const status = {
-      state,
-      isLeader: app.get(ClusterLeadership).isLeader(),
-      warnings: warnings.map(({ code }) => code),
-    };
-    const text = JSON.stringify(status);
-    if (text !== this.lastStatus) this.world.note({ type: 'status', ...status });
-    this.lastStatus = text;
   }
 }

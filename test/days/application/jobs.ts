@@ -7,6 +7,8 @@ import {
   OnCronFailed,
   OnCronInterrupted,
   OnCronMissed,
+  WithLock,
+  WithRateLimit,
   type ClusterTick,
   type CronFailedEvent,
   type CronInterruptedEvent,
@@ -14,20 +16,22 @@ import {
 } from '@nest-cluster/core';
 import { Injectable, type Type } from '@nestjs/common';
 import type { Tick } from '../story/notes.js';
-import { JOBS, type Job } from '../story/story.js';
+import { JOBS, PERMITS, RATE, type Guard, type Job } from '../story/story.js';
 import type { Runs } from './runs.js';
-import type { Surroundings } from './surroundings.js';
+import { nameError, type Surroundings } from './surroundings.js';
 
 export function expressionOf(periodMs: number): string {
   return `*/${periodMs / 1_000} * * * * *`;
 }
 
 export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs): Type[] {
-  const { periodMs, api, concurrency } = story.setup;
+  const { periodMs, api, concurrency, guards } = story.setup;
   if (isApi && api === 'lacksJobs') return [];
   const options = { ...story.options, disabled: isApi };
   const { runOn: _runOn, ...onLeader } = options;
   const sweep = `sweep${code.methodRenames}`;
+  const given = (guard: Guard, decorator: MethodDecorator): MethodDecorator =>
+    guards.includes(guard) ? decorator : () => undefined;
 
   class Report {
     @ClusterCron(expressionOf(code.isHalved ? 2 * periodMs : periodMs), {
@@ -51,6 +55,7 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
   class Billing {
     @ClusterCron(expressionOf(periodMs), { ...onLeader, name: 'billing' })
     @LeaderOnly('billing')
+    @given('lock', WithLock('billing'))
     charge(tick: ClusterTick): Promise<void> {
       return runs.run('billing', tick);
     }
@@ -65,6 +70,9 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
 
   class Timer {
     @OnClusterSchedule('timer', { ...options, concurrency })
+    @given('lock', WithLock(({ data }: ClusterTick<number>) => `customer:${data % 3}`))
+    @given('permits', WithLock('mailer', { permits: PERMITS }))
+    @given('rate', WithRateLimit('mails', RATE))
     release(tick: ClusterTick): Promise<void> {
       return runs.run('timer', tick);
     }
@@ -96,13 +104,13 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
 export function defineAlerts({ note }: Surroundings): Type {
   class Alerts {
     @OnCronMissed()
-    noteMissed({ job, since, missed }: CronMissedEvent): void {
-      note({ type: 'missed', ...tickOf(job, since), count: missed });
+    noteMissed({ job, since, missed, isReplaced }: CronMissedEvent): void {
+      note({ type: 'missed', ...tickOf(job, since), count: missed, isReplaced });
     }
 
     @OnCronFailed()
-    noteFailed({ job, scheduledAt, isRepeated }: CronFailedEvent): void {
-      note({ type: 'failed', ...tickOf(job, scheduledAt), isRepeated });
+    noteFailed({ job, scheduledAt, isRepeated, attempt, error }: CronFailedEvent): void {
+      note({ type: 'failed', ...tickOf(job, scheduledAt), isRepeated, attempt, code: nameError(error) });
     }
 
     @OnCronInterrupted()

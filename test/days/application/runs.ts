@@ -1,8 +1,23 @@
-/** The body of all jobs and handlers. It takes its time, and gets into the trouble that the story asks for. */
-import { once } from 'node:events';
+/** The body of all jobs and handlers. It uses the cluster, takes its time, and gets into the trouble that the story asks for. */
 import type { ClusterTick } from '@nest-cluster/core';
-import type { Job, Trouble } from '../story/story.js';
-import type { Surroundings } from './surroundings.js';
+import type { Verb } from '../story/notes.js';
+import type { Job, Recipe, Trouble } from '../story/story.js';
+import type { Shop } from './shop.js';
+import { nameError, sleepUnlessAborted, type Surroundings } from './surroundings.js';
+
+const VERBS: Partial<Record<Recipe, Verb>> = {
+  counter: 'count',
+  wallet: 'deposit',
+  exports: 'export',
+  quotes: 'quote',
+  cache: 'fill',
+  books: 'sign',
+  messages: 'forward',
+};
+/** The calls of users have lower ids. */
+const IDS_PER_PROCESS = 1_000_000;
+/** A backlog of hours would cost too much if its runs used the cluster. */
+const RECENT_MS = 60_000;
 
 export class Runs {
   trouble: { readonly how: Trouble; readonly until: number } | undefined;
@@ -10,35 +25,57 @@ export class Runs {
   isHurried = false;
   private count = 0;
 
-  constructor(private readonly world: Surroundings) {}
+  constructor(
+    private readonly world: Surroundings,
+    private readonly findShop: () => Shop | undefined,
+  ) {}
 
-  async run(
-    job: Job,
-    { name, scheduledAt, attempt, token, data, signal }: ClusterTick,
-    finish?: () => Promise<void>,
-  ): Promise<void> {
-    const { note, pid } = this.world;
-    const run = { job, key: job === 'timer' ? name : '', dueAt: scheduledAt, run: `${pid}.${++this.count}` };
+  async run(job: Job, tick: ClusterTick, finish?: () => Promise<void>): Promise<void> {
+    const { name, scheduledAt, attempt, token, data, signal, isManual } = tick;
+    const { note, pid, now, story } = this.world;
+    const number = ++this.count;
+    const run = { job, key: job === 'timer' ? name : '', dueAt: scheduledAt, run: `${pid}.${number}` };
+    const shop = this.isHurried || now() - scheduledAt > RECENT_MS ? undefined : this.findShop();
+    const entries = story.recipes.includes('entries') ? shop?.data : undefined;
+    const noteAbort = (): void => note({ type: 'aborted', run: run.run, code: nameError(signal.reason) });
     let isDone = false;
-    note({ type: 'began', ...run, attempt, token, data });
+    note({ type: 'began', ...run, attempt, token, data, isManual, isAborted: signal.aborted });
+    signal.addEventListener('abort', noteAbort);
     try {
-      await this.work(signal);
+      entries?.readStamps(run.run);
+      await this.work(name, signal);
+      if (shop) await this.callShop(shop, pid * IDS_PER_PROCESS + number);
+      await entries?.writeStamp(run.run);
       await finish?.();
       isDone = true;
     } finally {
+      signal.removeEventListener('abort', noteAbort);
       note({ type: 'ended', ...run, isDone });
     }
   }
 
-  private async work(signal: AbortSignal): Promise<void> {
+  private async work(name: string, signal: AbortSignal): Promise<void> {
     const { now, sleep, random, story } = this.world;
     const leftMs = (this.trouble?.until ?? 0) - now();
+    if (leftMs > 0 && this.trouble?.how === 'break') throw new Error('the disk of this replica is full');
     const trouble = leftMs > 0 && random() < 0.7 ? this.trouble?.how : undefined;
     if (trouble === 'hang') return sleep(leftMs);
-    const ms = trouble === 'linger' ? leftMs : story.setup.runMs * random() ** 2;
-    signal.throwIfAborted();
-    if (ms > 0 && !this.isHurried) await Promise.race([sleep(ms), once(signal, 'abort')]);
+    const [, batchMs] = /^batch-(\d+)/.exec(name) ?? [];
+    // Behind a limit, a batch of long runs would make the evening long.
+    const isBrief =
+      this.isHurried && (story.setup.guards.length > 0 || story.setup.concurrency < 10 || !batchMs);
+    const usualMs = isBrief ? 0 : Number(batchMs ?? story.setup.runMs * random() ** 2);
+    const ms = trouble === 'linger' ? leftMs : usualMs;
+    if (ms > 0) await sleepUnlessAborted(this.world, ms, signal);
     signal.throwIfAborted();
     if (trouble === 'throw') throw new Error('the mail server is down');
+  }
+
+  /** The ledger judges such a call like that of a user. */
+  private async callShop(shop: Shop, id: number): Promise<void> {
+    const { random, story } = this.world;
+    const recipe = story.recipes[Math.floor(2 * random() * story.recipes.length)];
+    const verb = recipe && VERBS[recipe];
+    if (verb) await shop.answer({ id, verb, key: `${verb}-${id}`, dueAt: 0 });
   }
 }

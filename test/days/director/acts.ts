@@ -1,59 +1,53 @@
 /** Carries out the acts of a story. */
-import type { Code } from '../story/notes.js';
+import { STATUS_MS, type Code } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
-import { hasEngine, type Act, type Change, type Ending, type Story, type Target } from '../story/story.js';
+import { hasEngine, type Act, type Change, type Ending, type Story } from '../story/story.js';
+import type { Faults } from './faults.js';
 import type { Fleet, Replica } from './fleet.js';
 import type { Users } from './users.js';
 
 type ActOf<Type extends Act['type']> = Extract<Act, { type: Type }>;
 
-const FLAP_MS = 50;
 const GREEN_MS = 300_000;
-/** The status of a process is at most this old. */
-export const STATUS_MS = 2_000;
 
 export class Acts {
   /** No user calls before this time. */
   quietUntil = 0;
-  troubledUntil = 0;
-  disturbedUntil = 0;
 
   constructor(
     private readonly stage: Stage,
     private readonly fleet: Fleet,
     private readonly users: Users,
+    private readonly faults: Faults,
     private readonly story: Story,
   ) {}
 
   async perform(act: Act): Promise<void> {
-    const { stage, fleet } = this;
+    const { meanwhile = [] } = act;
+    await Promise.all([
+      this.carryOut(act),
+      ...meanwhile.map((fault) => this.stage.wait(fault.thenMs).then(() => this.carryOut(fault))),
+    ]);
+  }
+
+  /** Waits until no disturbance is left, and all processes are green. */
+  async awaitRecovery(): Promise<void> {
+    await this.awaitGreen(() => this.stage.now >= this.faults.disturbedUntil + STATUS_MS);
+  }
+
+  private async carryOut(act: Act): Promise<void> {
+    const { stage, fleet, users } = this;
     const { ms } = act;
     fleet.note({ type: 'act', deed: act.type, ms });
     switch (act.type) {
-      case 'cut': {
-        const replica = await this.find(act.who);
-        replica.process.cut(ms, act.isSilent);
-        return this.noteDisturbance(ms, replica.pid);
-      }
-      case 'block':
-        return this.block([await this.find(act.who)], ms);
-      case 'flap':
-        return this.flap(await this.find(act.who), ms);
       case 'suspend':
-        this.block(fleet.replicas, ms);
+        for (const replica of fleet.replicas) this.faults.block(replica, ms);
         return stage.wait(ms);
-      case 'slow':
-        stage.slowDown(act.latencyMs, ms);
-        return this.noteDisturbance(ms + act.latencyMs);
-      case 'outage':
-        stage.disturbStorage(act.how, ms);
-        return this.noteDisturbance(ms);
-      case 'trouble':
-        this.troubledUntil = Math.max(this.troubledUntil, stage.now + ms);
-        return fleet.orderAll({ type: 'trouble', how: act.how, until: stage.now + ms });
-      case 'restart':
-        if (this.story.setup.backend === 'mesh') await this.awaitGreen();
-        return this.restart([await this.find(act.who)], act.how, ms);
+      case 'restart': {
+        if (this.story.setup.backend === 'mesh') await this.awaitRecovery();
+        const replica = await fleet.find(act.who);
+        return this.restart(replica ? [replica] : [], act.how, ms);
+      }
       case 'restartAll':
         return this.restart(fleet.replicas, act.how, ms, act.withEngine);
       case 'deploy':
@@ -61,8 +55,15 @@ export class Acts {
         if (act.change !== 'hold') return;
         await stage.wait(act.thenMs);
         return this.deploy({ ...act, change: 'nothing' });
-      case 'stepDown':
-        return void this.users.call('stepDown', await this.find('leader'));
+      case 'scale':
+        return this.scale(act);
+      case 'batch':
+        return users.scheduleBatch(act.count, act.runMs);
+      case 'stepDown': {
+        const leader = await fleet.find('leader');
+        if (this.story.recipes.includes('books')) users.call('balance', leader);
+        return void users.call('stepDown', leader);
+      }
       case 'quiet':
         this.quietUntil = stage.now + ms + act.thenMs;
         return stage.wait(ms);
@@ -70,49 +71,38 @@ export class Acts {
         return this.pauseReport(ms);
       case 'poison':
         return this.schedulePoison(ms);
+      default:
+        return this.faults.begin(act);
     }
   }
 
-  /** The manual asks for this before each step of an update. */
-  async awaitGreen(): Promise<void> {
-    const { stage, fleet } = this;
-    await stage.wait(Math.max(0, this.disturbedUntil + STATUS_MS - stage.now));
-    // A node does not lead again while a run of its last term hangs.
-    const ms = GREEN_MS + Math.max(0, this.troubledUntil - stage.now);
-    if (!(await fleet.waitFor(() => fleet.isGreen, ms))) throw new Error('the cluster does not become green');
+  private async awaitGreen(isOver = (): boolean => true): Promise<void> {
+    const { stage, fleet, faults } = this;
+    const since = stage.now;
+    while (!(await fleet.waitFor(() => isOver() && fleet.isGreen, STATUS_MS)))
+      // A node does not lead again while a run of its last term hangs.
+      if (stage.now > GREEN_MS + Math.max(since, faults.disturbedUntil, faults.troubledUntil))
+        throw new Error('the cluster does not become green');
   }
 
-  private async find(who: Target): Promise<Replica> {
-    const runner = who === 'runner' ? await this.fleet.findRunner(this.story.setup.periodMs) : undefined;
-    const { replicas } = this.fleet;
-    const named =
-      typeof who === 'number'
-        ? replicas[who % replicas.length]
-        : replicas.find(({ status }) => status?.isLeader);
-    const found = runner ?? named ?? replicas[0];
-    if (found === undefined) throw new Error('no process is left');
-    return found;
+  /** The manual asks for this before each step of an update. Without disks, a stop just after a cut would lose the majority. */
+  private awaitNextStep(): Promise<unknown> {
+    const { fleet, story } = this;
+    if (hasEngine(story.setup))
+      return fleet.waitFor(() => fleet.replicas.every(({ phase }) => phase === 'open'), GREEN_MS);
+    return story.setup.backend === 'mesh' ? this.awaitRecovery() : this.awaitGreen();
   }
 
-  private noteDisturbance(ms: number, pid?: number): void {
-    const until = this.stage.now + ms;
-    this.disturbedUntil = Math.max(this.disturbedUntil, until);
-    this.fleet.note({ type: 'disturbed', until }, pid);
-  }
-
-  private block(replicas: readonly Replica[], ms: number): void {
-    for (const replica of replicas) {
-      this.fleet.block(replica, ms);
-      this.noteDisturbance(ms, replica.pid);
-    }
-  }
-
-  /** Connections break again and again, so that requests take effect and lose their answers. */
-  private async flap({ process, pid }: Replica, ms: number): Promise<void> {
-    const { stage, users } = this;
-    this.noteDisturbance(ms + FLAP_MS, pid);
-    for (const until = stage.now + ms; stage.now < until; await stage.wait(40 * FLAP_MS * users.random()))
-      process.cut(FLAP_MS, false);
+  private async scale({ by, stopsOldest, ms }: ActOf<'scale'>): Promise<void> {
+    const { fleet } = this;
+    await this.awaitNextStep();
+    for (let count = 0; count < by; count++) fleet.start({ isApi: false });
+    await this.stage.wait(ms);
+    await this.awaitNextStep();
+    const workers = fleet.replicas.filter(({ isApi }) => !isApi);
+    await Promise.all(
+      (stopsOldest ? workers.slice(0, by) : workers.slice(-by)).map((each) => fleet.end(each, 'stop')),
+    );
   }
 
   private async restart(
@@ -122,14 +112,15 @@ export class Acts {
     withEngine = false,
   ): Promise<void> {
     await Promise.all(replicas.map((replica) => this.fleet.end(replica, how)));
-    if (withEngine) this.stage.disturbStorage('restart', ms);
+    if (withEngine && hasEngine(this.story.setup))
+      await this.faults.begin({ type: 'outage', how: 'restart', ms, thenMs: 0 });
     await this.stage.wait(ms);
     for (const replica of replicas) this.fleet.start(replica);
   }
 
   private async deploy({ order, isApiFirst, change, ms }: ActOf<'deploy'>): Promise<void> {
     const { fleet } = this;
-    fleet.code = changeCode(fleet.code, change);
+    fleet.code = changeCode(fleet.code, change, this.story.setup.isUpdate);
     for (const isApi of [isApiFirst, !isApiFirst]) {
       const kind = fleet.replicas.filter((replica) => replica.isApi === isApi);
       if (order !== 'recreate') for (const replica of kind) await this.replace(replica, order, ms);
@@ -139,14 +130,10 @@ export class Acts {
 
   private async replace(replica: Replica, order: 'stopFirst' | 'startFirst', ms: number): Promise<void> {
     const { fleet, stage } = this;
-    const awaitTurn = (): Promise<unknown> =>
-      hasEngine(this.story.setup)
-        ? fleet.waitFor(() => fleet.replicas.every(({ phase }) => phase === 'open'), GREEN_MS)
-        : this.awaitGreen();
-    await awaitTurn();
+    await this.awaitNextStep();
     if (order === 'stopFirst') return this.restart([replica], 'stop', ms);
     fleet.start({ isApi: replica.isApi });
-    await awaitTurn();
+    await this.awaitNextStep();
     await stage.wait(ms);
     await fleet.end(replica, 'stop');
   }
@@ -168,7 +155,7 @@ export class Acts {
   }
 }
 
-function changeCode(code: Code, change: Change): Code {
+function changeCode(code: Code, change: Change, isUpdate: boolean): Code {
   return {
     renames: code.renames + Number(change === 'name'),
     methodRenames: code.methodRenames + Number(change === 'method'),
@@ -176,5 +163,6 @@ function changeCode(code: Code, change: Change): Code {
     // The next deploy enables the job again.
     isDisabled: !code.isDisabled && change === 'disabled',
     isHeld: change === 'hold',
+    isFormer: isUpdate && !code.isFormer,
   };
 }

@@ -1,21 +1,35 @@
 /** Takes an application through a calm morning, the acts of its story, and an evening in which it must catch up. */
 import { Journal } from '../ledger/journal.js';
 import { isSettled } from '../ledger/ledger.js';
+import { STATUS_MS } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
-import { SERIES, type Series, type Story } from '../story/story.js';
-import { Acts, STATUS_MS } from './acts.js';
+import { SERIES, type Act, type Series, type Story } from '../story/story.js';
+import { Acts } from './acts.js';
+import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { Users } from './users.js';
 
 /** The longest wait in the page on guarantees is 90 s. Retries and the end of warnings follow it. */
 const EVENING_MAX_MS = 240_000;
+/** A replica that gets no further run is named as broken for five minutes after its last failure. */
+const FAILING_MS = 320_000;
 const MORNING_MAX_MS = 30_000;
 const REVIEW_MS = 5_000;
+const DISABLED_MS = 30_000;
+const LAST_DEPLOY: Act = {
+  type: 'deploy',
+  order: 'startFirst',
+  isApiFirst: false,
+  change: 'nothing',
+  ms: 2_000,
+  thenMs: 0,
+};
 
 export class Day {
   readonly journal: Journal;
   private readonly fleet: Fleet;
   private readonly users: Users;
+  private readonly faults: Faults;
   private readonly acts: Acts;
   private phase: 'morning' | 'business' | 'evening' | 'over' = 'morning';
 
@@ -26,7 +40,8 @@ export class Day {
     this.journal = new Journal(story);
     this.fleet = new Fleet(stage, story, this.journal);
     this.users = new Users(stage, this.fleet, this.journal, story);
-    this.acts = new Acts(stage, this.fleet, this.users, story);
+    this.faults = new Faults(stage, this.fleet, this.users.random);
+    this.acts = new Acts(stage, this.fleet, this.users, this.faults, story);
   }
 
   async live(): Promise<Journal> {
@@ -52,19 +67,21 @@ export class Day {
 
   private async sendTraffic(): Promise<void> {
     while (this.phase !== 'over') {
-      for (const { process } of this.fleet.serving) process.send({ type: 'look' });
+      for (const { process, blockedUntil } of this.fleet.replicas)
+        if (blockedUntil <= this.stage.now) process.send({ type: 'look' });
       if (this.phase === 'business' && this.stage.now >= this.acts.quietUntil)
         do this.users.callAny();
-        while (this.users.random() < 0.2);
+        while (this.users.random() < 0.5);
       await this.stage.wait(STATUS_MS * this.users.random());
     }
   }
 
   private async spendMorning(): Promise<void> {
     const { setup, recipes } = this.story;
+    this.fleet.code = { ...this.fleet.code, isFormer: setup.isUpdate };
     for (let index = 0; index < setup.size; index++)
       this.fleet.start({ isApi: index === 0 && setup.api !== 'none' });
-    await this.acts.awaitGreen();
+    await this.acts.awaitRecovery();
     if (recipes.includes('digest')) await this.users.insist('declare');
     if (recipes.includes('poll')) await this.users.insist('startPoll');
     this.phase = 'business';
@@ -80,21 +97,29 @@ export class Day {
 
   private async spendEvening(): Promise<void> {
     const { stage, fleet, users, acts, journal } = this;
-    await acts.awaitGreen();
+    await acts.awaitRecovery();
+    // A job reports its ticks only when it is enabled again, and the former release has warnings that never end.
+    if (fleet.code.isDisabled) await stage.wait(DISABLED_MS);
+    while (fleet.code.isDisabled || fleet.code.isFormer) await acts.perform(LAST_DEPLOY);
     this.phase = 'evening';
-    await stage.wait(Math.max(0, acts.troubledUntil - stage.now));
+    await stage.wait(Math.max(0, this.faults.troubledUntil - stage.now));
     fleet.orderAll({ type: 'hurry' });
+    await acts.awaitRecovery();
     await Promise.all(
       fleet.replicas.flatMap((replica) =>
         [...new Set(users.verbs)].map((verb) => users.insist(verb, replica)),
       ),
     );
     fleet.note({ type: 'evening' });
-    const deadline = stage.now + EVENING_MAX_MS;
+    const deadline = Math.max(
+      stage.now + EVENING_MAX_MS,
+      (journal.list('failed').at(-1)?.at ?? 0) + FAILING_MS,
+    );
     const isOver = (): boolean => isSettled(journal) || stage.now >= deadline;
     do {
       await users.insist('tidy');
       await stage.wait(REVIEW_MS);
+      await Promise.all(fleet.replicas.map((replica) => users.insist('listRoom', replica)));
       // The warning for a removed job may begin during the audit, and the operator must then get to act on it.
       if (isOver()) await Promise.all(fleet.replicas.map((replica) => users.insist('audit', replica)));
     } while (!isOver());

@@ -2,7 +2,7 @@
 import type { Journal } from '../ledger/journal.js';
 import type { Code, Fact, Launch, Note, Order } from '../story/notes.js';
 import type { Stage, StageProcess } from '../story/stage.js';
-import type { Ending, Story } from '../story/story.js';
+import type { Ending, Story, Target } from '../story/story.js';
 
 export interface Replica extends Launch {
   readonly process: StageProcess;
@@ -17,12 +17,19 @@ const GRACE_MS = 30_000;
 const BACKOFF_MS = 5_000;
 
 export class Fleet {
-  code: Code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false, isHeld: false };
+  code: Code = {
+    renames: 0,
+    methodRenames: 0,
+    isHalved: false,
+    isDisabled: false,
+    isHeld: false,
+    isFormer: false,
+  };
   /** A new process gets this order too. */
   private standingOrder: Order | undefined;
   /** The latest process of each machine. */
   private readonly byHost = new Map<number, Replica>();
-  private onRun: ((note: Note<'began'>, replica: Replica) => void) | undefined;
+  private readonly watchers = new Set<(note: Note<'began'>, replica: Replica) => void>();
   private pids = 0;
   private hosts = 0;
 
@@ -57,7 +64,9 @@ export class Fleet {
   ): void {
     const { story } = this;
     const pid = ++this.pids;
-    const name = `${isApi ? 'api' : 'worker'}-${story.setup.keepsNames ? 1 : pid}@host${host}`;
+    // Only a job that an API disables needs a base name for each kind of process.
+    const base = story.setup.api !== 'disablesJobs' ? 'shop' : isApi ? 'api' : 'worker';
+    const name = `${base}-${story.setup.keepsNames ? 1 : pid}@host${host}`;
     const launch = { pid, name, host, isApi, code, story };
     this.note({ type: 'launched', name, isApi, ...code }, pid);
     const process = this.stage.launch(launch, (note) => this.follow(replica, note));
@@ -93,12 +102,25 @@ export class Fleet {
     for (const { process } of this.replicas) process.send(order);
   }
 
+  /** Undefined while no process runs. */
+  async find(who: Target): Promise<Replica | undefined> {
+    const runner = who === 'runner' ? await this.findRunner(this.story.setup.periodMs) : undefined;
+    const { replicas } = this;
+    const named =
+      typeof who === 'number'
+        ? replicas[who % replicas.length]
+        : replicas.find(({ status }) => status?.isLeader);
+    return runner ?? named ?? replicas[0];
+  }
+
   /** Resolves as soon as a run begins; with a key, a run of that timer. */
   async findRunner(patienceMs: number, key?: string): Promise<Replica | void> {
-    const found = new Promise<Replica>((resolve) => {
-      this.onRun = (note, replica) => (key ?? note.key) === note.key && resolve(replica);
+    const runner = await new Promise<Replica | void>((resolve) => {
+      const watch = (note: Note<'began'>, replica: Replica): unknown =>
+        (key ?? note.key) === note.key && resolve(replica);
+      this.watchers.add(watch);
+      void this.stage.wait(patienceMs).then(() => resolve(void this.watchers.delete(watch)));
     });
-    const runner = await Promise.race([found, this.stage.wait(patienceMs)]);
     await this.stage.wait(0);
     return runner;
   }
@@ -113,7 +135,7 @@ export class Fleet {
     this.journal.add(note);
     if (note.type === 'opened') replica.phase = 'open';
     if (note.type === 'status') replica.status = note;
-    if (note.type === 'began') this.onRun?.(note, replica);
+    if (note.type === 'began') for (const watch of this.watchers) watch(note, replica);
     if (note.type !== 'exited') return;
     replica.phase = 'gone';
     void this.stage

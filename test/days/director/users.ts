@@ -1,6 +1,7 @@
 /** The calls of a day. */
 import { seededRandom } from '@nest-cluster/protocol';
 import type { Journal } from '../ledger/journal.js';
+import { isOrdinaryRefusal } from '../ledger/calls.js';
 import type { Verb } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
 import type { Recipe, Story } from '../story/story.js';
@@ -11,7 +12,14 @@ const VERBS: Partial<Record<Recipe, readonly Verb[]>> = {
   entries: ['set', 'set', 'delete'],
   sessions: ['login', 'visit', 'logout'],
   wallet: ['deposit', 'deposit'],
-  messages: ['publish', 'forward'],
+  messages: ['publish', 'send', 'forward', 'forward', 'refund'],
+  requests: ['request', 'request', 'ask', 'stream'],
+  books: ['balance', 'sign', 'watch'],
+  imports: ['import', 'import', 'unlock'],
+  exports: ['export', 'export', 'export'],
+  quotes: ['quote', 'quote', 'quote', 'tryQuote', 'backOff'],
+  cache: ['fill', 'fill', 'evict'],
+  billing: ['runNow'],
   timer: ['schedule', 'schedule', 'schedule', 'cancel'],
   digest: ['declare'],
 };
@@ -21,7 +29,10 @@ const FOLLOWS: Partial<Record<Verb, Verb>> = {
   visit: 'login',
   logout: 'login',
   cancel: 'schedule',
+  evict: 'fill',
 };
+/** With few recipes, users call less, or they would ask for more than the limits of the application let through. */
+const VERBS_MIN = 24;
 const PATIENCE_MS = 600_000;
 
 export class Users {
@@ -41,10 +52,19 @@ export class Users {
   }
 
   callAny(): void {
-    const verb = this.pick(this.verbs);
+    const verb = this.verbs[Math.floor(this.random() * Math.max(this.verbs.length, VERBS_MIN))];
     if (verb === undefined) return;
-    const isChange = verb === 'schedule' && this.random() < 0.25;
-    this.call(verb, undefined, this.pick(this.keys.get(isChange ? verb : FOLLOWS[verb]) ?? []));
+    const isChange = (verb === 'schedule' || verb === 'fill') && this.random() < 0.25;
+    const key = this.pick(this.keys.get(isChange ? verb : FOLLOWS[verb]) ?? []);
+    if (verb === 'cancel' && this.random() < 0.3) void this.correctTimer();
+    else this.call(verb, undefined, key);
+  }
+
+  /** All are due together, after two seconds. Their names say how long they run. */
+  scheduleBatch(count: number, runMs: number): void {
+    if (!this.verbs.includes('schedule')) return;
+    for (let index = 0; index < count; index++)
+      this.call('schedule', undefined, `batch-${runMs}-${this.ids + 1}`, 2_000);
   }
 
   /** Returns the id of the call. */
@@ -52,6 +72,7 @@ export class Users {
     verb: Verb,
     replica: Replica | undefined = this.pick(this.fleet.serving),
     key = `${verb}-${this.ids + 1}`,
+    delayMs = Math.round(50 * 400 ** this.random()),
   ): number {
     const id = ++this.ids;
     this.keys.set(verb, [key, ...(this.keys.get(verb) ?? []).slice(0, 3)]);
@@ -60,7 +81,7 @@ export class Users {
       id,
       verb,
       key,
-      dueAt: this.stage.now + Math.round(50 * 400 ** this.random()),
+      dueAt: this.stage.now + delayMs,
     });
     return id;
   }
@@ -71,9 +92,19 @@ export class Users {
     for (const deadline = stage.now + PATIENCE_MS; stage.now < deadline; await stage.wait(2_000)) {
       const id = this.call(verb, replica);
       await fleet.waitFor(() => journal.outcomes.has(id), 40_000);
-      if (journal.outcomes.get(id)?.type === 'answered') return;
+      const outcome = journal.outcomes.get(id);
+      if (outcome && (outcome.type === 'answered' || isOrdinaryRefusal(verb, outcome.code))) return;
     }
     fleet.note({ type: 'broke', text: `${verb} is refused for ten minutes` }, replica?.pid);
+  }
+
+  /** Cancels the timer that began last, and schedules its name again at once. */
+  private async correctTimer(): Promise<void> {
+    const { fleet, journal } = this;
+    const run = journal.list('began').findLast(({ job }) => job === 'timer');
+    if (run === undefined || run.key.startsWith('poison')) return;
+    const id = this.call('cancel', undefined, run.key);
+    if (await fleet.waitFor(() => journal.outcomes.has(id), 1_000)) this.call('schedule', undefined, run.key);
   }
 
   private pick<Item>(items: readonly Item[]): Item | undefined {

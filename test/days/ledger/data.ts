@@ -1,5 +1,6 @@
 /** What was acknowledged is there: in a store that has become ready, under a lock, in a session, and on all nodes in the evening. */
 import { hasEngine } from '../story/story.js';
+import { isSteady } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal, type Request } from './journal.js';
 
@@ -13,7 +14,9 @@ export function* findLostWrites(journal: Journal): Findings {
   const deletes = groupBy(journal.listRequests('delete'), ({ key }) => key);
   for (const { when, since, at, pid, count, keys } of journal.list('saw')) {
     const isApart =
-      when === 'ready' && !hasEngine(journal.story.setup) && journal.was('disturbed', since - SPREAD_MS, at);
+      when === 'ready' &&
+      !hasEngine(journal.story.setup) &&
+      journal.listDisturbances(since - SPREAD_MS, at).some(({ how }) => how !== 'slow' && how !== 'outage');
     const excuse = isApart ? 'startInPartition' : undefined;
     const before = when === 'ready' ? since - SPREAD_MS : since;
     const present = new Set(keys);
@@ -36,8 +39,6 @@ export function* findWrongCounts(journal: Journal): Findings {
   for (const call of counts.filter(({ doneAt }) => doneAt < Infinity)) {
     if (seen.has(call.result) || Number(call.result) <= findHighest(counts, call.at))
       yield { fault: 'an update is lost', evidence: call };
-    if (Number(call.result) > counts.filter(({ at }) => at <= call.doneAt).length)
-      yield { fault: 'an update counts twice', evidence: call };
     seen.add(call.result);
   }
 }
@@ -53,6 +54,38 @@ export function* findWrongSessions(journal: Journal): Findings {
         yield { fault: 'a session outlives its logout', evidence: visit };
     }
   }
+}
+
+/** The node that has outdated a value must live until it reaches the others again. */
+export function* findOutdatedValues(journal: Journal): Findings {
+  const cached = new Set(
+    journal.survivors.flatMap(
+      ({ pid }) => journal.list('listed', pid).findLast(({ what }) => what === 'cache')?.items ?? [],
+    ),
+  );
+  for (const call of journal.listRequests('fill', 'evict')) {
+    if (!cached.has(String(call.result)) || journal.isFormer(call.pid)) continue;
+    const stop = Math.min(journal.findStop(call.pid), journal.end);
+    if (stop === journal.end || (stop > call.at + SPREAD_MS && isSteady(journal, stop, stop)))
+      yield {
+        fault: 'the cache serves an outdated value',
+        evidence: call,
+        excuse: call.doneAt === Infinity ? 'lostWrites' : undefined,
+      };
+  }
+}
+
+export function* findDifferentCopies(journal: Journal): Findings {
+  const copies = journal.survivors
+    .flatMap(({ pid }) => [
+      journal.list('saw', pid).findLast(({ when }) => when === 'audit')?.keys,
+      journal.list('listed', pid).findLast(({ what }) => what === 'followed')?.items,
+    ])
+    .filter((keys) => keys !== undefined);
+  const key = copies
+    .flat()
+    .find((each) => each.startsWith('set-') && !copies.every((keys) => keys.includes(each)));
+  if (key) yield { fault: 'stores or their subscribers differ in the evening', evidence: { key } };
 }
 
 function findHighest(counts: readonly Request[], before: number): number {

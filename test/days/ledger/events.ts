@@ -1,4 +1,4 @@
-/** Events alternate and end at the truth. Messages and forwarded calls arrive at most once. */
+/** Events alternate and end at the truth. */
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 
@@ -19,15 +19,11 @@ export function* findWrongMembers(journal: Journal): Findings {
   }
 }
 
-export function* findWrongMessages(journal: Journal): Findings {
-  const senders = new Map(journal.list('called').map(({ id, pid }) => [id, pid]));
-  for (const heard of groupBy(journal.list('heard'), ({ pid, id }) => `${pid} ${senders.get(id)}`).values()) {
-    const wrong = heard.find(({ id }, index) => id <= (heard[index - 1]?.id ?? 0));
-    if (wrong) yield { fault: 'a message arrives twice or out of order', evidence: wrong };
-  }
-  for (const call of journal.listRequests('forward')) {
-    const { length } = journal.list('served').filter(({ id }) => id === call.id);
-    if (length > 1 || (length === 0 && call.doneAt < Infinity))
-      yield { fault: `a forwarded call runs ${length} times`, evidence: call };
+export function* findWrongGroups(journal: Journal): Findings {
+  const pids = journal.survivors.map(({ pid }) => pid);
+  for (const pid of pids) {
+    const room = journal.list('listed', pid).findLast(({ what }) => what === 'room');
+    if (room && room.items.toSorted().join() !== pids.map(String).toSorted().join())
+      yield { fault: 'a group has wrong members in the evening', evidence: room };
   }
 }

@@ -2,20 +2,17 @@
 
 export const EXCUSES = {
   paused: 'The ticks during a pause are dropped.',
-  disabled:
-    'A job that is disabled on all nodes runs no tick, and reports those ticks when you enable it again.',
   newJob:
-    'A renamed method without a `name` is a new job, unless the cluster has recorded it beside the old one.',
+    'A renamed method without a `name` is a new job, unless the cluster has recorded both versions during a rolling update.',
   blockedLeader: 'Code that a paused leader had begun may continue later.',
   blockedHolder: 'Code that a paused holder had begun may continue later.',
   startInPartition:
     'If it reaches only the smaller side of a partition, it gets the rest when the partition ends.',
   lastWrites:
     'While the network or the storage stalls, a node keeps trying to save them, and ends within 30 s.',
-  cancelledRun:
+  ignoredSignal:
     'If a run ignores its signal after an interruption, or for a second after its timeout, the next run may overlap with it.',
-  otherDisks: 'Writes reject on all nodes, and the nodes with those disks raise the warning.',
-  deafLeader: 'A node that cannot receive messages is not `green`.',
+  lostWrites: 'Entries and the records of jobs are [as durable as the engine makes them]',
   lostVoters: 'If most nodes of a mesh lose their data at once, the last writes may be lost',
 } as const;
 

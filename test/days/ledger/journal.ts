@@ -2,8 +2,13 @@
 import type { Fact, Note, Verb } from '../story/notes.js';
 import { describeFields, type Story } from '../story/story.js';
 
-/** A call that was refused or never answered may still take effect at any time, so its `doneAt` is `Infinity`. */
+/** A call that was refused or never answered may still take effect at any time, so its `doneAt` is `Infinity`. So is that of one which the engine may have lost. */
 export type Request = Note<'called'> & { readonly doneAt: number; readonly result: unknown };
+
+export type Span = readonly [from: number, to: number];
+
+/** A process that continues after a block needs a moment to run its timers. */
+const WAKING_MS = 100;
 
 export class Journal {
   readonly notes: Note[] = [];
@@ -18,6 +23,10 @@ export class Journal {
 
   get evening(): number {
     return this.list('evening')[0]?.at ?? Infinity;
+  }
+
+  get end(): number {
+    return this.notes.at(-1)?.at ?? 0;
   }
 
   /** The processes that still run. */
@@ -46,7 +55,8 @@ export class Journal {
       .map((call) => {
         const outcome = this.outcomes.get(call.id);
         const answer = outcome?.type === 'answered' ? outcome : undefined;
-        return { doneAt: answer?.at ?? Infinity, result: answer?.result, ...call };
+        const doneAt = answer && !this.isForgotten(call.at, answer.at) ? answer.at : Infinity;
+        return { doneAt, result: answer?.result, ...call };
       });
   }
 
@@ -54,8 +64,42 @@ export class Journal {
     return this.list('exited', pid)[0]?.at ?? Infinity;
   }
 
+  /** When the process began to shut down, or crashed. */
+  findStop(pid: number): number {
+    return this.list('stopping', pid)[0]?.at ?? this.findExit(pid);
+  }
+
+  findGreen(pid: number): number {
+    return this.list('status').find((note) => note.pid === pid && note.state === 'green')?.at ?? Infinity;
+  }
+
+  /** What this build has mended is not asked of the former release. */
+  isFormer(pid: number): boolean {
+    return this.list('launched', pid).some(({ isFormer }) => isFormer);
+  }
+
+  hadFormer(from: number, to: number): boolean {
+    return this.list('launched').some(
+      ({ isFormer, at, pid }) => isFormer && at <= to && this.findExit(pid) >= from,
+    );
+  }
+
+  /** Whether the engine has lost the writes of some time of the span. */
+  isForgotten(from: number, to: number): boolean {
+    return this.list('forgot').some(({ since, at }) => since <= to && at >= from);
+  }
+
+  /** Whether the process is blocked, or has only just continued. */
+  isWaking(pid: number, time: number): boolean {
+    return this.was('blocked', time - WAKING_MS, time, pid);
+  }
+
+  listDisturbances(from: number, to: number): Note<'disturbed'>[] {
+    return this.list('disturbed').filter(({ at, until }) => at <= to && until >= from);
+  }
+
   /** Whether this process, or any, was in that condition at some time of the span. */
-  was(type: 'blocked' | 'disturbed', from: number, to: number, pid?: number): boolean {
+  was(type: 'blocked' | 'disturbed' | 'troubled', from: number, to: number, pid?: number): boolean {
     return this.list(type, pid).some(({ at, until }) => at <= to && until >= from);
   }
 
@@ -68,6 +112,21 @@ export class Journal {
     const start = this.notes[0]?.at ?? 0;
     return describeFields(fields).replace(/\b\d{13}\b/g, (time) => String((Number(time) - start) / 1_000));
   }
+}
+
+/** Derives something from a journal again only when that has new notes. */
+export function remember<Value>(derive: (journal: Journal) => Value): (journal: Journal) => Value {
+  const known = new WeakMap<Journal, { readonly length: number; readonly value: Value }>();
+  return (journal) => {
+    const { length } = journal.notes;
+    let last = known.get(journal);
+    if (last?.length !== length) known.set(journal, (last = { length, value: derive(journal) }));
+    return last.value;
+  };
+}
+
+export function overlaps(spans: readonly Span[], from: number, to = from): boolean {
+  return spans.some(([start, end]) => start <= to && from <= end);
 }
 
 export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {

@@ -19,14 +19,37 @@ const setup: Setup = {
   periodMs: 10_000,
   runMs: 0,
   concurrency: 1,
+  guards: [],
+  hookMs: 0,
+  isUpdate: false,
 };
-const code = { renames: 0, methodRenames: 0, isHalved: false, isDisabled: false, isHeld: false };
+const code = {
+  renames: 0,
+  methodRenames: 0,
+  isHalved: false,
+  isDisabled: false,
+  isHeld: false,
+  isFormer: false,
+};
 const green = { type: 'status', state: 'green', isLeader: true, warnings: [] } as const;
 const tick = { job: 'report', key: '', dueAt: 10_000 } as const;
-const began = { type: 'began', ...tick, run: 'a', attempt: 1, token: 1, data: 1 } as const;
+const began = {
+  type: 'began',
+  ...tick,
+  run: 'a',
+  attempt: 1,
+  token: 1,
+  data: 1,
+  isManual: false,
+  isAborted: false,
+} as const;
 const ended = { type: 'ended', ...tick, run: 'a', isDone: true } as const;
 const took = { type: 'took', right: 'wallet', token: 1 } as const;
 const saw = { type: 'saw', when: 'ready', since: 5_000, count: 0, keys: [] } as const;
+const failed = { type: 'failed', ...tick, isRepeated: true, attempt: 1, code: 'Error' } as const;
+const interrupted = { type: 'interrupted', ...tick, isRepeated: true } as const;
+const missed = { type: 'missed', ...tick, count: 1, isReplaced: true } as const;
+const cut: Line = [1, { type: 'disturbed', how: 'link', until: 30_000 }];
 const ran: Line[] = [
   [10, began],
   [11, ended],
@@ -42,8 +65,8 @@ const refuse = (id: number): Line[] => [
   [id, { type: 'refused', id, code: 'CLUSTER_BUSY' }],
 ];
 
-function judge(lines: readonly Line[], recipes: readonly Recipe[] = [], options = {}): string[] {
-  const journal = new Journal({ setup, recipes, options, acts: [] });
+function judge(lines: readonly Line[], recipes: readonly Recipe[] = []): string[] {
+  const journal = new Journal({ setup, recipes, options: {}, acts: [] });
   const frame: Fact[] = [
     { type: 'launched', name: 'a', isApi: false, ...code },
     { type: 'opened' },
@@ -67,16 +90,9 @@ it.each<[string, Recipe]>([
 it.each<[string, Line[]]>([
   ['a tick of report runs twice', [...ran, [12, began]]],
   ['a tick of report runs early', [[9, began]]],
-  [
-    'runs of report overlap',
-    [
-      [10, began],
-      [20, { ...began, dueAt: 20_000 }],
-    ],
-  ],
   ['a run has the token of an earlier term', [[0, { ...took, right: 'feed', token: 2 }, 2], ...ran]],
   ['a paused job runs', [...answer(1, 'pause'), ...ran]],
-  ['report waits without a warning', [...ran, [200, { ...began, dueAt: 20_000 }]]],
+  ['report waits without a warning', [cut, ...ran, [200, { ...began, dueAt: 20_000 }]]],
   ['a timer is lost', answer(1, 'schedule')],
   [
     'a timer runs after it was cancelled or changed',
@@ -104,11 +120,22 @@ it.each<[string, Line[]]>([
   ['a ready store lacks an update', [...answer(1, 'count', 1), [5, saw]]],
   ['the holder of a lock lacks an entry', [...answer(1, 'deposit'), [5, { ...saw, when: 'locked' }]]],
   ['an update is lost', [...answer(1, 'count', 1), ...answer(2, 'count', 1)]],
-  ['an update counts twice', answer(1, 'count', 2)],
+  ['a method begins after its run has ended', [[10, { ...began, isAborted: true }]]],
+  ['an attempt fails although its method was not called', [[11, failed]]],
+  ['a healthy run counts as failed', [...ran, [11, failed]]],
+  ['a run is interrupted in a calm', [[11, interrupted]]],
+  ['a tick is given up with attempts left', [cut, [11, { ...interrupted, isRepeated: false }]]],
+  ['a tick is dropped against its options', [cut, [22, { ...missed, isReplaced: false }]]],
+  ['a tick is missed in a calm', [[22, missed]]],
+  ['a tick begins late in a calm', [[18, began]]],
+  ['a message is lost in a calm', [...answer(8, 'publish'), ...ran]],
+  ['login fails in a calm', refuse(10)],
+  ['a rate limit is exceeded', [1, 2, 3, 4].flatMap((id) => answer(id, 'quote', true))],
+  ['a start fails without a cause', [[1, { type: 'exited', how: 'failedStart' }]]],
   ['a session is lost', [...answer(1, 'login'), ...answer(2, 'visit', false)]],
   ['events do not alternate', [[1, { type: 'turned', subject: 'feed', isOn: false }]]],
-  ['a forwarded call runs 0 times', answer(1, 'forward')],
-  ['login is refused without a warning', [1, 10, 20, 30].flatMap(refuse)],
+  ['a request runs nowhere', answer(1, 'forward')],
+  ['login is refused without a warning', [cut, ...[1, 10, 20, 30].flatMap(refuse)]],
   ['CLUSTER_JOB_BLOCKED outlasts its cause', [[1, { ...green, warnings: ['CLUSTER_JOB_BLOCKED'] }]]],
   ['set never ends', [call(1, 'set')]],
   ['a shutdown outlasts its timeout', [[1, { type: 'stopping' }]]],
@@ -117,18 +144,13 @@ it.each<[string, Line[]]>([
 });
 
 it.each([
-  [18.9, 'runs of timer overlap'],
-  [19, 'cancelledRun'],
-])('lets a run overlap a cancelled one only a second after its timeout: at %d s, %s', (second, verdict) => {
-  const run = { ...began, job: 'timer', key: 'k' } as const;
-  const lines: Line[] = [
-    ...answer(1, 'schedule'),
-    [10, run],
-    ...answer(11, 'cancel', 'running'),
-    ...answer(12, 'schedule'),
-    [second, { ...run, run: 'b', data: 12, dueAt: 12_000 }],
-  ];
-  expect(judge(lines, [], { timeoutMs: 8_000 })).toContain(verdict);
+  [21, 'runs of report overlap'],
+  [19, 'ignoredSignal'],
+])('lets a run overlap only one that was aborted before: at %d s, %s', (second, verdict) => {
+  const abort: Line = [second, { type: 'aborted', run: 'a', code: 'CLUSTER_NOT_LEADER' }];
+  expect(judge([[10, began], abort, [20, { ...began, run: 'b', dueAt: 20_000 }], [22, ended]])).toEqual([
+    verdict,
+  ]);
 });
 
 it.each([
@@ -147,22 +169,9 @@ it.each([
   expect(judge(lines)).toEqual(faults);
 });
 
-it.each([
-  ['green', 'forward is refused without a warning'],
-  ['yellow', 'deafLeader'],
-] as const)('judges calls that do not reach a %s leader: %s', (state, verdict) => {
-  const refusals = [1, 10, 20, 30].flatMap((id): Line[] => [
-    call(id, 'forward'),
-    [id, { type: 'refused', id, code: 'CLUSTER_NODE_DOWN' }],
-  ]);
-  expect(judge([[1, { type: 'opened' }, 2], [1, { ...green, state }, 2], ...refusals])).toEqual([verdict]);
-});
-
-it('accepts a tick that is reported, or repeated after a reported interruption', () => {
-  expect(judge([[12, { type: 'missed', ...tick, count: 1 }]], ['report'])).toEqual([]);
-  expect(
-    judge([[10, began, 2], [10, { type: 'interrupted', ...tick, isRepeated: true }], ...ran], ['report']),
-  ).toEqual([]);
+it('accepts a merged or repeated tick if the story has a cause', () => {
+  expect(judge([cut, [22, missed]], ['report'])).toEqual([]);
+  expect(judge([cut, ...ran, [12, interrupted], [13, { ...began, run: 'b' }]], ['report'])).toEqual([]);
 });
 
 it.each(Object.entries(EXCUSES))('has the excuse %s from the page on guarantees', (_, sentence) => {

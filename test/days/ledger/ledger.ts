@@ -1,38 +1,93 @@
 /** Judges a day by what the manual guarantees. It knows what the application has seen, and nothing of how the cluster works. */
-import { findLostWrites, findWrongCounts, findWrongSessions } from './data.js';
-import { findRepeatedEvents, findWrongMembers, findWrongMessages } from './events.js';
+import { findFailedCalls, findLostMessages, findWrongMessages } from './calls.js';
+import {
+  findDifferentCopies,
+  findLostWrites,
+  findOutdatedValues,
+  findWrongCounts,
+  findWrongSessions,
+} from './data.js';
+import { findRepeatedEvents, findWrongGroups, findWrongMembers } from './events.js';
 import type { Finding } from './finding.js';
 import type { Journal } from './journal.js';
+import { findExceededRates, findUnguardedRuns } from './limits.js';
 import { unlessVotersAreLost } from './lost-voters.js';
+import {
+  findAbandonedTicks,
+  findCauselessFailures,
+  findCauselessMisses,
+  findHastyRetries,
+  findIgnoredRequests,
+  findLateTicks,
+} from './outcomes.js';
 import { findBrokenProcesses, findOpenCalls } from './processes.js';
-import { findEndedWork, findOldRunTokens, findSharedRights } from './rights.js';
-import { findLostTicks, findOverlappingRuns, findPausedRuns, findWrongRuns } from './ticks.js';
+import {
+  findEndedWork,
+  findNeedlessLosses,
+  findOldRunTokens,
+  findSharedRights,
+  findTwoLeaders,
+} from './rights.js';
+import { findCrowdedRuns, findOverlappingRuns, findUnboundRuns, findUnreadWrites } from './runs.js';
+import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
 import { findEndedPoll, findLostTimers, findWrongTimers } from './timers.js';
-import { findLastingWarnings, findSilentRefusals, findSilentWaits } from './warnings.js';
+import {
+  findLateLeaders,
+  findLateLocks,
+  findLateRepetitions,
+  findLateReports,
+  findStartingLeaders,
+} from './times.js';
+import { findLastingWarnings, findSilentLosses, findSilentRefusals, findSilentWaits } from './warnings.js';
 
 /** What must never happen. */
 const WRONGS = [
   findBrokenProcesses,
-  unlessVotersAreLost(findWrongRuns),
+  unlessVotersAreLost(findRepeatedTicks),
+  findUnboundRuns,
   findOverlappingRuns,
+  findCrowdedRuns,
+  findUnreadWrites,
   findPausedRuns,
+  findDisabledRuns,
   findWrongTimers,
+  findCauselessFailures,
+  findCauselessMisses,
+  findAbandonedTicks,
+  findHastyRetries,
+  findLateTicks,
   findSharedRights,
+  findTwoLeaders,
+  findNeedlessLosses,
   findOldRunTokens,
+  findExceededRates,
+  findUnguardedRuns,
+  findLateReports,
+  findLateLeaders,
+  findStartingLeaders,
+  findLateLocks,
+  findLateRepetitions,
   findLostWrites,
   unlessVotersAreLost(findWrongCounts),
   findWrongSessions,
+  findOutdatedValues,
+  findDifferentCopies,
   findRepeatedEvents,
+  findFailedCalls,
   findWrongMessages,
+  findLostMessages,
   findSilentRefusals,
   findSilentWaits,
+  findSilentLosses,
 ];
 /** What the cluster may still make up for in the evening. */
 const DEBTS = [
   findLastingWarnings,
   findEndedWork,
   findWrongMembers,
+  findWrongGroups,
   findOpenCalls,
+  findIgnoredRequests,
   findEndedPoll,
   findLostTimers,
   findLostTicks,

@@ -1,4 +1,5 @@
 /** A schedule that was acknowledged runs with its data, unless a later call has changed or cancelled it. */
+import { measureSkew } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 import { groupTicks, idOf, isClosed } from './ticks.js';
@@ -28,10 +29,15 @@ export function* findWrongTimers(journal: Journal): Findings {
     else if (
       calls.some(
         ({ at, doneAt, result }) =>
-          at > origin.doneAt && doneAt < (result === 'cancelled' ? run.at : run.dueAt),
+          at > origin.doneAt &&
+          doneAt < (result === 'cancelled' ? run.at : run.dueAt - measureSkew(journal, doneAt)),
       )
     )
-      yield { fault: 'a timer runs after it was cancelled or changed', evidence: run };
+      yield {
+        fault: 'a timer runs after it was cancelled or changed',
+        evidence: run,
+        excuse: journal.isForgotten(run.dueAt, run.at) ? 'lostWrites' : undefined,
+      };
   }
 }
 

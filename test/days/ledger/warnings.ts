@@ -1,38 +1,46 @@
 /** Work that is stuck or refused for long raises a warning, and each warning ends with its cause. */
+import { STATUS_MS, type Verb } from '../story/notes.js';
 import { SERIES } from '../story/story.js';
+import { isOrdinaryRefusal } from './calls.js';
 import type { Excuse, Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
-import { hasLostVoters } from './lost-voters.js';
+import { findLossOfVoters } from './lost-voters.js';
 
+const LOSSES = ['CLUSTER_STORE_INCOMPLETE', 'CLUSTER_STORE_UNVERIFIED'];
+/** The success of one verb shows that another can work. */
+const KINDS: Partial<Record<Verb, Verb>> = { refund: 'forward', delete: 'set' };
 const REFUSED_MS = 20_000;
 /** The guide names 30 s if nothing runs, and five minutes behind a run. The rest is time for noticing a crash, and for reviews. */
 const IDLE_MS = 100_000;
 const BEHIND_MS = 390_000;
-/** Answers that say nothing about the health of the cluster. */
-const ORDINARY = ['CLUSTER_LOCK_TAKEN', 'CLUSTER_NO_HANDLER'];
 
 export function* findSilentRefusals(journal: Journal): Findings {
-  for (const calls of groupBy(journal.list('called'), ({ pid, verb }) => `${pid} ${verb}`).values()) {
+  for (const calls of groupBy(
+    journal.list('called'),
+    ({ pid, verb }) => `${pid} ${KINDS[verb] ?? verb}`,
+  ).values()) {
     let streak: number[] = [];
     for (const call of calls) {
       const outcome = journal.outcomes.get(call.id);
-      if (outcome?.type !== 'refused' || ORDINARY.includes(outcome.code)) {
+      if (
+        outcome?.type !== 'refused' ||
+        isOrdinaryRefusal(call.verb, outcome.code) ||
+        outcome.code === 'CLUSTER_NO_HANDLER'
+      ) {
         streak = [];
         continue;
       }
       const evidence = { ...call, code: outcome.code };
-      if (!outcome.code.startsWith('CLUSTER_')) yield { fault: 'an error has no code', evidence };
       const [since = call.at] = streak;
       if (
         streak.push(call.at) > 3 &&
         call.at - since > REFUSED_MS &&
-        isSilent(journal, call.pid, since, outcome.at)
+        !journal.isFormer(call.pid) &&
+        isSilent(journal, call.pid, since, outcome.at + STATUS_MS)
       )
         yield {
           fault: `${call.verb} is refused without a warning`,
           evidence,
-          excuse:
-            excuseRefusal(journal, outcome.code, outcome.at) ?? excuseRefusal(journal, outcome.code, call.at),
         };
     }
   }
@@ -70,8 +78,22 @@ export function* findLastingWarnings(journal: Journal): Findings {
       yield {
         fault: `${code} outlasts its cause`,
         evidence: { pid },
-        excuse: code === 'CLUSTER_DECISIONS_LOST' && hasLostVoters(journal) ? 'lostVoters' : undefined,
+        excuse: excuseWarning(journal, code),
       };
+  }
+}
+
+/** A node that has written an entry and still runs can tell that the engine has lost it. */
+export function* findSilentLosses(journal: Journal): Findings {
+  if (journal.list('status').some(({ warnings }) => warnings.some((code) => LOSSES.includes(code)))) return;
+  const kept = new Set([
+    ...(journal.list('saw').at(-1)?.keys ?? []),
+    ...journal.listRequests('delete').map(({ key }) => key),
+  ]);
+  for (const call of journal.listRequests('set', 'deposit')) {
+    const isForgotten = call.doneAt === Infinity && journal.outcomes.get(call.id)?.type === 'answered';
+    if (isForgotten && !kept.has(call.key) && journal.findExit(call.pid) === Infinity)
+      yield { fault: 'the engine loses an entry without a warning', evidence: call };
   }
 }
 
@@ -79,20 +101,15 @@ export function* findLastingWarnings(journal: Journal): Findings {
 function isSilent(journal: Journal, pid: number, from: number, to: number): boolean {
   const all = journal.list('status', pid);
   const first = all.findLastIndex(({ at }) => at <= from);
-  const endsAt = journal.list('stopping', pid)[0]?.at ?? journal.findExit(pid);
+  const endsAt = journal.findStop(pid);
   if (first < 0 || endsAt < to || journal.was('blocked', from, to, pid)) return false;
   return all
     .slice(first)
     .every(({ at, state, warnings }) => at > to || (state === 'green' && warnings.length === 0));
 }
 
-/** The warning stands on the nodes that cause the refusal: those whose disks are missing for a quorum, or a leader that gets no requests. */
-function excuseRefusal(journal: Journal, code: string, time: number): Excuse | undefined {
-  const statuses = journal
-    .list('opened')
-    .filter(({ pid }) => journal.findExit(pid) > time)
-    .flatMap(({ pid }) => journal.list('status', pid).findLast(({ at }) => at <= time) ?? []);
-  if (statuses.some(({ warnings }) => warnings.includes('CLUSTER_DISK_FAILED'))) return 'otherDisks';
-  const isLeaderWarning = statuses.some(({ isLeader, state }) => isLeader && state !== 'green');
-  return code === 'CLUSTER_NODE_DOWN' && isLeaderWarning ? 'deafLeader' : undefined;
+/** The report of a loss stands for an hour. */
+function excuseWarning(journal: Journal, code: string): Excuse | undefined {
+  if (code === 'CLUSTER_DECISIONS_LOST' && findLossOfVoters(journal) < Infinity) return 'lostVoters';
+  return LOSSES.includes(code) && journal.list('forgot').length > 0 ? 'lostWrites' : undefined;
 }

@@ -63,6 +63,8 @@ export class RealStage implements Stage {
         setTimeout(() => --blocks === 0 && signal('SIGCONT'), ms);
       },
       cut: (ms, isSilent) => line.cut(ms, isSilent),
+      // The proxy cannot tell events from answers.
+      cutLink: (ms) => line.cut(ms, true),
     };
   }
 

@@ -1,7 +1,7 @@
 /** Draws the story of a seed, and shrinks one that fails. */
 import fc, { type Arbitrary } from 'fast-check';
 import {
-  BACKENDS,
+  GUARDS,
   hasEngine,
   RECIPES,
   type Act,
@@ -15,6 +15,17 @@ import {
 
 const MINUTE = 60_000;
 const STEPS = 1_000;
+/** A day of a mesh costs several times as much, because of its heartbeats. */
+const ROTATION: readonly Backend[] = [
+  'mesh',
+  'engine',
+  'indexed',
+  'engine',
+  'disks',
+  'indexed',
+  'engine',
+  'indexed',
+];
 const one = fc.constantFrom;
 
 /** Even on a logarithmic scale, so that each timeout is narrowly missed about as often as any other. */
@@ -30,6 +41,13 @@ const usual = drawWeighted([1, drawDuration(50, 2 * MINUTE)], [1, drawDuration(5
 /** Hours cost little only while no process runs. */
 const upToHours = drawWeighted([7, usual], [1, drawDuration(2 * MINUTE, 180 * MINUTE)]);
 const who = one<Target[]>('leader', 'leader', 'runner', 'runner', 0, 1, 2);
+const oneOrAll = fc.oneof(who, one('all'));
+const crash = fc.record({ type: one('crash'), who });
+const trouble = fc.record({
+  type: one('trouble'),
+  how: one('throw', 'hang', 'linger', 'break'),
+  who: oneOrAll,
+});
 const ending = one('stop', 'stop', 'kill', 'vanish');
 
 function drawTimes(deed: Arbitrary<Deed>, duration = usual): Arbitrary<Act> {
@@ -38,37 +56,73 @@ function drawTimes(deed: Arbitrary<Deed>, duration = usual): Arbitrary<Act> {
     .map(([fields, ms, thenMs]) => ({ ...fields, ms, thenMs }));
 }
 
-function drawAct(backend: Backend): Arbitrary<Act> {
+/** What may begin at any time. */
+function drawFault(backend: Backend): Arbitrary<Act> {
+  const onEngine = hasEngine({ backend });
   // A mesh without disks promises nothing after a stop of most nodes.
   const durable = Number(backend !== 'mesh');
+  const outage = onEngine ? one('restart', 'restart', 'stall', 'full') : one('stall', 'full');
+  const byMs = fc.tuple(one(1, -1), drawDuration(100, 40_000)).map(([sign, ms]) => sign * ms);
+  return drawWeighted(
+    [6, drawTimes(fc.record({ type: one('cut'), who, isSilent: fc.boolean() }))],
+    [4, drawTimes(fc.record({ type: one('link'), who }))],
+    [4, drawTimes(fc.record({ type: one('flap'), who }), drawDuration(5_000, 40_000))],
+    [4, drawTimes(fc.record({ type: one('block'), who }))],
+    [3, drawTimes(fc.record({ type: one('slow'), latencyMs: drawDuration(20, 1_500) }))],
+    [5 * durable, drawTimes(fc.record({ type: one('outage'), how: outage }))],
+    [2 * durable, drawTimes(crash)],
+    [2, drawTimes(fc.record({ type: one('clock'), who: oneOrAll, byMs }), drawDuration(2_000, 40_000))],
+    [
+      2 * Number(onEngine),
+      drawTimes(
+        fc.record({ type: one('failover'), lagMs: drawDuration(200, 8_000) }),
+        drawDuration(50, 20_000),
+      ),
+    ],
+    [
+      6,
+      drawTimes(
+        trouble,
+        drawWeighted([onEngine ? 40 : 200, drawDuration(3_000, MINUTE)], [1, one(8 * MINUTE)]),
+      ),
+    ],
+  );
+}
+
+function addFaults(act: Arbitrary<Act>, fault: Arbitrary<Act>): Arbitrary<Act> {
+  return fc
+    .tuple(act, fc.array(fault, { maxLength: 2 }))
+    .map(([fields, meanwhile]) => ({ ...fields, meanwhile }));
+}
+
+function drawAct(backend: Backend, isBacklog: boolean): Arbitrary<Act> {
+  const durable = Number(backend !== 'mesh');
+  const fault = drawFault(backend);
   const deploy = fc.record({
     type: one('deploy'),
     order: durable ? one('stopFirst', 'startFirst', 'recreate') : one('stopFirst', 'startFirst'),
     isApiFirst: fc.boolean(),
     change: one('nothing', 'nothing', 'name', 'method', 'expression', 'disabled', 'hold'),
   });
-  const outage = hasEngine({ backend }) ? one('restart', 'restart', 'stall', 'full') : one('stall', 'full');
-  const trouble = fc.record({ type: one('trouble'), how: one('throw', 'hang', 'linger') });
+  const scale = fc.record({ type: one('scale'), by: one(1, 2), stopsOldest: fc.boolean() });
+  const batch = fc.record({ type: one('batch'), count: one(5, 20, 30), runMs: one(0, 500, 7_000, 7_000) });
+  const faultOfRuns = drawWeighted(
+    [1, fault],
+    [2, drawTimes(trouble, drawDuration(10_000, MINUTE))],
+    [2 * durable, drawTimes(crash)],
+  );
   return drawWeighted(
-    [6, drawTimes(fc.record({ type: one('cut'), who, isSilent: fc.boolean() }))],
-    [3, drawTimes(fc.record({ type: one('flap'), who }), drawDuration(5_000, 40_000))],
-    [4, drawTimes(fc.record({ type: one('block'), who }))],
-    [3, drawTimes(fc.record({ type: one('slow'), latencyMs: drawDuration(20, 1_500) }))],
-    [5 * durable, drawTimes(fc.record({ type: one('outage'), how: outage }))],
-    [
-      5,
-      drawTimes(
-        trouble,
-        drawWeighted([hasEngine({ backend }) ? 20 : 60, drawDuration(3_000, MINUTE)], [1, one(8 * MINUTE)]),
-      ),
-    ],
-    [6, drawTimes(fc.record({ type: one('restart'), who, how: ending }))],
+    [30, fault],
+    [4, drawTimes(fc.record({ type: one('restart'), who, how: ending }))],
+    [2, addFaults(drawTimes(fc.record({ type: one('restart'), who, how: ending })), fault)],
     [
       3 * durable,
       drawTimes(fc.record({ type: one('restartAll'), how: ending, withEngine: fc.boolean() }), upToHours),
     ],
-    [5, drawTimes(deploy, drawDuration(200, 25_000))],
-    [4, drawTimes(fc.record({ type: one('stepDown', 'quiet', 'pause') }))],
+    [6, addFaults(drawTimes(deploy, drawDuration(200, 25_000)), fault)],
+    [1, addFaults(drawTimes(scale, drawDuration(200, 25_000)), fault)],
+    [isBacklog ? 60 : 1, addFaults(drawTimes(batch), faultOfRuns)],
+    [5, drawTimes(fc.record({ type: one('stepDown', 'stepDown', 'quiet', 'pause') }))],
     [durable, drawTimes(fc.record({ type: one('poison') }))],
     [1, drawTimes(fc.record({ type: one('suspend') }), upToHours)],
   );
@@ -85,26 +139,33 @@ function drawSetup(seed: number, backend: Backend): Arbitrary<Setup> {
       latencyMs: one(0, 2, 20, 80),
       periodMs: one(5_000, 5_000, 10_000, 15_000),
       runMs: one(0, 200, 3_000),
-      concurrency: one(2, 10),
+      concurrency: one(1, 2, 10, 10, 50, 50),
+      guards: drawWeighted<Setup['guards']>([1, one([])], [2, fc.subarray([...GUARDS])]),
+      hookMs: one(0, 0, 0, 2_000, 20_000),
+      isUpdate: one(false),
     })
     .map((setup) => (setup.size === 1 ? { ...setup, api: 'none' } : setup));
 }
 
+/** Each option is often missing, and often at an edge. */
 const options: Arbitrary<JobOptions> = fc
-  .subarray<JobOptions>(
-    [
-      { missed: 'skip' },
-      { missed: 'each' },
+  .tuple(
+    one<JobOptions[]>({}, {}, {}, { missed: 'skip' }, { missed: 'each' }),
+    one<JobOptions[]>(
+      {},
+      {},
       { guarantee: 'atMostOnce' },
+      { attempts: 1 },
+      { attempts: 2 },
+      { attempts: 2, backoffMs: 5_000 },
       { attempts: 3 },
-      { timeoutMs: 8_000 },
-      { threshold: 20_000 },
-      { runOn: 'any' },
-    ],
-    { maxLength: 4 },
+      { backoffMs: 100 },
+    ),
+    one<JobOptions[]>({}, {}, {}, {}, { timeoutMs: 8_000 }, { timeoutMs: 2_000 }),
+    one<JobOptions[]>({}, {}, {}, {}, {}, { threshold: 20_000 }, { threshold: 2_000 }),
+    one<JobOptions[]>({}, { runOn: 'any' }),
   )
-  .map((chosen) => chosen.reduce((all, option) => ({ ...all, ...option }), {}))
-  .filter(({ guarantee, attempts }) => guarantee === undefined || attempts === undefined);
+  .map((chosen) => chosen.reduce((all, option) => ({ ...all, ...option })));
 
 /** A day takes two such choices, because the nodes cost much more than a further recipe. */
 const someRecipes = fc.subarray([...RECIPES]);
@@ -112,16 +173,32 @@ const someRecipes = fc.subarray([...RECIPES]);
 /** Each attempt to shrink costs a day, so acts, recipes and options are only left out, and never changed. */
 function drawStories(
   seed: number,
-  backend: Backend = BACKENDS[seed % BACKENDS.length] ?? 'mesh',
+  backend: Backend = ROTATION[seed % ROTATION.length] ?? 'mesh',
 ): Arbitrary<Story> {
-  return fc.record({
-    acts: fc.array(fc.noShrink(drawAct(backend)), { minLength: 1, maxLength: 9 }),
-    recipes: fc
-      .tuple(someRecipes, someRecipes)
-      .map((both) => RECIPES.filter((recipe) => both.flat().includes(recipe))),
-    options,
-    setup: fc.noShrink(drawSetup(seed, backend)),
-  });
+  // In a day with many faults, each delay has an excuse. So some days have backlogs and little else.
+  const isBacklog = seed % 5 === 0;
+  return fc
+    .record({
+      acts: fc.array(fc.noShrink(drawAct(backend, isBacklog)), {
+        minLength: 1,
+        maxLength: isBacklog ? 2 : 7,
+      }),
+      recipes: fc
+        .tuple(someRecipes, isBacklog ? one(['timer']) : someRecipes)
+        .map((both) => RECIPES.filter((recipe) => both.flat().includes(recipe))),
+      options,
+      setup: fc.noShrink(drawSetup(seed, backend)),
+    })
+    .map(limitBacklog);
+}
+
+/** An evening is too short to run each tick of several hours. */
+function limitBacklog(story: Story): Story {
+  if (story.options.missed !== 'each') return story;
+  return {
+    ...story,
+    acts: story.acts.map((act) => ({ ...act, ms: Math.min(act.ms, 120 * story.setup.periodMs) })),
+  };
 }
 
 export function drawStory(seed: number, backend?: Backend): Story {

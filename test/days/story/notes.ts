@@ -1,6 +1,9 @@
 /** What the application is told in a day, and what it and its platform write down. The ledger reads nothing else. */
 import type { Act, Ending, Job, Story, Trouble } from './story.js';
 
+/** The status of a process is at most this old. */
+export const STATUS_MS = 2_000;
+
 /** What deploys change. */
 export interface Code {
   /** The job `report` has been renamed so many times. */
@@ -13,6 +16,8 @@ export interface Code {
   readonly isDisabled: boolean;
   /** The option `holdWork`. */
   readonly isHeld: boolean;
+  /** The process has the former release. */
+  readonly isFormer: boolean;
 }
 
 /** What a process is started with. */
@@ -26,25 +31,13 @@ export interface Launch {
   readonly story: Story;
 }
 
-export type Verb =
-  | 'count'
-  | 'set'
-  | 'delete'
-  | 'login'
-  | 'logout'
-  | 'visit'
-  | 'deposit'
-  | 'publish'
-  | 'forward'
-  | 'schedule'
-  | 'cancel'
-  | 'declare'
-  | 'startPoll'
-  | 'pause'
-  | 'resume'
-  | 'stepDown'
-  | 'tidy'
-  | 'audit';
+export type DataVerb = 'count' | 'set' | 'delete' | 'login' | 'logout' | 'visit' | 'fill' | 'evict' | 'audit';
+export type LockVerb = 'deposit' | 'import' | 'export' | 'unlock' | 'quote' | 'tryQuote' | 'backOff';
+export type BusVerb = 'publish' | 'send' | 'forward' | 'refund' | 'request' | 'ask' | 'stream' | 'listRoom';
+export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';
+export type JobVerb =
+  'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy';
+export type Verb = DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -68,14 +61,30 @@ export interface Tick {
 }
 
 /** What only one process may have at a time. */
-export type Right = 'feed' | 'prices' | 'wallet';
+export type Right = 'feed' | 'prices' | 'wallet' | 'import' | `export ${number}`;
+
+export type Disturbance = 'cut' | 'link' | 'flap' | 'block' | 'slow' | 'outage';
 
 export type Fact =
   | { readonly type: 'morning' | 'evening' | 'opened' | 'stopping' }
   | ({ readonly type: 'act'; readonly deed: Act['type'] } & Pick<Act, 'ms'>)
   | ({ readonly type: 'launched' } & Pick<Launch, 'name' | 'isApi'> & Code)
   | { readonly type: 'exited'; readonly how: Ending | 'failedStart' }
-  | { readonly type: 'blocked' | 'disturbed'; readonly until: number }
+  | { readonly type: 'blocked' | 'troubled'; readonly until: number }
+  | { readonly type: 'disturbed'; readonly how: Disturbance; readonly until: number }
+  | { readonly type: 'skewed'; readonly byMs: number; readonly until: number }
+  /** The engine has lost what was written since then. */
+  | { readonly type: 'forgot'; readonly since: number }
+  | { readonly type: 'led'; readonly token: number }
+  | { readonly type: 'balanced'; readonly token: number; readonly since: number }
+  | { readonly type: 'aborted'; readonly run: string; readonly code: string }
+  /** Runs leave entries with their time. `read` has the latest one that a run finds. */
+  | { readonly type: 'wrote' | 'read'; readonly run: string; readonly stamp: number }
+  | {
+      readonly type: 'listed';
+      readonly what: 'cache' | 'room' | 'followed';
+      readonly items: readonly string[];
+    }
   | { readonly type: 'log' | 'broke'; readonly text: string }
   | {
       readonly type: 'status';
@@ -92,11 +101,19 @@ export type Fact =
       readonly attempt: number;
       readonly token: number;
       readonly data: unknown;
+      readonly isManual: boolean;
+      readonly isAborted: boolean;
     } & Tick)
   | ({ readonly type: 'ended'; readonly run: string; readonly isDone: boolean } & Tick)
-  | ({ readonly type: 'missed'; readonly count: number } & Tick)
-  | ({ readonly type: 'failed' | 'interrupted'; readonly isRepeated: boolean } & Tick)
-  | { readonly type: 'took' | 'gave'; readonly right: Right; readonly token: number }
+  | ({ readonly type: 'missed'; readonly count: number; readonly isReplaced: boolean } & Tick)
+  | ({
+      readonly type: 'failed';
+      readonly isRepeated: boolean;
+      readonly attempt: number;
+      readonly code: string;
+    } & Tick)
+  | ({ readonly type: 'interrupted'; readonly isRepeated: boolean } & Tick)
+  | { readonly type: 'took' | 'gave' | 'lost'; readonly right: Right; readonly token: number }
   | { readonly type: 'turned'; readonly subject: string; readonly isOn: boolean }
   | {
       readonly type: 'saw';

@@ -9,6 +9,8 @@ export interface StageProcess {
   block(ms: number): void;
   /** A silent cut holds all traffic back. Another one breaks the connections. */
   cut(ms: number, isSilent: boolean): void;
+  /** Holds back the traffic with one other machine. On an engine, it holds back the events, while requests pass. */
+  cutLink(ms: number, host: number): void;
 }
 
 export interface Stage {
@@ -18,4 +20,8 @@ export interface Stage {
   slowDown(latencyMs: number, ms: number): void;
   /** Disturbs the engine, or the disks of a mesh. No stored data is lost. */
   disturbStorage(how: Outage, ms: number): void;
+  /** Steps the clock of one machine, or of all. Only virtual time can do that. */
+  stepClock?(byMs: number, host?: number): void;
+  /** Returns a function that makes the engine lose all writes from now on. */
+  cutReplica?(): (() => void) | undefined;
 }

@@ -18,6 +18,12 @@ export const RECIPES = [
   'sessions',
   'wallet',
   'messages',
+  'requests',
+  'books',
+  'imports',
+  'exports',
+  'quotes',
+  'cache',
 ] as const;
 export type Recipe = (typeof RECIPES)[number];
 
@@ -25,10 +31,18 @@ export interface JobOptions {
   readonly missed?: 'each' | 'skip';
   readonly guarantee?: 'atMostOnce';
   readonly attempts?: number;
+  readonly backoffMs?: number;
   readonly timeoutMs?: number;
   readonly threshold?: number;
   readonly runOn?: 'any';
 }
+
+/** The decorators that the handler of timers may have, in this order. */
+export const GUARDS = ['lock', 'permits', 'rate'] as const;
+export type Guard = (typeof GUARDS)[number];
+/** The limits of those decorators, and of the recipes `exports` and `quotes`. */
+export const PERMITS = 2;
+export const RATE = { limit: 1, intervalMs: 2_000, burst: 2 } as const;
 
 export interface Setup {
   readonly seed: number;
@@ -43,6 +57,11 @@ export interface Setup {
   /** The longest duration of a healthy run. */
   readonly runMs: number;
   readonly concurrency: number;
+  readonly guards: readonly Guard[];
+  /** The longest duration of a bootstrap hook. */
+  readonly hookMs: number;
+  /** The day begins with nodes of the former release, and each deploy changes between that and this build. */
+  readonly isUpdate: boolean;
 }
 
 /** `runner` is the next process that begins a run. A number counts through the processes. */
@@ -51,14 +70,19 @@ export type Target = 'leader' | 'runner' | number;
 export type Ending = 'stop' | 'kill' | 'vanish';
 export type Change = 'nothing' | 'name' | 'method' | 'expression' | 'disabled' | 'hold';
 export type Outage = 'restart' | 'stall' | 'full';
-export type Trouble = 'throw' | 'hang' | 'linger';
+/** With `break` each run throws at once. The others hit most runs. */
+export type Trouble = 'throw' | 'hang' | 'linger' | 'break';
 
 export type Deed =
   | { readonly type: 'cut'; readonly who: Target; readonly isSilent: boolean }
-  | { readonly type: 'block' | 'flap'; readonly who: Target }
+  | { readonly type: 'block' | 'flap' | 'link' | 'crash'; readonly who: Target }
+  | { readonly type: 'clock'; readonly who: Target | 'all'; readonly byMs: number }
+  | { readonly type: 'failover'; readonly lagMs: number }
+  | { readonly type: 'scale'; readonly by: number; readonly stopsOldest: boolean }
+  | { readonly type: 'batch'; readonly count: number; readonly runMs: number }
   | { readonly type: 'slow'; readonly latencyMs: number }
   | { readonly type: 'outage'; readonly how: Outage }
-  | { readonly type: 'trouble'; readonly how: Trouble }
+  | { readonly type: 'trouble'; readonly how: Trouble; readonly who: Target | 'all' }
   | { readonly type: 'restart'; readonly who: Target; readonly how: Ending }
   | { readonly type: 'restartAll'; readonly how: Ending; readonly withEngine: boolean }
   | {
@@ -70,7 +94,12 @@ export type Deed =
   | { readonly type: 'stepDown' | 'quiet' | 'pause' | 'poison' | 'suspend' };
 
 /** It lasts for `ms`, and the next act follows after `thenMs`. Cuts, blocks, latency, outages and trouble go on meanwhile, so that faults overlap. */
-export type Act = Deed & { readonly ms: number; readonly thenMs: number };
+export type Act = Deed & {
+  readonly ms: number;
+  readonly thenMs: number;
+  /** Each of these begins its own `thenMs` after the start of this act, whatever that is doing then. */
+  readonly meanwhile?: readonly Act[];
+};
 
 export interface Story {
   readonly acts: readonly Act[];
@@ -93,6 +122,9 @@ export function describeStory({ setup, recipes, options, acts }: Story): string[
   return [
     describeFields(setup),
     `with ${recipes.join(', ')} ${describeFields(options)}`,
-    ...acts.map(({ type, ...fields }, index) => `${index + 1}. ${type} ${describeFields(fields)}`),
+    ...acts.flatMap(({ type, meanwhile = [], ...fields }, index) => [
+      `${index + 1}. ${type} ${describeFields(fields)}`,
+      ...meanwhile.map((fault) => `   meanwhile ${describeFields(fault)}`),
+    ]),
   ];
 }

@@ -19,20 +19,22 @@ export class EngineWiring implements Wiring {
   private readonly engine: MemoryEngine;
   private readonly until: Record<Outage, number> = { restart: 0, stall: 0, full: 0 };
   private readonly silentUntil = new Map<MemoryConnection, number>();
+  private readonly deafUntil = new Map<MemoryConnection, number>();
 
   constructor(
     private readonly clock: Clock,
     private readonly drawLatency: () => number,
+    readWall: () => number,
   ) {
     this.engine = new MemoryEngine({
       runtime: { mono: () => clock.now, after: (ms, act) => clock.after(ms, act) },
-      revisionClock: () => clock.now,
+      revisionClock: readWall,
     });
     this.engine.fault = (request, connection) => this.decideFault(request, connection);
   }
 
   plugIn(loop: EventLoop): Plug {
-    const { clock, silentUntil } = this;
+    const { clock, silentUntil, deafUntil } = this;
     const connection = this.engine.connect('shop');
     let cuts = 0;
     return {
@@ -44,6 +46,8 @@ export class EngineWiring implements Wiring {
         connection.isReachable = false;
         clock.after(ms, () => (connection.isReachable = --cuts === 0));
       },
+      cutLink: (ms) =>
+        void deafUntil.set(connection, Math.max(deafUntil.get(connection) ?? 0, clock.now + ms)),
       pull: (how) => void clock.after(how === 'vanish' ? KEEPALIVE_MS : 0, () => void connection.close()),
     };
   }
@@ -60,9 +64,14 @@ export class EngineWiring implements Wiring {
     });
   }
 
+  cutReplica(): () => void {
+    return this.engine.cutReplica();
+  }
+
   private decideFault({ part, type }: EngineRequest, connection: MemoryConnection): EngineFault {
     const { now } = this.clock;
-    const heldMs = Math.max(now, this.until.stall, this.silentUntil.get(connection) ?? 0) - now;
+    const deafUntil = type === 'event' ? (this.deafUntil.get(connection) ?? 0) : 0;
+    const heldMs = Math.max(now, deafUntil, this.until.stall, this.silentUntil.get(connection) ?? 0) - now;
     const times = { delayMs: heldMs + this.drawLatency(), answerMs: this.drawLatency() };
     return now < this.until.full && type === 'write' && GROWING.includes(part)
       ? { ...times, loses: 'request' }

@@ -14,14 +14,15 @@ export class EventLoop {
     private readonly clock: Clock,
     pid: number,
     random: () => number,
+    wall: () => number,
   ) {
     const bootedAt = clock.now - Math.ceil(1_000_000 * (1 + random()));
     const after: Runtime['after'] = (ms, act) => this.after(ms >= 1 ? Math.min(ms, TIMER_MAX_MS) : 1, act);
     let ids = 0;
     this.runtime = {
       mono: () => clock.now - bootedAt,
-      wall: () => clock.now,
-      clocks: () => ({ mono: clock.now - bootedAt, wall: clock.now }),
+      wall,
+      clocks: () => ({ mono: clock.now - bootedAt, wall: wall() }),
       random,
       id: () => `${pid}-${++ids}`,
       after,

@@ -31,7 +31,7 @@ export class MeshWiring implements Wiring {
   plugIn(loop: EventLoop, host: number): Plug {
     const { size, backend, keepsNames } = this.setup;
     const bind = `127.0.0.${keepsNames ? host : ++this.launches}`;
-    const machine: Machine = { loop, cutUntil: 0 };
+    const machine: Machine = { loop, host, cutUntil: 0, cutLinks: new Map() };
     const transports: SocketTransport[] = [];
     const disk = backend === 'disks' ? this.mountDisk(loop, host) : undefined;
     const closeAll = (): void => transports.forEach((transport) => void transport.close());
@@ -56,6 +56,8 @@ export class MeshWiring implements Wiring {
         machine.cutUntil = Math.max(machine.cutUntil, this.clock.now + ms);
         if (!isSilent) for (const transport of transports) transport.breakLinks();
       },
+      cutLink: (ms, far) =>
+        void machine.cutLinks.set(far, Math.max(machine.cutLinks.get(far) ?? 0, this.clock.now + ms)),
       pull: (how) => {
         this.listed.delete(`${bind}:${PORT}`);
         disk?.crash();

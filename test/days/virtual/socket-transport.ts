@@ -14,7 +14,19 @@ export interface Network {
 
 export interface Machine {
   readonly loop: EventLoop;
+  readonly host: number;
   cutUntil: number;
+  /** The end of the cut to each other host. */
+  readonly cutLinks: Map<number, number>;
+}
+
+function findEndOfCut(near: Machine, far = near): number {
+  return Math.max(
+    near.cutUntil,
+    far.cutUntil,
+    near.cutLinks.get(far.host) ?? 0,
+    far.cutLinks.get(near.host) ?? 0,
+  );
 }
 
 /** One end of a link. */
@@ -95,7 +107,7 @@ export class SocketTransport implements Transport {
   private reaches(address: Address): boolean {
     const far = this.network.listening.get(address);
     if (far === this) return true;
-    if (Math.max(this.machine.cutUntil, far?.machine.cutUntil ?? 0) > this.network.clock.now) return false;
+    if (findEndOfCut(this.machine, far?.machine) > this.network.clock.now) return false;
     return far?.started === undefined || !(far.machine.loop.isBlocked || far.machine.loop.isDead);
   }
 
@@ -130,7 +142,7 @@ export class SocketTransport implements Transport {
     if (socket === undefined || from === undefined) return;
     const { clock, drawLatency } = this.network;
     const { far, link } = socket;
-    const leavesAt = Math.max(clock.now, this.machine.cutUntil, far.machine.cutUntil);
+    const leavesAt = Math.max(clock.now, findEndOfCut(this.machine, far.machine));
     socket.lastArrival = Math.max(socket.lastArrival, leavesAt + drawLatency());
     clock.after(socket.lastArrival - clock.now, () =>
       far.machine.loop.enter(() => far.sockets.get(from)?.link === link && arrive(socket, from)),

@@ -15,13 +15,20 @@ export class VirtualStage implements Stage {
   private readonly clock = new Clock();
   private readonly wiring: Wiring;
   private slowness = { latencyMs: 0, until: 0 };
+  /** By how much the clock of each host is wrong, and those of all. */
+  private readonly skews = new Map<number, number>();
+  private commonSkewMs = 0;
 
-  constructor(private readonly setup: Setup) {
+  /** `Former` is the application as it imports the former release. */
+  constructor(
+    private readonly setup: Setup,
+    private readonly Former = Application,
+  ) {
     const random = seededRandom(setup.seed);
     const drawLatency = (): number =>
       Math.round(random() * (this.now < this.slowness.until ? this.slowness : setup).latencyMs);
     this.wiring = hasEngine(setup)
-      ? new EngineWiring(this.clock, drawLatency)
+      ? new EngineWiring(this.clock, drawLatency, () => this.now + this.commonSkewMs)
       : new MeshWiring(this.clock, drawLatency, setup);
   }
 
@@ -36,7 +43,12 @@ export class VirtualStage implements Stage {
   launch(launch: Launch, write: (note: Note) => void): StageProcess {
     const { pid, host } = launch;
     const random = seededRandom(this.setup.seed * 1_000 + pid);
-    const loop = new EventLoop(this.clock, pid, random);
+    const loop = new EventLoop(
+      this.clock,
+      pid,
+      random,
+      () => this.now + this.commonSkewMs + (this.skews.get(host) ?? 0),
+    );
     const { runtime } = loop;
     const plug = this.wiring.plugIn(loop, host);
     const note = (fact: Fact): void => void (loop.isDead || write({ at: this.now, pid, ...fact }));
@@ -49,7 +61,13 @@ export class VirtualStage implements Stage {
       loop.isDead = true;
       plug.pull(how === 'failedStart' ? 'kill' : how);
     };
-    const application = new Application({ ...launch, now: runtime.wall, random, sleep, note });
+    const application = new (launch.code.isFormer ? this.Former : Application)({
+      ...launch,
+      now: () => this.now,
+      random,
+      sleep,
+      note,
+    });
     const options = { ...plug.options, runtime, [ISOLATED]: true };
     runtime.soon(() => {
       application.open(options, log).catch((error: unknown) => {
@@ -63,6 +81,7 @@ export class VirtualStage implements Stage {
         how === 'stop' ? void runtime.soon(() => void application.close().then(() => exit(how))) : exit(how),
       block: (ms) => loop.block(ms),
       cut: (ms, isSilent) => plug.cut(ms, isSilent),
+      cutLink: (ms, far) => plug.cutLink(ms, far),
     };
   }
 
@@ -72,6 +91,15 @@ export class VirtualStage implements Stage {
 
   disturbStorage(how: Outage, ms: number): void {
     this.wiring.disturbStorage(how, ms);
+  }
+
+  stepClock(byMs: number, host?: number): void {
+    if (host === undefined) this.commonSkewMs += byMs;
+    else this.skews.set(host, (this.skews.get(host) ?? 0) + byMs);
+  }
+
+  cutReplica(): (() => void) | undefined {
+    return this.wiring.cutReplica?.();
   }
 
   close(): void {

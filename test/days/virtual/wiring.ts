@@ -6,10 +6,12 @@ import type { EventLoop } from './event-loop.js';
 export interface Plug {
   readonly options: ClusterOptions;
   cut(ms: number, isSilent: boolean): void;
+  cutLink(ms: number, host: number): void;
   pull(how: Ending): void;
 }
 
 export interface Wiring {
   plugIn(loop: EventLoop, host: number): Plug;
   disturbStorage(how: Outage, ms: number): void;
+  cutReplica?(): () => void;
 }

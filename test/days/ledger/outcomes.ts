@@ -1,0 +1,207 @@
+/** Work succeeds if a healthy node can do it within its attempts and its threshold. A report counts only if the story has its cause. */
+import type { Note, Tick } from '../story/notes.js';
+import { hasEngine } from '../story/story.js';
+import { isCalm, isSteady, listWorking, measureSkew, measureSlack } from './calm.js';
+import type { Findings } from './finding.js';
+import type { Journal } from './journal.js';
+import { groupRuns, type Run } from './runs.js';
+import { groupTicks, idOf } from './ticks.js';
+
+type Report = Note<'failed' | 'interrupted'>;
+
+/** The defaults of the options. */
+const ATTEMPTS = 5;
+const BACKOFF_MS = 1_000;
+const SKIP_MS = 1_000;
+const THRESHOLD_MS = 86_400_000;
+/** Free nodes take the schedules of another "within about five seconds". */
+const BEGIN_MS = 7_000;
+
+export function* findCauselessFailures(journal: Journal): Findings {
+  const { timeoutMs = Infinity } = journal.story.options;
+  for (const report of journal.list('failed')) {
+    if (journal.isFormer(report.pid)) continue;
+    const run = listAttempts(journal, report).findLast(
+      ({ pid, attempt, at }) => pid === report.pid && attempt === report.attempt && at <= report.at,
+    );
+    if (run === undefined)
+      yield { fault: 'an attempt fails although its method was not called', evidence: report };
+    else if (
+      report.code === 'CLUSTER_CALL_TIMEOUT'
+        ? run.endedAt - run.at + measureSlack(journal) < timeoutMs
+        : run.result !== 'threw'
+    )
+      yield { fault: 'a healthy run counts as failed', evidence: report };
+  }
+  for (const report of journal.list('interrupted'))
+    if (isCalm(journal, report.dueAt, report.at) && !isChanged(journal, report))
+      yield { fault: 'a run is interrupted in a calm', evidence: report };
+}
+
+export function* findAbandonedTicks(journal: Journal): Findings {
+  for (const notes of groupTicks(journal).values()) {
+    const reports = notes.filter((note) => note.type === 'failed' || note.type === 'interrupted');
+    const last = reports.find(({ isRepeated }) => !isRepeated);
+    if (last === undefined || isChanged(journal, last)) continue;
+    const runs = listAttempts(journal, last);
+    if (
+      runs.some(
+        ({ result, abortedAt }) =>
+          result === 'done' && (abortedAt === Infinity || last.type === 'interrupted'),
+      )
+    )
+      continue;
+    // A claim whose node fails before the call counts too, and so it may be known only from the number of a later attempt.
+    const made = Math.max(reports.length, ...runs.map(({ attempt }) => attempt));
+    const used = made - runs.filter((run) => isMoved(journal, run)).length;
+    if (
+      journal.story.options.guarantee !== 'atMostOnce' &&
+      used < countAttempts(journal, last) &&
+      !isTooLate(journal, last, made)
+    )
+      yield { fault: 'a tick is given up with attempts left', evidence: { ...last, used } };
+    if (isLeftOnOneNode(journal, last, runs))
+      yield { fault: 'one replica uses up all attempts beside a healthy one', evidence: last };
+  }
+}
+
+export function* findHastyRetries(journal: Journal): Findings {
+  const { backoffMs = BACKOFF_MS } = journal.story.options;
+  for (const report of journal.list('failed')) {
+    const next = listAttempts(journal, report).find(({ attempt }) => attempt > report.attempt);
+    if (next === undefined || isChanged(journal, report) || !isSteady(journal, report.dueAt, next.at))
+      continue;
+    if (journal.findStop(report.pid) <= next.at) continue;
+    const failures =
+      groupTicks(journal)
+        .get(idOf(report))
+        ?.filter(({ type, at }) => type === 'failed' && at <= report.at).length ?? 0;
+    if (failures >= countAttempts(journal, report))
+      yield { fault: 'a tick exceeds its attempts', evidence: next };
+    // A request for a manual run ends the wait.
+    if (next.at - report.at + measureSlack(journal) < backoffMs && report.job !== 'billing')
+      yield { fault: 'a retry does not wait', evidence: next };
+  }
+}
+
+export function* findCauselessMisses(journal: Journal): Findings {
+  const { missed = 'once', threshold } = journal.story.options;
+  const lateMs = threshold ?? (missed === 'skip' ? SKIP_MS : THRESHOLD_MS);
+  for (const report of journal.list('missed')) {
+    const { job, dueAt, at } = report;
+    if (isChanged(journal, report) || isRedeclared(journal, report)) continue;
+    const overdueMs = at - dueAt + measureSkew(journal, dueAt, at) + measureSlack(journal);
+    // A node that repeats the report of another does not know whether a run stands in.
+    const isReplaced =
+      report.isReplaced ||
+      journal.list('began').some((run) => run.job === job && run.dueAt > dueAt && run.dueAt <= at);
+    const isMerged =
+      job !== 'timer' &&
+      overdueMs >= journal.story.setup.periodMs &&
+      (missed === 'skip' || (missed === 'once' && isReplaced));
+    if (overdueMs < lateMs && !isMerged)
+      yield { fault: 'a tick is dropped against its options', evidence: report };
+    else if (job !== 'timer' && isCalm(journal, dueAt, at) && !isBusy(journal, report, at))
+      yield { fault: 'a tick is missed in a calm', evidence: report };
+  }
+}
+
+export function* findLateTicks(journal: Journal): Findings {
+  const { guards } = journal.story.setup;
+  for (const run of journal.list('began')) {
+    const until = run.dueAt + BEGIN_MS + measureSlack(journal);
+    if (run.attempt > 1 || run.at <= until || (run.job === 'timer' && guards.length > 0)) continue;
+    if (isCalm(journal, run.dueAt, until) && !isBusy(journal, run, until) && !isRedeclared(journal, run))
+      yield { fault: 'a tick begins late in a calm', evidence: run };
+  }
+}
+
+export function* findIgnoredRequests(journal: Journal): Findings {
+  const request = journal.listRequests('runNow').findLast(({ doneAt }) => doneAt < Infinity);
+  if (request && !journal.list('began').some(({ job, at }) => job === 'billing' && at >= request.at))
+    yield { fault: 'a manual run does not begin', evidence: request };
+}
+
+export function listAttempts(journal: Journal, { job, key, dueAt }: Tick): Run[] {
+  return (
+    groupRuns(journal)
+      .get(`${job}/${key}`)
+      ?.filter((run) => run.dueAt === dueAt) ?? []
+  );
+}
+
+/** A further call has replaced or cancelled the timer. */
+export function isChanged(journal: Journal, { job, key }: Tick): boolean {
+  return job === 'timer' && journal.list('called').filter((call) => call.key === key).length > 1;
+}
+
+/** A deploy or an operator has changed what this job is, or whether it runs. */
+export function isRedeclared(journal: Journal, { job, dueAt, at }: Tick & Note): boolean {
+  const launches = journal.list('launched').filter((launch) => launch.at <= at);
+  if (job === 'cleanup') return launches.some(({ methodRenames }) => methodRenames > 0);
+  if (job !== 'report') return false;
+  const recent = launches.filter(({ pid }) => journal.findExit(pid) >= dueAt);
+  const isPaused = journal.listRequests('pause').some((call) => call.at <= at);
+  return isPaused || recent.some(({ isDisabled }) => isDisabled) || launches.some(({ isHalved }) => isHalved);
+}
+
+/** Another run or a retry of this job was under way while the tick waited. */
+function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean {
+  const from = dueAt - measureSlack(journal);
+  return [...groupTicks(journal).values()].some(
+    (notes) =>
+      notes[0]?.job === job &&
+      notes.some(({ at }) => at < until) &&
+      notes.some((note) => note.at >= from || ('isRepeated' in note && note.isRepeated)),
+  );
+}
+
+function countAttempts({ story }: Journal, { type, job }: Report): number {
+  const { attempts, backoffMs, guarantee } = story.options;
+  const isSchedule = job === 'timer' || job === 'poll' || job === 'digest';
+  const isRepeated = type === 'interrupted' || isSchedule || backoffMs !== undefined;
+  return attempts ?? (isRepeated && guarantee !== 'atMostOnce' ? ATTEMPTS : 1);
+}
+
+function isTooLate(journal: Journal, { type, at, dueAt }: Report, made: number): boolean {
+  const { threshold = Infinity, backoffMs = BACKOFF_MS } = journal.story.options;
+  const retryAt = at + (type === 'failed' ? backoffMs * 2 ** (made - 1) : 0);
+  return retryAt + measureSkew(journal, dueAt, at) + measureSlack(journal) >= dueAt + threshold;
+}
+
+/** A clean stop has ended the run, which uses up no attempt. */
+function isMoved(journal: Journal, { pid, at, abortedAt, run }: Run): boolean {
+  const [exit] = journal.list('exited', pid);
+  const isTimeout = journal
+    .list('aborted')
+    .some((note) => note.run === run && note.code === 'CLUSTER_CALL_TIMEOUT');
+  return (
+    exit?.how === 'stop' &&
+    !isTimeout &&
+    abortedAt >= journal.findStop(pid) &&
+    abortedAt <= exit.at &&
+    isSteady(journal, at, exit.at) &&
+    canRecord(journal, at, exit.at)
+  );
+}
+
+function canRecord(journal: Journal, from: number, to: number): boolean {
+  return hasEngine(journal.story.setup) || listWorking(journal, from, to).length >= 2;
+}
+
+function isLeftOnOneNode(journal: Journal, last: Report, runs: readonly Run[]): boolean {
+  const { job, pid, dueAt, at } = last;
+  if (journal.story.options.runOn !== 'any' || job === 'billing' || last.type !== 'failed') return false;
+  if (runs.length < 2 || runs.some((run) => run.pid !== pid) || !journal.was('troubled', dueAt, at, pid))
+    return false;
+  if (
+    !isSteady(journal, dueAt, at) ||
+    journal.hadFormer(dueAt, at) ||
+    journal.was('troubled', dueAt, at, 0) ||
+    isRedeclared(journal, last)
+  )
+    return false;
+  return listWorking(journal, dueAt, at).some(
+    (other) => !other.isApi && !other.isHeld && !journal.was('troubled', dueAt, at, other.pid),
+  );
+}

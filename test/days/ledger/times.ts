@@ -1,0 +1,150 @@
+/** A failure that comes alone keeps to the table "How long a failure lasts". */
+import type { Note } from '../story/notes.js';
+import { hasEngine } from '../story/story.js';
+import { canDecide, isSteady, listWorking, measureSlack } from './calm.js';
+import type { Findings } from './finding.js';
+import type { Journal } from './journal.js';
+import { isChanged, isRedeclared, listAttempts } from './outcomes.js';
+import { findEnd } from './rights.js';
+import { listRuns } from './runs.js';
+
+/** In milliseconds. Where the table says "about" or "a few seconds", these have a margin. */
+const MESH = {
+  reported: { stop: 100, kill: 250, vanish: 5_000 },
+  replaced: { stop: 200, kill: 2_000, vanish: 2_000 },
+  repeated: { stop: 10_000, kill: 10_000, vanish: 15_000 },
+};
+const ENGINE: typeof MESH = {
+  reported: { stop: 0, kill: 20_000, vanish: 20_000 },
+  replaced: { stop: 200, kill: 7_000, vanish: 7_000 },
+  repeated: { stop: 10_000, kill: 90_000, vanish: 90_000 },
+};
+const LOCK_MS = 23_000;
+const STEP_DOWN_MS = 3_000;
+
+interface Failure {
+  readonly note: Note;
+  readonly how: keyof typeof MESH.reported;
+  /** When the node is back. */
+  readonly until: number;
+}
+
+export function* findLateReports(journal: Journal): Findings {
+  for (const { note, how, until } of listFailures(journal)) {
+    const dueAt = note.at + chooseTable(journal).reported[how] + measureSlack(journal);
+    if (
+      until < dueAt ||
+      !isSteady(journal, note.at, dueAt, note) ||
+      !canDecide(journal, note.at, dueAt, note.pid)
+    )
+      continue;
+    const name = journal.list('launched', note.pid)[0]?.name;
+    for (const { pid } of listWorking(journal, note.at, dueAt)) {
+      const last = journal.list('turned', pid).findLast(({ subject, at }) => subject === name && at <= dueAt);
+      if (pid !== note.pid && last?.isOn && last.at < note.at)
+        yield { fault: `a ${how} is reported late`, evidence: { ...note, to: pid } };
+    }
+  }
+}
+
+export function* findLateLeaders(journal: Journal): Findings {
+  const terms = journal.list('took').filter(({ right }) => right === 'feed');
+  for (const { note, how, until } of listFailures(journal)) {
+    const dueAt = note.at + chooseTable(journal).replaced[how] + measureSlack(journal);
+    const term = terms.findLast(({ at }) => at <= dueAt);
+    // Work that outlasts a shutdown keeps the lease, which must then expire.
+    const isHeldUp =
+      journal.was('troubled', note.at, dueAt) ||
+      listRuns(journal).some(({ pid, result }) => how === 'stop' && pid === note.pid && result === 'open');
+    if (
+      term?.pid !== note.pid ||
+      until < dueAt ||
+      isHeldUp ||
+      findEnd(journal, term) < Math.min(note.at, journal.findStop(note.pid))
+    )
+      continue;
+    if (isSteady(journal, note.at, dueAt, note) && canDecide(journal, note.at, dueAt, note.pid))
+      yield { fault: `a leader is replaced late after a ${how}`, evidence: note };
+  }
+}
+
+export function* findStartingLeaders(journal: Journal): Findings {
+  for (const led of journal.list('led')) {
+    if (journal.list('opened', led.pid).some(({ at }) => at <= led.at)) continue;
+    const since = led.at - STEP_DOWN_MS - measureSlack(journal);
+    const hasLed = journal.list('led', led.pid).some(({ at, token }) => token === led.token && at <= since);
+    if (
+      hasLed &&
+      isSteady(journal, since, led.at) &&
+      listWorking(journal, since, led.at).some(({ isHeld }) => !isHeld)
+    )
+      yield { fault: 'a starting leader does not step down', evidence: led };
+  }
+}
+
+export function* findLateLocks(journal: Journal): Findings {
+  const grants = journal.list('took').filter(({ right }) => right === 'wallet');
+  for (const call of journal.listRequests('deposit')) {
+    const until = journal.outcomes.get(call.id)?.at ?? call.at;
+    const since = until - LOCK_MS - measureSlack(journal);
+    if (since < call.at || grants.some((grant) => grant.at <= until && findEnd(journal, grant) >= since))
+      continue;
+    const gone = journal.list('exited').findLast(({ at }) => at <= since)?.pid ?? 0;
+    if (isSteady(journal, since, until) && canDecide(journal, since, until, gone))
+      yield { fault: 'a lock without a holder stays taken', evidence: call };
+  }
+}
+
+/** A repetition may also wait for a free place, and for the limits of its decorators. */
+export function* findLateRepetitions(journal: Journal): Findings {
+  const { guards, concurrency } = journal.story.setup;
+  const runs = listRuns(journal);
+  for (const run of runs.filter(({ result }) => result === 'open')) {
+    const [exit] = journal.list('exited', run.pid);
+    const next = listAttempts(journal, run).find(({ at }) => at > run.at);
+    if (
+      !exit ||
+      exit.how === 'failedStart' ||
+      !next ||
+      run.abortedAt < Infinity ||
+      isChanged(journal, run) ||
+      isRedeclared(journal, next)
+    )
+      continue;
+    if (run.attempt > 1 || (guards.length > 0 && (run.job === 'timer' || run.job === 'billing'))) continue;
+    const since = next.at - chooseTable(journal).repeated[exit.how] - measureSlack(journal);
+    if (
+      since <= exit.at ||
+      !isSteady(journal, since, next.at) ||
+      !canDecide(journal, since, next.at, run.pid)
+    )
+      continue;
+    const rivals = runs.filter(
+      ({ job, at, endedAt, pid }) =>
+        job === run.job && pid === next.pid && at < next.at && endedAt + measureSlack(journal) >= next.at,
+    );
+    const hasWorker = listWorking(journal, since, next.at).some(({ isApi, isHeld }) => !isApi && !isHeld);
+    if (hasWorker && rivals.length < concurrency && !journal.hadFormer(since, next.at))
+      yield {
+        fault: 'the run of a crashed node is repeated late',
+        evidence: { ...next, crashedAt: exit.at },
+      };
+  }
+}
+
+function chooseTable({ story }: Journal): typeof MESH {
+  return hasEngine(story.setup) ? ENGINE : MESH;
+}
+
+/** To the others, a node that is cut off or frozen looks like one that has vanished. */
+function listFailures(journal: Journal): Failure[] {
+  return [
+    ...journal
+      .list('exited')
+      .flatMap((note) => (note.how === 'failedStart' ? [] : { note, how: note.how, until: journal.end })),
+    ...journal
+      .list('disturbed')
+      .filter(({ how }) => how === 'cut' || how === 'block')
+      .map((note): Failure => ({ note, how: 'vanish', until: note.until })),
+  ];
+}
