@@ -23,8 +23,16 @@ export function messageOf(error: unknown): string {
 export function failureOf(error: unknown): Answer['failure'] {
   const remedy = hasCode(error, 'EACCES', 'EPERM', 'EROFS', 'READONLY', 'CANTOPEN')
     ? `; the directory and its files must be writable for the user of this process (${process.getuid?.() ?? 'no id'})`
-    : hasCode(error, 'ENOTDIR')
+    : isNoDirectory(error)
       ? '; the path must be a directory'
       : '';
   return { message: messageOf(error) + remedy, isDamage: error instanceof Damage };
+}
+
+/** Windows reports a path below a file as missing. */
+function isNoDirectory(error: unknown): boolean {
+  return (
+    hasCode(error, 'ENOTDIR') ||
+    (hasCode(error, 'ENOENT') && Reflect.get(Object(error), 'syscall') === 'mkdir')
+  );
 }

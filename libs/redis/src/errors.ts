@@ -37,7 +37,7 @@ export function explained(cause: unknown): unknown {
 /** Before the first connection. If only one side speaks TLS, the other stays silent or hangs up. */
 export function explainedAtFirst(cause: unknown): unknown {
   const text = messageOf(cause);
-  if (!/ECONNRESET|EPIPE|closed|disconnected|did not accept|no answer|did not answer/.test(text))
+  if (!/ECONNRESET|ECONNABORTED|EPIPE|closed|disconnected|did not accept|no answer|did not answer/.test(text))
     return explained(cause);
   return new Error(`${text}: check the address, and whether the server needs rediss:// (TLS) or redis://`, {
     cause,

@@ -17,6 +17,8 @@ import type { GossipSettings } from './settings.js';
 export class GossipSockets {
   private receiver: Socket | undefined;
   private readonly senders = new Map<string, { readonly on: GossipInterface; readonly socket: Socket }>();
+  /** The names of the interfaces on which a socket has joined. All addresses of an interface share one membership. */
+  private readonly joined = new WeakMap<Socket, Set<string>>();
   private refreshing: Promise<string | undefined> | undefined;
   private closed = false;
 
@@ -94,21 +96,25 @@ export class GossipSockets {
   }
 
   /** Joins on every refresh, because an interface that was gone for a while silently loses its membership. */
-  private join({ address }: GossipInterface): void {
-    if (this.settings.broadcastOnly || this.joinBy(this.receiver, address)) return;
+  private join(on: GossipInterface): void {
+    if (this.settings.broadcastOnly || this.joinBy(this.receiver, on)) return;
     // On Linux, a socket can join on 20 interfaces. The receiver also gets what other sockets have joined.
-    this.joinBy(this.senders.get(address)?.socket, address);
+    this.joinBy(this.senders.get(on.address)?.socket, on);
   }
 
   /** False if the socket has joined on as many interfaces as the system allows. */
-  private joinBy(socket: Socket | undefined, address: string): boolean {
+  private joinBy(socket: Socket | undefined, { name, address }: GossipInterface): boolean {
+    if (socket === undefined) return true;
+    const joined = this.joined.get(socket) ?? new Set<string>();
     try {
-      socket?.addMembership(this.settings.multicastAddress, address);
+      socket.addMembership(this.settings.multicastAddress, address);
+      this.joined.set(socket, joined.add(name));
     } catch (error) {
       const code = codeOf(error);
       if (code === 'ENOBUFS') return false;
-      if (code !== 'EADDRINUSE') throw error;
-      // It has joined before.
+      // Linux and macOS have a code for a second join. Windows answers as it does for an address that cannot join.
+      const isMember = code === 'EADDRINUSE' || (code === 'EADDRNOTAVAIL' && joined.has(name));
+      if (!isMember) throw error;
     }
     return true;
   }

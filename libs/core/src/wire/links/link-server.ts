@@ -224,6 +224,8 @@ function bindFailure(host: string, port: number, { code, message }: NodeJS.Errno
   if (code === 'EADDRINUSE')
     return `cannot listen on ${where}: the port is in use, perhaps by another worker of this application; choose another, or 0 for any`;
   if (code === 'EADDRNOTAVAIL') return `cannot listen on ${where}: this machine does not have that address`;
+  if (code === 'EACCES' && process.platform === 'win32')
+    return `cannot listen on ${where}: Windows or another program has reserved the port; choose another, or 0 for any`;
   if (code === 'EACCES') return `cannot listen on ${where}: not permitted; ports below 1024 need privileges`;
   return `cannot listen on ${where}: ${message}`;
 }

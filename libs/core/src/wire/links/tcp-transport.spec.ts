@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { Server, connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { getDefaultHighWaterMark, pipeline, setDefaultHighWaterMark } from 'node:stream';
 import type { Address, Incarnation } from '@nest-cluster/protocol';
 import { link, linked, TestPeer, TestPeers } from './peer.fixture.js';
@@ -372,6 +372,26 @@ describe('a slow peer', () => {
 });
 
 describe('listening and closing', () => {
+  it.each([
+    ['linux', 'ports below 1024 need privileges'],
+    ['win32', 'Windows or another program has reserved the port'],
+  ] as const)('explains EACCES on %s', async (platform, advice) => {
+    const real = process.platform;
+    Object.defineProperty(process, 'platform', { value: platform });
+    const listen = jest.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
+      process.nextTick(() =>
+        this.emit('error', Object.assign(new Error('listen EACCES'), { code: 'EACCES' })),
+      );
+      return this;
+    });
+    try {
+      await expect(TestPeer.listen({})).rejects.toThrow(advice);
+    } finally {
+      listen.mockRestore();
+      Object.defineProperty(process, 'platform', { value: real });
+    }
+  });
+
   it('reports a port that is in use', async () => {
     const a = await peers.start();
     await expect(TestPeer.listen({ port: a.port })).rejects.toMatchObject({
