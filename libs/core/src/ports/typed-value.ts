@@ -41,6 +41,11 @@ const TIMES: Factors = [
   [/^(w|wks?|weeks?)$/, 604_800_000],
 ];
 
+const TIME_PART = /(\d+(?:[.,]\d+)?)\s*([a-z]+)/g;
+const SEVERAL_TIMES = /^(?:\d+(?:\.\d+)?\s*[a-z]+,?(?: and)?\s*){1,5}\d+(?:\.\d+)?\s*[a-z]+$/;
+/** ISO 8601. Some libraries write the years and months even if there are none. */
+const ISO_DURATION = /^p(?:0y)?(?:0m)?((?:\d+(?:[.,]\d+)?[wd]){0,2})(?:t((?:\d+(?:[.,]\d+)?[hms]){1,3}))?$/;
+
 const FACTORS: Readonly<Record<Unit, Factors>> = {
   count: [],
   milliseconds: TIMES,
@@ -66,10 +71,12 @@ export function isAmbiguousNumber(value: unknown): boolean {
 export function namesMonths(value: unknown): boolean {
   if (typeof value !== 'string') return false;
   const text = unquoted(value);
-  return /\d\s*M$/.test(text) || /\d\s*(mos?|months?|y|yrs?|years?)$/i.test(text);
+  if (sumTimes(text.toLowerCase()) !== undefined) return false;
+  if (/^p/i.test(text)) return /^p[^t]*\d[ym]/i.test(text);
+  return /\d\s*M$/.test(text) || /\d\s*(mos?|months?|y|yrs?|years?)(?![a-z])/i.test(text);
 }
 
-/** A number, or a text such as `60_000`, `1.5s` or `64Mi`. Helm writes large numbers as `1e+06`. */
+/** A number, or a text such as `60_000`, `1.5s`, `1h30m`, `PT15M` or `64Mi`. Helm writes large numbers as `1e+06`. */
 export function numberOf(value: unknown, unit: Unit = 'count'): number | undefined {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string' || isAmbiguousNumber(value)) return undefined;
@@ -78,13 +85,36 @@ export function numberOf(value: unknown, unit: Unit = 'count'): number | undefin
     .replace(/^[1-9]\d{0,2}([_,'\s])\d{3}(?:\1\d{3})*(?!\d)/, (grouped) => grouped.replace(/\D/g, ''));
   const [, digits, suffix = ''] =
     /^([+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?)\s*([a-z]*)$/.exec(text) ?? [];
-  if (digits === undefined) return undefined;
+  if (digits === undefined) {
+    const ms = unit === 'milliseconds' || unit === 'seconds' ? sumTimes(text) : undefined;
+    return ms !== undefined && unit === 'seconds' ? ms / 1_000 : ms;
+  }
   if (suffix === '') return Number(digits);
   const factor = FACTORS[unit].find(([name]) => name.test(suffix))?.[1];
   if (factor === undefined) return undefined;
   // 1.1 * 1000 is not exactly 1100.
   const product = Number((Number(digits) * factor).toPrecision(15));
   return unit === 'bytes' ? Math.round(product) : product;
+}
+
+/** The milliseconds of `1h30m` or `pt15m`. Units must get smaller, because the `m` of `1m2d` would be a month. */
+function sumTimes(text: string): number | undefined {
+  let sum: number | undefined;
+  let previous = Infinity;
+  for (const [, digits = '', suffix = ''] of splitTimes(text)) {
+    const factor = TIMES.find(([name]) => name.test(suffix))?.[1] ?? Infinity;
+    if (factor >= previous) return undefined;
+    sum = (sum ?? 0) + Number(digits.replace(',', '.')) * factor;
+    previous = factor;
+  }
+  return sum && Number(sum.toPrecision(15));
+}
+
+function splitTimes(text: string): readonly RegExpExecArray[] {
+  const [, days, time = ''] = ISO_DURATION.exec(text) ?? [];
+  if (days !== undefined) return [...(days + time).matchAll(TIME_PART)];
+  const parts = SEVERAL_TIMES.test(text) ? [...text.matchAll(TIME_PART)] : [];
+  return parts.some(([part]) => isAmbiguousNumber(part)) ? [] : parts;
 }
 
 /** `Read_Only` is `read-only`. */
