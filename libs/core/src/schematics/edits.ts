@@ -16,9 +16,26 @@ export function withImport(text: string, names: string, from: string): string {
   return end === 0 ? `${line}\n${text}` : `${text.slice(0, end)}\n${line}${text.slice(end)}`;
 }
 
+export function enablesShutdownHooks(text: string): boolean {
+  return withoutComments(text).includes('enableShutdownHooks');
+}
+
+/** The name of the signal may come from a list, and some packages listen to it for the application. */
+export function handlesSigterm(text: string): boolean {
+  const code = withoutComments(text);
+  return (
+    (/\bSIGTERM\b/u.test(code) && /\bprocess\s*\.(?:on|once|addListener|prepend\w+)\(/u.test(code)) ||
+    /['"](?:close-with-grace|(?:http|nestjs)-graceful-shutdown|@godaddy\/terminus|lightship)['"]/u.test(code)
+  );
+}
+
+function withoutComments(text: string): string {
+  return text.replace(/^[ \t]*\/\*[^]*?\*\/|(?<!\S)\/\/.*/gmu, '');
+}
+
 /** Adds `app.enableShutdownHooks()` after the statement that creates the application, if there is one. */
 export function withShutdownHooks(text: string): string {
-  if (text.includes('enableShutdownHooks')) return text;
+  if (enablesShutdownHooks(text)) return text;
   // The statement ends with the first line of its own depth that closes a call, with or without a semicolon.
   const created =
     /^([ \t]*)(?:const|let) (\w+)[^=\n]*=\s*await NestFactory\.create(?:.*|.*\n(?:\1[ \t].*\n|\n)*\1[}\])]*|[^;]*(?=\);))\);?[ \t]*(?:\/\/.*)?\n(?!\s*\.)/mu.exec(

@@ -157,6 +157,28 @@ describe('nest add @nest-cluster/core', () => {
     expect(files.get('src/main.ts')).toContain(`${call}\n  app.enableShutdownHooks();\n  await app.listen`);
   });
 
+  it.each([
+    ['src/main.ts', "process.on('SIGTERM', () => app.close());"],
+    ['src/main.ts', "import closeWithGrace from 'close-with-grace';"],
+    ['src/stop.ts', 'for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, stop);'],
+  ])('leaves the shutdown to %s with %s, and says so', (path, line) => {
+    const files = application();
+    files.set(path, `${files.get(path) ?? ''}${line}\n`);
+    expect(add(files).messages).toEqual([expect.stringContaining(`${path} handles SIGTERM`)]);
+    expect(files.get('src/main.ts')).not.toContain('enableShutdownHooks');
+  });
+
+  it.each([
+    "// process.on('SIGTERM', stop);",
+    '/* app.enableShutdownHooks(); */',
+    "child.kill('SIGTERM');",
+    "process.on('warning', log);",
+  ])('enables the hooks beside %s', (line) => {
+    const files = application().set('src/main.ts', `${MAIN}${line}\n`);
+    expect(add(files).messages).toEqual([]);
+    expect(files.get('src/main.ts')).toContain('\n  app.enableShutdownHooks();');
+  });
+
   it('changes nothing when it runs again', () => {
     const files = application({ '@nestjs/terminus': '^12.0.0' });
     add(files);

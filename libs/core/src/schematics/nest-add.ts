@@ -7,7 +7,14 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { engineComposeFile, isEngineName, type EngineName } from './engine-compose.js';
 import { engineOfClients, missingFor, replacementsFor, type Dependencies } from './dependencies.js';
-import { composeFile, keepingLineEnds, withImport, withShutdownHooks } from './edits.js';
+import {
+  composeFile,
+  enablesShutdownHooks,
+  handlesSigterm,
+  keepingLineEnds,
+  withImport,
+  withShutdownHooks,
+} from './edits.js';
 import { writeProbes } from './public-probes.js';
 
 export interface NestAddOptions {
@@ -81,7 +88,7 @@ export function nestAdd(given: NestAddOptions): (tree: Tree, context: Context) =
     }
     if (options.strategy === 'kubernetes') added.push('@nest-cluster/kubernetes');
     module.save();
-    enableShutdownHooks(tree, context, `${options.sourceRoot}/main.ts`);
+    enableShutdownHooks(tree, context, options.sourceRoot);
     if (options.strategy === 'postgres' && uses('@mikro-orm/postgresql'))
       context.logger.warn(
         `Add schemaGenerator: { ignoreSchema: ['nest_cluster'] } to the options of MikroORM, or it drops the tables of the cluster`,
@@ -165,9 +172,17 @@ function addHealth(tree: Tree, { logger }: Context, module: ModuleFile, sourceRo
   module.add(file, 'ClusterHealthController', { controllers: 'ClusterHealthController' });
 }
 
-function enableShutdownHooks(tree: Tree, context: Context, path: string): void {
-  const text = tree.exists(path) ? keepingLineEnds(tree.readText(path), withShutdownHooks) : '';
-  if (text.includes('enableShutdownHooks')) return tree.overwrite(path, text);
+function enableShutdownHooks(tree: Tree, context: Context, sourceRoot: string): void {
+  const path = `${sourceRoot}/main.ts`;
+  const main = tree.exists(path) ? tree.readText(path) : '';
+  if (enablesShutdownHooks(main)) return;
+  const [ownHandler] = [...readSources(tree, sourceRoot)].find(([, text]) => handlesSigterm(text)) ?? [];
+  if (ownHandler !== undefined)
+    return context.logger.warn(
+      `${ownHandler} handles SIGTERM, so app.enableShutdownHooks() was not added: with both, the application would close twice. Make sure that your handler awaits app.close(), or else add that call`,
+    );
+  const text = keepingLineEnds(main, withShutdownHooks);
+  if (enablesShutdownHooks(text)) return tree.overwrite(path, text);
   context.logger.warn(
     `Call app.enableShutdownHooks() where the application is created. Otherwise every restart looks like a crash`,
   );
