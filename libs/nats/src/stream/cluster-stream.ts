@@ -2,7 +2,7 @@
 import type { Msg } from '@nats-io/transport-node';
 import { isRecord, untilAborted } from '@nest-cluster/core/engine';
 import type { NatsClient } from './nats-client.js';
-import { ANSWERS, hasCode } from './nats-error.js';
+import { ANSWERS, FAILURES, hasCode, NatsError } from './nats-error.js';
 import { ReadyStream } from './ready-stream.js';
 import type { StreamStorage } from './stream-storage.js';
 import { CHANGED, CLUSTER_STREAM, STORED, STREAM } from './stream-setup.js';
@@ -17,6 +17,8 @@ export interface StoredText {
 /** Maximum number and total length of the messages in a list. */
 const LIST_MAX = 4_096;
 const LIST_BYTES_MAX = 8_388_608;
+/** All clients share the server's queue of requests. */
+const READS_AT_ONCE = 32;
 
 export class ClusterStream {
   private readonly stream: ReadyStream;
@@ -68,12 +70,19 @@ export class ClusterStream {
     await this.stream.use(() => this.client.request(STORED + subject, text, ttl));
   }
 
-  /** The texts of all subjects that match. A replica may answer, which lacks the last changes. */
+  /**
+   * The texts of all subjects that match. Only a request that any replica may answer lists them at once, and a replica may be far
+   * behind. So its list counts only if it reaches the last message that the leader had before.
+   */
   async list(subjects: string): Promise<readonly string[]> {
+    const last = await this.read(subjects);
+    if (last === null) return [];
     const query = { next_by_subj: STORED + subjects, batch: LIST_MAX, max_bytes: LIST_BYTES_MAX };
-    return await this.stream.use(() =>
+    const messages = await this.stream.use(() =>
       this.client.requestList(`${this.client.api}.DIRECT.GET.${STREAM}`, JSON.stringify(query)),
     );
+    const isCurrent = Number(messages.at(-1)?.headers?.get('Nats-Sequence')) >= Number(last.version);
+    return isCurrent ? messages.map((message) => message.string()) : await this.listAtLeader(subjects);
   }
 
   /** Calls `changed` after a message was stored, until the signal aborts or the connection is closed. */
@@ -91,6 +100,25 @@ export class ClusterStream {
     const error = await untilAborted(subscription.closed, signal);
     subscription.unsubscribe();
     if (error instanceof Error) throw error;
+  }
+
+  /** Takes one request for each subject. */
+  private async listAtLeader(subjects: string): Promise<readonly string[]> {
+    const query = JSON.stringify({ subjects_filter: STORED + subjects });
+    const { state, cluster } = await this.stream.use(() =>
+      this.client.request(`${this.client.api}.STREAM.INFO.${STREAM}`, query),
+    );
+    // During an election, a replica answers this request too.
+    if (isRecord(cluster) && !cluster['leader'])
+      throw new NatsError(FAILURES.unanswered, `the stream ${STREAM} has no leader`);
+    const counts = isRecord(state) && isRecord(state['subjects']) ? state['subjects'] : {};
+    const unread = Object.keys(counts).slice(0, LIST_MAX);
+    const texts: string[] = [];
+    while (unread.length > 0) {
+      const reads = unread.splice(0, READS_AT_ONCE).map((subject) => this.read(subject.slice(STORED.length)));
+      for (const stored of await Promise.all(reads)) if (stored !== null) texts.push(stored.text);
+    }
+    return texts;
   }
 }
 

@@ -95,15 +95,15 @@ export class NatsClient {
     return answerOf(message.string());
   }
 
-  /** Sends a text, and returns the texts of all messages that are sent back before the status that ends a list. */
-  async requestList(subject: string, text: string): Promise<readonly string[]> {
+  /** Sends a text, and returns all messages that are sent back before the status that ends a list. */
+  async requestList(subject: string, text: string): Promise<readonly Msg[]> {
     const connection = await this.connection();
     const options = { strategy: 'sentinel', maxWait: this.timeoutMs } as const;
-    const texts: string[] = [];
+    const messages: Msg[] = [];
     try {
       for await (const message of await connection.requestMany(subject, text, options)) {
-        if (message.data.length > 0) texts.push(message.string());
-        else if (LIST_ENDS.includes(message.headers?.code)) return texts;
+        if (message.data.length > 0) messages.push(message);
+        else if (LIST_ENDS.includes(message.headers?.code)) return messages;
       }
     } catch (error) {
       throw this.explained(error, subject);
