@@ -43,6 +43,8 @@ export interface OpenClient {
 const BULK_STRING = 36;
 /** Time for the answer of a sentinel, in milliseconds. */
 const SENTINEL_MS = 2_000;
+/** Delay before a lost sentinel is tried again, in milliseconds. It grows with each failure. */
+const RESUBSCRIBE_MS = { step: 250, max: 60_000 };
 /** Converting more bytes to a text costs more than it saves. */
 const TEXT_BYTES_MAX = 4_096;
 
@@ -110,6 +112,11 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
     sentinels: rotated(sentinels, attempt),
     // Otherwise the connection to a silent sentinel stays open after `disconnect`.
     sentinelCommandTimeout: SENTINEL_MS,
+    // After a planned failover, the former primary accepts writes for ten more seconds, and then discards them.
+    failoverDetector: true,
+    // By default, a sentinel that has restarted is not heard for a minute.
+    sentinelReconnectStrategy: (failures: number) =>
+      Math.min(failures * RESUBSCRIBE_MS.step, RESUBSCRIBE_MS.max),
   };
   const client = template.isCluster
     ? template.duplicate([], options)
@@ -139,6 +146,8 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
       // The client handles only the first error of a socket. TLS can raise a second one, which would end the process.
       for (const { stream } of client.nodes?.() ?? [client]) stream?.on('error', () => undefined);
       client.disconnect();
+      // Version 5 subscribes to the sentinels even if it was closed while it connected.
+      client.on('failoverSubscribed', () => client.disconnect());
     },
   };
 }

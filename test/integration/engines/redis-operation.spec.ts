@@ -1,11 +1,13 @@
 /** Redis as people run it: few rights, backups, full memory, Sentinel and Redis Cluster. */
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';
 import type { RedisClient } from '@nest-cluster/redis';
+import type { TestNode } from '@nest-cluster/testing';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { documented } from './documented.js';
@@ -159,6 +161,43 @@ describeRedis('Redis in operation', () => {
       ask(sentinel.port, 'SENTINEL', 'SET', 'main', 'down-after-milliseconds', '3000'),
     );
     await until('all connections are closed', () => left() === 0);
+  });
+
+  it.each([
+    ['leaves the former primary as soon as Sentinel announces a planned fail-over', false],
+    ['loses no write in a planned fail-over with the documented pause', true],
+  ])('%s', async (_, isPaused) => {
+    const primary = await serve();
+    const replica = await serve('--replicaof', '127.0.0.1', String(primary.port));
+    await says(replica, 'master_link_status:up', 'INFO');
+    const sentinel = scope.own(await startSentinel(primary));
+    const sentinels = [at(sentinel)];
+    const nodes = await Promise.all(
+      [
+        new Redis({ sentinels, name: 'main', ...LOGIN, lazyConnect: true }),
+        createSentinel({ name: 'main', sentinelRootNodes: sentinels, nodeClientOptions: LOGIN }),
+      ].map(start),
+    );
+    await Promise.all(nodes.map(works));
+    if (isPaused) await ask(primary.port, 'CLIENT', 'PAUSE', '10000', 'WRITE');
+    await says(sentinel, 'OK', 'SENTINEL', 'FAILOVER', 'main');
+    const countLost = async ({ store }: TestNode, index: number): Promise<number> => {
+      const hasKey = async (key: string): Promise<boolean> =>
+        (await ask(replica.port, 'HKEYS', `nest-cluster:{shop-${index}}:store`)).includes(key);
+      let lost = 0;
+      await says(replica, 'role:master', 'INFO');
+      await until('a write reaches the new primary', async () => {
+        const key = randomUUID();
+        await store.set(key, 1);
+        if (await hasKey(key)) return true;
+        lost++;
+        return false;
+      });
+      return lost;
+    };
+    const lost = await Promise.all(nodes.map(countLost));
+    // Without the announcement, nodes stay until Sentinel makes the former primary a replica.
+    expect(isPaused ? lost.join() : await ask(primary.port, 'ROLE')).toMatch(isPaused ? /^0,0$/ : /^master/);
   });
 
   it('follows a fail-over of Redis Cluster', async () => {
