@@ -25,6 +25,13 @@ export const SYSTEMS = {
 
 export type SystemName = keyof typeof SYSTEMS;
 
+const OPTION_OF_PART = {
+  '': 'strategy',
+  Lease: 'leadership.provider',
+  Store: 'store.engine',
+  Engine: 'engine',
+} as const;
+
 /** What a factory of this package returns, such as `redis()`, `redisLease()` or `redisStore()`; undefined without it. */
 export function madeFor<Made>(
   system: SystemName,
@@ -35,10 +42,14 @@ export function madeFor<Made>(
   return madeBy(`@nest-cluster/${name}`, `${factory}${part}`, isWanted);
 }
 
-/** Rule for a system whose package is missing. */
-export function installationOf(system: SystemName): string {
-  const { package: name, client } = SYSTEMS[system];
-  return `installed: add @nest-cluster/${name} in the same way as @nest-cluster/core${client && `, and npm install ${client}`}`;
+/** Rule for a system whose package is missing. Bundlers and Nx keep only the packages that the code imports. */
+export function installationOf(system: SystemName, part: keyof typeof OPTION_OF_PART = ''): string {
+  const { package: name, factory, client } = SYSTEMS[system];
+  const call = `${factory}${part}(${part === 'Engine' ? '{ url }' : ''})`;
+  return (
+    `installed: add @nest-cluster/${name} in the same way as @nest-cluster/core${client && `, and npm install ${client}`}; ` +
+    `in a bundle or with Nx, import { ${factory}${part} } from '@nest-cluster/${name}', and pass ${call} as the option ${OPTION_OF_PART[part]}`
+  );
 }
 
 /** The result of the package's factory with this name, or undefined. */

@@ -45,7 +45,7 @@ export function readEngine(reader: OptionReader): ClusterEngine | undefined {
   const create = exportOf(`@nest-cluster/${name}`, `${name}Engine`);
   const engine: unknown =
     typeof create === 'function' ? Reflect.apply(create, undefined, [options]) : undefined;
-  return isEngine(engine) ? engine : refuse(installationOf(name));
+  return isEngine(engine) ? engine : refuse(installationOf(name, 'Engine'));
 }
 
 /** Returns the broken rule if there is no choice. */

@@ -58,7 +58,7 @@ export function readLeadershipProvider(
   const name = reader.choice<'quorum' | SystemName, 'quorum'>(setting, PROVIDERS, 'quorum');
   if (name === 'quorum') return undefined;
   const provider = madeFor(name, 'Lease', isProvider);
-  if (provider === undefined) reader.problem(setting, installationOf(name));
+  if (provider === undefined) reader.problem(setting, installationOf(name, 'Lease'));
   return provider;
 }
 

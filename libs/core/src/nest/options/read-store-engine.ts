@@ -26,7 +26,7 @@ export function readStoreEngine(reader: OptionReader): StoreEngineSource | undef
   );
   if (name === 'embedded') return undefined;
   const engine = madeFor(name, 'Store', isEngine);
-  if (engine === undefined) reader.problem(setting, installationOf(name));
+  if (engine === undefined) reader.problem(setting, installationOf(name, 'Store'));
   return engine;
 }
 
