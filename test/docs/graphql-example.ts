@@ -1,11 +1,11 @@
 import { Module } from '@nestjs/common';
 import { Args, Mutation, Resolver, Subscription } from './stubs/nestjs-graphql.js';
 import { ClusterModule } from '@nest-cluster/core';
-import { ClusterPubSub } from '@nest-cluster/graphql';
+import { SafeClusterPubSub } from '@nest-cluster/graphql';
 
 @Resolver()
 export class CommentsResolver {
-  constructor(private readonly pubSub: ClusterPubSub) {}
+  constructor(private readonly pubSub: SafeClusterPubSub) {}
 
   @Mutation(() => String)
   async addComment(@Args('text') text: string): Promise<string> {
@@ -19,5 +19,5 @@ export class CommentsResolver {
   }
 }
 
-@Module({ imports: [ClusterModule.forRoot()], providers: [ClusterPubSub, CommentsResolver] })
+@Module({ imports: [ClusterModule.forRoot()], providers: [SafeClusterPubSub, CommentsResolver] })
 export class AppModule {}

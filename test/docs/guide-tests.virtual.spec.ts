@@ -1,6 +1,6 @@
 /** The tests that the guides print. `printed-code.spec.ts` compares them with the pages. */
 import { CACHE_MANAGER, type Cache } from '@nestjs/cache-manager';
-import { ClusterPubSub } from '@nest-cluster/graphql';
+import { SafeClusterPubSub } from '@nest-cluster/graphql';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { AppModule } from './cache-example.js';
 import { Orders, tenants } from './contexts-example.js';
@@ -179,7 +179,10 @@ it('returns what another node has cached', async () => {
 it('reaches a subscriber on another node', async () => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [ClusterPubSub, CommentsResolver] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [SafeClusterPubSub, CommentsResolver],
+    }),
   });
   const next = cluster.node('node-1').get(CommentsResolver).commentAdded().next();
   await cluster.node('node-2').get(CommentsResolver).addComment('hello');

@@ -5,7 +5,8 @@ import { plainBody, TextLogger, callHandler } from '@nest-cluster/core/internal'
 import { PubSubEngine } from 'graphql-subscriptions';
 import { IteratorEvents } from './iterator-events.js';
 
-interface Topics {
+/** Topics of the bus. */
+export interface Topics {
   readonly graphql: { readonly body: { readonly trigger: string; readonly payload: unknown } };
 }
 
@@ -33,7 +34,7 @@ export class ClusterPubSub extends PubSubEngine {
   /**
    * Sends an event. Instances of classes arrive as plain objects, and a `Date` as a `Date`. Rejects with
    * `CLUSTER_VALUE_INVALID`, `CLUSTER_VALUE_TOO_LARGE` or `CLUSTER_NOT_STARTED` if the event was not sent. The log
-   * shows these errors, too, so callers need not wait for the promise.
+   * shows these errors, too. If your code does not catch them, use `SafeClusterPubSub`.
    */
   publish(trigger: string, payload: unknown): Promise<void> {
     try {
