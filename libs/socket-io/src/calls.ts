@@ -1,7 +1,7 @@
 /** What a node asks the socket.io servers of the other nodes to do with their sockets. */
 import { types } from 'node:util';
 import type { BroadcastOptions, Session } from 'socket.io-adapter';
-import type { Stamp } from './event-log.js';
+import type { Head, Stamp } from './event-log.js';
 
 /** An event for clients. */
 export interface Packet {
@@ -50,8 +50,22 @@ export interface Broadcast {
   readonly stamp?: Stamp | undefined;
 }
 
+/** A client learns an offset only with an event, but its node knows that later events were not for it. */
+export interface Position {
+  /** The last offset that was sent to the client. */
+  readonly sent: string;
+  /** If the client has that one, it has missed nothing up to this one. */
+  readonly reached: string;
+}
+
+/** The head of a node's own events. */
+export interface ClaimAnswer extends Head {
+  /** The heads of senders that can no longer be asked. Releases up to 0.4.0 send none. */
+  readonly stopped?: readonly Head[];
+}
+
 /** The state of a client whose connection broke. */
-export type LeftSession = Omit<Session, 'missedPackets'>;
+export type LeftSession = Omit<Session, 'missedPackets'> & { readonly position?: Position | undefined };
 
 /** Orders and questions go to a namespace. The other calls matter even if the node does not have the namespace now. */
 export type Call =
@@ -60,8 +74,10 @@ export type Call =
   | ({ readonly type: 'broadcast' } & Broadcast)
   | ({ readonly type: 'broadcastToChildren'; readonly children: Children } & Broadcast)
   | { readonly type: 'persist'; readonly session: LeftSession }
-  /** The sender restores this session, so no other node may. The answer is the `Head` of the node's events. */
-  | { readonly type: 'claim'; readonly pid: string };
+  /** The sender restores this session, so no other node may. The answer is a `ClaimAnswer` for the time of the offset. */
+  | { readonly type: 'claim'; readonly pid: string; readonly since?: number }
+  /** The server closes, and leaves what it would have answered to claims. Releases up to 0.4.0 ignore this. */
+  | { readonly type: 'close'; readonly heads: ClaimAnswer };
 
 /** Sends a part of an answer. Resolves when it has arrived. */
 export type SendPart = (part: unknown) => Promise<unknown>;

@@ -24,6 +24,8 @@ interface Sender {
   last: Head;
   /** The newest event that this log does not have. */
   lost: Head;
+  /** The newest event that never arrived here. */
+  readonly gap: Head;
 }
 
 interface Entry<Event> {
@@ -88,7 +90,7 @@ export class EventLog<Event> {
   learn(head: Head): Sender {
     const known = this.senders.get(head.sender);
     if (known !== undefined && known.last.number >= head.number) return known;
-    const sender = { last: head, lost: head };
+    const sender = { last: head, lost: head, gap: head };
     this.senders.set(head.sender, sender);
     return sender;
   }
@@ -99,11 +101,26 @@ export class EventLog<Event> {
   }
 
   /** The offset that covers all events so far. */
-  offset(): string {
-    const since = Math.max(this.createdAt, Math.floor(this.runtime.wall()) - RECENT_MS);
+  offset(since = Math.max(this.createdAt, Math.floor(this.runtime.wall()) - RECENT_MS)): string {
     const numbers = new Map<string, number>();
     for (const [name, { last }] of this.senders) if (last.at >= since) numbers.set(name, last.number);
     return textOf({ since, numbers });
+  }
+
+  /** The offset of a connected client that got no event after this one. Undefined if an event for it may not have arrived here. */
+  advanceOffset(text: string): string | undefined {
+    const offset = offsetIn(text);
+    if (offset === undefined || offset.since <= this.unknownUntil) return undefined;
+    return [...this.senders.values()].some(({ gap }) => isAfter(gap, offset))
+      ? undefined
+      : this.offset(offset.since);
+  }
+
+  /** The last event of each sender that had one since this time. */
+  listHeads(since: number): Head[] {
+    return [...this.senders.values()].flatMap(({ last: { sender, number, at } }) =>
+      number > 0 && at >= since ? { sender, number, at } : [],
+    );
   }
 
   /** The wanted events after the offset of a client, each with the offset that covers it. Undefined if some may be missing. */
@@ -169,7 +186,7 @@ function textOf({ since, numbers }: Offset): string {
 }
 
 /** The text comes from a client. */
-function offsetIn(text: string): Offset | undefined {
+export function offsetIn(text: string): Offset | undefined {
   if (!/^\d{1,15}(?:,[\w-]{8}:\d{1,15}){1,1000}$/.test(text)) return undefined;
   const [since, ...senders] = text.split(',');
   return {

@@ -3,8 +3,17 @@ import type { ClusterMessage } from '@nest-cluster/core';
 import { plainBody, type BodyForm } from '@nest-cluster/core/internal';
 import type { ServerOptions } from 'socket.io';
 import type { BroadcastOptions, Session } from 'socket.io-adapter';
-import type { Broadcast, Call, Children, LeftSession, Packet, SendPart } from './calls.js';
-import type { Head } from './event-log.js';
+import type {
+  Broadcast,
+  Call,
+  Children,
+  ClaimAnswer,
+  LeftSession,
+  Packet,
+  Position,
+  SendPart,
+} from './calls.js';
+import { offsetIn } from './event-log.js';
 import type { OwnSockets } from './own-sockets.js';
 import { ParentNamespaces } from './parent-namespaces.js';
 import { Recovery } from './recovery.js';
@@ -33,7 +42,7 @@ export class LinkedServer {
       this.receive(...call),
     );
     this.recovery = recovery
-      ? new Recovery(recovery.maxDisconnectionDuration ?? KEEP_MS, servers.runtime)
+      ? new Recovery(recovery.maxDisconnectionDuration ?? KEEP_MS, servers.runtime, () => servers.listNodes())
       : undefined;
     this.form = parser === undefined ? 'json' : 'typed';
   }
@@ -65,15 +74,26 @@ export class LinkedServer {
     return withOffset(packet, recovery);
   }
 
-  persist(namespace: string, session: LeftSession): void {
+  persist(namespace: string, left: LeftSession, last: Position | undefined): void {
+    const reached = last && this.recovery?.log.advanceOffset(last.reached);
+    const session = last && reached ? { ...left, position: { sent: last.sent, reached } } : left;
     this.recovery?.keep(namespace, session, this.order(namespace, { type: 'persist', session })?.session);
   }
 
-  async restore(namespace: string, pid: string, offset: string): Promise<Session | undefined> {
+  announceClose(): void {
+    if (this.recovery) this.order('/', { type: 'close', heads: this.recovery.listHeads() });
+  }
+
+  async restore(
+    namespace: string,
+    pid: string,
+    offset: string,
+  ): Promise<(Session & LeftSession) | undefined> {
+    const since = offsetIn(offset)?.since;
     // Links keep their order. After the answer of a node, its sessions and events have arrived, or are known to be lost.
     const claim = async (node: string): Promise<void> => {
-      const head = await this.ask(node, namespace, { type: 'claim', pid }, { timeoutMs: CLAIM_MS });
-      if (head !== undefined) this.recovery?.log.learn(head as Head);
+      const heads = await this.ask(node, namespace, { type: 'claim', pid, since }, { timeoutMs: CLAIM_MS });
+      if (heads !== undefined) this.recovery?.learnHeads(heads as ClaimAnswer, node);
     };
     if (pid.length > PID_LENGTH_MAX) return undefined;
     await Promise.allSettled(this.servers.others().map(claim));
@@ -83,12 +103,14 @@ export class LinkedServer {
   }
 
   private receive(namespace: string, call: Call, sendPart: SendPart, message: ClusterMessage): unknown {
+    if ('stamp' in call && call.stamp) this.recovery?.noteSender(call.stamp, message.from);
+    if (call.type === 'close') return this.recovery?.learnHeads(call.heads);
     if (call.type === 'broadcast') return this.deliver(namespace, call);
     if (call.type === 'broadcastToChildren') return this.deliver(call.children, call);
     if (call.type === 'persist') return this.recovery?.keep(namespace, call.session, call.session);
     if (call.type !== 'claim') return this.namespaces.get(namespace)?.receive(call, sendPart, message);
     this.recovery?.drop(call.pid);
-    return this.recovery?.log.head;
+    return this.recovery?.listHeads(call.since);
   }
 
   private deliver(to: string | Children, { packet, opts, stamp }: Broadcast): void {
@@ -97,7 +119,7 @@ export class LinkedServer {
     else if (opts.flags?.volatile !== true) recovery?.log.skip();
     const sent = recovery === undefined || stamp === undefined ? packet : withOffset(packet, recovery);
     for (const name of typeof to === 'string' ? [to] : this.parents.namesOf(to))
-      this.namespaces.get(name)?.broadcast(sent, opts);
+      this.namespaces.get(name)?.broadcast(sent, opts, sent !== packet);
   }
 
   /** Of an event for clients, the copy has only what the parser would send them. */

@@ -38,16 +38,24 @@ export class NamespaceAdapter extends Adapter {
 
   override close(): void {
     this.own.close();
+    if (this.name === '/') this.server.announceClose();
     if (this.server.namespaces.get(this.name) === this.own) this.server.namespaces.delete(this.name);
   }
 
   override persistSession(session: LeftSession): void {
-    this.server.persist(this.name, session);
+    this.server.persist(this.name, session, this.own.positions.get(session.sid));
   }
 
-  override restoreSession(pid: string, offset: string): Promise<Session> {
+  override delAll(id: string): void {
+    this.own.positions.delete(id);
+    super.delAll(id);
+  }
+
+  override async restoreSession(pid: string, offset: string): Promise<Session> {
+    const session = await this.server.restore(this.name, pid, offset);
+    if (session?.position) this.own.positions.set(session.sid, session.position);
     // socket.io expects no session for a client that cannot recover, although its types do not say so.
-    return this.server.restore(this.name, pid, offset) as Promise<Session>;
+    return session as Session;
   }
 
   override serverCount(): Promise<number> {
@@ -57,7 +65,8 @@ export class NamespaceAdapter extends Adapter {
   override broadcast(packet: Packet, opts: BroadcastOptions): void {
     // With recovery, `socket.emit` comes here. An id belongs to a callback of that socket.
     const staysHere = isLocal(opts) || packet.id !== undefined;
-    super.broadcast(staysHere ? packet : this.server.broadcast(this.name, packet, opts), opts);
+    const sent = staysHere ? packet : this.server.broadcast(this.name, packet, opts);
+    this.own.broadcast(sent, opts, sent !== packet);
   }
 
   override addSockets(opts: BroadcastOptions, rooms: string[]): void {

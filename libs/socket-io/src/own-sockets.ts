@@ -3,7 +3,7 @@ import type { ClusterMessage } from '@nest-cluster/core';
 import { plainBody } from '@nest-cluster/core/internal';
 import type { Namespace, Socket } from 'socket.io';
 import { Adapter, type BroadcastOptions } from 'socket.io-adapter';
-import type { Order, Packet, Question, SendPart, ServerEvent, SocketDetails } from './calls.js';
+import type { Order, Packet, Position, Question, SendPart, ServerEvent, SocketDetails } from './calls.js';
 import { codeOf, type Servers } from './servers.js';
 
 /** Sockets in one part of an answer. Their headers alone can take 16 KiB each, and a message 1 MiB. */
@@ -12,6 +12,8 @@ const SOCKETS_AT_ONCE = 50;
 const own = Adapter.prototype;
 
 export class OwnSockets {
+  /** By the id of the socket. It stays empty without connection state recovery. */
+  readonly positions = new Map<string, Position>();
   /** Each ends a question that waits for a listener of this server. */
   private readonly unanswered = new Set<() => void>();
 
@@ -25,7 +27,12 @@ export class OwnSockets {
     for (const end of this.unanswered) end();
   }
 
-  broadcast(packet: Packet, opts: BroadcastOptions): void {
+  broadcast(packet: Packet, opts: BroadcastOptions, hasOffset: boolean): void {
+    if (hasOffset) {
+      const sent = String(packet.data.at(-1));
+      const position = { sent, reached: sent };
+      this.adapter['apply'](opts, ({ id }: Socket) => this.positions.set(id, position));
+    }
     own.broadcast.call(this.adapter, packet, opts);
   }
 

@@ -118,6 +118,15 @@ export class Servers {
     }
   }
 
+  /** The incarnations of the nodes that are up, by name. */
+  listNodes(): ReadonlyMap<string, string> {
+    return new Map(
+      this.cluster.nodes
+        .filter(({ status }) => status === 'up')
+        .map(({ name, incarnation }) => [name, incarnation]),
+    );
+  }
+
   /** Sends a call, which is plain already, to all other nodes. */
   order(server: OwnServer, namespace: string, call: Call): void {
     this.attempt(call, () => {
@@ -170,6 +179,8 @@ export class Servers {
 
   failed(what: string, error: unknown): void {
     this.logger.error(`${what} did not reach the other nodes: ${String(error)}`);
+    // A mock of the bus has no events.
+    this.bus.events?.emitFailure(error, 'message', 'ClusterIoAdapter', what);
   }
 
   private async request<Part>(node: string, body: Body, { timeoutMs, take }: Asking<Part>): Promise<unknown> {

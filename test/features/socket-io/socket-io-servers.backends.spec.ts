@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { ClusterEvents } from '@nest-cluster/core';
 import { ClusterIoAdapter } from '@nest-cluster/socket-io';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import type { Server, ServerOptions } from 'socket.io';
@@ -29,9 +30,9 @@ afterAll(async () => {
   await cluster.close();
 });
 
-async function serve(node: number, options: Partial<ServerOptions>): Promise<Server> {
+async function serve(node: number | ClusterIoAdapter, options: Partial<ServerOptions>): Promise<Server> {
   const httpServer = createServer();
-  const adapter = adapters[node] as ClusterIoAdapter;
+  const adapter = typeof node === 'number' ? (adapters[node] as ClusterIoAdapter) : node;
   Object.assign(adapter, { httpServer });
   const created = adapter.createIOServer(0, options as ServerOptions);
   await once(httpServer.listen(0, '127.0.0.1'), 'listening');
@@ -107,6 +108,14 @@ it.each<[string, Parameters<Server['of']>[0]]>([
   expect(await Promise.all(clients.map(eventsOf))).toEqual([[1, 3], [1], [1, 2], []]);
 });
 
+it('an event that is too large for the other nodes goes to the error tracker', async () => {
+  const failures: unknown[] = [];
+  cluster.nodes[0]?.get(ClusterEvents).subscribe('handlerFailed', (event) => void failures.push(event));
+  (await serve(0, { path: '/large' })).emit('test', 'x'.repeat(2 ** 20));
+  await cluster.advance(10);
+  expect(failures).toMatchObject([{ error: { code: 'CLUSTER_VALUE_TOO_LARGE' }, subject: 'the event test' }]);
+});
+
 describe('a client whose connection broke', () => {
   const pair = async (path: string) => {
     const options = {
@@ -158,5 +167,86 @@ describe('a client whose connection broke', () => {
     const { client, socket } = await dropOut(near);
     await happen(near);
     expect((await connect(far, namespace, client)).id).not.toBe(socket.id);
+  });
+});
+
+describe('in a rolling deploy, a client', () => {
+  let fleet: ClusterTestingModule;
+
+  beforeEach(async () => {
+    fleet = await ClusterTestingModule.start({ time: 'virtual', module: (node) => ({ imports: [node] }) });
+  });
+  afterEach(() => fleet.close());
+
+  async function open(name: string): Promise<Server> {
+    const server = await serve(new ClusterIoAdapter(fleet.node(name).app), { connectionStateRecovery: {} });
+    await fleet.advance(1_000);
+    return server;
+  }
+
+  async function stop(name: string, server?: Server): Promise<void> {
+    await server?.close();
+    await fleet.finish(fleet.node(name).stop());
+    await fleet.advance(1_000);
+  }
+
+  /** The client is on the second node, and has an event of each. */
+  async function openOldNodes() {
+    const [first, second] = [await open('node-1'), await open('node-2')];
+    const client = await connect(second);
+    second.emit('test', 0);
+    first.emit('test', 'end');
+    await eventsOf(client);
+    return { first, second, client, id: client.id };
+  }
+
+  async function listMissed(fresh: Server, client: Client, id: string | undefined): Promise<unknown[]> {
+    for (const value of ['missed', 'end']) fresh.emit('test', value);
+    const back = await connect(fresh, '/', client);
+    expect(back.id).toBe(id);
+    return eventsOf(back);
+  }
+
+  it.each(['closes', 'vanishes'])('recovers on the successor of a sender that %s', async (how) => {
+    const { first, second, client, id } = await openOldNodes();
+    await stop('node-1', how === 'closes' ? first : undefined);
+    await fleet.finish(fleet.node('node-1').start());
+    const fresh = await open('node-1');
+    await stop('node-2', second);
+    expect(await listMissed(fresh, client, id)).toEqual(['missed']);
+  });
+
+  it('recovers on a new node while its own still runs', async () => {
+    const { first, client, id } = await openOldNodes();
+    await stop('node-1', first);
+    const fresh = await open('node-3');
+    client.io.engine.close();
+    await until('its node has noticed', async () => (await fresh.fetchSockets()).length === 0);
+    expect(await listMissed(fresh, client, id)).toEqual(['missed']);
+  });
+
+  it('recovers twice, although the new node lacks events that were for others', async () => {
+    const { first, second, client, id } = await openOldNodes();
+    second.to('others').emit('test', 0);
+    await stop('node-2', second);
+    const between = await connect(first, '/', client);
+    expect(between.id).toBe(id);
+    first.to('others').emit('test', 0);
+    const fresh = await open('node-3');
+    await stop('node-1', first);
+    expect(await listMissed(fresh, client, id)).toEqual(['missed']);
+  });
+
+  it.each([
+    ['did not reach the client', 'small'],
+    ['did not reach its node', 'x'.repeat(2 ** 20)],
+  ])('starts afresh if the new node lacks an event that %s', async (_, lost) => {
+    const { first, second, client, id } = await openOldNodes();
+    const before = { _pid: client['_pid'] as string, _lastOffset: client['_lastOffset'] as string };
+    first.emit('test', lost);
+    await stop('node-1', first);
+    const fresh = await open('node-3');
+    await stop('node-2', second);
+    expect((await connect(fresh, '/', before as unknown as Client)).id).not.toBe(id);
   });
 });
