@@ -82,6 +82,20 @@ export function prototypeOf(instance: object): object {
   return isObject(prototype) ? prototype : Object.prototype;
 }
 
+/** A proxy may throw while it has nothing to forward to. */
+export function peekProperty(instance: object, name: PropertyKey): unknown {
+  try {
+    return Reflect.get(instance, name);
+  } catch {
+    return undefined;
+  }
+}
+
+export function classNameOf(instance: object): string {
+  const type = peekProperty(instance, 'constructor');
+  return typeof type === 'function' ? type.name : (classesOf(instance)[0]?.name ?? 'Object');
+}
+
 export interface Class {
   readonly name: string;
   readonly prototype: object;

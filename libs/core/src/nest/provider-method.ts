@@ -1,8 +1,10 @@
 /** Decorators whose method calls a provider of the cluster before it runs. */
 import { Inject, type Type } from '@nestjs/common';
+import type { ModuleRef } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import { findGatePass, HAS_GATE, type PassGate } from './method-gate.js';
-import { copyIdentity, declareMethod } from './methods.js';
+import { copyIdentity, declareMethod, peekProperty } from './methods.js';
+import { InstanceMap } from './instance-map.js';
 
 export interface ProviderUse<Provider> {
   /** The name of the decorator, what its method needs, and its fake, for errors. */
@@ -12,6 +14,13 @@ export interface ProviderUse<Provider> {
   readonly provider: Type<Provider>;
   /** Nest injects the provider into each instance under this key. */
   readonly property: symbol;
+}
+
+const applications = new InstanceMap<ModuleRef>();
+
+/** Nest injects no property into a value, or into the result of a factory. */
+export function bindApplication(instance: object, application: ModuleRef): void {
+  applications.set(instance, application);
 }
 
 /** Replaces the method by `around`, whose `work` calls the method. The provider may be a mock. */
@@ -31,12 +40,13 @@ export function wrapMethod<Provider>(
         'CLUSTER_HANDLER_INVALID',
         `${decorator} is used on ${String(name)}, which is not a method of an instance`,
       );
-    const wrapper = function (this: Record<symbol, Partial<Provider>>, ...args: unknown[]): Promise<unknown> {
-      const injected = this[property];
+    const wrapper = function (this: object, ...args: unknown[]): Promise<unknown> {
+      const injected = (peekProperty(this, property) ??
+        applications.get(this)?.get(provider, { strict: false })) as Partial<Provider> | undefined;
       if (injected === undefined)
         throw new ClusterError(
           'CLUSTER_NOT_STARTED',
-          `${String(name)}() needs ${needs}, and Nest did not create its instance. In a unit test, bind it to ${fake} of @nest-cluster/testing`,
+          `${String(name)}() needs ${needs}, and Nest did not create its instance. Make it a provider, and call it in onApplicationBootstrap() or later. In a unit test, bind it to ${fake} of @nest-cluster/testing`,
         );
       return around(injected, args, () => Reflect.apply(method, this, args), findGatePass(wrapper, args[0]));
     };

@@ -4,7 +4,7 @@ import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { isSkippedUnlessLeader } from '../leadership/leader-only.rules.js';
-import { methodsOf, prototypeOf } from '../methods.js';
+import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 
@@ -58,7 +58,7 @@ export class LeaderOffers {
       // Jobs have a warning of their own.
       if (!isSkippedUnlessLeader(method) || subscriptionsOf(method).some(({ type }) => type === 'cron'))
         continue;
-      const label = `${instance.constructor.name}.${String(name)}()`;
+      const label = `${classNameOf(instance)}.${String(name)}()`;
       this.methods.add(label);
       this.offer(`method:${label}`);
     }

@@ -4,8 +4,9 @@
  * handler must be a method of a singleton. All handlers on request-scoped or transient classes are rejected
  * in one error.
  */
+import { types } from 'node:util';
 import { Inject, Injectable } from '@nestjs/common';
-import { DiscoveryService, ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, LazyModuleLoader, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterEvents } from './cluster-events.js';
@@ -18,13 +19,12 @@ import {
   type HandlerKinds,
 } from './handler.decorators.js';
 import { keyMatcher } from '../key-pattern.js';
-import { methodsOf, prototypeOf, declarationOf, metadataOf } from '../methods.js';
+import { classNameOf, methodsOf, peekProperty, prototypeOf, declarationOf, metadataOf } from '../methods.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
-
-type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
+import { watchFactory, watchLazyModules, type InstanceWrapper } from './late-providers.js';
 
 /** A decorated method, and its object. */
 export interface HandlerTarget {
@@ -62,6 +62,8 @@ export interface Inspector {
   type?(type: object): void;
   /** Each singleton, once. */
   instance?(instance: object): void;
+  /** Each singleton and each result of a factory, if it has one of our decorators. */
+  decorated?(instance: object): void;
   /** Each handler of events, once for each of its decorators. */
   handler?(handler: EventHandler): void;
 }
@@ -91,6 +93,8 @@ export class HandlerExplorer implements HandlerInstances {
   private readonly useless = new WeakSet<object>();
   /** Instances created after the start, not explored yet. */
   private readonly late = new Set<object>();
+  /** The decorated methods by prototype, because a factory may run for each request. */
+  private readonly methods = new WeakMap<object, ReturnType<typeof methodsOf>>();
   private isExplored = false;
   private readonly kinds = new Map<string, Connect<never>>();
   private readonly inspectors: Inspector[] = [];
@@ -102,6 +106,7 @@ export class HandlerExplorer implements HandlerInstances {
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(LazyModuleLoader) private readonly lazyModules: LazyModuleLoader,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
@@ -115,6 +120,7 @@ export class HandlerExplorer implements HandlerInstances {
 
   /** Throws `CLUSTER_HANDLER_INVALID` for handlers that could never be called. */
   explore(): void {
+    if (!this.isExplored) watchLazyModules(this.lazyModules, () => this.exploreLazyModules());
     this.isExplored = true;
     const misplaced: string[] = [];
     const handlers: Handler[] = [];
@@ -133,6 +139,9 @@ export class HandlerExplorer implements HandlerInstances {
       );
     }
     for (const handler of handlers) this.subscribe(handler);
+    for (const wrapper of this.wrappers()) {
+      if (!isSingleton(wrapper)) watchFactory(wrapper, (instance) => this.takeResult(instance));
+    }
   }
 
   /** Adds an object that is not a provider but exists as long as the application. */
@@ -147,6 +156,32 @@ export class HandlerExplorer implements HandlerInstances {
     this.late.add(instance);
   }
 
+  /** Instances of classes report themselves. A factory without a result is scoped, or belongs to a module that is still loading. */
+  private exploreLazyModules(): void {
+    for (const wrapper of this.discovery.getProviders()) {
+      if (!wrapper.isNotMetatype || wrapper.isAlias) continue;
+      const instance: unknown = wrapper.instance;
+      if (isObject(instance)) this.takeResult(instance);
+      else watchFactory(wrapper, (result) => this.takeResult(result));
+    }
+  }
+
+  private takeResult(instance: object): void {
+    if (this.seen.has(instance)) return;
+    if (this.bindMethods(instance).some(([, method]) => subscriptionsOf(method).length > 0))
+      this.built(instance);
+  }
+
+  /** Returns the methods that have our decorators. */
+  private bindMethods(instance: object): ReturnType<typeof methodsOf> {
+    const prototype = prototypeOf(instance);
+    const methods =
+      this.methods.get(prototype) ?? methodsOf(prototype).filter(([, method]) => declarationOf(method));
+    this.methods.set(prototype, methods);
+    if (methods.length > 0) for (const inspector of this.inspectors) inspector.decorated?.(instance);
+    return methods;
+  }
+
   private exploreLate(): void {
     for (const wrapper of this.wrappers()) {
       const instance: unknown = wrapper.instance;
@@ -159,7 +194,7 @@ export class HandlerExplorer implements HandlerInstances {
       if (this.seen.has(instance) || this.useless.has(prototype)) continue;
       this.useless.add(prototype);
       this.logger.warn(
-        `handlers of ${instance.constructor.name} are never called on an instance that is not a singleton provider of a module`,
+        `handlers of ${classNameOf(instance)} are never called on an instance that is not a singleton provider of a module`,
       );
     }
     this.late.clear();
@@ -186,12 +221,13 @@ export class HandlerExplorer implements HandlerInstances {
   private connect(instance: object, owner: Handler['owner']): Handler[] {
     if (this.seen.has(instance)) return [];
     this.seen.add(instance);
+    const methods = this.bindMethods(instance);
     for (const inspector of this.inspectors) inspector.instance?.(instance);
-    return methodsOf(prototypeOf(instance)).flatMap(([name, method]) => {
+    return methods.flatMap(([name, method]) => {
       const subscriptions = subscriptionsOf(method);
       if (subscriptions.length > 0) this.hasHandlers = true;
-      const label = `${instance.constructor.name}.${String(name)}()`;
-      if (declarationOf(method)) this.checkVisible(instance, name, method, label);
+      const label = `${classNameOf(instance)}.${String(name)}()`;
+      this.checkVisible(instance, name, method, label);
       return subscriptions.map((subscription) => ({
         owner,
         target: { instance, method },
@@ -203,7 +239,13 @@ export class HandlerExplorer implements HandlerInstances {
   }
 
   private checkVisible(instance: object, name: PropertyKey, method: object, label: string): void {
-    if (typeof Reflect.get(instance, name) !== 'function')
+    const isHidden = typeof peekProperty(instance, name) !== 'function';
+    if (isHidden && types.isProxy(instance)) {
+      if (subscriptionsOf(method).length > 0)
+        this.logger.error(
+          `${label} is never called while its proxy hides it; move it to a provider that is not a proxy`,
+        );
+    } else if (isHidden)
       this.logger.error(
         `${label} is never called, because a decorator or a property has replaced it by something that is not a function`,
       );

@@ -1,5 +1,5 @@
 /** `@Cron()` and `@Interval()` begin to tick during the bootstrap hooks. With `@LeaderOnly()`, such ticks are skipped (N10). */
-import { copyIdentity, metadataOf, methodsOf, prototypeOf } from '../methods.js';
+import { copyIdentity, metadataOf, methodsOf, peekProperty, prototypeOf } from '../methods.js';
 import { isLeaderOnly } from './leader-only.rules.js';
 
 /** The values of `SCHEDULER_TYPE` for `@Cron()` and `@Interval()`. The only tick of a `@Timeout()` must not be skipped. */
@@ -13,7 +13,8 @@ export function skipEarlyTicks(instance: object, isOpen: () => boolean): (() => 
   return methodsOf(prototypeOf(instance)).flatMap(([name, method]) => {
     const repeats = isLeaderOnly(method) && REPEATING.includes(metadataOf(method, 'SCHEDULER_TYPE'));
     if (!repeats || Object.hasOwn(instance, name)) return [];
-    const call = Reflect.get(instance, name) as (...args: unknown[]) => unknown;
+    const call = peekProperty(instance, name);
+    if (typeof call !== 'function') return [];
     const tick = (...args: unknown[]): unknown => (isOpen() ? call.apply(instance, args) : undefined);
     copyIdentity(call, tick);
     Reflect.defineProperty(instance, name, { value: tick, configurable: true, writable: true });

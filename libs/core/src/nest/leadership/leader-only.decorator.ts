@@ -27,13 +27,14 @@ import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
 import { handles, subscriptionsOf } from '../events/handler.decorators.js';
 import { flagOption, invalidOption } from '../options/call-options.js';
-import { copyIdentity, declareMethod, metadataOf } from '../methods.js';
+import { classNameOf, copyIdentity, declareMethod, metadataOf } from '../methods.js';
+import { InstanceMap } from '../instance-map.js';
 import { currentWork } from './current-work.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
-const bindings = new WeakMap<object, ClusterLeadership>();
+const bindings = new InstanceMap<ClusterLeadership>();
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 
@@ -98,7 +99,7 @@ function forwardOf(
   if (!flagOption('forward of @LeaderOnly()', forward, false)) return undefined;
   if (!Array.isArray(errors) || !errors.every((type) => typeof type === 'function'))
     throw invalidOption('errors of @LeaderOnly()', errors, 'a list of error classes');
-  return { type: 'forward', timeoutMs, errors, method, forwarders: new WeakMap() };
+  return { type: 'forward', timeoutMs, errors, method, forwarders: new InstanceMap() };
 }
 
 /** Nest passes its socket or its context to a handler without parameter decorators, also if the handler does not take them. */
@@ -131,7 +132,7 @@ function guard(
       : run.call(this, leadership, given);
   };
   const run = function (this: object, leadership: Leadership | undefined, given: unknown[]): unknown {
-    const what = `${classNameOf(this)}${name}`;
+    const what = `${prefixOf(this)}${name}`;
     origin ??= originOf(guarded);
     const args = forward && origin !== 'code' && origin !== 'http' ? given.slice(0, declared()) : given;
     const forwarder = forward?.forwarders.get(this);
@@ -175,8 +176,8 @@ function attemptUnder(
 }
 
 /** A method that was detached from its instance has none. */
-function classNameOf(instance: object | undefined): string {
-  return instance === undefined ? '' : `${instance.constructor.name}.`;
+function prefixOf(instance: object | undefined): string {
+  return instance === undefined ? '' : `${classNameOf(instance)}.`;
 }
 
 function isAsyncFunction(method: object): boolean {

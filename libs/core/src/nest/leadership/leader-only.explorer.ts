@@ -28,7 +28,7 @@ export class LeaderOnlyExplorer {
         // This node is a candidate in the elections of request-scoped classes before their first instance exists.
         for (const [, method] of methodsOf(Reflect.get(type, 'prototype'))) enterElection(method);
       },
-      instance: (instance) => {
+      decorated: (instance) => {
         for (const [, method] of methodsOf(prototypeOf(instance))) {
           if (!isLeaderOnly(method)) continue;
           this.isUsed = true;

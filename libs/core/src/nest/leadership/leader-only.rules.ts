@@ -8,6 +8,7 @@ import type { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
 import { declarationOf, markOf, metadataOf, type Declaration } from '../methods.js';
+import { InstanceMap } from '../instance-map.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 /** Options of `@LeaderOnly()`. */
@@ -46,7 +47,7 @@ export interface ForwardSubscription {
   readonly method: (this: object, ...args: unknown[]) => unknown;
   readonly errors: NonNullable<LeaderOnlyOptions['errors']>;
   /** By instance. Each belongs to one application. */
-  readonly forwarders: WeakMap<object, Forwarder>;
+  readonly forwarders: InstanceMap<Forwarder>;
 }
 
 declare module '../events/handler.decorators.js' {
@@ -136,7 +137,7 @@ export function leads(leadership: Pick<Leadership, 'isLeader'> | undefined): boo
 /** Makes the call, and returns or throws what it does. */
 type CallWatcher = (call: () => unknown) => unknown;
 
-const watchers = new WeakMap<object, Map<Declaration | undefined, CallWatcher>>();
+const watchers = new InstanceMap<Map<Declaration | undefined, CallWatcher>>();
 
 /** The watcher gets each call of this method that runs on this node. */
 export function watchCalls(instance: object, method: object, watcher: CallWatcher): void {

@@ -18,6 +18,7 @@ import type { ConflictResolver } from '../store/conflict-resolver.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { bindApplication } from '../provider-method.js';
 import { LocalNode } from '../node/local-node.js';
 import { LeaderOnlyExplorer } from '../leadership/leader-only.explorer.js';
 
@@ -35,6 +36,7 @@ export class ApplicationParts {
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.hooks = new HooksReminder(warnings, runtime);
+    explorer.inspect({ decorated: (instance) => bindApplication(instance, moduleRef) });
     node.register('reminder', { opened: () => this.remindOfHooks(), closing: () => this.hooks.stop() });
   }
 

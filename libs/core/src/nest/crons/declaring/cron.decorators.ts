@@ -1,4 +1,5 @@
 /** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
+import { classNameOf } from '../../methods.js';
 import { handles } from '../../events/handler.decorators.js';
 import {
   checkHandler,
@@ -40,7 +41,7 @@ export function ClusterCron<Instance>(
   if (typeof expression !== 'function' && typeof options !== 'function') read({}, 'without a name');
   return (target, key, descriptor) => {
     const settingsOf = (instance: object): JobSettings =>
-      read(instance, `${instance.constructor.name}.${String(key)}`);
+      read(instance, `${classNameOf(instance)}.${String(key)}`);
     handles({ type: 'cron', settingsOf })(target, key, descriptor);
   };
 }

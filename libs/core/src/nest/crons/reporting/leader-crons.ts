@@ -7,7 +7,7 @@ import type { Runtime } from '../../../ports/runtime.js';
 import { isPromiseLike, isRecord, describeError } from '../../../ports/unknown-value.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
-import { methodsOf, prototypeOf } from '../../methods.js';
+import { classNameOf, methodsOf, prototypeOf } from '../../methods.js';
 import { isLeaderOnly, watchCalls } from '../../leadership/leader-only.rules.js';
 import { RUNTIME, OWN_EVENTS } from '../../tokens.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
@@ -127,10 +127,7 @@ export class LeaderCrons {
       expression: String(cronTime),
       timeZone: typeof timeZone === 'string' ? timeZone : otherZone,
     };
-    const id = (typeof name === 'string' ? name : `${instance.constructor.name}.${String(key)}`).slice(
-      0,
-      256,
-    );
+    const id = (typeof name === 'string' ? name : `${classNameOf(instance)}.${String(key)}`).slice(0, 256);
     let runs: Announced['runs'] = [];
     const announce = (): void => {
       try {
