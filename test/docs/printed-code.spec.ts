@@ -26,7 +26,7 @@ it.each([
 it('the manual prints each file of the folder "printed"', () => {
   const manual = readPages(
     '../README',
-    ...listPages('start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks'),
+    ...listPages('start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks', 'reference'),
   );
   const files = readdirSync(join(__dirname, 'printed'));
   expect(files.filter((file) => !manual.includes(fence(readCode(`printed/${file}`))))).toEqual([]);
