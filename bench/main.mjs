@@ -12,6 +12,7 @@ import { benchEngines } from './engines/main.mjs';
 import { benchRepeat, benchTicks, benchTimers } from './jobs/main.mjs';
 import { benchCrowd, benchSpread } from './jobs/spread.mjs';
 import { benchOrders } from './jobs/orders.mjs';
+import { benchBulk, benchLone, benchRuns } from './jobs/queues.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
@@ -21,6 +22,9 @@ import { benchSharing } from './sharing/main.mjs';
 import { benchStore } from './store/main.mjs';
 
 const BENCHES = {
+  runs: benchRuns,
+  lone: benchLone,
+  bulk: benchBulk,
   timers: benchTimers,
   ticks: benchTicks,
   repeat: benchRepeat,
@@ -45,7 +49,7 @@ const BENCHES = {
 };
 
 /** The parts that run if none is named. */
-const USUAL = ['orders', 'spread', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
+const USUAL = ['orders', 'bulk', 'runs', 'lone', 'spread', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
 /** More than this is worse than another build, because ratios differ from run to run. */
 const WORSE = 1.2;
 const COLUMNS = [50, 26, 44, 17, 7];
@@ -53,10 +57,10 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of ticks, repeat, timers, spread, crowd, stored, requests, distant, application and calls;
+  --only <pattern>   only these rows of runs, lone, bulk, ticks, repeat, timers, spread, crowd, stored, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
-  --profile          prints the costliest functions for timers, spread, application, calls, sharing, distant and redlock
+  --profile          prints the costliest functions for runs, lone, bulk, timers, spread, application, calls, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
   --check            fails if a row costs ${WORSE} times as much as in a build beside it
   --write            replaces the figures in docs/benchmarks.md and in the README`;

@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { startEngine } from '../../scripts/engines.mjs';
 import { canMeasure } from '../costs/systems.mjs';
+import { openLink } from '../distant/link.mjs';
 import { median, micros, ms } from '../figures.mjs';
 import { askAll, clusterEnv, engineEnv, IDLE_FLAGS, Processes, until } from '../processes.mjs';
 import { spreadTextOf } from '../turns.mjs';
@@ -10,6 +11,8 @@ import { measureTicks } from './ticks.mjs';
 import { measureTimers } from './timers.mjs';
 
 export const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
+/** The delay of each answer of a server in the same region. */
+export const LATENCY_MS = 2;
 const SYSTEMS = [
   { title: 'mesh', system: 'cluster', rivals: ['BullMQ', 'pg-boss'] },
   { title: 'Redis engine', system: 'cluster', engine: 'redis', rivals: ['BullMQ'] },
@@ -90,7 +93,7 @@ export function benchRepeat(options, row) {
 export async function withSystems(
   all,
   { only, write, builds: [_current, ...beside] },
-  { env, flags },
+  { env, flags, latencyMs },
   measure,
 ) {
   if (!canMeasure()) return;
@@ -106,7 +109,9 @@ export async function withSystems(
       const server =
         each.engine &&
         (await startEngine(each.engine).catch(({ message }) => console.log(`not measured: ${message}`)));
-      if (server || !each.engine) systems.push(await startSystem(processes, each, server, env));
+      const reached =
+        server && latencyMs ? { ...server, url: (await openLink(server.url, latencyMs)).url } : server;
+      if (server || !each.engine) systems.push(await startSystem(processes, each, reached, env));
     }
     await measure(systems);
   }, flags);
@@ -114,7 +119,7 @@ export async function withSystems(
 
 async function startSystem(
   processes,
-  { system, size = 3, file = NODE, env: own, ...rest },
+  { system, size = 3, workers = size, file = NODE, env: own, ...rest },
   server,
   settings,
 ) {
@@ -122,8 +127,13 @@ async function startSystem(
   processes.servers.push(...servers);
   const backend = server ? { ...indexedEnv(server.url), BENCH_SERVER: server.url } : clusterEnv(size);
   const env = { ...backend, ...settings, ...own, BENCH_SYSTEM: system };
-  const start = (at) => processes.start(file, { ...env, CLUSTER_NODE_NAME: `node-${at}` });
-  // The first process creates the tables of pg-boss.
+  const start = (at) =>
+    processes.start(file, {
+      ...env,
+      CLUSTER_NODE_NAME: `node-${at}`,
+      ...(at >= workers && { BENCH_NO_WORKER: '1' }),
+    });
+  // The first process creates the tables of the queues.
   const nodes = [await start(0)];
   // More starts at a time would starve the running nodes.
   for (let at = 1; at < size; at += 2)

@@ -1,5 +1,5 @@
 // One replica with the scheduler in BENCH_SYSTEM. Its handlers only note when they were due, and when they ran.
-// With BENCH_HANGS, they never end. With BENCH_WAIT_MS, they wait so long.
+// With BENCH_HANGS, they never end. With BENCH_WAIT_MS, they wait so long on average. With BENCH_NO_WORKER, it only makes timers.
 import { setTimeout as pause } from 'node:timers/promises';
 import { callLoad, heapMb, serve } from '../load.mjs';
 
@@ -12,13 +12,30 @@ const scheduler = await open({
   url,
   hasTicks: Boolean(hasTicks),
   hangs: Boolean(hangs),
+  isWorker: !process.env.BENCH_NO_WORKER,
   concurrency: Number(process.env.BENCH_CONCURRENCY) || undefined,
   noteRun({ name, dueAt }) {
     runs.push({ name, dueAt, ranAt: Date.now() });
-    if (waitMs > 0) return pause(waitMs);
+    // Equal runs would end together, which favours systems that write in batches.
+    if (waitMs > 0) return pause(waitMs * (0.25 + 1.5 * Math.random()));
     return hangs && new Promise(() => undefined);
   },
 });
+
+async function addBatches({ count, dueAt, batch }, client) {
+  for (let first = 0; first < count; first += batch)
+    await scheduler.addBatch(
+      Array.from({ length: batch }, (_, at) => timerOf(dueAt, first + at)),
+      client,
+    );
+}
+
+async function connect() {
+  const { Client } = await import('pg');
+  const client = new Client(url);
+  await client.connect();
+  return client;
+}
 
 serve({
   isReady: (size) => scheduler.isReady?.(size) ?? true,
@@ -26,14 +43,22 @@ serve({
   /** Each timer is one call, as when each comes from a request. */
   addTimers: ({ count, dueAt, lanes = 64 }) =>
     callLoad((at) => scheduler.addTimer(timerOf(dueAt, at)), { count, lanes }),
-  async addBatches({ count, dueAt, batch }) {
-    for (let first = 0; first < count; first += batch)
-      await scheduler.addBatch(Array.from({ length: batch }, (_, at) => timerOf(dueAt, first + at)));
+  addBatches,
+  /** Resolves with the most memory that the process has had, in megabytes. */
+  async commitBatches(load) {
+    const client = await connect();
+    await client.query('begin');
+    await addBatches(load, client);
+    await client.query('commit');
+    await client.end();
+    return process.resourceUsage().maxRSS / 1_024;
+  },
+  async addLoneTimers({ count, everyMs }) {
+    for (let at = 0; at < count; at++)
+      await Promise.all([scheduler.addTimer(timerOf(Date.now(), `${process.pid}-${at}`)), pause(everyMs)]);
   },
   async placeOrders(ms) {
-    const { Client } = await import('pg');
-    const client = new Client(url);
-    await client.connect();
+    const client = await connect();
     await client.query('create table if not exists orders (id serial primary key)');
     const placeOrder = async () => {
       await client.query('begin');

@@ -5,9 +5,7 @@ import { openLink } from '../distant/link.mjs';
 import { median } from '../figures.mjs';
 import { Processes, until } from '../processes.mjs';
 import { inTurns, ratioOf } from '../turns.mjs';
-import { indexedEnv, NODE } from './main.mjs';
-
-const LATENCY_MS = 2;
+import { indexedEnv, LATENCY_MS, NODE } from './main.mjs';
 
 export async function benchOrders({ quick }, row) {
   if (!canMeasure()) return;

@@ -5,14 +5,16 @@ function optionsOf({ name, dueAt }) {
   return { jobId: name, timestamp, delay: Math.max(0, dueAt - timestamp) };
 }
 
-export async function open({ url, hasTicks, noteRun, concurrency = 10 }) {
-  const { Queue, Worker } = fromPeers('bullmq');
+export async function open({ url, hasTicks, isWorker, noteRun, concurrency = 10 }) {
+  const { createPostgresBackend, Queue, setDefaultBackendFactory, Worker } = fromPeers('bullmq');
   const { hostname: host, port } = new URL(url);
-  const connection = { host, port: Number(port) };
+  const isPostgres = url.startsWith('postgres');
+  if (isPostgres) setDefaultBackendFactory(createPostgresBackend);
+  const connection = isPostgres ? { connectionString: url, migrate: true } : { host, port: Number(port) };
   const name = hasTicks ? 'ticks' : 'timers';
   const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
   const run = async ({ data, opts }) => noteRun(hasTicks ? { dueAt: opts.prevMillis } : data);
-  await new Worker(name, run, { connection, concurrency }).waitUntilReady();
+  if (isWorker) await new Worker(name, run, { connection, concurrency }).waitUntilReady();
   return {
     addTimer: (data) => queue.add('timer', data, optionsOf(data)),
     addBatch: (all) => queue.addBulk(all.map((data) => ({ name: 'timer', data, opts: optionsOf(data) }))),

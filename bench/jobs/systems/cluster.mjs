@@ -12,7 +12,9 @@ import {
 /** One node runs all timers of a handler, so it gets as many places as the three workers of BullMQ have together. */
 const CONCURRENCY = 30;
 
-export async function open({ hasTicks, noteRun, concurrency = CONCURRENCY }) {
+const scheduleOf = (data) => ({ name: data.name, at: data.dueAt, data });
+
+export async function open({ hasTicks, isWorker, noteRun, concurrency = CONCURRENCY }) {
   const runOn = process.env.BENCH_RUN_ON;
   class Jobs {
     run({ data, scheduledAt }) {
@@ -23,15 +25,19 @@ export async function open({ hasTicks, noteRun, concurrency = CONCURRENCY }) {
     ? ClusterCron('* * * * * *', { runOn })
     : OnClusterSchedule('timers', { concurrency, ...(runOn && { runOn }) });
   decorate(Jobs.prototype, 'run', Object.getOwnPropertyDescriptor(Jobs.prototype, 'run'));
-  const root = { module: class App {}, imports: [ClusterModule.forRoot()], providers: [Jobs] };
+  const root = {
+    module: class App {},
+    imports: [ClusterModule.forRoot()],
+    providers: isWorker ? [Jobs] : [],
+  };
   const app = await NestFactory.createApplicationContext(root, { logger: ['error'] });
   const [cluster, crons, store] = [Cluster, ClusterCrons, ClusterStore].map((type) => app.get(type));
   return {
     isReady: (size) => cluster.state === 'green' && cluster.size.current === size && store.ready,
     isLeader: () => cluster.self.leader,
-    addTimer: (data) => crons.schedule('timers', { name: data.name, at: data.dueAt, data }),
-    addInTransaction: (data, transaction) =>
-      crons.schedule('timers', { name: data.name, at: data.dueAt, data }, { transaction }),
+    addTimer: (data) => crons.schedule('timers', scheduleOf(data)),
+    addInTransaction: (data, transaction) => crons.schedule('timers', scheduleOf(data), { transaction }),
+    addBatch: (all, transaction) => crons.scheduleMany('timers', all.map(scheduleOf), { transaction }),
     // Earlier builds have only `list`.
     hasTimers: async () => (await (crons.listSchedules ?? crons.list).call(crons, { limit: 1 })).length > 0,
     pause: () => crons.pauseHandler('timers'),
