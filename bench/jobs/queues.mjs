@@ -12,8 +12,8 @@ const GRAPHILE = { title: 'Graphile Worker', system: 'graphile' };
 const BATCHING = { title: 'Graphile Worker, batching', system: 'graphile', env: { BENCH_BATCHES: '1' } };
 const BULLMQ = { title: 'BullMQ on PostgreSQL', system: 'bullmq' };
 const ENV = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: '5', BENCH_WAIT_MS: '20' };
-const BACKLOG = { warm: 8_000, measured: 3_000 };
-const LONE = { warm: { count: 1_000, everyMs: 10 }, measured: { count: 40, everyMs: 100 } };
+const BACKLOG = { warm: 6_000, measured: 2_000 };
+const LONE = { warm: { count: 500, everyMs: 20 }, measured: { count: 40, everyMs: 100 } };
 const BULK = 100_000;
 /** Questions to the nodes cost processor time, so they are rare. */
 const POLL_MS = 250;

@@ -5,6 +5,7 @@ import { requestCharge } from './printed/charge-once.js';
 import { Charges } from './printed/charges.js';
 import { Digests } from './printed/digests.js';
 import { followProvider } from './printed/pause-charges.js';
+import { requestCharges } from './printed/request-charges.js';
 import { retryFailedCharges } from './printed/retry-charges.js';
 
 const MINUTE = 60_000;
@@ -78,4 +79,11 @@ it('keeps the first charge of an order waiting while the provider is down', asyn
   await followProvider(crons, 'up');
   await cluster.advance(2_000);
   expect(provider).toHaveBeenCalledTimes(1);
+});
+
+it('charges each order of a list', async () => {
+  const provider = answerWith(200);
+  await cluster.finish(requestCharges(crons, ['7', '8'], new Date(cluster.now)));
+  await cluster.advance(1_000);
+  expect(provider).toHaveBeenCalledTimes(2);
 });

@@ -282,18 +282,18 @@ describePostgres('schedules in racing transactions', () => {
       );
       return sizes.length - before;
     };
-    expect(await countStatements(1_500, 'made')).toBe(3);
-    expect(await countStatements(1_600, 'replaced')).toBe(5);
-    expect(await countStatements(1_700, 'added', { if: 'absent' })).toBe(5);
+    expect(await countStatements(400, 'made')).toBe(3);
+    expect(await countStatements(450, 'replaced')).toBe(5);
+    expect(await countStatements(500, 'added', { if: 'absent' })).toBe(5);
     const all = (await crons.listSchedules({ limit: 10_000 })).map(({ data }) => data);
-    expect([all.length, all.filter((data) => data === 'replaced').length]).toEqual([1_700, 1_600]);
+    expect([all.length, all.filter((data) => data === 'replaced').length]).toEqual([500, 450]);
     await countStatements(200, 'x'.repeat(16_000));
     expect(Math.max(...sizes)).toBeLessThan(2 ** 21);
   });
 
   it('cause no deadlock in bulk, whatever the order of the lists', async () => {
     await start();
-    const all = Array.from({ length: 1_500 }, (_, at) => ({ name: `n${at}`, at: FAR }));
+    const all = Array.from({ length: 900 }, (_, at) => ({ name: `n${at}`, at: FAR }));
     await crons.scheduleMany(
       'h',
       all.filter((_, at) => at % 5 === 0),
@@ -303,7 +303,7 @@ describePostgres('schedules in racing transactions', () => {
         transact((transaction) => crons.scheduleMany('h', list, { transaction })),
       ),
     );
-    expect(await listNames()).toHaveLength(1_500);
+    expect(await listNames()).toHaveLength(900);
   });
 
   it('cost one statement for a new name, and refuse what is no transaction', async () => {
@@ -390,7 +390,7 @@ describePostgres('schedules in racing transactions', () => {
       await transact(
         async (client) => {
           expect(await keep('kept', client)).toBe(false);
-          await make('later', undefined, at + 1_500);
+          await make('later', undefined, at + 900);
           await until('a later one has run', () => runs.includes('later'));
           expect(runs).toEqual(['later']);
         },

@@ -8,8 +8,8 @@ import { BATCH_MAX } from './storing/indexed/index-requests.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
 import { handlerKeyOf, type Change } from './storing/records.js';
 
-/** A batch in a transaction ends at so many schedules, and any batch at so many bytes of their data. */
-const LIMITS = { inTransaction: 1_000, bytes: 1024 * 1024 };
+/** A batch also ends at so many bytes of data. */
+const BYTES_MAX = 1024 * 1024;
 
 /** What a call does to one schedule. */
 export interface ScheduleChange {
@@ -39,7 +39,6 @@ interface Progress {
   readonly waiting: (() => void)[];
 }
 
-type Item = readonly [index: number, schedule: ClusterSchedule];
 /** Changes of different schedules, each with the index of its item. */
 type Batch = Map<ScheduleChange, number>;
 
@@ -85,7 +84,7 @@ export class BulkCalls {
       await this.check(call);
       // The other calls of this node must still be admitted.
       const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
-      for (const batch of listBatches(call, schedules.entries(), size)) {
+      for (const batch of listBatches(call, schedules.keys(), size)) {
         const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
           (each) => each.status === 'rejected',
         );
@@ -107,12 +106,13 @@ export class BulkCalls {
   async storeIn(step: TransactionStep, call: BulkCall): Promise<boolean[]> {
     await this.check(call);
     const results = call.schedules.map(() => false);
-    const items = [...call.schedules.entries()].sort(([, one], [, other]) =>
-      one.name < other.name ? -1 : Number(one.name > other.name),
-    );
+    const nameAt = (index: number): string => call.schedules[index]?.name ?? '';
+    const order = call.schedules
+      .map((_, index) => index)
+      .sort((one, other) => (nameAt(one) < nameAt(other) ? -1 : Number(nameAt(one) > nameAt(other))));
     let hasWritten = false;
     try {
-      for (const batch of listBatches(call, items, LIMITS.inTransaction)) {
+      for (const batch of listBatches(call, order, BATCH_MAX)) {
         const changes = [...batch.keys()];
         const usual = changes.filter(({ creates }) => creates);
         const keys = usual.map(({ key }) => key);
@@ -140,17 +140,22 @@ export class BulkCalls {
 }
 
 /** An item whose name has come before goes into a later batch than that one. */
-function* listBatches({ prepare }: BulkCall, items: Iterable<Item>, size: number): Generator<Batch> {
+function* listBatches(
+  { prepare, schedules }: BulkCall,
+  order: Iterable<number>,
+  size: number,
+): Generator<Batch> {
   const batches: Batch[] = [];
   const repetitions = new Map<string, number>();
   let [count, bytes] = [0, 0];
-  for (const [index, schedule] of items) {
+  for (const index of order) {
+    const schedule = schedules[index] as ClusterSchedule;
     const change = prepare(schedule);
     const repetition = repetitions.get(schedule.name) ?? 0;
     repetitions.set(schedule.name, repetition + 1);
     (batches[repetition] ??= new Map()).set(change, index);
     bytes += change.dataBytes;
-    if (++count < size && bytes < LIMITS.bytes) continue;
+    if (++count < size && bytes < BYTES_MAX) continue;
     yield* batches.splice(0);
     repetitions.clear();
     [count, bytes] = [0, 0];

@@ -1,0 +1,6 @@
+import type { ClusterCrons } from '@nest-cluster/core';
+
+export function requestCharges(crons: ClusterCrons, orders: string[], at: Date): Promise<void> {
+  const schedules = orders.map((order) => ({ name: order, at, data: { order } }));
+  return crons.scheduleMany('charge', schedules);
+}
