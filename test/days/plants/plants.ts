@@ -20,8 +20,8 @@ const JOB_RECORD = 'protocol/src/jobs/job-record.ts';
 export const PLANTS: Readonly<Record<string, Plant>> = {
   'the end of a lease aborts no run': {
     file: `${NEST}/crons/running/method-caller.ts`,
-    from: 'watchLease(lease, review)',
-    to: 'watchLease(lease, () => PLANTED || review())',
+    from: 'watchLease(lease, abortIfLost)',
+    to: 'watchLease(lease, () => PLANTED || abortIfLost())',
     fault: 'overlap',
     seed: 1,
   },

@@ -81,7 +81,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'a late success is ignored',
     scenario: 'a late success',
-    apply: replace('Job', 'record', ({ args, original }) => {
+    apply: replace('Job', 'recordResult', ({ args, original }) => {
       const [end, register] = args as [RunEnd, JobRegister | undefined];
       const isLate = register?.record.run?.owner !== end.run.owner;
       return original(isLate ? { ...end, result: 'interrupted' } : end, register);
@@ -90,7 +90,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'an attempt goes on after a late success',
     scenario: 'a late success',
-    apply: replace('Job', 'watch', ({ args: [state] }) => state),
+    apply: replace('Job', 'abortIfObsolete', ({ args: [state] }) => state),
   },
   {
     fault: 'a job does not use the record of its former name',
@@ -149,7 +149,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'the wait for a place makes a tick late',
     scenario: 'schedules that wait for a place',
-    apply: replace('Job', 'review', ({ self, args, original }) => {
+    apply: replace('Job', 'decideNext', ({ self, args, original }) => {
       Reflect.set(self, 'waitedSince', undefined);
       return original(...args);
     }),

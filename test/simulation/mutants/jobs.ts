@@ -6,7 +6,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     fault: 'a node runs a tick, although another node has changed the record before its claim',
     breaks: ['C2', 'C3', 'C4'],
     file: 'jobs/job.js',
-    find: "if (outcome.type === 'conflict')\n            return this.review(outcome.register);",
+    find: "if (outcome.type === 'conflict')\n            return this.decideNext(outcome.register);",
     replace: '',
     also: {
       file: 'jobs/job.js',

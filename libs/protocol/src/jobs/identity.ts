@@ -136,7 +136,7 @@ export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now:
   ]);
   const kinds = [...bases]
     .slice(0, REMEMBERED_MAX)
-    .flatMap((base) => reviewKind(base, record, offers, now) ?? []);
+    .flatMap((base) => updateKind(base, record, offers, now) ?? []);
   const hasRemoved = known.some((base) => !kinds.some((kind) => kind.base === base));
   const next = { ...record, kinds, ...(hasRemoved && { kindRemovedAt: now }) };
   if (kinds.length === 0 && (record.disabledAt ?? -Infinity) < record.upTo)
@@ -146,7 +146,7 @@ export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now:
 }
 
 /** Returns the current state of a kind of nodes, or undefined if the job no longer waits for this kind. */
-function reviewKind(
+function updateKind(
   base: string,
   { kinds, kindRemovedAt = -Infinity }: CronRecord,
   all: readonly NodeOffer[],

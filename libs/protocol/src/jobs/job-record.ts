@@ -105,7 +105,7 @@ export function decide(
   if (record.upTo > now + LATE_MAX_MS)
     return { type: 'write', record: { ...record, plan: textOf(plan), upTo: now } };
   if (!hasPlan(record, plan) || record.disabledAt !== undefined)
-    return { type: 'write', record: replanned(plan, record, now) };
+    return { type: 'write', record: withNewPlan(plan, record, now) };
   if (record.unreported !== undefined) return reportTicks(record);
   const { run, askedAt } = record;
   const isPaused = record.isPaused || plan.pause?.until === Infinity;
@@ -113,16 +113,24 @@ export function decide(
   if (run !== null) {
     if (run.owner !== null && isUp(run.owner, run)) return wait(Infinity);
     if (record.isCancelled) return { type: 'write', record: null };
-    if (run.doneBy) return { type: 'write', record: completed(fenced(record), run, run.doneBy, plan) };
+    if (run.doneBy)
+      return { type: 'write', record: completeTick(withNextToken(record), run, run.doneBy, plan) };
     if (isPaused && !isRequested(record, run)) return wait(Infinity);
-    const left = isLeaving(run) ? moved(run, Math.min(run.lateFrom ?? now, now)) : run;
-    return isolated(plan, run, retry(plan, record, left, now, by, reachedAt));
+    const left = isLeaving(run) ? withMove(run, Math.min(run.lateFrom ?? now, now)) : run;
+    return withQuarantine(plan, run, decideRetry(plan, record, left, now, by, reachedAt));
   }
   if (askedAt === null && isPaused) return wait(Infinity);
-  if (plan.schedule === null) return onlyTick(plan, record, now, by);
+  if (plan.schedule === null) return decideOnlyTick(plan, record, now, by);
   if (askedAt === null)
-    return nextTick(plan, plan.schedule, afterPause(plan, record), now, by, findOldestTick(plan, reachedAt));
-  return claimed(
+    return decideNextTick(
+      plan,
+      plan.schedule,
+      afterPause(plan, record),
+      now,
+      by,
+      findOldestTick(plan, reachedAt),
+    );
+  return claimTick(
     { ...record, askedAt: null },
     { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
     now,
@@ -142,14 +150,14 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   if (record.isCancelled) return null;
   const result = end.result === 'interrupted' && isLeaving(run) ? 'moved' : end.result;
   if (result === 'done' && plan?.schedule === null && !run.isReplaced) return null;
-  if (run.doneBy && result !== 'done') return completed(record, run, run.doneBy, plan);
+  if (run.doneBy && result !== 'done') return completeTick(record, run, run.doneBy, plan);
   if (result === 'postponed') return { ...record, run: postponeRun(run, end, plan) };
   if (result === 'notStarted') return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
   const { postponedAt: _over, ...begun } = run;
   const left = { ...begun, owner: null };
   const noted = withPastRun(record, run, result, error, endedAt, end.stack);
   if (result === 'interrupted') return { ...noted, run: left };
-  if (result === 'moved') return { ...noted, run: moved(left, endedAt) };
+  if (result === 'moved') return { ...noted, run: withMove(left, endedAt) };
   if (result === 'done' || end.isFinal || plan === undefined || !repeatsFailure(plan, record, endedAt))
     return withResult(noted, run, result, error, endedAt);
   return { ...noted, run: withBackoff(plan, left, endedAt) };
@@ -267,10 +275,10 @@ function withResult(
 function endedLate(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
   const { run, last, isCancelled } = record;
   const { scheduledAt, attempt, node } = end.run;
-  const isOwed = run
+  const isPending = run
     ? run.scheduledAt === scheduledAt && !run.doneBy
     : last?.scheduledAt === scheduledAt && last.result !== 'done';
-  if (end.result !== 'done' || !isOwed || isCancelled || definitionOfRun(record)?.id !== end.definitionId)
+  if (end.result !== 'done' || !isPending || isCancelled || definitionOfRun(record)?.id !== end.definitionId)
     return undefined;
   const { history = [], ...rest } = withPastRun(record, end.run, 'done', null, end.endedAt);
   const isOutdated = (past: CronPastRun): boolean =>
@@ -278,10 +286,12 @@ function endedLate(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord 
   const noted = { ...rest, history: history.filter((past) => !isOutdated(past)) };
   const doneBy = { node, endedAt: end.endedAt };
   // The next tick must wait until the other attempt has ended, because runs must not overlap (C2).
-  return run?.owner ? { ...noted, run: { ...run, doneBy } } : completed(noted, run ?? end.run, doneBy, plan);
+  return run?.owner
+    ? { ...noted, run: { ...run, doneBy } }
+    : completeTick(noted, run ?? end.run, doneBy, plan);
 }
 
-function completed(
+function completeTick(
   record: CronRecord,
   { scheduledAt, isReplaced }: CronRun,
   { node, endedAt }: Pick<CronEnd, 'node' | 'endedAt'>,
@@ -292,7 +302,11 @@ function completed(
 }
 
 /** Returns the record of a job that has another expression now, or is enabled again. */
-function replanned(plan: JobPlan, { disabledAt = Infinity, ...record }: CronRecord, now: number): CronRecord {
+function withNewPlan(
+  plan: JobPlan,
+  { disabledAt = Infinity, ...record }: CronRecord,
+  now: number,
+): CronRecord {
   const isSamePlan = hasPlan(record, plan);
   // A node of version 0.2 has run the job since, and does not know the field.
   const until = disabledAt < record.upTo ? now : Math.min(disabledAt, now);
@@ -319,7 +333,7 @@ function isLeaving({ owner, leavingOwner }: CronRun): boolean {
   return owner === leavingOwner;
 }
 
-function moved(run: CronRun, stoppedAt: number): CronRun {
+function withMove(run: CronRun, stoppedAt: number): CronRun {
   return { ...lateAfter(run, stoppedAt), moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) };
 }
 
@@ -342,7 +356,7 @@ function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { read
 }
 
 /** Raises the fencing token, because the node of the run may only be cut off, and still work with the token of this leader. */
-function fenced(record: CronRecord): CronRecord {
+function withNextToken(record: CronRecord): CronRecord {
   return { ...record, token: (record.token ?? 0) + 1 };
 }
 
@@ -366,7 +380,7 @@ export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run
   return plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
 }
 
-function retry(
+function decideRetry(
   plan: JobPlan,
   record: CronRecord,
   run: CronRun,
@@ -378,7 +392,7 @@ function retry(
   const noted =
     run.owner === null
       ? record
-      : fenced(withPastRun(record, run, isLeaving(run) ? 'moved' : 'interrupted', null, now));
+      : withNextToken(withPastRun(record, run, isLeaving(run) ? 'moved' : 'interrupted', null, now));
   const drop = (from: CronRecord): JobChange =>
     reportTicks(dropTicks({ ...from, run: null }, { count: 1, since: run.scheduledAt }));
   if (isWithdrawn(record, run)) {
@@ -393,7 +407,7 @@ function retry(
     record.askedAt === null && (run.attempt === 0 ? isPostponedTooLong : isStale)(plan, run, reachedAt);
   if (run.owner === null && (retryAt ?? run.postponedAt) !== undefined) {
     if (dueAtOf(record) > now && record.askedAt === null) return wait(dueAtOf(record));
-    if (!isTooLate) return claimed({ ...record, askedAt: null }, tick, now, by);
+    if (!isTooLate) return claimTick({ ...record, askedAt: null }, tick, now, by);
     if (run.attempt === 0) return drop(record);
     return drop(withResult(record, run, 'failed', record.history?.[0]?.error ?? null, now));
   }
@@ -401,13 +415,15 @@ function retry(
     const { since = Infinity, until = 0 } = plan.pause ?? {};
     const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
     const isInTime = run.scheduledAt >= findOldestTick(plan, reachedAt) && !wasPaused;
-    return run.isManual || plan.schedule === null || isInTime ? claimed(record, tick, now, by) : drop(record);
+    return run.isManual || plan.schedule === null || isInTime
+      ? claimTick(record, tick, now, by)
+      : drop(record);
   }
   if (isLastAttempt(plan, run) || isTooLate)
     return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
   const hasCrashed = run.owner !== null && !isLeaving(run);
   const counted = hasCrashed ? { ...tick, crashes: (run.crashes ?? 0) + 1 } : tick;
-  return { ...claimed(noted, counted, now, by), interrupted: run };
+  return { ...claimTick(noted, counted, now, by), interrupted: run };
 }
 
 /**
@@ -415,7 +431,7 @@ function retry(
  * One that lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit,
  * except for the last attempt after several crashes: one more would fail a healthy run for good.
  */
-function isolated(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
+function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
   if (decision.type === 'wait' || decision.claim?.crashes === undefined) return decision;
   const [isRepeated, isAtStake] = [decision.claim.crashes >= CRASHES, isLastAttempt(plan, decision.claim)];
   if (!isRepeated && !isAtStake) return decision;
@@ -425,7 +441,7 @@ function isolated(plan: JobPlan, before: CronRun, decision: JobDecision): JobDec
 }
 
 /** The attempt is recorded before it begins, so it counts even if it crashes its node. */
-function claimed(
+function claimTick(
   record: CronRecord,
   tick: Omit<CronRun, 'node' | 'owner' | 'startedAt'>,
   now: number,
@@ -441,13 +457,13 @@ function claimed(
 }
 
 /** The tick of a one-off schedule runs however late it is. A manual run brings it forward, or repeats it after its last attempt. */
-function onlyTick(plan: JobPlan, record: CronRecord, now: number, by: Claimant): JobDecision {
+function decideOnlyTick(plan: JobPlan, record: CronRecord, now: number, by: Claimant): JobDecision {
   if (givenUpAt(record) !== undefined) return expire(plan, record, now);
   const isManual = record.askedAt !== null;
   const dueAt = dueAtOf(record);
   if (!isManual && dueAt > now) return wait(dueAt);
   const tick = { scheduledAt: record.definition?.at ?? now, isManual, missed: 0, attempt: 0 };
-  return claimed({ ...record, askedAt: null, nextAt: null }, tick, now, by);
+  return claimTick({ ...record, askedAt: null, nextAt: null }, tick, now, by);
 }
 
 /** Deletes a schedule that has no tick left. One that has failed is kept for a while. */
@@ -457,7 +473,7 @@ function expire({ keepFailedMs = Infinity }: JobPlan, record: CronRecord, now: n
   return keptUntil > now ? wait(keptUntil) : { type: 'write', record: null };
 }
 
-function nextTick(
+function decideNextTick(
   plan: JobPlan,
   schedule: Instants,
   record: CronRecord,
@@ -482,7 +498,7 @@ function nextTick(
   // With the other options, the missed ticks never run.
   const replaced = mode === 'once' ? missed : 0;
   const tick = { scheduledAt: chosen, isManual: false, missed: replaced, attempt: 0 };
-  return { ...report, ...claimed(report.record, tick, now, by) };
+  return { ...report, ...claimTick(report.record, tick, now, by) };
 }
 
 function nextAfter(schedule: Instants | null, after: number): number | null {

@@ -3,11 +3,11 @@
  * another node leads by then. Each write has the condition that the record has not changed since this node read it.
  *
  *   state       tick        done                  conflict    failed     ended
- *   idle        (review)
- *   deciding                running or (review)   (review)    idle
- *   reported                running or (review)   reported    idle
+ *   idle        (decide)
+ *   deciding                running or (decide)   (decide)    idle
+ *   reported                running or (decide)   reported    idle
  *   running                                                              recording
- *   recording               (review)              recording   retrying
+ *   recording               (decide)              recording   retrying
  *   retrying    recording
  *
  * `(decide)` stands for `decideNext()`, which results in `deciding` if something is due, in `recording` if this node must give up a tick,
@@ -87,22 +87,22 @@ class Job implements JobMachine {
   private readonly rules: Rules = {
     idle: {
       changed: () => ({ type: 'idle', until: 0 }),
-      tick: () => this.review(this.config.register()),
+      tick: () => this.decideNext(this.config.register()),
     },
-    deciding: { answered: (state, { outcome }) => this.decided(state, outcome) },
+    deciding: { answered: (state, { outcome }) => this.applyDecision(state, outcome) },
     reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
     running: {
-      changed: (state) => this.watch(state),
+      changed: (state) => this.abortIfObsolete(state),
       ended: ({ run, register }, { result, error, stack, isFinal, call, refusedForMs }) => {
         const definitionId = register && definitionOfRun(register.record)?.id;
-        return this.record(
+        return this.recordResult(
           { run, result, error, stack, isFinal, call, refusedForMs, endedAt: this.now.wall, definitionId },
           register,
         );
       },
     },
-    recording: { answered: (state, { outcome }) => this.recorded(state, outcome) },
-    retrying: { tick: ({ end, register }) => this.record(end, register) },
+    recording: { answered: (state, { outcome }) => this.finishRecording(state, outcome) },
+    retrying: { tick: ({ end, register }) => this.recordResult(end, register) },
   };
 
   /** Since when the record has waited for a place. It is undefined once a run has begun: a tick that waits for the previous run is late. */
@@ -136,14 +136,14 @@ class Job implements JobMachine {
   }
 
   /** Decides what to do with the record. This node runs nothing now. */
-  private review(register: JobRegister | undefined): State {
+  private decideNext(register: JobRegister | undefined): State {
     const { self, leads, isUp } = this.config;
     const { mono, wall } = this.now;
     const by = self();
     const run = register?.record.run;
     // The node did not get the answer to its claim. Other leaders would wait for the result (C4).
     if (run?.owner === by.owner)
-      return this.record({ run, result: 'notStarted', error: null, endedAt: wall }, register);
+      return this.recordResult({ run, result: 'notStarted', error: null, endedAt: wall }, register);
     if (!leads()) return { type: 'idle', until: mono + CHECK_MS };
     const plan = this.planOf(register);
     if (plan === undefined) return { type: 'idle', until: mono + CHECK_MS, dueAt: Infinity };
@@ -185,8 +185,8 @@ class Job implements JobMachine {
     return { type: 'deciding', change, runs };
   }
 
-  private decided({ change, runs }: Of<State, 'deciding'>, outcome: JobOutcome): State {
-    if (outcome.type === 'conflict') return this.review(outcome.register);
+  private applyDecision({ change, runs }: Of<State, 'deciding'>, outcome: JobOutcome): State {
+    if (outcome.type === 'conflict') return this.decideNext(outcome.register);
     if (outcome.type !== 'done') return { type: 'idle', until: this.now.mono + CHECK_MS };
     this.effects.push({ type: 'decided', change, runs });
     return outcome.register?.record.report
@@ -198,7 +198,7 @@ class Job implements JobMachine {
   private closeReport(change: JobChange, outcome: JobOutcome): State {
     if (!('register' in outcome)) return { type: 'idle', until: this.now.mono + CHECK_MS };
     const { register } = outcome;
-    if (register === undefined) return this.review(register);
+    if (register === undefined) return this.decideNext(register);
     const { report, ...record } = register.record;
     const { owner } = this.config.self();
     if (report?.owner === owner) {
@@ -206,18 +206,18 @@ class Job implements JobMachine {
       return { type: 'reported', change };
     }
     const hasClaim = outcome.type === 'done' && record.run?.owner === owner;
-    return hasClaim ? this.beginRun(change, register) : this.review(register);
+    return hasClaim ? this.beginRun(change, register) : this.decideNext(register);
   }
 
   private beginRun({ claim: run, record }: JobChange, register: JobRegister | undefined): State {
-    if (run === undefined || record === null) return this.review(register);
+    if (run === undefined || record === null) return this.decideNext(register);
     this.waitedSince = undefined;
     this.effects.push({ type: 'run', run, record });
     return { type: 'running', run, register };
   }
 
   /** Aborts the run if it was cancelled, taken over or completed elsewhere. The copy of this node may be older than the claim. */
-  private watch(state: Of<State, 'running'>): State {
+  private abortIfObsolete(state: Of<State, 'running'>): State {
     // An unreadable record must not end the state.
     this.state = state;
     const [known, claimed] = [this.config.register()?.record, state.register?.record];
@@ -242,18 +242,18 @@ class Job implements JobMachine {
   }
 
   /** Writes the result of the run. Another node may have recorded the run as interrupted by then. */
-  private record(end: RunEnd, register: JobRegister | undefined): State {
+  private recordResult(end: RunEnd, register: JobRegister | undefined): State {
     const record = register && ended(register.record, end, this.planOf(register));
     const runs = runsOfEnd(register?.record, end);
     if (record === undefined && runs.length > 0) this.effects.push({ type: 'outdated', runs });
-    if (register === undefined || record === undefined) return this.review(register);
+    if (register === undefined || record === undefined) return this.decideNext(register);
     this.write(record, register, true, runs);
     return { type: 'recording', end, register };
   }
 
-  private recorded({ end, register }: Of<State, 'recording'>, outcome: JobOutcome): State {
-    if (outcome.type === 'done') return this.review(outcome.register);
-    if (outcome.type === 'conflict') return this.record(end, outcome.register);
+  private finishRecording({ end, register }: Of<State, 'recording'>, outcome: JobOutcome): State {
+    if (outcome.type === 'done') return this.decideNext(outcome.register);
+    if (outcome.type === 'conflict') return this.recordResult(end, outcome.register);
     const { mono } = this.now;
     if (outcome.type === 'left') return { type: 'idle', until: mono + CHECK_MS };
     return { type: 'retrying', end, register, until: mono + RETRY_MS };

@@ -71,7 +71,7 @@ export interface SchedulerMachine {
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
 const POLL_MS = 1_000;
 /** Most decisions in one step, so that the event loop goes on. */
-const REVIEWS_MAX = 64;
+const ACTIVATIONS_MAX = 64;
 
 class Scheduler implements SchedulerMachine {
   /** The names that wait for a free place, each with the wall clock time since which it has waited. */
@@ -113,7 +113,7 @@ class Scheduler implements SchedulerMachine {
     return Math.min(this.config.concurrency, this.config.placesMax?.() ?? Infinity);
   }
 
-  private get canReview(): boolean {
+  private get canActivate(): boolean {
     return this.ready.size > 0 && this.hasPlace;
   }
 
@@ -133,7 +133,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   nextDeadline(): number {
-    if (this.canReview) return 0;
+    if (this.canActivate) return 0;
     const { mono, wall } = this.now;
     let next = Math.min(this.pollAt, mono + (this.heap[0]?.at ?? Infinity) - wall);
     for (const job of this.retrying) next = Math.min(next, job.nextDeadline());
@@ -211,10 +211,10 @@ class Scheduler implements SchedulerMachine {
     }
     for (const [name, job] of this.active)
       if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
-    let reviews = 0;
+    let activations = 0;
     for (const names of [this.urgent, this.ready])
       for (const name of names.keys()) {
-        if (!this.canReview || reviews++ === REVIEWS_MAX) return;
+        if (!this.canActivate || activations++ === ACTIVATIONS_MAX) return;
         this.activate(name);
       }
   }
@@ -282,7 +282,7 @@ class Scheduler implements SchedulerMachine {
     this.timed.set(name, at);
     addTo(this.heap, { at, name });
     // Each replacement of a distant schedule leaves an entry behind.
-    if (this.heap.length <= 2 * this.timed.size + REVIEWS_MAX) return;
+    if (this.heap.length <= 2 * this.timed.size + ACTIVATIONS_MAX) return;
     this.heap = Array.from(this.timed, ([key, time]) => ({ at: time, name: key }));
     restore(this.heap);
   }

@@ -19,8 +19,8 @@ import { RunPruner } from './run-pruner.js';
 import { listOfferedMs } from './run-search.js';
 import { RunWriters } from './run-writers.js';
 
-/** The intervals of the regular tasks, in milliseconds. A review makes no request unless something has changed. */
-const TASK_MS = { review: 0, origin: 60_000, crashes: 2_000, prune: 60_000 };
+/** The intervals of the regular tasks, in milliseconds. The first makes no request unless something has changed. */
+const TASK_MS = { settings: 0, origin: 60_000, crashes: 2_000, prune: 60_000 };
 const TICK_MS = 1_000;
 /** Longest delay of a shutdown, in milliseconds. If all nodes of a mesh stop, no leader stores their last runs. */
 const LEAVE_MS = 1_000;
@@ -88,8 +88,8 @@ export class HistoryUpkeep {
     if (!this.isMember || !this.isInUse) return;
     this.timer ??= onGrid(TICK_MS, () => this.wake(), inBackground(this.runtime));
     if (!this.store.isReady) return;
-    this.runTask('review', () => this.reviewSettings());
-    if (this.keepsRuns && this.log.isInUse) this.runTask('origin', () => this.reviewOrigin());
+    this.runTask('settings', () => this.writeSettings());
+    if (this.keepsRuns && this.log.isInUse) this.runTask('origin', () => this.ensureOrigin());
     if (!this.cluster.self.leader) return;
     this.runTask('crashes', () => this.writers.removeCrashed());
     this.runTask('prune', () => this.pruner.pruneAll(() => this.isMember && this.cluster.self.leader));
@@ -122,7 +122,7 @@ export class HistoryUpkeep {
   }
 
   /** Only the nodes that have a method write its settings. Others may not have received its offers yet. */
-  private async reviewSettings(): Promise<void> {
+  private async writeSettings(): Promise<void> {
     const { keeper, placement, clock } = this;
     await this.writers.enterList();
     for (const { method } of this.catalog.list())
@@ -133,7 +133,7 @@ export class HistoryUpkeep {
       );
   }
 
-  private async reviewOrigin(): Promise<void> {
+  private async ensureOrigin(): Promise<void> {
     const { log, startedAt } = this;
     if (startedAt === undefined && (await log.readOrigin()) !== undefined) return;
     if (startedAt === undefined)

@@ -21,7 +21,7 @@ const NOTICE_MS = 120_000;
 
 @Injectable()
 export class RunWriters {
-  /** The writers that were not up at the last review. A new node may be in the list before it is seen. */
+  /** The writers that were not up at the last check. A new node may be in the list before it is seen. */
   private suspects: readonly string[] = [];
 
   constructor(

@@ -53,8 +53,8 @@ export class JobPlacement {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     this.space = entries.space('jobs', {
-      written: (entry) => this.learn(entry, entry.value.peek()),
-      deleted: (entry) => this.learn(entry, undefined),
+      written: (entry) => this.updateOffers(entry, entry.value.peek()),
+      deleted: (entry) => this.updateOffers(entry, undefined),
     });
     records.index.listRunners = (method) => this.listRunners(method);
   }
@@ -158,7 +158,7 @@ export class JobPlacement {
     );
   }
 
-  private learn({ node, key }: SeenEntry, value: unknown): void {
+  private updateOffers({ node, key }: SeenEntry, value: unknown): void {
     if (key === COMPLETE) {
       if (value === undefined) this.complete.delete(node.incarnation);
       else this.complete.set(node.incarnation, value);

@@ -30,7 +30,7 @@ import { JobRecords } from '../storing/job-records.js';
 import { explainPredecessor, JobWarnings } from '../reporting/job-warnings.js';
 import { idOf } from '../storing/records.js';
 
-const REVIEW_MS = 2_000;
+const UPDATE_MS = 2_000;
 
 @Injectable()
 export class JobUpkeep {
@@ -52,30 +52,31 @@ export class JobUpkeep {
     @Inject(RUNTIME) runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
-    const review = (): void => {
-      warnings.review();
-      if (!node.shutdown.hasBegun) for (const { method } of jobs.all.values()) this.review(method);
+    const updateAll = (): void => {
+      warnings.updateWarnings();
+      if (!node.shutdown.hasBegun) for (const { method } of jobs.all.values()) this.updateRecord(method);
     };
     node.register('job upkeep', {
       enter: () => {
         this.timer?.();
-        this.timer = onGrid(REVIEW_MS, review, inBackground(runtime));
+        this.timer = onGrid(UPDATE_MS, updateAll, inBackground(runtime));
       },
       release: () => this.timer?.(),
     });
     // A record moves only between two runs, and a node may be gone again before the next regular check.
-    const reviewNow = (key: string): void => {
+    const updateNow = (key: string): void => {
       const job = jobs.all.get(key) ?? jobs.renamed.get(key);
-      if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun) this.review(job.method);
+      if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun)
+        this.updateRecord(job.method);
     };
-    records.subscribe(reviewNow);
+    records.subscribe(updateNow);
     placement.subscribe((key) => {
       for (const own of jobs.all.keys())
-        if (key === undefined || key === own || key === records.readable(own)?.follows) reviewNow(own);
+        if (key === undefined || key === own || key === records.readable(own)?.follows) updateNow(own);
     });
   }
 
-  private review({ key, timing, formerKeys }: JobMethod): void {
+  private updateRecord({ key, timing, formerKeys }: JobMethod): void {
     if (timing === undefined || this.writing.has(key) || !this.isInCharge(key)) return;
     const write = this.chooseWrite(key, this.records.findKey(key, formerKeys), timing);
     if (write !== undefined) void this.write(key, write);

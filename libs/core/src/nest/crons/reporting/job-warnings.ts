@@ -42,7 +42,7 @@ export class JobWarnings {
     this.first = new ScheduleSamples(status, runtime, false);
   }
 
-  review(): void {
+  updateWarnings(): void {
     // The warning about maintenance mode says why all work waits.
     if (this.options.holdWork) return;
     const failing = [...this.placement.methods()].flatMap((key) =>
@@ -54,7 +54,7 @@ export class JobWarnings {
     const isDelayed = (since: number | null): boolean =>
       since !== null && since < this.clock.now() - DELAYED_MS;
     const [jobs, handlers] = [this.status.jobs(), this.status.handlers()];
-    this.reviewClocks(jobs, handlers);
+    this.updateClockWarning(jobs, handlers);
     this.failed.forgetOthers(handlers.filter((handler) => handler.failing > 0));
     for (const job of jobs) {
       const { name, problem, history, running, waitingSince } = job;
@@ -112,7 +112,7 @@ export class JobWarnings {
    * No tick runs twice (C2), so a job that ran by a clock that was ahead pauses until the true time has caught up. That shows when the
    * leader changes, or when the clock is corrected.
    */
-  private reviewClocks(jobs: readonly CronStatus[], handlers: readonly ScheduleHandlerStatus[]): void {
+  private updateClockWarning(jobs: readonly CronStatus[], handlers: readonly ScheduleHandlerStatus[]): void {
     const now = this.clock.now();
     const sampled = handlers.filter(({ schedules }) => schedules > 0 && this.cluster.self.leader);
     const reason = String(Math.round((this.isAhead ? now : now - this.runtime.mono()) / AHEAD_MS));

@@ -104,7 +104,7 @@ export class CronJob {
     const { records, leadership } = parts;
     this.owners = new RunOwners(parts, {
       awaited: (node) => listener.awaited(idOf(method.key), node),
-      gone: () => this.review(),
+      gone: () => this.wakeScheduler(),
     });
     this.caller = new MethodCaller(method, parts, this.owners, () => this.place());
     this.share = new HandlerShare(records, () => parts.clock.now());
@@ -127,7 +127,7 @@ export class CronJob {
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
       self: () => ({ node: this.self.node, owner: this.self.owner, token: this.readToken() }),
-      leads: () => this.reviewRunner(),
+      leads: () => this.updateRunnerRole(),
       freesPlaceEarly: () => !method.timing && records.index?.isActive === true,
       backlogSince: () => this.share.findBacklogSince(),
       deferMs: method.timing ? undefined : (key) => this.share.measureDeferral(key),
@@ -170,7 +170,7 @@ export class CronJob {
     const { name, incarnation } = this.parts.cluster.self;
     this.self = { node: name, owner: incarnation };
     this.runsForHook = !this.method.isDisabled && !this.parts.holdsWork;
-    this.review();
+    this.wakeScheduler();
   }
 
   start(): void {
@@ -216,29 +216,29 @@ export class CronJob {
   }
 
   /** Lets the scheduler decide again, because this record has changed. Without a key, the nodes have changed. */
-  review(key?: string): void {
+  wakeScheduler(key?: string): void {
     if (!this.takesRuns && this.machine.isIdle) return;
     if (key === undefined) {
       this.health?.update();
-      return this.feed({ type: 'changed' });
+      return this.stepScheduler({ type: 'changed' });
     }
     if (!this.mayActOn(key)) return;
     this.passOnRetry(key);
-    this.tell(key, { type: 'changed' });
+    this.stepRecord(key, { type: 'changed' });
   }
 
   /** Lets the scheduler decide again about all records, because the pause of the handler or the record of a former name has changed. */
-  reviewRecords(): void {
-    if (this.takesRuns) this.feed({ type: 'replanned' });
+  replanRecords(): void {
+    if (this.takesRuns) this.stepScheduler({ type: 'replanned' });
   }
 
   /** Resolves when the methods that run now have ended. */
-  async worked(): Promise<void> {
+  async awaitMethods(): Promise<void> {
     await Promise.all(Array.from(this.runs.values(), ({ ended }) => ended));
   }
 
   /** Resolves when no run is under way, and the last result is recorded. */
-  async idle(): Promise<void> {
+  async awaitIdle(): Promise<void> {
     if (!this.machine.isIdle) await new Promise<void>((resolve) => this.awaitingIdle.push(resolve));
   }
 
@@ -287,7 +287,7 @@ export class CronJob {
     this.runsForHook = false;
     this.announceOffer();
     // A closed scheduler gets no changes. It must see that it does not lead, so that it wakes all records when it does again.
-    this.feed({ type: isOpen ? 'changed' : 'tick' });
+    this.stepScheduler({ type: isOpen ? 'changed' : 'tick' });
   }
 
   private announceOffer(): void {
@@ -298,7 +298,7 @@ export class CronJob {
     const handsOver = !isOpen &&
       this.runs.size > 0 && { hasRuns: true, stoodIn: this.caller.standInRuns > 0 };
     const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
-    this.attempt(key, () => {
+    this.runGuarded(key, () => {
       const { placement } = this.parts;
       for (const former of formerKeys) placement.offer(former, { ...offer, isFormer: true });
       placement.offer(key, {
@@ -332,7 +332,7 @@ export class CronJob {
   }
 
   /** Notes and returns whether this node runs the method. A node that begins to run a handler also begins to read its indexed schedules. */
-  private reviewRunner(): boolean {
+  private updateRunnerRole(): boolean {
     const { records } = this.parts;
     const { key, timing, concurrency, rules } = this.method;
     const isRunner = this.mayRun();
@@ -395,8 +395,8 @@ export class CronJob {
     if (ms > BLOCKED_MS && this.runs.size > 0) this.listener.blocked(idOf(this.method.key), ms);
   }
 
-  private tell(key: string, input: JobInput): void {
-    this.feed({ type: 'job', name: key, input });
+  private stepRecord(key: string, input: JobInput): void {
+    this.stepScheduler({ type: 'job', name: key, input });
     if (this.isFilling || this.timer?.at !== 0 || this.method.timing || !this.parts.records.index?.isActive)
       return;
     // The next claims then reach the index in one request with the results. A timer would come too late for that.
@@ -405,37 +405,37 @@ export class CronJob {
       this.isFilling = false;
       this.timer?.cancel();
       this.timer = undefined;
-      this.feed({ type: 'tick' });
+      this.stepScheduler({ type: 'tick' });
     });
   }
 
-  private feed(input: SchedulerInput): void {
+  private stepScheduler(input: SchedulerInput): void {
     const clocks = this.parts.runtime.clocks();
     this.noteAwake(clocks.mono);
     const now = { mono: clocks.mono, wall: this.parts.clock.now(clocks) };
     for (const effect of this.machine.step(input, now))
-      this.attempt(effect.name, () => this.carryOut(effect));
-    this.schedule();
+      this.runGuarded(effect.name, () => this.carryOut(effect));
+    this.armTimer();
     this.announceTrouble(now);
   }
 
   /** An error must not end the process, or the job. */
-  private attempt(key: string, act: () => void): void {
+  private runGuarded(key: string, act: () => void): void {
     try {
       act();
     } catch (error) {
-      this.failed(key, error);
+      this.reportRecordError(key, error);
     }
   }
 
-  private failed(key: string, error: unknown): void {
+  private reportRecordError(key: string, error: unknown): void {
     const now = this.parts.runtime.mono();
     if (now < this.reportedAt + REPORT_MS || !this.mayRun()) return;
     this.reportedAt = now;
     this.listener.failed(idOf(key), error);
   }
 
-  private schedule(): void {
+  private armTimer(): void {
     const { machine, timer } = this;
     const { runtime } = this.parts;
     if (machine.isIdle) for (const resolve of this.awaitingIdle.splice(0)) resolve();
@@ -446,7 +446,7 @@ export class CronJob {
     if (at === Infinity) return;
     const cancel = runtime.background(Math.max(0, Math.ceil(at - runtime.mono())), () => {
       this.timer = undefined;
-      this.feed({ type: 'tick' });
+      this.stepScheduler({ type: 'tick' });
     });
     this.timer = { at, cancel };
   }
@@ -472,16 +472,16 @@ export class CronJob {
       }
       case 'unreadable':
         this.parts.records.index?.postpone(key);
-        return this.failed(key, effect.error);
+        return this.reportRecordError(key, effect.error);
     }
   }
 
   private write({ name: key, record, revision, isResult, runs }: Effect<'write'>): void {
-    const answer = (outcome: JobOutcome): void => this.tell(key, { type: 'answered', outcome });
+    const answer = (outcome: JobOutcome): void => this.stepRecord(key, { type: 'answered', outcome });
     this.parts.records
       .write(key, record, revision, isResult ? 'result' : 'claim', runs)
       .then(answer, (error: unknown) => {
-        if (!isResult) this.failed(key, error);
+        if (!isResult) this.reportRecordError(key, error);
         answer({ type: LEFT.includes(codeOf(error) ?? '') ? 'left' : 'failed' });
       });
   }
@@ -506,15 +506,15 @@ export class CronJob {
     if (result === 'done') this.health?.noteSuccess();
     // The application has said that a final error lies in the work, and not in this node.
     if (result === 'failed' && !isFinal) this.health?.noteFailure(`${key} ${effect.run.scheduledAt}`);
-    if (result === 'failed') this.attempt(key, () => this.reportFailure(effect, error, isFinal));
+    if (result === 'failed') this.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
     const end = { result, isFinal, call, refusedForMs, ...summarizeError(error, result === 'failed') };
-    this.tell(key, { type: 'ended', ...end });
+    this.stepRecord(key, { type: 'ended', ...end });
     this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
   }
 
   private reportEnd(key: string, run: EndedRun | undefined): void {
     if (run?.attempt)
-      this.attempt(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
+      this.runGuarded(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
   }
 
   /** Resolves with the time after which the refused run is due again. */
@@ -556,7 +556,7 @@ export class CronJob {
     try {
       await run.unlessAborted(this.parts.records.receiveWrites(effect.name));
     } catch (error) {
-      if (!run.isAborted) this.failed(effect.name, error);
+      if (!run.isAborted) this.reportRecordError(effect.name, error);
       return { result: 'notStarted' };
     }
     if (!this.takesRuns || effect.run.owner !== this.self.owner || this.isOvertaken(effect))

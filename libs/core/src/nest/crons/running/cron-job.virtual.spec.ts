@@ -89,7 +89,7 @@ class Node {
     this.isLeader = isLeader;
     if (isLeader) this.term = new AbortController();
     else this.term.abort();
-    this.job.review();
+    this.job.wakeScheduler();
   }
 
   crash(): void {
@@ -135,7 +135,7 @@ class World {
     if (this.register?.revision !== expected) return { type: 'conflict', register: this.register };
     this.previous = this.register;
     this.register = { value, ttlMs: 0, revision: ++this.revision };
-    for (const { job } of this.nodes) job.review(job.method.key);
+    for (const { job } of this.nodes) job.wakeScheduler(job.method.key);
     const { register } = this;
     await pause(this.random(20));
     if (this.losesAnswers || this.random(20) === 0)

@@ -54,7 +54,7 @@ export class CronJobs {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
-    this.quarantine = new Quarantine(runtime, () => this.reviewAll());
+    this.quarantine = new Quarantine(runtime, () => this.wakeSchedulers());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
       const settings = settingsOf(instance);
       const source = settings.isNamed
@@ -79,20 +79,22 @@ export class CronJobs {
         if (node.state === 'member') this.start();
       },
       // A new leader joins after it has won, and its due ticks should not wait for the next poll.
-      review: () => this.reviewAll(),
+      review: () => this.wakeSchedulers(),
       drain: (timeoutMs) => this.drain(timeoutMs),
       handOver: (timeoutMs) => this.handOver(timeoutMs),
       release: () => this.stop(),
     });
     records.subscribe((key) => {
-      (this.jobs.get(methodKeyOf(key)) ?? this.renamed.get(key))?.review(key);
-      (this.byPause.get(key) ?? this.renamed.get(key))?.reviewRecords();
+      (this.jobs.get(methodKeyOf(key)) ?? this.renamed.get(key))?.wakeScheduler(key);
+      (this.byPause.get(key) ?? this.renamed.get(key))?.replanRecords();
     });
     placement.subscribe((method) =>
-      method === undefined ? this.reviewAll() : (this.jobs.get(method) ?? this.renamed.get(method))?.review(),
+      method === undefined
+        ? this.wakeSchedulers()
+        : (this.jobs.get(method) ?? this.renamed.get(method))?.wakeScheduler(),
     );
     for (const type of ['leadershipAcquired', 'leaderChanged', 'electionAcquired', 'nodeDown'] as const)
-      events.subscribe(type, () => this.reviewAll(), 'scheduled jobs');
+      events.subscribe(type, () => this.wakeSchedulers(), 'scheduled jobs');
   }
 
   /** The jobs and handlers, by the key of their method. */
@@ -156,7 +158,7 @@ export class CronJobs {
     for (const job of this.jobs.values()) {
       const { missed, lateMs, guarantee } = job.method.rules;
       if (guarantee === 'atMostOnce' || (missed !== 'skip' && lateMs === undefined)) job.close();
-      if (guarantee === 'atMostOnce') finishing.push(job.worked());
+      if (guarantee === 'atMostOnce') finishing.push(job.awaitMethods());
       // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
       else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(stopsBy), this.runtime));
     }
@@ -167,8 +169,8 @@ export class CronJobs {
   private async handOver(timeoutMs: number): Promise<void> {
     this.stop();
     const jobs = [...this.jobs.values()];
-    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.worked())), this.runtime);
-    await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.idle())), this.runtime);
+    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.awaitMethods())), this.runtime);
+    await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.awaitIdle())), this.runtime);
     for (const job of jobs) job.abandon();
   }
 
@@ -177,8 +179,8 @@ export class CronJobs {
     for (const job of this.jobs.values()) job.stop();
   }
 
-  private reviewAll(): void {
-    for (const job of this.jobs.values()) job.review();
+  private wakeSchedulers(): void {
+    for (const job of this.jobs.values()) job.wakeScheduler();
   }
 
   private listener(): JobListener {

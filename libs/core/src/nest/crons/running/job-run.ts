@@ -83,20 +83,20 @@ export class JobRun {
     return pause(ms, this.controller.signal, this.runtime);
   }
 
-  /** Calls the method, and never rejects. `review` aborts the run if this node has lost the right to it. */
+  /** Calls the method, and never rejects. `abortIfLost` aborts the run if this node has lost the right to it. */
   perform(
     method: (work: LeasedWork) => unknown,
     token: number,
     timeoutMs: number,
-    review: () => void,
+    abortIfLost: () => void,
   ): Promise<RunOutcome> {
     const call = async (): Promise<RunOutcome> => {
       try {
-        await method(new LeasedWork(token, this.controller, review));
+        await method(new LeasedWork(token, this.controller, abortIfLost));
         // Another decorator may have caught the error of the gate.
         return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done' };
       } catch (error) {
-        review();
+        abortIfLost();
         return this.findPostponement() ?? this.aborted ?? { result: 'failed', error };
       } finally {
         this.ownsSchedule &&= this.aborted !== undefined;

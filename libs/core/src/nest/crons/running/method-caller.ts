@@ -22,7 +22,7 @@ export interface CallingRun extends LeaderWork {
 type RunEffect = Extract<SchedulerEffect, { readonly type: 'run' }>;
 
 /** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
-const REVIEW_MS = 100;
+const QUORUM_CHECK_MS = 100;
 
 export class MethodCaller {
   /** Number of the current runs that began without the lease, because the leader did not run the method. */
@@ -44,7 +44,7 @@ export class MethodCaller {
 
   performRun(run: JobRun, effect: RunEffect): RunOutcome | Promise<RunOutcome> {
     const { leadership, runtime } = this.parts;
-    const perform = (token: number, review: () => void): Promise<RunOutcome> =>
+    const perform = (token: number, abortIfLost: () => void): Promise<RunOutcome> =>
       run.perform(
         (work) => {
           const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
@@ -52,29 +52,29 @@ export class MethodCaller {
         },
         token,
         this.method.timeoutMs,
-        review,
+        abortIfLost,
       );
     const led = this.method.runsOnAny
       ? undefined
       : leadership.attempt((lease, token) => {
-          const review = (): void => {
+          const abortIfLost = (): void => {
             if (!lease.aborted) return;
             const stepsDown = !leadership.isSuspended && leadership.holds(token);
             run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
           };
-          run.stopWatch = watchLease(lease, review);
-          return perform(token, review);
+          run.stopWatch = watchLease(lease, abortIfLost);
+          return perform(token, abortIfLost);
         }, 'run');
     if (led?.isDone) return led.result;
     if (this.place().role !== 'standIn' || !this.owners.reachesQuorum()) return { result: 'notStarted' };
-    const review = (): void => {
+    const abortIfLost = (): void => {
       if (!this.owners.reachesQuorum())
         run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
     };
-    run.stopWatch = runtime.every(REVIEW_MS, review);
-    if (this.method.runsOnAny) return perform(0, review);
+    run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
+    if (this.method.runsOnAny) return perform(0, abortIfLost);
     this.standInRuns++;
-    return perform(0, review).finally(() => this.standInRuns--);
+    return perform(0, abortIfLost).finally(() => this.standInRuns--);
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {

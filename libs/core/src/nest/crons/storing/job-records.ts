@@ -85,7 +85,7 @@ export class JobRecords {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
-    const learn: RecordListener = (key, stored) => this.learn(key, stored);
+    const learn: RecordListener = (key, stored) => this.updateCache(key, stored);
     this.store = new RegisterRecords(decisions, learn);
     node.register('job records', {
       bound: ({ records, schedules }) => {
@@ -226,7 +226,7 @@ export class JobRecords {
         if (type === 'done') return record;
         current = register;
       } finally {
-        this.count(key, this.readable(key));
+        this.updateSize(key, this.readable(key));
       }
     }
     throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
@@ -305,7 +305,7 @@ export class JobRecords {
     // The copy may follow later, or have a newer record already.
     const known = this.readable(key);
     this.givenUp.delete(key);
-    if (register === undefined && known && givenUpAt(known) !== undefined) this.count(key, undefined);
+    if (register === undefined && known && givenUpAt(known) !== undefined) this.updateSize(key, undefined);
     if (type === 'done')
       new TextLogger('ClusterCrons').warn(
         `the failed schedule ${idOf(key)} was deleted to make room for a new one`,
@@ -328,10 +328,10 @@ export class JobRecords {
           `with 8 MiB. Cancel some, keep large data in a database, or ${MORE_ROOM}`,
       );
     }
-    this.count(key, record);
+    this.updateSize(key, record);
   }
 
-  private count(key: string, record: CronRecord | undefined): void {
+  private updateSize(key: string, record: CronRecord | undefined): void {
     if (!isScheduleKey(key)) return;
     const size = record ? sizeOf(key, record) : 0;
     this.bytes += size - (this.sizes.get(key) ?? 0);
@@ -339,7 +339,7 @@ export class JobRecords {
     else this.sizes.delete(key);
   }
 
-  private learn(key: string, stored: StoredRecord | undefined): void {
+  private updateCache(key: string, stored: StoredRecord | undefined): void {
     const method = methodKeyOf(key);
     const records = this.known.get(method) ?? new Map<string, JobRegister | Error>();
     let record: CronRecord | undefined;
@@ -366,7 +366,7 @@ export class JobRecords {
       if (records.size > 0) this.counts.set(method, counts);
       else this.counts.delete(method);
     }
-    this.count(key, record);
+    this.updateSize(key, record);
     for (const changed of this.listeners) changed(key);
   }
 }

@@ -21,7 +21,10 @@ export function restoreRecord(
   const exists = !isCancelled && (hasBegun || isPaused || definition !== undefined);
   if (exists && existing === 'keep') {
     // A frequent job runs before anyone can import its pause.
-    const kept = addOwedTicks(saved.isPaused && !isPaused ? { ...current, isPaused: true } : current, saved);
+    const kept = addPendingTicks(
+      saved.isPaused && !isPaused ? { ...current, isPaused: true } : current,
+      saved,
+    );
     return kept === current ? undefined : kept;
   }
   const isOtherSchedule =
@@ -41,14 +44,14 @@ export function restoreRecord(
     // Ticks during a pause do not run later.
     upTo: Math.max(current.upTo, saved.upTo, isPaused ? now : 0),
   };
-  return addOwedTicks(merged, saved);
+  return addPendingTicks(merged, saved);
 }
 
 /**
  * A record that was made after the export knows nothing of the ticks before it. If it has claimed none yet, it goes back to the saved
  * position. Otherwise they are reported, because a position cannot describe a gap. Its beginning moves back, so a second import adds nothing.
  */
-function addOwedTicks(record: CronRecord, saved: CronRecord): CronRecord {
+function addPendingTicks(record: CronRecord, saved: CronRecord): CronRecord {
   const { createdAt = -Infinity } = record;
   if (createdAt <= saved.upTo || createdAt === saved.createdAt) return record;
   if (record.definition && (record.plan !== saved.plan || record.definition.data !== saved.definition?.data))

@@ -6,7 +6,7 @@ export class IndexRollout {
   private readonly space: EphemeralSpace;
   private readonly agreeing = new Set<string>();
   /** The nodes that had not agreed at the last check, and at the one before. */
-  private reviews: readonly (readonly string[])[] = [[], []];
+  private lackingBefore: readonly (readonly string[])[] = [[], []];
 
   constructor(
     entries: EphemeralEntries,
@@ -24,11 +24,11 @@ export class IndexRollout {
 
   /** The nodes that have not agreed for two checks. One that has just joined, or has just found the marker, needs a moment. */
   get lasting(): readonly string[] {
-    return this.findLacking().filter((name) => this.reviews.every((names) => names.includes(name)));
+    return this.findLacking().filter((name) => this.lackingBefore.every((names) => names.includes(name)));
   }
 
-  review(): void {
-    this.reviews = [this.findLacking(), ...this.reviews.slice(0, 1)];
+  noteLackingNodes(): void {
+    this.lackingBefore = [this.findLacking(), ...this.lackingBefore.slice(0, 1)];
   }
 
   /**

@@ -44,7 +44,7 @@ export class IndexSwitch {
     return records.isSwitched || this.mayFound || (this.leads && rollout.findLacking().length === 0);
   }
 
-  reviewOrigin(): void {
+  updateOrigin(): void {
     const { engine, records, rollout } = this.parts;
     if (rollout.lasting.length > 0) this.origin = 'used';
     else if (this.origin === 'unknown' && engine.isReady) this.origin = records.hasEntries ? 'used' : 'new';

@@ -76,13 +76,13 @@ export class IndexedSchedules {
   ) {
     this.counts = new IndexCounts(entries, () => this.findCounter());
     this.order = new CallOrder(options.store, runtime);
-    const review = (): void =>
-      void (this.opened && this.life?.timer && !this.isActive && this.reviewSwitch(this.opened));
-    this.rollout = new IndexRollout(entries, cluster, review);
+    const trySwitch = (): void =>
+      void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
+    this.rollout = new IndexRollout(entries, cluster, trySwitch);
     node.register('indexed schedules', {
       connect: () => void (this.life = { ending: new AbortController() }),
       enter: () => this.enter(),
-      review,
+      review: trySwitch,
       left: () => this.leave(),
       closed: () => {
         this.leave();
@@ -261,7 +261,7 @@ export class IndexedSchedules {
         `${OPTION} has no effect in ${this.backend}: it needs PostgreSQL or Redis as the engine`,
         { about: 'schedules' },
       );
-    this.startReviews();
+    this.startRegularTasks();
     return this.opened?.switching.delayStart();
   }
 
@@ -272,12 +272,12 @@ export class IndexedSchedules {
     this.opened?.window.stop();
   }
 
-  private startReviews(): void {
+  private startRegularTasks(): void {
     const { opened, life } = this;
     if (opened && life && this.isChosen)
       life.timer ??= onGrid(
         HORIZON_MS / 2,
-        () => this.review(opened, life.ending.signal),
+        () => this.runRegularTasks(opened, life.ending.signal),
         inBackground(this.runtime),
       );
   }
@@ -286,16 +286,16 @@ export class IndexedSchedules {
     new TextLogger('ClusterCrons').log(`the schedules are kept in the index in ${this.backend}`);
     this.rollout.agree();
     wakeUps.listen();
-    this.startReviews();
+    this.startRegularTasks();
     this.opened?.switching.prepareAhead();
     window.refresh().catch(() => undefined);
   }
 
-  private review(opened: Opened, ending: AbortSignal): void {
+  private runRegularTasks(opened: Opened, ending: AbortSignal): void {
     const { cluster, counts } = this;
     this.seconds++;
-    this.reviewNodes();
-    this.reviewSwitch(opened);
+    this.updateRolloutWarnings();
+    this.advanceSwitch(opened);
     if (!this.isActive) return;
     this.run('read', () => opened.window.refresh());
     if (this.findCounter() === cluster.self.incarnation)
@@ -305,13 +305,13 @@ export class IndexedSchedules {
       this.run('check', () => opened.requests.checkWitness(counts.read().size > 0));
   }
 
-  private reviewSwitch({ switching }: Opened): void {
-    if (!this.isActive) switching.reviewOrigin();
+  private advanceSwitch({ switching }: Opened): void {
+    if (!this.isActive) switching.updateOrigin();
     if (switching.isDue) this.run('switch', () => switching.advance());
   }
 
-  private reviewNodes(): void {
-    this.rollout.review();
+  private updateRolloutWarnings(): void {
+    this.rollout.noteLackingNodes();
     const names = this.rollout.lasting.join(', ');
     const { warnings, isActive } = this;
     const scope = { about: 'index' };

@@ -13,7 +13,7 @@ export class WriteWitness {
   private stored: number | undefined;
   /** A smaller revision means that the engine has lost a write which matters. */
   private needed = 0;
-  private isOwed = false;
+  private isPending = false;
 
   constructor(
     name: string,
@@ -23,12 +23,12 @@ export class WriteWitness {
   }
 
   get isInUse(): boolean {
-    return this.isOwed || this.needed > 0;
+    return this.isPending || this.needed > 0;
   }
 
   /** Notes that schedules are being written, so the loss of the next revision must be reported. */
   noteSchedules(): void {
-    this.isOwed = true;
+    this.isPending = true;
   }
 
   nextWrite(now: number): ScheduleWrite {
@@ -38,8 +38,8 @@ export class WriteWitness {
 
   noteWritten(): void {
     this.stored = this.sent;
-    if (this.isOwed) this.needed = this.sent;
-    this.isOwed = false;
+    if (this.isPending) this.needed = this.sent;
+    this.isPending = false;
   }
 
   noteConflict(revision: number | undefined): void {

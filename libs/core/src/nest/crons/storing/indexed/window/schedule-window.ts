@@ -183,7 +183,7 @@ export class ScheduleWindow {
   private gatherQuestions(): readonly Question[] {
     const handlers = [...this.asking];
     this.asking.clear();
-    if (handlers.some(({ checksRuns }) => checksRuns)) this.reviewOwners();
+    if (handlers.some(({ checksRuns }) => checksRuns)) this.updateOwners();
     // The size of a row is known only after the read.
     const allowance = Math.ceil(this.holdings.freeBytes / RECORD_BYTES_MAX / handlers.length);
     return handlers.flatMap((handler) => {
@@ -213,7 +213,7 @@ export class ScheduleWindow {
     ];
   }
 
-  private reviewOwners(): void {
+  private updateOwners(): void {
     const { cluster, owners, requests } = this;
     const self = cluster.self.incarnation;
     const others = new Set(cluster.nodes.filter(isUp).map(({ incarnation }) => incarnation));
