@@ -14,9 +14,7 @@ import {
   type Claimant,
   type CronRecord,
   type EndedRun,
-  type Instant,
   type JobInput,
-  type JobOffer,
   type JobOutcome,
   type JobPlan,
   type Placement,
@@ -33,6 +31,7 @@ import { CronFailedEvent } from '../reporting/cron-event.js';
 import { summarizeError } from '../history/run-reports.js';
 import { HandlerShare } from '../placing/handler-share.js';
 import { MethodHealth } from '../placing/method-health.js';
+import { OfferAnnouncer } from '../placing/offer-announcer.js';
 import { readWaits } from '../storing/wait-records.js';
 import { planReturn, type Refusal } from './refusals.js';
 import { WaitingRuns } from './waiting-runs.js';
@@ -60,8 +59,6 @@ const TAKEOVER_MS = 2_000;
 const BLOCKED_MS = 5_000;
 /** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
 const REPORT_MS = 1_000;
-/** Minimum interval at which the offer follows the health and the waits of this node, in milliseconds. */
-const ANNOUNCE_MS = 500;
 /** A tick counts as waiting for this time after it is due again, in milliseconds. That covers its next wait and rest. */
 const WAITING_MS = 65_000;
 
@@ -86,8 +83,7 @@ export class CronJob {
   /** Only a method with `runOn: 'any'` tracks its health. */
   private readonly health: MethodHealth | undefined;
   private readonly waiting = new WaitingRuns();
-  private trouble: Pick<JobOffer, 'health' | 'waitingSince'> = {};
-  private announceAt = 0;
+  private readonly announcer: OfferAnnouncer;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token: number | undefined;
   /** Monotonic time at which the event loop was last seen to turn. */
@@ -116,6 +112,9 @@ export class CronJob {
           () => parts.runtime.mono(),
         )
       : undefined);
+    this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) =>
+      this.waiting.findEarliest(now),
+    );
     this.machine = createScheduler({
       concurrency: method.concurrency,
       placesMax: health && !method.timing ? () => health.countPlaces() : undefined,
@@ -272,16 +271,6 @@ export class CronJob {
     return hasPlace;
   }
 
-  private announceTrouble({ mono, wall }: Instant): void {
-    if (mono < this.announceAt || !this.isOpen) return;
-    this.announceAt = mono + ANNOUNCE_MS;
-    this.health?.update();
-    const [health, waitingSince] = [this.health?.current, this.waiting.findEarliest(wall)];
-    if (health === this.trouble.health && waitingSince === this.trouble.waitingSince) return;
-    this.trouble = { ...(health && { health }), ...(waitingSince && { waitingSince }) };
-    this.announceOffer();
-  }
-
   private setOpen(isOpen: boolean): void {
     this.isOpen = isOpen;
     this.runsForHook = false;
@@ -291,26 +280,8 @@ export class CronJob {
   }
 
   private announceOffer(): void {
-    const { isOpen } = this;
-    const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
-    const { expression = '', timeZone = '' } = timing ?? {};
-    const otherwise = isDisabled ? 'disabled' : 'closed';
-    const handsOver = !isOpen &&
-      this.runs.size > 0 && { hasRuns: true, stoodIn: this.caller.standInRuns > 0 };
-    const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
-    this.runGuarded(key, () => {
-      const { placement } = this.parts;
-      for (const former of formerKeys) placement.offer(former, { ...offer, isFormer: true });
-      placement.offer(key, {
-        ...offer,
-        ...(isOpen && this.trouble),
-        ...(source && { source }),
-        ...(!timing && { concurrency }),
-        ...(keepRunsMs ? { keepRunsMs } : {}),
-        ...(this.runOn === 'spread' && { isSpread: true }),
-        ...(this.method.listsFormerNames && { formerKeys }),
-      });
-    });
+    const runs = { hasRuns: this.runs.size > 0, stoodIn: this.caller.standInRuns > 0 };
+    this.runGuarded(this.method.key, () => this.announcer.announceOffer(this.isOpen, runs));
   }
 
   private planOf(record: CronRecord | undefined, key: string): JobPlan | undefined {
@@ -416,7 +387,7 @@ export class CronJob {
     for (const effect of this.machine.step(input, now))
       this.runGuarded(effect.name, () => this.carryOut(effect));
     this.armTimer();
-    this.announceTrouble(now);
+    if (this.isOpen && this.announcer.updateTrouble(now)) this.announceOffer();
   }
 
   /** An error must not end the process, or the job. */

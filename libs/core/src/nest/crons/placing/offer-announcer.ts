@@ -1,0 +1,50 @@
+/** Tells all nodes that this node has a method, whether it takes runs of it, and whether those fail or wait. */
+import type { Instant, JobOffer } from '@nest-cluster/protocol';
+import type { JobSettings } from '../declaring/job-options.js';
+import type { JobPlacement } from './job-placement.js';
+import type { MethodHealth } from './method-health.js';
+
+/** Minimum interval at which the offer follows the health and the waits of this node, in milliseconds. */
+const ANNOUNCE_MS = 500;
+
+export class OfferAnnouncer {
+  private trouble: Pick<JobOffer, 'health' | 'waitingSince'> = {};
+  private announceAt = 0;
+
+  constructor(
+    private readonly method: JobSettings & Pick<JobOffer, 'label' | 'source'>,
+    private readonly placement: Pick<JobPlacement, 'offer'>,
+    private readonly health: MethodHealth | undefined,
+    private readonly findWaitingSince: (now: number) => number | undefined,
+  ) {}
+
+  /** Returns true if the health or the earliest wait has changed, so that the offer must be announced again. */
+  updateTrouble({ mono, wall }: Instant): boolean {
+    if (mono < this.announceAt) return false;
+    this.announceAt = mono + ANNOUNCE_MS;
+    this.health?.update();
+    const [health, waitingSince] = [this.health?.current, this.findWaitingSince(wall)];
+    if (health === this.trouble.health && waitingSince === this.trouble.waitingSince) return false;
+    this.trouble = { ...(health && { health }), ...(waitingSince && { waitingSince }) };
+    return true;
+  }
+
+  /** A closed offer mentions the current runs, so that the other nodes choose who takes them over. */
+  announceOffer(isOpen: boolean, runs: { readonly hasRuns: boolean; readonly stoodIn: boolean }): void {
+    const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
+    const { expression = '', timeZone = '' } = timing ?? {};
+    const otherwise = isDisabled ? 'disabled' : 'closed';
+    const handsOver = !isOpen && runs.hasRuns && runs;
+    const offer = { label, expression, timeZone, state: isOpen ? 'open' : otherwise, ...handsOver } as const;
+    for (const former of formerKeys) this.placement.offer(former, { ...offer, isFormer: true });
+    this.placement.offer(key, {
+      ...offer,
+      ...(isOpen && this.trouble),
+      ...(source && { source }),
+      ...(!timing && { concurrency }),
+      ...(keepRunsMs ? { keepRunsMs } : {}),
+      ...(this.method.runsOnAny && !timing && { isSpread: true }),
+      ...(this.method.listsFormerNames && { formerKeys }),
+    });
+  }
+}
