@@ -82,6 +82,9 @@ const NEST_ORDER = [
   'index',
 ];
 
+/** The folders of `nest/crons`. Each imports only those before it. The files beside them combine the folders, so they come last. */
+const CRONS_ORDER = ['timing', 'storing', 'declaring', 'placing', 'history', 'running', 'reporting', '*.ts'];
+
 /** Packages that applications of core may lack. Only their types are imported. */
 const TYPES_ONLY = ['@opentelemetry/api'];
 
@@ -130,7 +133,17 @@ function brokenInside(from, to, isSpec) {
   return `core/${room} may import ${rule.rooms.map((name) => `core/${name}`).join(', ') || 'no other folder'}`;
 }
 
+function brokenInCrons(from, to) {
+  const [own, other] = [from, to].map(({ folders }) => folders[2] ?? '*.ts');
+  const unknown = [own, other].find((name) => !CRONS_ORDER.includes(name));
+  if (unknown) return `crons/${unknown} needs a place in CRONS_ORDER`;
+  return CRONS_ORDER.indexOf(other) > CRONS_ORDER.indexOf(own)
+    ? `crons/${own} comes before crons/${other}, and must not import it`
+    : undefined;
+}
+
 function brokenInNest(from, to) {
+  if (from.folders[1] === 'crons' && to.folders[1] === 'crons') return brokenInCrons(from, to);
   const unknown = [from, to]
     .map(({ folders }) => folders[1])
     .find((name) => name && !NEST_ORDER.includes(name));

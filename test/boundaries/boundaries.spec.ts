@@ -136,6 +136,18 @@ describe('boundaries', () => {
     ['no way around', 'libs/terminus/src/a.ts', "import '../../core/src/index.js';", 'by package name'],
     ['no way out', 'libs/terminus/src/a.ts', "import '../../../test/x.js';", 'must not import files outside'],
     ['apps by name', 'apps/demo/src/a.ts', "import '../../../libs/core/src/index.js';", 'by package name'],
+    [
+      'the order of the folders of jobs',
+      'libs/core/src/nest/crons/storing/a.ts',
+      "import '../running/b.js';",
+      'crons/storing comes before crons/running',
+    ],
+    [
+      'a folder of jobs without a place',
+      'libs/core/src/nest/crons/other/a.ts',
+      "import '../timing/b.js';",
+      'CRONS_ORDER',
+    ],
     ['tests by name', 'test/cluster/a.spec.ts', "import '../../libs/core/src/index.js';", 'by package name'],
     [
       'apps: public names only',

@@ -77,7 +77,7 @@ export {
   CronFailedEvent,
   CronInterruptedEvent,
   CronMissedEvent,
-} from './crons/reporting/cron-event.js';
+} from './crons/declaring/tick-and-events.js';
 export type { ClusterDiskStatus } from './store/store-disk.js';
 export type { DiskProvider } from '../ports/disk.js';
 export type { ClusterStoreStatus } from './store/store-status.js';

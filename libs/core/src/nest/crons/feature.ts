@@ -6,8 +6,9 @@ import { IndexedSchedules } from './storing/indexed/indexed-schedules.js';
 import { JobBackup } from './storing/job-backup.js';
 import { JobPlacement } from './placing/job-placement.js';
 import { JobRecords } from './storing/job-records.js';
+import { RUN_HISTORY } from './storing/run-history.js';
 import { JobStatus } from './reporting/job-status.js';
-import { JobUpkeep } from './placing/job-upkeep.js';
+import { JobUpkeep } from './job-upkeep.js';
 import { JobWarnings } from './reporting/job-warnings.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
 import { JobListeners } from './reporting/job-listeners.js';
@@ -36,6 +37,7 @@ export const CRONS: Feature = {
     RunCatalog,
     RunLogAccess,
     RunKeeper,
+    { provide: RUN_HISTORY, useExisting: RunKeeper },
     RunWriters,
     RunSearch,
     RunPruner,

@@ -14,6 +14,7 @@ import { ClusterWarnings } from '../../warnings/warnings.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
 import { methodKeyOf } from '../storing/records.js';
+import type { RunHistory } from '../storing/run-history.js';
 import type { ClusterRun } from './cluster-run.js';
 import { createHistory, withGap, withRuns, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
@@ -34,7 +35,7 @@ interface Waiting {
 }
 
 @Injectable()
-export class RunKeeper {
+export class RunKeeper implements RunHistory {
   /** The `keepRunsMs` of each method that this node may run; 0 if it has none. */
   readonly own = new Map<string, number>();
   /** The present keys of jobs, by their former ones. */

@@ -13,7 +13,7 @@ import { RUNTIME, OWN_EVENTS } from '../../tokens.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import type { CronStatus } from './job-status.js';
 import { FAILURES } from '../storing/schedule-counts.js';
-import { CronFailedEvent } from './cron-event.js';
+import { CronFailedEvent } from '../declaring/tick-and-events.js';
 
 interface Announced {
   readonly expression: string;

@@ -27,7 +27,7 @@ import {
 } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS, type Cancel } from '../../../ports/runtime.js';
 import { codeOf } from '../../../ports/unknown-value.js';
-import { CronFailedEvent } from '../reporting/cron-event.js';
+import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
 import { HandlerShare } from '../placing/handler-share.js';
 import { MethodHealth } from '../placing/method-health.js';

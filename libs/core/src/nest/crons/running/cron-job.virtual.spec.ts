@@ -13,7 +13,7 @@ import { NODE_RUNTIME } from '../../../ports/runtime.js';
 import { jobSettingsOf, type JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
 import { decoded, writeOf } from '../storing/records.js';
-import type { ClusterTick } from '../reporting/cron-event.js';
+import type { ClusterTick } from '../declaring/tick-and-events.js';
 import { CronJob } from './cron-job.js';
 import type { JobParts } from './job-parts.js';
 

@@ -17,7 +17,8 @@ import { TextLogger } from '../../text-logger.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
-import { CronInterruptedEvent, CronMissedEvent } from '../reporting/cron-event.js';
+import { CronInterruptedEvent, CronMissedEvent } from '../declaring/tick-and-events.js';
+import { RunKeeper } from '../history/run-keeper.js';
 import { reportAttempt } from '../history/run-reports.js';
 import { CronJob } from './cron-job.js';
 import type { JobListener, JobMethod } from './job-parts.js';
@@ -44,6 +45,7 @@ export class CronJobs {
 
   constructor(
     @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RunKeeper) private readonly history: RunKeeper,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
@@ -120,7 +122,7 @@ export class CronJobs {
       );
     const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
-      { ...method, keepRunsMs: records.history.declareMethod(method) },
+      { ...method, keepRunsMs: this.history.declareMethod(method) },
       {
         records,
         placement,
@@ -205,7 +207,7 @@ export class CronJobs {
         }
       },
       ended: (key, run) => reportAttempt(events, key, run, this.runtime.wall()),
-      outdated: (key, runs) => this.records.history.keepRuns(key, runs),
+      outdated: (key, runs) => this.history.keepRuns(key, runs),
       threw: (event) => {
         logger.reportFailure(`the job ${event.job} failed`, event.error);
         events.emit(event);

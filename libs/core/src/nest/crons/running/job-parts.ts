@@ -5,7 +5,7 @@ import type { Leadership } from '../../leadership/leadership.js';
 import type { Declaration } from '../../methods.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from '../placing/job-placement.js';
-import type { ClusterTick, CronFailedEvent } from '../reporting/cron-event.js';
+import type { ClusterTick, CronFailedEvent } from '../declaring/tick-and-events.js';
 import type { JobRecords } from '../storing/job-records.js';
 import type { Quarantine } from './quarantine.js';
 import type { OwnerParts } from './run-owners.js';

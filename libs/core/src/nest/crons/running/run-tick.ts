@@ -1,7 +1,7 @@
 /** What the method of a job or a handler receives for a run. */
 import { definitionOfRun, type CronRecord, type CronRun } from '@nest-cluster/protocol';
 import type { LeaderWork } from '../../leadership/leader-term.js';
-import { ClusterTick } from '../reporting/cron-event.js';
+import { ClusterTick } from '../declaring/tick-and-events.js';
 import { dataOf, idOf } from '../storing/records.js';
 
 const WORK = Symbol('work');

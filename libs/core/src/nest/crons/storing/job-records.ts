@@ -21,7 +21,6 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { StoreAccess } from '../../store/store-access.js';
 import { TextLogger } from '../../text-logger.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
-import { RunKeeper } from '../history/run-keeper.js';
 import { IndexedSchedules } from './indexed/indexed-schedules.js';
 import type { TransactionStep } from './indexed/transaction-calls.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
@@ -37,6 +36,7 @@ import {
   type Change,
   type StoredRecord,
 } from './records.js';
+import { RUN_HISTORY, type RunHistory } from './run-history.js';
 import { ScheduleCounts, type HandlerCounts } from './schedule-counts.js';
 import { SortedKeys } from './sorted-keys.js';
 
@@ -78,7 +78,7 @@ export class JobRecords {
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(IndexedSchedules) readonly index: IndexedSchedules,
-    @Inject(RunKeeper) readonly history: RunKeeper,
+    @Inject(RUN_HISTORY) private readonly history: RunHistory,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(LocalNode) node: LocalNode,
     @Inject(SharedLimits) private readonly limits: SharedLimits,

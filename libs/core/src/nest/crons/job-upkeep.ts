@@ -15,20 +15,20 @@ import {
   type CronRecord,
   type Timing,
 } from '@nest-cluster/protocol';
-import { inBackground, onGrid, type Cancel, type Runtime } from '../../../ports/runtime.js';
-import { messageOf } from '../../../ports/unknown-value.js';
-import type { Cluster } from '../../cluster.js';
-import { ClusterClock } from '../../coordination/cluster-clock.js';
-import { LocalNode } from '../../node/local-node.js';
-import { TextLogger } from '../../text-logger.js';
-import type { ResolvedOptions } from '../../options/resolve-options.js';
-import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
-import type { JobMethod } from '../running/job-parts.js';
-import { CronJobs } from '../running/cron-jobs.js';
-import { JobPlacement } from './job-placement.js';
-import { JobRecords } from '../storing/job-records.js';
-import { explainPredecessor, JobWarnings } from '../reporting/job-warnings.js';
-import { idOf } from '../storing/records.js';
+import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
+import { messageOf } from '../../ports/unknown-value.js';
+import type { Cluster } from '../cluster.js';
+import { ClusterClock } from '../coordination/cluster-clock.js';
+import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import type { JobMethod } from './running/job-parts.js';
+import { CronJobs } from './running/cron-jobs.js';
+import { JobPlacement } from './placing/job-placement.js';
+import { JobRecords } from './storing/job-records.js';
+import { explainPredecessor, JobWarnings } from './reporting/job-warnings.js';
+import { idOf } from './storing/records.js';
 
 const UPDATE_MS = 2_000;
 
