@@ -65,7 +65,7 @@ export { StoreValue } from './wire/codecs/store-value.js';
 export { applicationVersion } from './nest/options/application-name.js';
 export type { LeaderAttempt } from './nest/leadership/leadership.js';
 export { ClusterClock } from './nest/coordination/cluster-clock.js';
-export * as jobRecords from './nest/crons/storing/records.js';
+export * as jobRecords from './nest/crons/storing/keys-and-encoding.js';
 export * as busParts from './nest/bus/bus-parts.js';
 export * as electionRegisters from './nest/elections/election-registers.js';
 export { RegisterLease } from './nest/lease-register/register-lease.js';

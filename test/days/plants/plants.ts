@@ -15,7 +15,7 @@ export interface Plant {
 
 const NEST = 'core/src/nest';
 const CRON_JOB = `${NEST}/crons/running/cron-job.ts`;
-const JOB_RECORD = 'protocol/src/jobs/job-record.ts';
+const JOB_RECORD = 'protocol/src/jobs/decide.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   'the end of a lease aborts no run': {
@@ -26,7 +26,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 1,
   },
   'a run does not wait for earlier writes': {
-    file: `${NEST}/crons/storing/job-records.ts`,
+    file: `${NEST}/crons/storing/record-cache.ts`,
     from: 'async receiveWrites(key: string): Promise<void> {',
     to: '$& if (PLANTED) return;',
     fault: 'a run lacks the write',

@@ -95,7 +95,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'a job does not use the record of its former name',
     scenario: 'a rename with formerNames',
-    apply: replace('JobRecords', 'findKey', ({ args: [key] }) => key),
+    apply: replace('RecordCache', 'findKey', ({ args: [key] }) => key),
   },
   {
     fault: 'both versions of a renamed job run',

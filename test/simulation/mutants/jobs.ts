@@ -18,7 +18,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a node records a result, although the record contains another run',
     breaks: ['C2', 'C3', 'C4'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'if (!isSame)',
     replace: 'if (run === null)',
     scenarios: ['pauses', 'repeatedSplits'],
@@ -34,7 +34,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a run continues for the other nodes after its node is down',
     breaks: ['C4'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'isUp(run.owner, run)',
     replace: 'true',
     scenarios: ['crashLeader'],
@@ -42,7 +42,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a run is repeated while its node is up',
     breaks: ['C2', 'C3'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'isUp(run.owner, run)',
     replace: 'false',
     scenarios: ['handover'],
@@ -50,7 +50,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a leader forgets the ticks that were due before its term',
     breaks: ['C4'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'const { upTo } = record;',
     replace: 'const upTo = Math.max(record.upTo, now - 2000);',
     scenarios: ['crashLeader'],
@@ -58,7 +58,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a tick runs again with atMostOnce',
     breaks: ['C3'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: "plan.guarantee === 'atMostOnce'",
     replace: 'false',
     scenarios: ['crashLeader'],
@@ -74,7 +74,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a completed run deletes its record, whichever schedule is in it',
     breaks: ['Q1'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: ' && !run.isReplaced',
     replace: '',
     scenarios: ['crashLeader', 'handover'],
@@ -82,16 +82,16 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a tick is claimed after its schedule was cancelled',
     breaks: ['Q4'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'if (record.isCancelled)\n        return null;',
     replace: '',
-    also: { file: 'jobs/job-record.js', find: "return { type: 'write', record: null };", replace: ';' },
+    also: { file: 'jobs/decide.js', find: "return { type: 'write', record: null };", replace: ';' },
     scenarios: ['crashLeader', 'handover'],
   },
   {
     fault: 'a run that has renewed its schedule is not repeated',
     breaks: ['Q8'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'run.isReplaced && !record.renewedFrom',
     replace: 'run.isReplaced',
     scenarios: ['crashLeader', 'handover'],
@@ -99,7 +99,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a cancelled run has renewed its schedule',
     breaks: ['Q4'],
-    file: 'jobs/requests.js',
+    file: 'jobs/schedule-changes.js',
     find: ' || record.isCancelled)',
     replace: ')',
     scenarios: ['crashLeader', 'handover'],
@@ -107,7 +107,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a run has renewed a schedule that another call had replaced',
     breaks: ['Q1'],
-    file: 'jobs/requests.js',
+    file: 'jobs/schedule-changes.js',
     find: 'renewedFrom === undefined',
     replace: 'false',
     scenarios: ['crashLeader', 'handover'],
@@ -115,7 +115,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'an attempt counts only after its run has ended',
     breaks: ['Q5'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'const { retryAt, ...tick } = run;',
     replace:
       'if (run.owner !== null) run = { ...run, attempt: run.attempt - 1 }; const { retryAt, ...tick } = run;',
@@ -132,7 +132,7 @@ export const JOB_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a schedule runs before its time',
     breaks: ['Q3'],
-    file: 'jobs/job-record.js',
+    file: 'jobs/decide.js',
     find: 'dueAt > now',
     replace: 'dueAt > now + 100',
     scenarios: ['crashLeader', 'handover'],

@@ -1,9 +1,9 @@
 /** One job on several nodes in virtual time, due every ten seconds. Its register answers at once, if it answers. */
 import type { Instant } from '../instant.js';
 import { createJob } from './job.js';
-import type { CronGuarantee, CronRun, JobPlan, MissedTicks } from './job-record.js';
+import type { CronGuarantee, CronRun, JobPlan, MissedTicks } from './decide.js';
 import type { JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
-import { Schedule } from './schedule.js';
+import { Schedule } from './cron-instants.js';
 
 const INTERVAL_MS = 10_000;
 /** Time until a write without an answer has failed, in milliseconds. */

@@ -1,5 +1,5 @@
 /** What the cluster stores about a job or a schedule, and what a node knows when it decides about that record. */
-import type { Instants } from './schedule.js';
+import type { Instants } from './cron-instants.js';
 
 /** What happens to ticks that could not run in time. */
 export type MissedTicks = 'once' | 'each' | 'skip';

@@ -1,6 +1,6 @@
 import type { NodeInfo } from '../node.js';
 import { findPredecessor, ROLLING_MS, withKinds } from './identity.js';
-import { emptyRecord, type CronRecord } from './job-record.js';
+import { emptyRecord, type CronRecord } from './decide.js';
 import type { NodeOffer } from './placement.js';
 
 const EMPTY = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, 0);

@@ -1,9 +1,9 @@
 /** What the declarations of all nodes say about a job: whether it is another one under a new name (C11), and whether it is off (C12). */
 import { hashText } from '../hash.js';
 import type { CronRecord, NodeKind, SuspectedRename } from './cron-record.js';
-import { dropTicks, ticksBetween } from './owed-ticks.js';
+import { dropTicks, ticksBetween } from './pending-ticks.js';
 import type { NodeOffer } from './placement.js';
-import type { Instants } from './schedule.js';
+import type { Instants } from './cron-instants.js';
 
 /** A job, as all nodes declare and record it. */
 export interface KnownJob {

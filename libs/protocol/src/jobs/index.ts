@@ -2,13 +2,13 @@ export * from './ended-runs.js';
 export * from './stored-errors.js';
 export * from './identity.js';
 export { joinWaits } from './imposed-waits.js';
-export * from './instants.js';
+export * from './intervals.js';
 export * from './runner-health.js';
 export { createJob } from './job.js';
 export * from './machine.js';
-export { dropTicks, MISSED_COUNT_MAX, reviewAtOf, ticksBetween, waitingSinceOf } from './owed-ticks.js';
+export { dropTicks, MISSED_COUNT_MAX, reviewAtOf, ticksBetween, waitingSinceOf } from './pending-ticks.js';
 export * from './placement.js';
-export * from './requests.js';
+export * from './schedule-changes.js';
 export * from './scheduler.js';
 export {
   definitionOfRun,
@@ -20,6 +20,6 @@ export {
   historyOf,
   isLastAttempt,
   timingOf,
-} from './job-record.js';
-export type * from './job-record.js';
-export { Schedule, type Instants, type LocalTimes } from './schedule.js';
+} from './decide.js';
+export type * from './decide.js';
+export { Schedule, type Instants, type LocalTimes } from './cron-instants.js';

@@ -25,7 +25,7 @@ import {
   type JobPlan,
   type RunEnd,
   definitionOfRun,
-} from './job-record.js';
+} from './decide.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 
 type State =

@@ -1,5 +1,5 @@
-import type { JobPlan } from './job-record.js';
-import { scheduledRecord } from './requests.js';
+import type { JobPlan } from './decide.js';
+import { scheduledRecord } from './schedule-changes.js';
 import { createScheduler } from './scheduler.js';
 
 const PLAN: JobPlan = {

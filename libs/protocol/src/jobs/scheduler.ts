@@ -11,10 +11,10 @@
  */
 import { addTo, restore, takeEarliest } from '../heap.js';
 import type { Instant } from '../instant.js';
-import type { CronRecord, JobChange, JobPlan } from './job-record.js';
+import type { CronRecord, JobChange, JobPlan } from './decide.js';
 import { createJob } from './job.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
-import { isUrgent } from './owed-ticks.js';
+import { isUrgent } from './pending-ticks.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {

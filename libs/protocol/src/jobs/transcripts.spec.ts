@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { durationOf, replaysTranscripts } from '../transcript.fixture.js';
 import { JobCluster } from './cluster.fixture.js';
-import type { CronGuarantee, MissedTicks } from './job-record.js';
+import type { CronGuarantee, MissedTicks } from './decide.js';
 
 class Player {
   private cluster = new JobCluster();

@@ -6,7 +6,7 @@ import type { ClusterSchedule } from './declaring/job-options.js';
 import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
 import { BATCH_MAX } from './storing/indexed/index-requests.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
-import { handlerKeyOf, type Change } from './storing/records.js';
+import { handlerKeyOf, type Change } from './storing/keys-and-encoding.js';
 
 /** A batch also ends at so many bytes of data. */
 const BYTES_MAX = 1024 * 1024;

@@ -41,7 +41,7 @@ import { readRunQuery, type RunPage, type RunQuery } from './history/cluster-run
 import { RunSearch } from './history/run-search.js';
 import { JobPlacement } from './placing/job-placement.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
-import { JobRecords } from './storing/job-records.js';
+import { RecordCache } from './storing/record-cache.js';
 import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
 import {
@@ -54,7 +54,7 @@ import {
   handlerKeyOf,
   pauseKeyOf,
   UnreadableRecord,
-} from './storing/records.js';
+} from './storing/keys-and-encoding.js';
 import { continueInterval, readFormerInstants } from './timing/recurrence.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import { LocalNode } from '../node/local-node.js';
@@ -110,7 +110,7 @@ export class ClusterCrons<Schedules = unknown> {
 
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(LeaderCrons) private readonly leaderCrons: LeaderCrons,

@@ -5,7 +5,7 @@ import { CronJobs } from './running/cron-jobs.js';
 import { IndexedSchedules } from './storing/indexed/indexed-schedules.js';
 import { JobBackup } from './storing/job-backup.js';
 import { JobPlacement } from './placing/job-placement.js';
-import { JobRecords } from './storing/job-records.js';
+import { RecordCache } from './storing/record-cache.js';
 import { RUN_HISTORY } from './storing/run-history.js';
 import { JobStatus } from './reporting/job-status.js';
 import { JobUpkeep } from './job-upkeep.js';
@@ -24,7 +24,7 @@ import { WaitRecorder } from './reporting/wait-recorder.js';
 export const CRONS: Feature = {
   providers: [
     IndexedSchedules,
-    JobRecords,
+    RecordCache,
     JobPlacement,
     CronJobs,
     JobStatus,

@@ -26,9 +26,9 @@ import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import type { JobMethod } from './running/job-parts.js';
 import { CronJobs } from './running/cron-jobs.js';
 import { JobPlacement } from './placing/job-placement.js';
-import { JobRecords } from './storing/job-records.js';
+import { RecordCache } from './storing/record-cache.js';
 import { explainPredecessor, JobWarnings } from './reporting/job-warnings.js';
-import { idOf } from './storing/records.js';
+import { idOf } from './storing/keys-and-encoding.js';
 
 const UPDATE_MS = 2_000;
 
@@ -43,7 +43,7 @@ export class JobUpkeep {
 
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(JobWarnings) warnings: JobWarnings,
     @Inject(ClusterClock) private readonly clock: ClusterClock,

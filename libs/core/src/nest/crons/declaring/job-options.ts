@@ -11,7 +11,7 @@ import { checkKey } from '../../../planes/index.js';
 import { choiceOf, flagOf, namesMonths, numberOf, unquoted } from '../../../ports/typed-value.js';
 import { invalidOption, isUnset, noteUnknown, readMs } from '../../options/call-options.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
-import { handlerKeyOf, keyOf } from '../storing/records.js';
+import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
 
 /** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */

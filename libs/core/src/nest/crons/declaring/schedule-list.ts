@@ -3,7 +3,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { invalidOption } from '../../options/call-options.js';
-import { DATA_BYTES_MAX } from '../storing/records.js';
+import { DATA_BYTES_MAX } from '../storing/keys-and-encoding.js';
 import { checkHandler, timesOf, type ClusterSchedule } from './job-options.js';
 
 /** `scheduleMany()` has failed outside a transaction after it began to write. `code` is that of the cause. */

@@ -10,7 +10,7 @@ import { Decisions } from '../../coordination/decisions.js';
 import { LocalNode } from '../../node/local-node.js';
 import { EngineRecords } from '../storing/engine-records.js';
 import { RegisterRecords, type RecordListener } from '../storing/record-store.js';
-import type { StoredRecord } from '../storing/records.js';
+import type { StoredRecord } from '../storing/keys-and-encoding.js';
 import type { MethodHistory } from './method-history.js';
 import { hashMethod } from './run-rows.js';
 

@@ -13,7 +13,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
-import { methodKeyOf } from '../storing/records.js';
+import { methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { RunHistory } from '../storing/run-history.js';
 import type { ClusterRun } from './cluster-run.js';
 import { createHistory, withGap, withRuns, type MethodHistory } from './method-history.js';

@@ -4,7 +4,7 @@ import { RUN_RESULTS } from '@nest-cluster/protocol';
 import { firstRunIdAt, RUN_TIME_DIGITS } from '../../../ports/run-log.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { JobRecords } from '../storing/job-records.js';
+import { RecordCache } from '../storing/record-cache.js';
 import { ALL_TIMES } from './cluster-run.js';
 import { listRecent, withGap, withoutRuns, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
@@ -18,7 +18,7 @@ export class RunPruner {
     @Inject(RunCatalog) private readonly catalog: RunCatalog,
     @Inject(RunLogAccess) private readonly log: RunLogAccess,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
   ) {}
 

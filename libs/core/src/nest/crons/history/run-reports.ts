@@ -9,7 +9,7 @@ import {
 import { describeError, stackOf } from '../../../ports/unknown-value.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { TextLogger } from '../../text-logger.js';
-import { idOf } from '../storing/records.js';
+import { idOf } from '../storing/keys-and-encoding.js';
 import { CronEndedEvent } from './cluster-run.js';
 import { nameRun } from './run-rows.js';
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { EndedRun, EndedRunResult } from '@nest-cluster/protocol';
 import { firstRunIdAt, type RunRow } from '../../../ports/run-log.js';
-import { handlerKeyOf, idOf, isScheduleKey, keyOf, methodKeyOf } from '../storing/records.js';
+import { handlerKeyOf, idOf, isScheduleKey, keyOf, methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { ClusterRun } from './cluster-run.js';
 
 const FIELDS = [

@@ -6,7 +6,7 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { StoreAccess } from '../../store/store-access.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { idOf, isScheduleKey, methodKeyOf } from '../storing/records.js';
+import { idOf, isScheduleKey, methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { RunCoverage, RunFilter, RunPage } from './cluster-run.js';
 import { listRecent, withGap, withoutRuns, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';

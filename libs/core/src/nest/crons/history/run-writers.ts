@@ -7,8 +7,8 @@ import { describeClaim, historyOf, isUp } from '@nest-cluster/protocol';
 import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { OWN_CLUSTER } from '../../tokens.js';
-import { JobRecords } from '../storing/job-records.js';
-import { isScheduleKey } from '../storing/records.js';
+import { RecordCache } from '../storing/record-cache.js';
+import { isScheduleKey } from '../storing/keys-and-encoding.js';
 import { withGap, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunKeeper } from './run-keeper.js';
@@ -28,7 +28,7 @@ export class RunWriters {
     @Inject(RunCatalog) private readonly catalog: RunCatalog,
     @Inject(RunKeeper) private readonly keeper: RunKeeper,
     @Inject(RunLogAccess) private readonly log: RunLogAccess,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
   ) {}

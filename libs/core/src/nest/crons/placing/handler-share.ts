@@ -3,7 +3,7 @@
  * `runOn: 'any'`, this node takes all of them.
  */
 import { awaitsRetry, deferralOf, type JobShare } from '@nest-cluster/protocol';
-import type { JobRecords } from '../storing/job-records.js';
+import type { RecordCache } from '../storing/record-cache.js';
 
 /** A schedule may wait so long for another node before this one gets it, in milliseconds. */
 const ELSEWHERE_MS = 5_000;
@@ -11,8 +11,8 @@ const ELSEWHERE_MS = 5_000;
 const RETRY_HASTE = 4;
 const WHOLE: JobShare = { index: 0, count: 1, since: Infinity };
 
-type Records = Pick<JobRecords, 'peek'> & {
-  readonly index?: Pick<JobRecords['index'], 'isActive' | 'backlogSince'>;
+type Records = Pick<RecordCache, 'peek'> & {
+  readonly index?: Pick<RecordCache['index'], 'isActive' | 'backlogSince'>;
 };
 
 export class HandlerShare {

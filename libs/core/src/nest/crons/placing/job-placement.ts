@@ -23,8 +23,8 @@ import { LocalNode } from '../../node/local-node.js';
 import { kindOfNode } from '../../options/node-address.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
-import { JobRecords } from '../storing/job-records.js';
-import { idOf, isScheduleKey } from '../storing/records.js';
+import { RecordCache } from '../storing/record-cache.js';
+import { idOf, isScheduleKey } from '../storing/keys-and-encoding.js';
 
 /** The entry which says that a node has announced all its methods. Version 0.3 writes a number, 0.2 `true`, and 0.1 nothing. */
 const COMPLETE = '';
@@ -46,7 +46,7 @@ export class JobPlacement {
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RUNTIME) private readonly runtime: Runtime,

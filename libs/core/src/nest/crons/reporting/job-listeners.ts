@@ -4,7 +4,7 @@ import type { ClusterEvents } from '../../events/cluster-events.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
 import { OWN_EVENTS } from '../../tokens.js';
 import { CronJobs } from '../running/cron-jobs.js';
-import { handlerKeyOf, keyOf } from '../storing/records.js';
+import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 
 @Injectable()
 export class JobListeners {

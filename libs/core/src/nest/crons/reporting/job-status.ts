@@ -15,7 +15,7 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { OWN_CLUSTER } from '../../tokens.js';
 import { CronJobs } from '../running/cron-jobs.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { JobRecords } from '../storing/job-records.js';
+import { RecordCache } from '../storing/record-cache.js';
 import {
   dataOf,
   decoded,
@@ -24,7 +24,7 @@ import {
   isScheduleKey,
   methodKeyOf,
   handlerKeyOf,
-} from '../storing/records.js';
+} from '../storing/keys-and-encoding.js';
 import { isFailing } from '../storing/schedule-counts.js';
 
 /**
@@ -110,7 +110,7 @@ const OVERDUE_MS = 30_000;
 export class JobStatus {
   constructor(
     @Inject(CronJobs) private readonly local: CronJobs,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,

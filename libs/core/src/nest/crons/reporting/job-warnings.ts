@@ -13,7 +13,7 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { DELAYED_MS, JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
-import { handlerKeyOf, idOf, keyOf } from '../storing/records.js';
+import { handlerKeyOf, idOf, keyOf } from '../storing/keys-and-encoding.js';
 
 const NAMED_MAX = 5;
 /** A run that began so far in the future comes from a wrong clock, in milliseconds. */

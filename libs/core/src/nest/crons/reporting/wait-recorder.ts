@@ -13,8 +13,8 @@ import { TextLogger } from '../../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { CronJobs } from '../running/cron-jobs.js';
-import { JobRecords } from '../storing/job-records.js';
-import { isScheduleKey } from '../storing/records.js';
+import { RecordCache } from '../storing/record-cache.js';
+import { isScheduleKey } from '../storing/keys-and-encoding.js';
 import { ALL_METHODS, recordOfWait, waitKeyOf, waitOf } from '../storing/wait-records.js';
 
 const LOOK_MS = 2_000;
@@ -33,7 +33,7 @@ export class WaitRecorder {
 
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(LocalNode) node: LocalNode,

@@ -38,7 +38,7 @@ import { WaitingRuns } from './waiting-runs.js';
 import type { JobListener, JobMethod, JobParts } from './job-parts.js';
 import { MethodCaller } from './method-caller.js';
 import { JobRun, type RunOutcome } from './job-run.js';
-import { dataOf, handlerKeyOf, idOf } from '../storing/records.js';
+import { dataOf, handlerKeyOf, idOf } from '../storing/keys-and-encoding.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
 import { RunOwners } from './run-owners.js';
 import { inCleanContext } from '../../../ports/clean-context.js';

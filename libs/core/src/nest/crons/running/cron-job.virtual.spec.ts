@@ -12,7 +12,7 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { NODE_RUNTIME } from '../../../ports/runtime.js';
 import { jobSettingsOf, type JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
-import { decoded, writeOf } from '../storing/records.js';
+import { decoded, writeOf } from '../storing/keys-and-encoding.js';
 import type { ClusterTick } from '../declaring/tick-and-events.js';
 import { CronJob } from './cron-job.js';
 import type { JobParts } from './job-parts.js';

@@ -23,8 +23,8 @@ import { reportAttempt } from '../history/run-reports.js';
 import { CronJob } from './cron-job.js';
 import type { JobListener, JobMethod } from './job-parts.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { JobRecords } from '../storing/job-records.js';
-import { idOf, methodKeyOf, pauseKeyOf } from '../storing/records.js';
+import { RecordCache } from '../storing/record-cache.js';
+import { idOf, methodKeyOf, pauseKeyOf } from '../storing/keys-and-encoding.js';
 import { Quarantine } from './quarantine.js';
 import { BLOCK_MS } from './run-owners.js';
 
@@ -44,7 +44,7 @@ export class CronJobs {
   private isStarted = false;
 
   constructor(
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(RunKeeper) private readonly history: RunKeeper,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,

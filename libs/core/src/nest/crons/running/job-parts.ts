@@ -6,7 +6,7 @@ import type { Declaration } from '../../methods.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from '../placing/job-placement.js';
 import type { ClusterTick, CronFailedEvent } from '../declaring/tick-and-events.js';
-import type { JobRecords } from '../storing/job-records.js';
+import type { RecordCache } from '../storing/record-cache.js';
 import type { Quarantine } from './quarantine.js';
 import type { OwnerParts } from './run-owners.js';
 
@@ -24,7 +24,7 @@ export interface JobMethod extends JobSettings {
 
 export interface JobParts extends OwnerParts {
   readonly records: Pick<
-    JobRecords,
+    RecordCache,
     | 'keysOf'
     | 'countsOf'
     | 'findKey'
@@ -37,7 +37,7 @@ export interface JobParts extends OwnerParts {
     | 'passWrites'
   > & {
     readonly index?: Pick<
-      JobRecords['index'],
+      RecordCache['index'],
       'isActive' | 'backlogSince' | 'follow' | 'postpone' | 'passOn'
     >;
   };

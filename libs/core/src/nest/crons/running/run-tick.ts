@@ -2,7 +2,7 @@
 import { definitionOfRun, type CronRecord, type CronRun } from '@nest-cluster/protocol';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { ClusterTick } from '../declaring/tick-and-events.js';
-import { dataOf, idOf } from '../storing/records.js';
+import { dataOf, idOf } from '../storing/keys-and-encoding.js';
 
 const WORK = Symbol('work');
 const PLACEHOLDER = new AbortController().signal;

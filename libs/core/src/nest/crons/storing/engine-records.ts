@@ -6,7 +6,7 @@ import type { ReservedStore } from '../../node/node-part.js';
 import { isConditionFailure } from '../../store/conditional-store.js';
 import { RESERVED_PREFIX } from '../../store/engine/reserved-entries.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
-import { encoded, RECORD_SPACES, type StoredRecord } from './records.js';
+import { encoded, RECORD_SPACES, type StoredRecord } from './keys-and-encoding.js';
 
 /** Version 0.1 leaves out entries with such a first line, so they are not in its keys, its events or its `clear()`. */
 const HEADER = '[null,"job",1]\n';

@@ -8,7 +8,7 @@ import type { Existing, Forecast, Outcome } from '../../store/backup/backup-opti
 import { invalidFile, type Item } from '../../store/backup/export-file.js';
 import { StoreBackup, type RecordBackup } from '../../store/backup/store-backup.js';
 import { NOTICE_KEY } from './indexed/switched-records.js';
-import { JobRecords } from './job-records.js';
+import { RecordCache } from './record-cache.js';
 import {
   DATA_BYTES_MAX,
   dataOf,
@@ -18,7 +18,7 @@ import {
   idOf,
   isCronRecord,
   isScheduleKey,
-} from './records.js';
+} from './keys-and-encoding.js';
 import { restoreRecord } from './restored-record.js';
 
 @Injectable()
@@ -27,7 +27,7 @@ export class JobBackup implements RecordBackup {
   private readonly fetched = new WeakMap<Item, StoredRecord | undefined>();
 
   constructor(
-    @Inject(JobRecords) private readonly records: JobRecords,
+    @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(StoreBackup) backup: StoreBackup,
   ) {

@@ -8,7 +8,7 @@ import { isRecord } from '../../../ports/unknown-value.js';
 import type { ReservedStore } from '../../node/node-part.js';
 import { EngineRecords, fitsInEngine } from './engine-records.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
-import { decoded, RECORD_SPACES, type StoredRecord } from './records.js';
+import { decoded, RECORD_SPACES, type StoredRecord } from './keys-and-encoding.js';
 
 const HASHED = 'long-cron';
 

@@ -2,7 +2,7 @@
 import type { CronRecord } from '@nest-cluster/protocol';
 import type { RunRow } from '../../../ports/run-log.js';
 import type { Decisions } from '../../coordination/decisions.js';
-import { RECORD_SPACES, writeOf, type StoredRecord } from './records.js';
+import { RECORD_SPACES, writeOf, type StoredRecord } from './keys-and-encoding.js';
 
 export interface Written {
   readonly type: 'done' | 'conflict';

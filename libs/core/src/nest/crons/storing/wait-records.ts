@@ -3,7 +3,7 @@
  * is kept like the record of a job without ticks, which all releases export but do not list.
  */
 import { emptyRecord, type CronRecord, type ImposedWait } from '@nest-cluster/protocol';
-import { keyOf } from './records.js';
+import { keyOf } from './keys-and-encoding.js';
 
 export const ALL_METHODS = '*';
 

@@ -6,7 +6,7 @@ import type { Runtime } from '../../../../ports/runtime.js';
 import { afterWaiting } from '../../../../ports/wait-clock.js';
 import type { StoreLimits } from '../../../options/cluster-options.js';
 import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
-import { idOf } from '../records.js';
+import { idOf } from '../keys-and-encoding.js';
 import { within } from '../../../with-timeout.js';
 
 export class CallOrder {

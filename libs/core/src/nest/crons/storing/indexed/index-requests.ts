@@ -16,7 +16,7 @@ import type {
 import { messageOf } from '../../../../ports/unknown-value.js';
 import { CombinedRequests } from '../../../store/engine/combined-requests.js';
 import type { Refusals } from '../../../../planes/refusals.js';
-import type { StoredRecord } from '../records.js';
+import type { StoredRecord } from '../keys-and-encoding.js';
 import { WriteWitness } from './write-witness.js';
 
 /** Most schedules in one request. */

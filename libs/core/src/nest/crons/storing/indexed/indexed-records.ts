@@ -4,7 +4,7 @@ import type { RunRow } from '../../../../ports/run-log.js';
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
 import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
 import type { RecordStore, WritePurpose, Written } from '../record-store.js';
-import { encoded, idOf, type StoredRecord } from '../records.js';
+import { encoded, idOf, type StoredRecord } from '../keys-and-encoding.js';
 import type { IndexRequests, WriteOutcome } from './index-requests.js';
 import { rowOf, storedOf, unreadableRow } from './rows.js';
 import type { TransactionCall } from './transaction-call.js';

@@ -15,7 +15,7 @@ import { TextLogger } from '../../../text-logger.js';
 import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../../tokens.js';
 import { ClusterWarnings } from '../../../warnings/warnings.js';
 import type { RecordListener, RecordStore } from '../record-store.js';
-import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../records.js';
+import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../keys-and-encoding.js';
 import { CallOrder } from './call-order.js';
 import { IndexCounts } from './index-counts.js';
 import { BATCH_MAX, IndexRequests } from './index-requests.js';

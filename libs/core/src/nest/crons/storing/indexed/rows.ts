@@ -2,7 +2,7 @@
 import { givenUpAt, reviewAtOf, waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { IndexedSchedule, ScheduleRow } from '../../../../ports/schedule-index.js';
 import { bytesOfValue, valueOfBytes } from '../engine-records.js';
-import { decoded, encoded, type StoredRecord } from '../records.js';
+import { decoded, encoded, type StoredRecord } from '../keys-and-encoding.js';
 import { isFailing } from '../schedule-counts.js';
 
 /** The due time of a row that waits for a call. */

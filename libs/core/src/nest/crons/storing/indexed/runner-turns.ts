@@ -7,7 +7,7 @@
 import { waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { holdsWithin, within } from '../../../with-timeout.js';
-import { decoded } from '../records.js';
+import { decoded } from '../keys-and-encoding.js';
 import type { IndexRequests } from './index-requests.js';
 import { storedOf } from './rows.js';
 

@@ -35,7 +35,7 @@ import {
   isScheduleKey,
   scheduleKeyOf,
   type StoredRecord,
-} from '../records.js';
+} from '../keys-and-encoding.js';
 import { readFormerInstants, readInstants } from '../../timing/recurrence.js';
 import { BATCH_MAX, type IndexRequests } from './index-requests.js';
 import { rowOf, storedOf, unreadableRow } from './rows.js';

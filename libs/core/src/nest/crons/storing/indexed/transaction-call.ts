@@ -6,7 +6,7 @@ import type {
   ScheduleWrite,
 } from '../../../../ports/schedule-index.js';
 import { UNMOVED_REVISION } from '../../../../ports/schedule-index.js';
-import { decoded, idOf, type Change } from '../records.js';
+import { decoded, idOf, type Change } from '../keys-and-encoding.js';
 import { rowOf, storedOf } from './rows.js';
 import type { RunnerTurns } from './runner-turns.js';
 

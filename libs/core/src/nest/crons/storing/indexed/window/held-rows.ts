@@ -1,7 +1,7 @@
 /** The rows of one handler that this node holds. Each is in one state, and each change reaches the copy of the records. */
 import type { IndexedSchedule, ScheduleState } from '../../../../../ports/schedule-index.js';
 import type { RecordListener } from '../../record-store.js';
-import { handlerKeyOf, type StoredRecord } from '../../records.js';
+import { handlerKeyOf, type StoredRecord } from '../../keys-and-encoding.js';
 import { storedOf } from '../rows.js';
 
 export interface HeldRow {

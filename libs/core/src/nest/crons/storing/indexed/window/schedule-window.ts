@@ -11,7 +11,7 @@ import {
 } from '../../../../../ports/schedule-index.js';
 import type { Cluster } from '../../../../cluster.js';
 import type { RecordListener } from '../../record-store.js';
-import { RECORD_BYTES_MAX } from '../../records.js';
+import { RECORD_BYTES_MAX } from '../../keys-and-encoding.js';
 import type { IndexRequests, WriteOutcome } from '../index-requests.js';
 import { readableOf } from '../rows.js';
 import { HORIZON_MS, type Demand, type Question } from './demand.js';

@@ -44,8 +44,8 @@ import {
   reportTicks,
   ticksBetween,
   withDueTicks,
-} from './owed-ticks.js';
-import type { Instants } from './schedule.js';
+} from './pending-ticks.js';
+import type { Instants } from './cron-instants.js';
 import { shortenMessage, shortenStack } from './stored-errors.js';
 
 export type * from './cron-record.js';

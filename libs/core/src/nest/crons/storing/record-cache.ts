@@ -35,7 +35,7 @@ import {
   pauseKeyOf,
   type Change,
   type StoredRecord,
-} from './records.js';
+} from './keys-and-encoding.js';
 import { RUN_HISTORY, type RunHistory } from './run-history.js';
 import { ScheduleCounts, type HandlerCounts } from './schedule-counts.js';
 import { SortedKeys } from './sorted-keys.js';
@@ -53,7 +53,7 @@ const CONFLICTS_MAX = 1_000;
 const MOVE_MS = 330;
 
 @Injectable()
-export class JobRecords {
+export class RecordCache {
   readonly scheduleKeys = new SortedKeys();
   /** The schedules that have failed for good, and when. */
   private readonly givenUp = new Map<string, number>();

@@ -3,7 +3,7 @@
  * none is lost without a report (C4).
  */
 import type { CronRecord, CronRun, JobChange, Missed } from './cron-record.js';
-import type { Instants } from './schedule.js';
+import type { Instants } from './cron-instants.js';
 
 /** More missed ticks are not counted, because it takes time to find each. */
 export const MISSED_COUNT_MAX = 100;

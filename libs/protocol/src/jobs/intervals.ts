@@ -1,5 +1,5 @@
 /** Instants that no cron expression describes: true intervals, and the part of a series between two dates. */
-import type { Instants } from './schedule.js';
+import type { Instants } from './cron-instants.js';
 
 /** Instants at a fixed distance, which changed clocks do not affect. `anchor` is any one of them. */
 export class Interval implements Instants {

@@ -1,5 +1,5 @@
 import { seededRandom } from '../random.js';
-import { Interval, Period } from './instants.js';
+import { Interval, Period } from './intervals.js';
 import {
   decide,
   emptyRecord,
@@ -8,9 +8,9 @@ import {
   type CronRun,
   type JobPlan,
   type RunResult,
-} from './job-record.js';
-import { reviewAtOf } from './owed-ticks.js';
-import { leavingRecord, pausedRecord, scheduledRecord } from './requests.js';
+} from './decide.js';
+import { reviewAtOf } from './pending-ticks.js';
+import { leavingRecord, pausedRecord, scheduledRecord } from './schedule-changes.js';
 
 const timing = (everyMs: number, endAt = 1e12) => ({
   expression: `${everyMs} until ${endAt}`,

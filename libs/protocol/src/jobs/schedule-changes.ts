@@ -7,9 +7,9 @@ import {
   type CronRun,
   isWithdrawn,
   lateAfter,
-} from './job-record.js';
-import { dropTicks, hasTick, withDueTicks } from './owed-ticks.js';
-import type { Instants } from './schedule.js';
+} from './decide.js';
+import { dropTicks, hasTick, withDueTicks } from './pending-ticks.js';
+import type { Instants } from './cron-instants.js';
 
 /**
  * `cancelled` means that the schedule is deleted. `running` means the same, and that its current run was asked to stop. `absent`

@@ -8,8 +8,8 @@ import {
   type CronRun,
   type JobPlan,
   type RunResult,
-} from './job-record.js';
-import { Schedule } from './schedule.js';
+} from './decide.js';
+import { Schedule } from './cron-instants.js';
 
 const MINUTE = 60_000;
 const START = Date.parse('2026-01-01T00:00Z');
