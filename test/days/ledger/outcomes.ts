@@ -111,6 +111,8 @@ export function* findLateTicks(journal: Journal): Findings {
   for (const run of journal.list('began')) {
     const until = run.dueAt + BEGIN_MS + measureSlack(journal);
     if (run.attempt > 1 || run.at <= until || (run.job === 'timer' && guards.length > 0)) continue;
+    // The time of a manual run comes from the clock of its caller.
+    if (run.isManual && measureSkew(journal, run.dueAt, run.at) > 0) continue;
     if (isCalm(journal, run.dueAt, until) && !isBusy(journal, run, until) && !isRedeclared(journal, run))
       yield { fault: 'a tick begins late in a calm', evidence: run };
   }
