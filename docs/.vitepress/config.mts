@@ -22,7 +22,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   ],
   Guides: [
     ['Scheduled jobs', 'guides/jobs'],
-    ['Schedules at run time', 'guides/schedules'],
+    ['Delayed jobs and schedules', 'guides/schedules'],
     ['Schedules in your transaction', 'guides/transactions'],
     ['History of runs', 'guides/history'],
     ['Leader election', 'guides/leadership'],
