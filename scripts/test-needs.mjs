@@ -69,6 +69,7 @@ const NEEDS = {
   'test/integration/epmd': ['erl', 'epmd'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
   'test/long/compose': ['root', 'ip', 'curl', 'a package registry'],
+  'test/long/released-stories': ['the git history', 'tar'],
   'test/long/days': ['the git history', 'tar'],
   'test/long/days-on-servers': ['Linux', 'initdb', 'redis-server'],
   'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
