@@ -32,28 +32,29 @@ beforeEach(() => {
 
 async function start(names: string[], url?: string, program = PROGRAM): Promise<readonly StoreDriver[]> {
   const engine = url && { CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' };
-  const nodes = await forkNodes(program, names, { JOURNAL: file, BROKEN: 'shop@broken', ...engine });
+  const nodes = await forkNodes(program, names, { JOURNAL: file, BROKEN: 'broken@127.0.0.1', ...engine });
   for (const node of nodes) scope.defer(() => node.end());
   await green(nodes);
   return nodes;
 }
 
 async function expectAllDone(url?: string): Promise<void> {
-  const [node, killed] = (await start(['shop@a', 'shop@killed', 'shop@broken', 'shop@b'], url)) as [
-    StoreDriver,
-    StoreDriver,
-  ];
+  const [node, killed] = (await start(
+    ['a@127.0.0.1', 'killed@127.0.0.1', 'broken@127.0.0.1', 'b@127.0.0.1'],
+    url,
+  )) as [StoreDriver, StoreDriver];
   // The pause exceeds the wait of the decorator, so the first runs are refused.
-  await node.ask('pause', 40_000);
+  await node.ask('pause', 600_000);
   await node.ask('make', COUNT);
+  await until('runs are refused', () => node.ask('countRefused'));
+  await node.ask('reset');
   await until('a third is done', () => journal().length > COUNT / 3, PATIENCE_MS);
-  expect(await node.ask('countRefused')).toBeGreaterThan(0);
-  expect(await node.ask('warnings')).toContain('keep failing on shop@broken, but');
+  expect(await node.ask('warnings')).toContain('keep failing on broken@127.0.0.1, but');
   killed.signal('SIGKILL');
   await until('all have run', () => new Set(journal().map(([name]) => name)).size === COUNT, PATIENCE_MS);
   await until('no schedule is left', () => isDone(node), PATIENCE_MS);
   const repeated = journal().filter(([name], at, all) => all.findLastIndex(([other]) => other === name) > at);
-  expect(repeated.filter(([, where]) => where !== 'shop@killed')).toEqual([]);
+  expect(repeated.filter(([, where]) => where !== 'killed@127.0.0.1')).toEqual([]);
   expect(repeated.length).toBeLessThanOrEqual(20);
 }
 
@@ -68,16 +69,16 @@ describeRedis('a limited backlog', () => {
     async () => {
       const released = programOfRelease('0.4.0', PROGRAM);
       const url = await startServer();
-      const [node] = (await start(['shop@new'], url)) as [StoreDriver];
+      const [node] = (await start(['new@127.0.0.1'], url)) as [StoreDriver];
       await node.ask('pause', 600_000);
       await node.ask('make', 100);
       await until('runs are refused', async () => (await node.ask<number>('countRefused')) >= 10);
       await node.ask('reset');
-      const [old] = (await start(['shop@old'], url, released)) as [StoreDriver];
+      const [old] = (await start(['old@127.0.0.1'], url, released)) as [StoreDriver];
       node.signal('SIGTERM');
       await once(node.process, 'exit');
       await until('no schedule is left', () => isDone(old), PATIENCE_MS);
-      expect(journal().map(([, ...rest]) => rest.join())).toEqual(Array(100).fill('shop@old,1'));
+      expect(journal().map(([, ...rest]) => rest.join())).toEqual(Array(100).fill('old@127.0.0.1,1'));
     },
     2 * PATIENCE_MS,
   );
