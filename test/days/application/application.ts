@@ -4,7 +4,7 @@ import { ClusterModule, type ClusterOptions } from '@nest-cluster/core';
 import type { INestApplicationContext, LoggerService } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import type { Order } from '../story/notes.js';
-import { defineAlerts, defineJobs } from './jobs.js';
+import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
 import { Runs } from './runs.js';
 import { DEPARTMENTS, Shop } from './shop.js';
@@ -27,6 +27,7 @@ export class Application {
       cluster: 'shop',
       name: world.name,
       ...(world.code.isHeld && { holdWork: true }),
+      ...(keepsRuns(world) && { keepRunsMs: 30 * 86_400_000 }),
       ...(isIndexed && { schedules: 'indexed' }),
     };
     const providers = [

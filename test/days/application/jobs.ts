@@ -20,6 +20,11 @@ import { JOBS, PERMITS, RATE, type Guard, type Job } from '../story/story.js';
 import type { Runs } from './runs.js';
 import { nameError, type Surroundings } from './surroundings.js';
 
+/** About each third day has a history of runs, unless its release has none. */
+export function keepsRuns({ story }: Surroundings): boolean {
+  return story.setup.seed % 11 < 4 && 'listRuns' in ClusterCrons.prototype;
+}
+
 export function expressionOf(periodMs: number): string {
   return `*/${periodMs / 1_000} * * * * *`;
 }
@@ -121,7 +126,7 @@ export function defineAlerts({ note }: Surroundings): Type {
   return Alerts;
 }
 
-function tickOf(name: string, dueAt: number): Tick {
+export function tickOf(name: string, dueAt: number): Tick {
   const job = JOBS.find((each) => name.toLowerCase().startsWith(each));
   if (job === undefined) throw new Error(`an event names the unknown job ${name}`);
   return { job, key: job === 'timer' ? name.slice('timer/'.length) : '', dueAt };

@@ -121,7 +121,11 @@ export class Day {
       await stage.wait(REVIEW_MS);
       await Promise.all(fleet.replicas.map((replica) => users.insist('listRoom', replica)));
       // The warning for a removed job may begin during the audit, and the operator must then get to act on it.
-      if (isOver()) await Promise.all(fleet.replicas.map((replica) => users.insist('audit', replica)));
+      if (isOver())
+        await Promise.all([
+          users.insist('review', fleet.replicas[0]),
+          ...fleet.replicas.map((replica) => users.insist('audit', replica)),
+        ]);
     } while (!isOver());
   }
 }

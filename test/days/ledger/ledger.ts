@@ -9,6 +9,7 @@ import {
 } from './data.js';
 import { findRepeatedEvents, findWrongGroups, findWrongMembers } from './events.js';
 import type { Finding } from './finding.js';
+import { findWrongHistory } from './history.js';
 import type { Journal } from './journal.js';
 import { findExceededRates, findUnguardedRuns } from './limits.js';
 import { unlessVotersAreLost } from './lost-voters.js';
@@ -79,6 +80,7 @@ const WRONGS = [
   findSilentRefusals,
   findSilentWaits,
   findSilentLosses,
+  findWrongHistory,
 ];
 /** What the cluster may still make up for in the evening. */
 const DEBTS = [

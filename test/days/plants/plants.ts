@@ -32,6 +32,20 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'a run lacks the write',
     seed: 1,
   },
+  'a crashed run leaves no row': {
+    file: 'protocol/src/jobs/ended-runs.ts',
+    from: 'if (before?.run?.owner &&',
+    to: '$& !PLANTED &&',
+    fault: 'the history lacks a run',
+    seed: 1,
+  },
+  'the history hides its gaps': {
+    file: `${NEST}/crons/history/run-search.ts`,
+    from: 'history.since[result] ?? 0',
+    to: '(PLANTED ? 0 : ($&))',
+    fault: 'the history lacks',
+    seed: 1,
+  },
   'dropped ticks emit no event': {
     file: `${NEST}/crons/running/cron-jobs.ts`,
     from: 'events.emit(new CronMissedEvent(',

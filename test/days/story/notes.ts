@@ -36,7 +36,7 @@ export type LockVerb = 'deposit' | 'import' | 'export' | 'unlock' | 'quote' | 't
 export type BusVerb = 'publish' | 'send' | 'forward' | 'refund' | 'request' | 'ask' | 'stream' | 'listRoom';
 export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';
 export type JobVerb =
-  'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy';
+  'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
 export type Verb = DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
@@ -58,6 +58,13 @@ export interface Tick {
   /** The name of a timer, and empty for other jobs. */
   readonly key: string;
   readonly dueAt: number;
+}
+
+/** A row of the history of runs. */
+export interface KeptRun extends Tick {
+  readonly result: string;
+  readonly attempt: number;
+  readonly node: string | null;
 }
 
 /** What only one process may have at a time. */
@@ -84,6 +91,13 @@ export type Fact =
       readonly type: 'listed';
       readonly what: 'cache' | 'room' | 'followed';
       readonly items: readonly string[];
+    }
+  /** `keptSince` is by the name of a method and a result. */
+  | {
+      readonly type: 'reviewed';
+      readonly since: number;
+      readonly runs: readonly KeptRun[];
+      readonly keptSince: Readonly<Record<string, number | null>>;
     }
   | { readonly type: 'log' | 'broke'; readonly text: string }
   | {

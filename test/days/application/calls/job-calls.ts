@@ -1,8 +1,8 @@
 /** What users and operators do with jobs and schedules. */
-import { ClusterCrons } from '@nest-cluster/core';
+import { ClusterCrons, type RunPage } from '@nest-cluster/core';
 import { Inject, Injectable } from '@nestjs/common';
-import type { Call, JobVerb } from '../../story/notes.js';
-import { expressionOf } from '../jobs.js';
+import type { Call, JobVerb, KeptRun } from '../../story/notes.js';
+import { expressionOf, keepsRuns, tickOf } from '../jobs.js';
 import { WORLD, type Surroundings } from '../surroundings.js';
 
 const WEEK_MS = 7 * 86_400_000;
@@ -42,6 +42,24 @@ export class JobCalls implements Record<JobVerb, (call: Call) => unknown> {
 
   runNow(): Promise<void> {
     return this.crons.run('billing');
+  }
+
+  /** Reads the whole history of runs. */
+  async review(): Promise<void> {
+    const { crons, world } = this;
+    if (!keepsRuns(world)) return;
+    const since = world.now();
+    const runs: KeptRun[] = [];
+    for (let page: RunPage | undefined; page?.next !== null;) {
+      page = await crons.listRuns({ after: page?.next, limit: 300 });
+      for (const { handler, name, scheduledAt, result, attempt, node } of page.runs)
+        runs.push({ ...tickOf(handler ? `${handler}/${name}` : name, scheduledAt), result, attempt, node });
+    }
+    const keptSince: Record<string, number | null> = {};
+    for (const { name: handler } of [...crons.list(), ...crons.handlers()])
+      for (const result of ['done', 'failed', 'interrupted', 'cancelled', 'missed'] as const)
+        keptSince[`${handler} ${result}`] = (await crons.listRuns({ handler, result, limit: 1 })).keptSince;
+    world.note({ type: 'reviewed', since, runs, keptSince });
   }
 
   /** Does what the warnings ask of an operator: it cancels schedules that have failed for good, and jobs whose method is gone. */
