@@ -8,7 +8,7 @@ import {
   type ClusterScheduleOptions,
   type RunQuery,
 } from '@nest-cluster/core';
-import { MemoryTransaction } from '@nest-cluster/testing';
+import { ClusterTestingModule, MemoryTransaction } from '@nest-cluster/testing';
 import { aborted, JobStage } from '../jobs/jobs.fixture.js';
 
 const SETUPS = [
@@ -256,3 +256,35 @@ describe('the history beside indexed schedules', () => {
     );
   });
 });
+
+it.each(SETUPS)(
+  'a lone node on %s stops at once, and has its last runs after the restart',
+  async (_, backend, options) => {
+    class Reminders {
+      @OnClusterSchedule('remind', { keepRunsMs: '1d' })
+      send(): void {}
+    }
+    stage = new JobStage();
+    const cluster = await ClusterTestingModule.start({
+      seed: 1,
+      nodes: 1,
+      backend,
+      disks: backend === 'mesh',
+      options,
+      module: (node) => ({ imports: [node], providers: [Reminders] }),
+    });
+    stage.cluster = cluster;
+    const { leader } = stage;
+    const begun = cluster.now;
+    for (const name of ['a', 'b']) {
+      await schedule(name);
+      await cluster.advance(100);
+    }
+    const stoppedAt = cluster.now;
+    await leader.stop();
+    expect(cluster.now - stoppedAt).toBeLessThan(500);
+    await leader.start();
+    await cluster.advance(20_000);
+    expect([await tell(), (await list()).keptSince! <= begun]).toEqual([['b 1 done', 'a 1 done'], true]);
+  },
+);

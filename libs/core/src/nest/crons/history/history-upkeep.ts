@@ -57,7 +57,10 @@ export class HistoryUpkeep {
     node.register('history of runs', {
       enter: () => {
         this.isMember = options.role === 'member';
-        this.wake();
+        store.whenReady(undefined).then(
+          () => this.wake(),
+          () => undefined,
+        );
       },
       review: () => this.wake(),
       // This node may be the last leader, so it stores what it can before the handover.

@@ -40,8 +40,6 @@ export class RunKeeper implements RunHistory {
   readonly own = new Map<string, number>();
   /** The present keys of jobs, by their former ones. */
   private readonly renamed = new Map<string, string>();
-  /** Since when this node has kept the runs of a method whose history it has not seen yet. */
-  private readonly declaredAt = new Map<string, number>();
   private readonly waiting = new Map<string, Waiting>();
   private flushing: Promise<void> = Promise.resolve();
   private nextFlush: Promise<void> | undefined;
@@ -66,7 +64,6 @@ export class RunKeeper implements RunHistory {
   declareMethod({ key, formerKeys, isDisabled, keepRunsMs = this.options.keepRunsMs }: JobSettings): number {
     if (isDisabled || this.options.role !== 'member') return keepRunsMs;
     this.own.set(key, keepRunsMs);
-    this.declaredAt.set(key, this.clock.now());
     for (const former of formerKeys) this.renamed.set(former, key);
     return keepRunsMs;
   }
@@ -110,11 +107,8 @@ export class RunKeeper implements RunHistory {
     await this.catalog.change(method, (found) => {
       if (found) return change(found);
       const keepMs = this.own.get(method);
-      return keepMs
-        ? change(createHistory(method, keepMs, this.declaredAt.get(method) ?? this.clock.now()))
-        : undefined;
+      return keepMs ? change(createHistory(method, keepMs, this.clock.now())) : undefined;
     });
-    this.declaredAt.delete(method);
   }
 
   /** Tries to store all waiting runs. Never rejects. */

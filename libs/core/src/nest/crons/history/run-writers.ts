@@ -56,7 +56,12 @@ export class RunWriters {
       const { method } = history;
       if (this.isAtomic(method)) continue;
       const before = isScheduleKey(method) ? this.clock.now() : this.restoreRuns(history);
-      await this.catalog.change(method, (current) => current && withGap(current, before));
+      // A record only counts its missed ticks, so their rows cannot be restored.
+      const missedBefore = this.records.readable(method)?.missed ? this.clock.now() : 0;
+      await this.catalog.change(
+        method,
+        (current) => current && withGap(withGap(current, before), missedBefore, ['missed']),
+      );
     }
     await this.keeper.flush();
     for (const writer of crashed) await this.catalog.setWriter(writer, false);
@@ -75,9 +80,13 @@ export class RunWriters {
     return oldest && oldest.endedAt > (past[0]?.endedAt ?? now) - NOTICE_MS ? oldest.endedAt : 0;
   }
 
-  /** Its runs are stored in one step with its records. */
+  /** Its runs are stored in one step with its records. Recent runs in the catalog show that the log has refused some. */
   private isAtomic(method: string): boolean {
-    return isScheduleKey(method) && this.log.isInUse;
+    return (
+      isScheduleKey(method) &&
+      this.log.isInUse &&
+      Object.keys(this.catalog.find(method)?.recent ?? {}).length === 0
+    );
   }
 
   private listGone(): string[] {
