@@ -11,6 +11,7 @@ import { benchDistant } from './distant/main.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchRepeat, benchTicks, benchTimers } from './jobs/main.mjs';
 import { benchCrowd, benchSpread } from './jobs/spread.mjs';
+import { benchHistory } from './jobs/history.mjs';
 import { benchOrders } from './jobs/orders.mjs';
 import { benchBulk, benchLone, benchRuns } from './jobs/queues.mjs';
 import { benchStored } from './jobs/stored.mjs';
@@ -25,6 +26,7 @@ const BENCHES = {
   runs: benchRuns,
   lone: benchLone,
   bulk: benchBulk,
+  history: benchHistory,
   timers: benchTimers,
   ticks: benchTicks,
   repeat: benchRepeat,

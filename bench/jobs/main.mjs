@@ -139,5 +139,5 @@ async function startSystem(
   for (let at = 1; at < size; at += 2)
     nodes.push(...(await Promise.all([at, at + 1].filter((each) => each < size).map(start))));
   await until(async () => (await askAll(nodes, 'isReady', size)).every(Boolean), undefined, 100);
-  return { ...rest, nodes, servers };
+  return { ...rest, nodes, servers, url: server?.url };
 }

@@ -11,7 +11,7 @@ const OURS = { title: 'PostgreSQL engine', system: 'cluster' };
 const GRAPHILE = { title: 'Graphile Worker', system: 'graphile' };
 const BATCHING = { title: 'Graphile Worker, batching', system: 'graphile', env: { BENCH_BATCHES: '1' } };
 const BULLMQ = { title: 'BullMQ on PostgreSQL', system: 'bullmq' };
-const ENV = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: '5', BENCH_WAIT_MS: '20' };
+export const ENV = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: '5', BENCH_WAIT_MS: '20' };
 const BACKLOG = { warm: 6_000, measured: 2_000 };
 const LONE = { warm: { count: 500, everyMs: 20 }, measured: { count: 40, everyMs: 100 } };
 const BULK = 100_000;
@@ -121,7 +121,7 @@ async function takeRuns(system, count) {
 }
 
 /** The first and the last tenth of the runs do not count. */
-async function runBacklog(system, count) {
+export async function runBacklog(system, count) {
   await system.nodes[0].ask('addBatches', { count, dueAt: Date.now(), batch: 1_000 });
   const first = await awaitRuns(system, 0.1 * count);
   const { all, server, seconds, result } = await measureWork(system, () => awaitRuns(system, 0.9 * count));
