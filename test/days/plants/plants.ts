@@ -37,14 +37,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'if (before?.run?.owner &&',
     to: '$& !PLANTED &&',
     fault: 'the history lacks a run',
-    seed: 1,
+    seed: 14,
   },
   'the history hides its gaps': {
     file: `${NEST}/crons/history/run-search.ts`,
     from: 'history.since[result] ?? 0',
     to: '(PLANTED ? 0 : ($&))',
     fault: 'the history lacks',
-    seed: 1,
+    seed: 11,
   },
   'dropped ticks emit no event': {
     file: `${NEST}/crons/running/cron-jobs.ts`,
