@@ -229,7 +229,7 @@ describePostgres('schedules in racing transactions', () => {
     [3, 300, 'behind PgBouncer', ' (long)'],
   ] as const)(
     'are rolled back like plain statements, with the seed %i in %i rounds %s%s',
-    async (seed, rounds, route, _) => {
+    async (seed, rounds, route, _mark) => {
       await start(route);
       const [schedules, rows] = await overtake(seed, rounds);
       expect(schedules).toEqual(rows);

@@ -137,7 +137,10 @@ export class DueLane {
     const part = Math.max(Math.ceil(unreserved / runners), 2 * this.lastPart, endsInSecond);
     const limit = Math.min(query.limit, part);
     this.lastPart = 0;
-    if (unreserved === 0) return void take([]);
+    if (unreserved === 0) {
+      take([]);
+      return undefined;
+    }
     const takePart = (rows: readonly IndexedSchedule[]): void => {
       take(rows);
       if (rows.length < limit || unreserved <= limit) return;
