@@ -13,8 +13,8 @@ export interface Take {
 export type Pair = readonly [former: Measures, current: Measures];
 
 const TAKES = 6;
-/** How much longer a wait of one story may be. */
-const LONGER = { factor: 1.5, ms: 3_000 };
+/** How much longer the longest wait of a story may be. A mean would hide the one slow stop of a deploy. */
+const LONGER = { factor: 1.25, ms: 2_000 };
 /** A total may grow by this part of itself, or by so many standard errors. */
 const GROWTH = { part: 0.1, errors: 3.5 };
 
@@ -46,16 +46,14 @@ export function describeTotals(pairs: readonly Pair[]): string[] {
 
 function isWorse(name: string, [{ [name]: former }, { [name]: current }]: Pair): boolean {
   if (former === undefined || current === undefined) return false;
-  const [before, now] = meansOf(former, current);
-  if (current.unit !== 'share') return now > LONGER.factor * before + LONGER.ms;
-  return sumOf(current.samples) > sumOf(former.samples) && now > (1 + GROWTH.part) * before;
+  const [before, now] = [former.samples, listComparable(former, current)];
+  if (current.unit !== 'share') return Math.max(...now) > LONGER.factor * Math.max(...before) + LONGER.ms;
+  return sumOf(now) > sumOf(before) && average(now) > (1 + GROWTH.part) * average(before);
 }
 
 /** Work that failed before and succeeds late now is no regression, so only as many successes count as the former release had. */
-function meansOf(former: Measure, { unit, samples }: Measure): readonly [number, number] {
-  const counted =
-    unit === 'msToSuccess' ? samples.toSorted((a, b) => a - b).slice(0, former.samples.length) : samples;
-  return [average(former.samples), average(counted)];
+function listComparable(former: Measure, { unit, samples }: Measure): readonly number[] {
+  return unit === 'msToSuccess' ? samples.toSorted((a, b) => a - b).slice(0, former.samples.length) : samples;
 }
 
 function hasGrown(means: readonly (readonly [number, number])[]): boolean {
@@ -74,7 +72,7 @@ function listNames(pairs: readonly Pair[]): string[] {
 /** Each day has the same weight, or one with a backlog of hours would decide. */
 function listMeans(name: string, pairs: readonly Pair[]): (readonly [number, number])[] {
   return pairs.flatMap(([{ [name]: former }, { [name]: current }]) =>
-    former && current ? [meansOf(former, current)] : [],
+    former && current ? [[average(former.samples), average(listComparable(former, current))] as const] : [],
   );
 }
 
