@@ -50,7 +50,12 @@ export const DIFFERENCES: readonly Difference[] = [
     internal: 'They go through all routes, and do not know the two that 0.3.0 has added.',
   },
   {
-    releases: ['0.2.0', '0.3.0'],
+    releases: ['0.3.0', '0.4.0'],
+    tests: [/management.rest: .*has a valid document/],
+    internal: 'It lists all routes, and does not know the two that 0.5.0 has added.',
+  },
+  {
+    releases: ['0.2.0', '0.3.0', '0.4.0'],
     tests: [/contains every decorator for events/, /options: lists every option with a variable/],
     internal: "They look for today's names in the old manual.",
   },
