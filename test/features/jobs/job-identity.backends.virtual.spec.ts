@@ -78,7 +78,7 @@ describe('a job that a deploy disables does not catch up (C12)', () => {
   }
 
   /** Stops the last node with the job, and starts it again after a tick. */
-  async function expectSwitchOff(last: string): Promise<void> {
+  async function passTickWithout(last: string): Promise<void> {
     await stage.cluster.node(last).stop();
     await stage.cluster.advance(5_000);
     stage.ticks.length = 0;
@@ -86,7 +86,6 @@ describe('a job that a deploy disables does not catch up (C12)', () => {
     expect(stage.crons.list()[0]?.problem).toBeNull();
     await startNode(last, false);
     await stage.until(() => stage.crons.list()[0]?.missed === 1);
-    expect(stage.ticks).toEqual([]);
   }
 
   it.each([8_000, 25_000, 70_000])('if its last old node was cut off for %d ms', async (ms) => {
@@ -101,7 +100,8 @@ describe('a job that a deploy disables does not catch up (C12)', () => {
     stage.cluster.heal();
     await stage.cluster.settled();
     await stage.cluster.advance(5_000);
-    await expectSwitchOff('shop@c');
+    await passTickWithout('shop@c');
+    expect(stage.ticks).toEqual([]);
   });
 
   it('if only CLUSTER_NODE_BASENAME tells its workers from the API, as with kubernetes()', async () => {
@@ -112,6 +112,7 @@ describe('a job that a deploy disables does not catch up (C12)', () => {
       await stage.cluster.node(name).stop();
       await startNode(name, name === 'cluster@worker-new');
     }
-    await expectSwitchOff('cluster@worker-old');
+    await passTickWithout('cluster@worker-old');
+    expect(stage.ticks).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@
  */
 import type { EngineSpaceName } from '@nest-cluster/core';
 import { requireWrites } from '../permissions.js';
-import { CLOCK, DESPITE_FULL_MEMORY, INFO, PRIMARY, REPLICAS } from '../primary.js';
+import { CLOCK, DESPITE_FULL_MEMORY, PRIMARY, REPLICAS } from '../primary.js';
 
 /** Number of changes that are kept for nodes that were disconnected. Earlier releases keep the smaller number. */
 export const CHANGES_KEPT = { min: 10_000, max: 100_000 };
