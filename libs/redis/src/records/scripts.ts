@@ -68,7 +68,7 @@ local function execute(key, expected, ttl, value)
   local reply = ttl == '0' and redis.pcall('DEL', key) or isKept and redis.pcall('SET', key, value) or redis.pcall('SET', key, value, 'PX', ttl)
   if type(reply) == 'table' and reply.err then
     if string.find(reply.err, 'OOM ', 1, true) then return 'f' end
-    error(reply)
+    return reply
   end
   if isKept then redis.call('HSET', KEYS[2], fieldOf(key), digitsOf(now + ttl))
   elseif wasKept then redis.call('HDEL', KEYS[2], fieldOf(key)) end
@@ -82,6 +82,7 @@ for _, pass in ipairs({ '0', '1' }) do
     if isEssential == pass then
       if pass == '1' then ${DESPITE_FULL_MEMORY} end
       results[index] = execute(KEYS[index + 3], expected, ttl, ARGV[2 * index])
+      if type(results[index]) == 'table' then return redis.error_reply(string.match(results[index].err, '%-(%u+ .*)') or results[index].err) end
     end
   end
 end
