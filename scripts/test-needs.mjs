@@ -80,6 +80,7 @@ const NEEDS = {
   'test/long/peers': ['a package registry', 'etcd', 'initdb', 'nats-server', 'redis-server'],
   'test/long/registry': ['Linux', 'a package registry', 'initdb'],
   'test/long/runtimes': ['a package registry', 'openssl'],
+  'test/long/server-versions': ['Linux', 'micromamba', 'pgbouncer'],
   'test/package/': ['a package registry'],
   'test/package/image': ['root'],
 };

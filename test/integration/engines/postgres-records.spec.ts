@@ -11,6 +11,8 @@ describePostgres('records in PostgreSQL', () => {
   afterAll(() => server.close());
 
   it('prints the statements for a role that may not create the table', async () => {
+    // Before version 15, each role may create tables there.
+    await execute(server.port, 'revoke create on schema public from public');
     await execute(server.port, `create role shop login password 'secret'`);
     const connection = await postgresEngine({ url: urlOf(server.port, 'shop:secret') }).connect('shop');
     const check = () => (connection.records as EngineRecords).check(AbortSignal.timeout(30_000));

@@ -190,6 +190,12 @@ export class PostgresServer {
   async cut(): Promise<void> {
     await execute(this.port, `alter system set primary_conninfo = ''`);
     await execute(this.port, 'select pg_reload_conf()');
+    // Version 12 reads this setting only at its start.
+    const [version] = await execute(this.port, 'show server_version_num');
+    if (Number(version?.['server_version_num']) < 130_000) {
+      await this.stop();
+      await this.start();
+    }
     const receivers = () => execute(this.port, 'select pid from pg_stat_wal_receiver');
     await until('the standby receives nothing', async () => (await receivers()).length === 0);
   }
