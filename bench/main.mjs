@@ -51,7 +51,7 @@ const BENCHES = {
 };
 
 /** The parts that run if none is named. */
-const USUAL = ['orders', 'bulk', 'runs', 'lone', 'spread', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
+const USUAL = ['orders', 'bulk', 'runs', 'lone', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
 /** More than this is worse than another build, because ratios differ from run to run. */
 const WORSE = 1.2;
 const COLUMNS = [50, 26, 44, 17, 7];

@@ -13,7 +13,7 @@ const BATCHING = { title: 'Graphile Worker, batching', system: 'graphile', env: 
 const BULLMQ = { title: 'BullMQ on PostgreSQL', system: 'bullmq' };
 export const ENV = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: '5', BENCH_WAIT_MS: '20' };
 const BACKLOG = { warm: 6_000, measured: 2_000 };
-const LONE = { warm: { count: 500, everyMs: 20 }, measured: { count: 40, everyMs: 100 } };
+const LONE = { warm: { count: 250, everyMs: 40 }, measured: { count: 40, everyMs: 100 } };
 const BULK = 100_000;
 /** Questions to the nodes cost processor time, so they are rare. */
 const POLL_MS = 250;
@@ -83,7 +83,7 @@ function compare(all, shape, options, row, { warm, measure, describe }) {
       for (const [at, { title }] of systems.entries()) {
         const usual = (figure) => median(list(at, figure));
         const ratio =
-          at > 0 && systems[0].system === OURS.system ? spreadTextOf(list(0, 'cost'), list(at, 'cost')) : '';
+          at > 0 && systems[0].title === all[0].title ? spreadTextOf(list(0, 'cost'), list(at, 'cost')) : '';
         row(title, { columns: { 'processor time': micros(usual('cost')), ratio, ...describe(usual) } });
       }
     },

@@ -4,12 +4,13 @@ import { micros } from '../figures.mjs';
 import { askAll, until } from '../processes.mjs';
 import { systemMicros } from '../processor-time.mjs';
 import { startProfiles } from '../profile.mjs';
-import { withSystems } from './main.mjs';
+import { LATENCY_MS, withSystems } from './main.mjs';
 
 const SYSTEMS = [
   { title: 'Redis engine', system: 'cluster', engine: 'redis' },
   { title: 'PostgreSQL engine', system: 'cluster', engine: 'postgres' },
-  { title: 'BullMQ', system: 'bullmq', engine: 'redis' },
+  { title: 'BullMQ on Redis', system: 'bullmq', engine: 'redis' },
+  { title: 'BullMQ on PostgreSQL', system: 'bullmq', engine: 'postgres' },
 ];
 const CONCURRENCY = 5;
 /** The backlog lasts for at least the sum of these, in milliseconds. The code is compiled before the measurement. */
@@ -51,9 +52,14 @@ async function measureSizes(system, sizes, waitMs, options) {
   const env = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: `${CONCURRENCY}`, BENCH_WAIT_MS: `${waitMs}` };
   const results = [];
   for (const size of sizes)
-    await withSystems([{ ...system, size }], { ...options, builds: [] }, { env }, async ([started]) => {
-      if (started) results.push(await measureBacklog(started, waitMs, options));
-    });
+    await withSystems(
+      [{ ...system, size }],
+      { ...options, builds: [] },
+      { env, latencyMs: LATENCY_MS },
+      async ([started]) => {
+        if (started) results.push(await measureBacklog(started, waitMs, options));
+      },
+    );
   return results;
 }
 
