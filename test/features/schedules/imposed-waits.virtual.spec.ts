@@ -213,3 +213,18 @@ describe.each([
     expect(stage.done).toHaveLength(5);
   });
 });
+
+it('a run has succeeded even if the release of its lock outlasts its timeout', async () => {
+  stage = new BacklogStage('the index');
+  await stage.startWith(OnClusterSchedule('mail', { timeoutMs: 1_000 }), WithLock('api'));
+  try {
+    stage.work = stage.lasting(900);
+    await stage.add(1);
+    await stage.until(() => stage.ticks.length === 1);
+    stage.cluster.engine.fault = () => ({ delayMs: 400 });
+    await stage.cluster.advance(10_000);
+    expect([stage.ticks.length, await schedules()]).toEqual([1, []]);
+  } finally {
+    await stage.cluster.close();
+  }
+});

@@ -12,8 +12,11 @@ export interface Gate {
   readonly hasOwnKey: boolean;
 }
 
-/** Waits until the signal aborts at most, and calls `open` just before the method. That throws if the method must not begin. */
-export type GateWait = (signal: AbortSignal, open: () => void) => Promise<unknown>;
+/**
+ * Waits until the signal aborts at most, and calls `open` just before the method. That throws if the method must not begin. A decorator
+ * that waits again after the method calls `close` first.
+ */
+export type GateWait = (signal: AbortSignal, open: () => void, close: () => void) => Promise<unknown>;
 export type PassGate = (gate: Gate, wait: GateWait) => Promise<unknown>;
 
 interface GatedCall {
@@ -39,10 +42,14 @@ export function findGatePass(wrapper: object, argument: unknown): PassGate | und
   if (call === undefined || call.declaration !== declarationOf(wrapper) || call.opened.has(wrapper))
     return undefined;
   return (gate, wait) =>
-    call.pass(gate, (signal, open) =>
-      wait(signal, () => {
-        open();
-        call.opened.add(wrapper);
-      }),
+    call.pass(gate, (signal, open, close) =>
+      wait(
+        signal,
+        () => {
+          open();
+          call.opened.add(wrapper);
+        },
+        close,
+      ),
     );
 }

@@ -29,10 +29,14 @@ export function WithLock<Args extends never[]>(
     const chosen = typeof key === 'function' ? key(...(args as Args)) : key;
     if (!(locks instanceof ClusterLocks)) return runWithMock(locks, chosen, work, options);
     if (pass === undefined) return locks.run(chosen, work, options);
-    return pass({ options, hasOwnKey: typeof key === 'function' }, (signal, open) => {
-      const begin = (): unknown => {
+    return pass({ options, hasOwnKey: typeof key === 'function' }, (signal, open, close) => {
+      const begin = async (): Promise<unknown> => {
         open();
-        return work();
+        try {
+          return await work();
+        } finally {
+          close();
+        }
       };
       return locks.run(chosen, begin, { ...options, signal });
     });

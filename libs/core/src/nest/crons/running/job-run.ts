@@ -113,17 +113,21 @@ export class JobRun {
     this.isAtGate = true;
     this.refusal = undefined;
     if (waitMs === undefined) this.waitingSince = this.runtime.mono();
+    const open = (): void => {
+      signal.throwIfAborted();
+      isOpen = true;
+      this.isAtGate = false;
+      this.endWait();
+    };
+    // The release of a lock waits out an outage, and must not turn a success into a timeout.
+    const close = (): void => void (this.waitingSince ??= this.runtime.mono());
     try {
-      return await wait(given ? AbortSignal.any([given, signal]) : signal, () => {
-        signal.throwIfAborted();
-        isOpen = true;
-        this.isAtGate = false;
-        this.endWait();
-      });
+      return await wait(given ? AbortSignal.any([given, signal]) : signal, open, close);
     } catch (error) {
       if (!isOpen) this.refusal = { gate, error };
-      this.endWait();
       throw error;
+    } finally {
+      this.endWait();
     }
   }
 
