@@ -25,6 +25,7 @@ it.each([
   ['0.4.0', 'an attempt fails although its method was not called', 12],
   ['0.4.0', 'a method begins after its run has ended', 2],
   ['0.4.0', 'one replica uses up all attempts', 13],
+  ['0.4.0', 'the run of a crashed node is repeated late', 175],
   ['0.4.0', 'the cache serves an outdated value', 19],
 ])('finds in %s that %s', async (version, fault, seed) => {
   const args = ['--seed', String(seed), '--days', '300', '--until', fault];

@@ -29,7 +29,13 @@ import {
   findSharedRights,
   findTwoLeaders,
 } from './rights.js';
-import { findCrowdedRuns, findOverlappingRuns, findUnboundRuns, findUnreadWrites } from './runs.js';
+import {
+  findCrowdedRuns,
+  findOverlappingRuns,
+  findRunsWithoutLease,
+  findUnboundRuns,
+  findUnreadWrites,
+} from './runs.js';
 import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
 import { findEndedPoll, findLostTimers, findWrongTimers } from './timers.js';
 import {
@@ -47,6 +53,7 @@ const WRONGS = [
   unlessVotersAreLost(findRepeatedTicks),
   findUnboundRuns,
   findOverlappingRuns,
+  findRunsWithoutLease,
   findCrowdedRuns,
   findUnreadWrites,
   findPausedRuns,

@@ -3,6 +3,7 @@ import type { Note } from '../story/notes.js';
 import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, remember, type Journal } from './journal.js';
+import { findEnd } from './rights.js';
 
 export type Run = Note<'began'> & {
   /** When its method or its process ended. */
@@ -76,6 +77,23 @@ export function* findOverlappingRuns(journal: Journal): Findings {
       )
         yield { fault: `the token of ${run.job} falls`, evidence };
     }
+}
+
+/** A run that a leader has claimed is aborted before the next one leads. The job `billing` has an election of its own. */
+export function* findRunsWithoutLease(journal: Journal): Findings {
+  if (journal.story.options.runOn === 'any') return;
+  const terms = journal.list('took').filter(({ right }) => right === 'feed');
+  for (const run of listRuns(journal).filter(({ job }) => job !== 'billing')) {
+    const index = terms.findLastIndex(({ at }) => at < run.at);
+    const [term, next] = [terms[index], terms[index + 1]];
+    if (term?.pid !== run.pid || next === undefined || run.overAt <= next.at) continue;
+    if (term.at + measureSkew(journal, term.at, run.at) < run.dueAt && run.at < findEnd(journal, term))
+      yield {
+        fault: 'a run outlasts the term of its leader',
+        evidence: run,
+        excuse: journal.isWaking(run.pid, next.at) ? 'blockedLeader' : undefined,
+      };
+  }
 }
 
 export function* findCrowdedRuns(journal: Journal): Findings {

@@ -8,18 +8,19 @@ import { isChanged, isRedeclared, listAttempts } from './outcomes.js';
 import { findEnd } from './rights.js';
 import { listRuns } from './runs.js';
 
-/** In milliseconds. Where the table says "about" or "a few seconds", these have a margin. */
+/** In milliseconds. Where the table says "about" or "a few seconds", these have a margin. A last attempt may wait 6 s more. */
 const MESH = {
   reported: { stop: 100, kill: 250, vanish: 5_000 },
   replaced: { stop: 200, kill: 2_000, vanish: 2_000 },
-  repeated: { stop: 10_000, kill: 10_000, vanish: 15_000 },
+  repeated: { stop: 10_000, kill: 12_000, vanish: 17_000 },
 };
 const ENGINE: typeof MESH = {
   reported: { stop: 0, kill: 20_000, vanish: 20_000 },
   replaced: { stop: 200, kill: 7_000, vanish: 7_000 },
-  repeated: { stop: 10_000, kill: 90_000, vanish: 90_000 },
+  repeated: { stop: 10_000, kill: 26_000, vanish: 96_000 },
 };
 const LOCK_MS = 23_000;
+const WAITED_MS = 5_000;
 const STEP_DOWN_MS = 3_000;
 
 interface Failure {
@@ -83,11 +84,22 @@ export function* findStartingLeaders(journal: Journal): Findings {
 }
 
 export function* findLateLocks(journal: Journal): Findings {
-  const grants = journal.list('took').filter(({ right }) => right === 'wallet');
-  for (const call of journal.listRequests('deposit')) {
-    const until = journal.outcomes.get(call.id)?.at ?? call.at;
-    const since = until - LOCK_MS - measureSlack(journal);
-    if (since < call.at || grants.some((grant) => grant.at <= until && findEnd(journal, grant) >= since))
+  for (const call of journal.listRequests('deposit', 'import')) {
+    const outcome = journal.outcomes.get(call.id);
+    if (
+      !outcome ||
+      (outcome.type === 'refused' ? outcome.code !== 'CLUSTER_LOCK_TAKEN' : outcome.result !== false)
+    )
+      continue;
+    const right = call.verb === 'deposit' ? 'wallet' : 'import';
+    const [since, until] = [outcome.at - LOCK_MS - measureSlack(journal), outcome.at + measureSlack(journal)];
+    // Two calls that do not wait may each get one of the keys of an import.
+    if (outcome.at - call.at < WAITED_MS) continue;
+    if (
+      journal
+        .list('took')
+        .some((grant) => grant.right === right && grant.at <= until && findEnd(journal, grant) >= since)
+    )
       continue;
     const gone = journal.list('exited').findLast(({ at }) => at <= since)?.pid ?? 0;
     if (isSteady(journal, since, until) && canDecide(journal, since, until, gone))

@@ -22,7 +22,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     file: `${NEST}/crons/running/method-caller.ts`,
     from: 'watchLease(lease, abortIfLost)',
     to: 'watchLease(lease, () => PLANTED || abortIfLost())',
-    fault: 'overlap',
+    fault: 'outlasts the term',
     seed: 1,
   },
   'a run does not wait for earlier writes': {
@@ -174,8 +174,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a lock outlives its holder for long': {
     file: `${NEST}/locks/lock-options.ts`,
-    from: 'ttlMs = TTL_MS',
-    to: '$& * (PLANTED ? 10 : 1)',
+    from: "checkedMs('ttlMs', ttlMs",
+    to: '$& * (PLANTED ? 30 : 1)',
     fault: 'stays taken',
     seed: 1,
   },

@@ -105,11 +105,18 @@ function drawAct(backend: Backend, isBacklog: boolean): Arbitrary<Act> {
     change: one('nothing', 'nothing', 'name', 'method', 'expression', 'disabled', 'hold'),
   });
   const scale = fc.record({ type: one('scale'), by: one(1, 2), stopsOldest: fc.boolean() });
-  const batch = fc.record({ type: one('batch'), count: one(5, 20, 30), runMs: one(0, 500, 7_000, 7_000) });
+  const batch = fc.record({
+    type: one('batch'),
+    count: one(5, 20, 30),
+    runMs: one(0, 500, 7_000, 20_000, 20_000),
+  });
   const faultOfRuns = drawWeighted(
     [1, fault],
     [2, drawTimes(trouble, drawDuration(10_000, MINUTE))],
-    [2 * durable, drawTimes(crash)],
+    [
+      4 * durable,
+      fc.tuple(crash, drawDuration(2_000, 15_000)).map(([deed, thenMs]) => ({ ...deed, ms: 0, thenMs })),
+    ],
   );
   return drawWeighted(
     [30, fault],
@@ -128,7 +135,7 @@ function drawAct(backend: Backend, isBacklog: boolean): Arbitrary<Act> {
   );
 }
 
-function drawSetup(seed: number, backend: Backend): Arbitrary<Setup> {
+function drawSetup(seed: number, backend: Backend, isBacklog: boolean): Arbitrary<Setup> {
   return fc
     .record({
       seed: one(seed),
@@ -139,7 +146,7 @@ function drawSetup(seed: number, backend: Backend): Arbitrary<Setup> {
       latencyMs: one(0, 2, 20, 80),
       periodMs: one(5_000, 5_000, 10_000, 15_000),
       runMs: one(0, 200, 3_000),
-      concurrency: one(1, 2, 10, 10, 50, 50),
+      concurrency: isBacklog ? one(2, 10, 10, 50, 50, 50) : one(1, 2, 10, 10, 50, 50),
       guards: drawWeighted<Setup['guards']>([1, one([])], [2, fc.subarray([...GUARDS])]),
       hookMs: one(0, 0, 0, 2_000, 20_000),
       isUpdate: one(false),
@@ -167,6 +174,14 @@ const options: Arbitrary<JobOptions> = fc
   )
   .map((chosen) => chosen.reduce((all, option) => ({ ...all, ...option })));
 
+/** No limit on time excuses a loss with these. */
+const retries: Arbitrary<JobOptions> = one(
+  {},
+  { runOn: 'any' },
+  { attempts: 2 },
+  { attempts: 2, runOn: 'any' },
+);
+
 /** A day takes two such choices, because the nodes cost much more than a further recipe. */
 const someRecipes = fc.subarray([...RECIPES]);
 
@@ -186,8 +201,8 @@ function drawStories(
       recipes: fc
         .tuple(someRecipes, isBacklog ? one(['timer']) : someRecipes)
         .map((both) => RECIPES.filter((recipe) => both.flat().includes(recipe))),
-      options,
-      setup: fc.noShrink(drawSetup(seed, backend)),
+      options: isBacklog ? fc.oneof(options, retries) : options,
+      setup: fc.noShrink(drawSetup(seed, backend, isBacklog)),
     })
     .map(limitBacklog);
 }
