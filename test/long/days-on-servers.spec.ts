@@ -6,7 +6,7 @@ import { Day } from '../days/director/day.js';
 import { describeFaults } from '../days/ledger/ledger.js';
 import { RealStage } from '../days/real/real-stage.js';
 import { drawStory } from '../days/story/draw-story.js';
-import { describeStory, RECIPES, type Story } from '../days/story/story.js';
+import { describeStory, RECIPES, type Act, type Story } from '../days/story/story.js';
 import { ENGINES } from '../integration/engines/engines.js';
 import { DAYS, DAYS_MS } from '../support/days.js';
 
@@ -17,12 +17,22 @@ const RESULTS = join(__dirname, '../../test-results');
 /** Real time is dear, so a day has all recipes, and no long waits. */
 function drawShortStory(seed: number): Story {
   const story = drawStory(seed, seed % 2 === 0 ? 'engine' : 'indexed');
-  const acts = story.acts.map((act) => ({
+  return {
+    ...story,
+    recipes: RECIPES,
+    acts: story.acts.map(shortenAct),
+    setup: { ...story.setup, jitterMs: 2_000 },
+  };
+}
+
+function shortenAct(act: Act): Act {
+  const { ms, thenMs, meanwhile = [] } = act;
+  return {
     ...act,
-    ms: Math.min(act.ms, 25_000),
-    thenMs: Math.min(act.thenMs, 10_000),
-  }));
-  return { ...story, recipes: RECIPES, acts };
+    ms: Math.min(ms, 25_000),
+    thenMs: Math.min(thenMs, 10_000),
+    meanwhile: meanwhile.map(shortenAct),
+  };
 }
 
 for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))

@@ -4,6 +4,8 @@ import { ClusterModule, type ClusterOptions } from '@nest-cluster/core';
 import type { INestApplicationContext, LoggerService } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import type { Order } from '../story/notes.js';
+import { hasOffice } from '../story/story.js';
+import { OfficeCalls } from './calls/office-calls.js';
 import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
 import { Runs } from './runs.js';
@@ -34,6 +36,7 @@ export class Application {
       { provide: WORLD, useValue: world },
       Shop,
       ...DEPARTMENTS,
+      ...(hasOffice(world.story.setup) ? [OfficeCalls] : []),
       // The shop is watched while its hooks still run.
       { provide: 'watch', inject: [Shop], useFactory: (shop: Shop) => void (this.shop = shop) },
       defineAlerts(world),

@@ -10,7 +10,7 @@ const HANDOVER_MS = 6_000;
 
 /** What the usual latency of the day may add to a guaranteed time. */
 export function measureSlack({ story }: Journal): number {
-  return 100 + 15 * story.setup.latencyMs;
+  return (story.setup.jitterMs ?? 100) + 15 * story.setup.latencyMs;
 }
 
 /** By how much two clocks may have differed. The nodes need some time to compare them again. */

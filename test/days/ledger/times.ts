@@ -1,6 +1,6 @@
 /** A failure that comes alone keeps to the table "How long a failure lasts". */
 import type { Note } from '../story/notes.js';
-import { hasEngine } from '../story/story.js';
+import { hasEngine, hasOffice } from '../story/story.js';
 import { canDecide, isSteady, listWorking, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import type { Journal } from './journal.js';
@@ -70,6 +70,8 @@ export function* findLateLeaders(journal: Journal): Findings {
 }
 
 export function* findStartingLeaders(journal: Journal): Findings {
+  // The office has leader work that never ends, which gets an hour.
+  if (hasOffice(journal.story.setup)) return;
   for (const led of journal.list('led')) {
     if (journal.list('opened', led.pid).some(({ at }) => at <= led.at)) continue;
     const since = led.at - STEP_DOWN_MS - measureSlack(journal);

@@ -37,7 +37,8 @@ export type BusVerb = 'publish' | 'send' | 'forward' | 'refund' | 'request' | 'a
 export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';
 export type JobVerb =
   'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
-export type Verb = DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type OfficeVerb = 'route' | 'inspect' | 'blunder';
+export type Verb = OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;

@@ -53,6 +53,8 @@ export interface Setup {
   /** A process has the name and the address of the one that it replaces, as in a StatefulSet. */
   readonly keepsNames: boolean;
   readonly latencyMs: number;
+  /** By how much the machine itself may delay real processes. */
+  readonly jitterMs?: number;
   readonly periodMs: number;
   /** The longest duration of a healthy run. */
   readonly runMs: number;
@@ -110,6 +112,10 @@ export interface Story {
 
 export function hasEngine({ backend }: Pick<Setup, 'backend'>): boolean {
   return backend === 'engine' || backend === 'indexed';
+}
+
+export function hasOffice({ seed }: Setup): boolean {
+  return seed % 7 === 5;
 }
 
 export function describeFields(fields: object): string {
