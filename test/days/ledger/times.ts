@@ -20,6 +20,7 @@ const ENGINE: typeof MESH = {
   repeated: { stop: 10_000, kill: 26_000, vanish: 96_000 },
 };
 const LOCK_MS = 23_000;
+const LAST_ATTEMPT_MS = 6_000;
 const WAITED_MS = 5_000;
 const STEP_DOWN_MS = 3_000;
 
@@ -133,12 +134,16 @@ export function* findLateRepetitions(journal: Journal): Findings {
       !canDecide(journal, since, next.at, run.pid)
     )
       continue;
-    const rivals = runs.filter(
-      ({ job, at, endedAt, pid }) =>
-        job === run.job && pid === next.pid && at < next.at && endedAt + measureSlack(journal) >= next.at,
-    );
+    const isFull = [0, LAST_ATTEMPT_MS].some((ms) => {
+      const time = next.at - ms;
+      const rivals = runs.filter(
+        ({ job, at, endedAt, pid }) =>
+          job === run.job && pid === next.pid && at < time && endedAt + measureSlack(journal) >= time,
+      );
+      return rivals.length >= concurrency;
+    });
     const hasWorker = listWorking(journal, since, next.at).some(({ isApi, isHeld }) => !isApi && !isHeld);
-    if (hasWorker && rivals.length < concurrency && !journal.hadFormer(since, next.at))
+    if (hasWorker && !isFull && !journal.hadFormer(since, next.at))
       yield {
         fault: 'the run of a crashed node is repeated late',
         evidence: { ...next, crashedAt: exit.at },
