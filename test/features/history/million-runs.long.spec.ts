@@ -56,7 +56,6 @@ describePostgres('a million runs', () => {
       for (const sent of mock.calls.map(([each]) => each as QueryConfig<string[]>))
         if (sent.text.includes('nest_cluster_runs') && sent.values?.[0] === 'shop')
           blocks.push(await countBlocks(session, sent));
-    console.log(blocks);
     expect([blocks.length, blocks.filter((count) => count > 30)]).toEqual([5, []]);
     const ranges = query.lanes.map((lane) => ({ ...ALL, lane }));
     expect(await log.count(ranges, signal)).toEqual([999_996, 1]);

@@ -93,6 +93,7 @@ describePostgres('a guest in PostgreSQL', () => {
       useTables(connection),
       connection.records?.read('a', signal),
       connection.schedules?.read(['a'], signal),
+      connection.schedules?.runs?.append([], signal),
     ]);
     const created = await catalog();
     await admin(`drop schema nest_cluster cascade; ${documented('create table').join('')}`);
