@@ -5,7 +5,8 @@ import { spreadTextOf } from '../turns.mjs';
 import { LATENCY_MS, withSystems } from './main.mjs';
 import { ENV, runBacklog } from './queues.mjs';
 
-const BACKLOG = { warm: 3_000, measured: 1_500 };
+/** Timers are added in whole batches of 1,000. */
+const BACKLOG = { warm: 3_000, measured: 2_000 };
 const env = { CLUSTER_KEEP_RUNS_MS: '7d' };
 const SYSTEMS = [
   { title: 'PostgreSQL', engine: 'postgres' },
