@@ -13,7 +13,6 @@ import { green, type StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
 
 const PROGRAM = 'history-node.mjs';
-const TITLE = 'runs nothing again, and does not take the time of the old release for complete (H1, H2)';
 const scope = Scope.ofEachTest();
 jest.setTimeout(600_000);
 
@@ -59,24 +58,23 @@ async function expectRollback(settings: Record<string, string>): Promise<void> {
 }
 
 describePostgres('a rollback with a history on PostgreSQL', () => {
-  it(TITLE, async () => {
+  it('runs nothing again, and knows of the gap (H1, H2)', async () => {
     const { port } = scope.own(await PostgresServer.start());
     await expectRollback({ CLUSTER_ENGINE: urlOf(port), CLUSTER_SCHEDULES: 'indexed' });
   });
 });
 
 describeRedis('a rollback with a history on Redis', () => {
-  it(TITLE, async () => {
+  it('runs nothing again, and knows of the gap (H1, H2)', async () => {
     const { port } = scope.own(await startRedis());
     await expectRollback({ CLUSTER_ENGINE: `redis://127.0.0.1:${port}`, CLUSTER_SCHEDULES: 'indexed' });
   });
 });
 
 describe('a rollback with a history in a mesh', () => {
-  it(TITLE, async () =>
+  it('runs nothing again, and knows of the gap (H1, H2)', async () =>
     expectRollback({
       CLUSTER_SECRET: 'the secret of all six nodes of this test',
       CLUSTER_GOSSIP_PORT: String(await freePort()),
-    }),
-  );
+    }));
 });
