@@ -42,6 +42,16 @@ describe('LeaseMachine', () => {
     expect(grant).toMatchObject({ type: 'grant', grant: { until: 100 + timing.deadlineMs } });
   });
 
+  it('reads again if the event of a release has overtaken the answer to a read', () => {
+    const machine = new LeaseMachine(self, timing, () => 0);
+    const held = { type: 'read', lease: stored(other, 5, '1') } as const;
+    machine.step({ type: 'tick' }, at(0));
+    machine.step(held, at(0));
+    machine.step({ type: 'tick' }, at(timing.pollMs));
+    machine.step({ type: 'noticed', lease: givenBack(5, '2') }, at(timing.pollMs + 10));
+    expect(types(machine.step(held, at(timing.pollMs + 20)))).toContain('read');
+  });
+
   it('never acquires a lease if it is not a candidate', () => {
     const machine = new LeaseMachine({ ...self, candidate: false }, timing, () => 0);
     machine.step({ type: 'tick' }, at(0));

@@ -138,6 +138,9 @@ export class LeaseMachine {
     this.mustRead = !isKnown || this.mayBeOutdated;
     this.mayBeOutdated = false;
     if (!isKnown) return;
+    // The answer to a read may come after the event of a release, and would hide it until the next poll.
+    if (input.type === 'read' && input.lease?.holder && this.observed.lease?.isGivenBack)
+      this.mustRead ||= input.lease.token === this.observed.lease.token;
     // A write is only executed in the era that this node knows.
     const era = input.type === 'read' ? input.era : this.observed.era;
     this.observed.see(input.lease, now, era);
