@@ -41,6 +41,8 @@ export class RunKeeper implements RunHistory {
   /** The present keys of jobs, by their former ones. */
   private readonly renamed = new Map<string, string>();
   private readonly waiting = new Map<string, Waiting>();
+  /** The records to which this node writes the result of an attempt, until it knows the outcome. */
+  private readonly unanswered = new Set<string>();
   private flushing: Promise<void> = Promise.resolve();
   private nextFlush: Promise<void> | undefined;
   private flushedAt = -Infinity;
@@ -60,12 +62,21 @@ export class RunKeeper implements RunHistory {
     return this.waiting.size > 0;
   }
 
+  /** False while a record may have a run that the history lacks. */
+  get hasStoredAll(): boolean {
+    return !this.hasWaiting && this.unanswered.size === 0;
+  }
+
   /** Returns the `keepRunsMs` that applies to the method. */
   declareMethod({ key, formerKeys, isDisabled, keepRunsMs = this.options.keepRunsMs }: JobSettings): number {
     if (isDisabled || this.options.role !== 'member') return keepRunsMs;
     this.own.set(key, keepRunsMs);
     for (const former of formerKeys) this.renamed.set(former, key);
     return keepRunsMs;
+  }
+
+  isFormerKey(key: string): boolean {
+    return this.renamed.has(key);
   }
 
   /** The runs that end when a call deletes this record now. */
@@ -82,8 +93,10 @@ export class RunKeeper implements RunHistory {
     const runs = this.selectRuns(key, ended);
     if (runs.length === 0) return write();
     const written = write(this.log.isInUse ? runs.map(rowOfRun) : undefined);
+    if (runs.some(({ durationMs }) => durationMs !== null)) this.unanswered.add(key);
     written.then(
       ({ type, history }) => {
+        this.unanswered.delete(key);
         if (type !== 'done' || history === 'stored') return;
         if (history !== 'dropped') return this.enqueue(runs);
         this.raiseWarning(
@@ -99,6 +112,7 @@ export class RunKeeper implements RunHistory {
 
   /** Keeps runs that change no record. */
   keepRuns(key: string, ended: readonly EndedRun[]): void {
+    this.unanswered.delete(key);
     this.enqueue(this.selectRuns(key, ended));
   }
 

@@ -44,7 +44,7 @@ export class RunWriters {
 
   async leaveList(): Promise<void> {
     await this.keeper.flush();
-    if (!this.keeper.hasWaiting) await this.catalog.setWriter(this.cluster.self.incarnation, false);
+    if (this.keeper.hasStoredAll) await this.catalog.setWriter(this.cluster.self.incarnation, false);
   }
 
   async removeCrashed(): Promise<void> {
@@ -71,7 +71,8 @@ export class RunWriters {
   private restoreRuns({ method, since, keepMs }: MethodHistory): number {
     const now = this.clock.now();
     const record = this.records.readable(method);
-    if (record === undefined) return now;
+    // The record of a renamed job does not say under which name each run is kept.
+    if (record === undefined || this.keeper.isFormerKey(method)) return now;
     const past = historyOf(record);
     for (const { startedAt, attempt, result, error, ...run } of past)
       if (startedAt !== null && attempt !== null && startedAt >= Math.max(since[result] ?? 0, now - keepMs))
