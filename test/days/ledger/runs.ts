@@ -4,6 +4,7 @@ import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, remember, type Journal } from './journal.js';
 import { findEnd } from './rights.js';
+import { areTwoJobs } from './ticks.js';
 
 export type Run = Note<'began'> & {
   /** When its method or its process ended. */
@@ -57,7 +58,7 @@ export function* findOverlappingRuns(journal: Journal): Findings {
   for (const runs of groupRuns(journal).values())
     for (const [index, run] of runs.entries()) {
       const before = runs[index - 1];
-      if (before === undefined) continue;
+      if (before === undefined || areTwoJobs(journal, before, run)) continue;
       const evidence = { ...run, before: before.run };
       const isForgotten = journal.isForgotten(before.dueAt, before.at);
       if (before.overAt > run.at) {

@@ -94,7 +94,7 @@ export function* findRepeatedTicks(journal: Journal): Findings {
       yield {
         fault: `a tick of ${last.job} runs twice`,
         evidence: last,
-        excuse: isForgotten ? 'lostWrites' : undefined,
+        excuse: isForgotten ? 'lostWrites' : areTwoJobs(journal, first, last) ? 'newJob' : undefined,
       };
   }
 }
@@ -169,6 +169,19 @@ function findNewJobs(journal: Journal): Span[] {
       [runs.findLast((run) => run.pid < pid)?.dueAt ?? at, runs.find((run) => run.pid >= pid)?.at ?? at],
     ];
   });
+}
+
+/** The runs are of two names of a method, and a fault kept the nodes apart when the later name came up. */
+export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]): boolean {
+  const workers = journal.list('launched').filter(({ isApi }) => !isApi);
+  const [old, renamed] = workers.filter(({ pid }) =>
+    runs.some((run) => run.job === 'cleanup' && run.pid === pid),
+  );
+  const first = workers.find(({ methodRenames }) => methodRenames === renamed?.methodRenames);
+  if (!old || !first || old.methodRenames === first.methodRenames) return false;
+  return journal
+    .listDisturbances(first.at, journal.list('opened', first.pid)[0]?.at ?? first.at)
+    .some(({ pid }) => pid === old.pid || pid === first.pid);
 }
 
 function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | undefined {
