@@ -33,11 +33,12 @@ export class FailingCalls {
     this.streak = undefined;
   }
 
-  noteFailure(error: unknown): void {
+  /** `beganAt` counts from the second failure on, because calls that have waited for long may all fail together. */
+  noteFailure(error: unknown, beganAt = Infinity): void {
     if (!UNANSWERED.includes(codeOf(error))) return;
     const { streak, warnings, kind } = this;
     const at = this.runtime.mono();
-    const since = streak && at - streak.at < FORGOTTEN_MS ? streak.since : at;
+    const since = streak && at - streak.at < FORGOTTEN_MS ? Math.min(streak.since, beganAt) : at;
     this.streak = { since, at };
     // An outage that this node sees has its own warnings.
     if (
@@ -59,9 +60,16 @@ export class FailingCalls {
   };
 
   watch<Result>(call: Promise<Result>): Promise<Result> {
-    return call.then((result) => {
-      this.noteSuccess();
-      return result;
-    }, this.rethrow);
+    const beganAt = this.runtime.mono();
+    return call.then(
+      (result) => {
+        this.noteSuccess();
+        return result;
+      },
+      (error: unknown) => {
+        this.noteFailure(error, beganAt);
+        throw error;
+      },
+    );
   }
 }

@@ -75,8 +75,9 @@ export class RunKeeper implements RunHistory {
     return keepRunsMs;
   }
 
-  isFormerKey(key: string): boolean {
-    return this.renamed.has(key);
+  /** Whether this is the former or the present key of a renamed job. */
+  isRenamed(key: string): boolean {
+    return [...this.renamed].some((keys) => keys.includes(key));
   }
 
   /** The runs that end when a call deletes this record now. */

@@ -72,7 +72,7 @@ export class RunWriters {
     const now = this.clock.now();
     const record = this.records.readable(method);
     // The record of a renamed job does not say under which name each run is kept.
-    if (record === undefined || this.keeper.isFormerKey(method)) return now;
+    if (record === undefined || this.keeper.isRenamed(method)) return now;
     const past = historyOf(record);
     for (const { startedAt, attempt, result, error, ...run } of past)
       if (startedAt !== null && attempt !== null && startedAt >= Math.max(since[result] ?? 0, now - keepMs))
