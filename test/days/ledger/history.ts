@@ -94,6 +94,9 @@ function findKeptSince(
   result: string,
 ): number {
   const [code] = journal.list('launched', pid);
+  // The upgrade page asks to switch the history off before a rollback, which the days do not do.
+  if (code?.isFormer && journal.list('launched').some(({ isFormer, at }) => !isFormer && at < code.at))
+    return Infinity;
   const names: Record<string, string> = {
     report: `report${code?.renames}`,
     cleanup: `Cleanup.sweep${code?.methodRenames}`,

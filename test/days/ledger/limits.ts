@@ -52,7 +52,8 @@ export function* findUnguardedRuns(journal: Journal): Findings {
 function* findBursts(journal: Journal, calls: readonly (Note & { readonly since: number })[]): Findings {
   const sorted = calls.toSorted((one, other) => one.at - other.at);
   for (const [index, first] of sorted.entries()) {
-    let from = first.at;
+    // The limiter accepts an answer that comes up to one interval late, as after a change of the leader.
+    let from = Math.max(first.since, first.at - RATE.intervalMs);
     for (const [before, call] of sorted.slice(index, index + WINDOW).entries()) {
       if (journal.was('disturbed', call.since, call.at)) from = Math.min(from, call.since);
       const ms = call.at - from + 2 * measureSkew(journal, from, call.at) + measureSlack(journal);

@@ -94,7 +94,9 @@ export function* findCauselessMisses(journal: Journal): Findings {
     // A node that repeats the report of another does not know whether a run stands in.
     const isReplaced =
       report.isReplaced ||
-      journal.list('began').some((run) => run.job === job && run.dueAt > dueAt && run.dueAt <= at);
+      journal
+        .list('began')
+        .some((run) => run.job === job && run.dueAt > dueAt && run.dueAt <= at + measureSkew(journal, at));
     const isMerged =
       job !== 'timer' &&
       overdueMs >= journal.story.setup.periodMs &&
@@ -180,6 +182,7 @@ function isMoved(journal: Journal, { pid, at, abortedAt, run }: Run): boolean {
   return (
     exit?.how === 'stop' &&
     !isTimeout &&
+    abortedAt > at &&
     abortedAt >= journal.findStop(pid) &&
     abortedAt <= exit.at &&
     isSteady(journal, at, exit.at) &&

@@ -12,7 +12,8 @@ const wasLost = (start: string) => (journal: Journal) =>
 export const RARE_EVENTS: Readonly<Record<string, (journal: Journal) => boolean>> = {
   'a lock is lost': wasLost('import'),
   'a permit is lost': wasLost('export'),
-  'a rate limit refuses a call': wasRefused('CLUSTER_RATE_LIMITED'),
+  'a rate limit refuses a call': (journal) =>
+    journal.listRequests('tryQuote').some(({ result }) => result === false),
   'a request loses its node': wasRefused('CLUSTER_NODE_DOWN'),
   'a run times out': wasAborted('CLUSTER_CALL_TIMEOUT'),
   'a run loses its leader': wasAborted('CLUSTER_NOT_LEADER'),

@@ -1,5 +1,5 @@
 /** Work that is stuck or refused for long raises a warning, and each warning ends with its cause. */
-import { STATUS_MS, type Verb } from '../story/notes.js';
+import { STATUS_MS, type Call, type Verb } from '../story/notes.js';
 import { SERIES } from '../story/story.js';
 import { isOrdinaryRefusal } from './calls.js';
 import type { Excuse, Findings } from './finding.js';
@@ -15,8 +15,10 @@ const IDLE_MS = 100_000;
 const BEHIND_MS = 390_000;
 
 export function* findSilentRefusals(journal: Journal): Findings {
+  // A later call may succeed while an earlier one still waits.
+  const findEnd = ({ id }: Call): number => journal.outcomes.get(id)?.at ?? journal.end;
   for (const calls of groupBy(
-    journal.list('called'),
+    journal.list('called').toSorted((one, other) => findEnd(one) - findEnd(other)),
     ({ pid, verb }) => `${pid} ${KINDS[verb] ?? verb}`,
   ).values()) {
     let streak: number[] = [];
