@@ -88,8 +88,11 @@ it.each(['leader', 'follower'])(
   },
 );
 
+let released: string;
+beforeAll(() => void (released = programOfRelease('0.1.0c', PROGRAM)));
+
 it('takes over the entries of a release that had no list of processes', async () => {
-  const old = start({}, programOfRelease('0.1.0c', PROGRAM));
+  const old = start({}, released);
   await until('the release has a store', () => old.call('set', 'a', 1).then(() => true));
   const next = start();
   expect(await next.call('get', 'a')).toBe(1);

@@ -13,8 +13,10 @@ import {
 } from '@nest-cluster/core';
 
 class Jobs {}
-for (const { name, expression, workMs = 0, ...options } of JSON.parse(process.env.JOBS ?? '[]')) {
-  Jobs.prototype[name] = async ({ scheduledAt: at, missed, attempt, signal }) => {
+for (const { name, method = name, expression, workMs = 0, ...options } of JSON.parse(
+  process.env.JOBS ?? '[]',
+)) {
+  Jobs.prototype[method] = async ({ scheduledAt: at, missed, attempt, signal }) => {
     const report = (phase) => process.send({ tick: { job: name, at, missed, attempt, phase } });
     report('began');
     try {
@@ -25,8 +27,8 @@ for (const { name, expression, workMs = 0, ...options } of JSON.parse(process.en
       throw error;
     }
   };
-  const descriptor = Object.getOwnPropertyDescriptor(Jobs.prototype, name);
-  ClusterCron(expression, { name, ...options })(Jobs.prototype, name, descriptor);
+  const descriptor = Object.getOwnPropertyDescriptor(Jobs.prototype, method);
+  ClusterCron(expression, { name, ...options })(Jobs.prototype, method, descriptor);
 }
 class App {}
 Module({ imports: [ClusterModule.forRoot()], providers: [Jobs] })(App);

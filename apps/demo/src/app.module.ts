@@ -24,7 +24,7 @@ const isChaosAllowed = process.env['DEMO_CHAOS'] === '1';
 @Module({
   imports: [
     ScheduleModule.forRoot(),
-    ClusterModule.forRoot({ keepRunsMs: '1d' }),
+    ClusterModule.forRoot(process.env['CLUSTER_KEEP_RUNS_MS'] ? {} : { keepRunsMs: '1d' }),
     // The cluster logs its problems itself, so terminus does not log them again.
     TerminusModule.forRoot({ logger: false }),
     PrometheusModule.register({ defaultMetrics: { enabled: false } }),

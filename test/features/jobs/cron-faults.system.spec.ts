@@ -125,7 +125,8 @@ describe('scheduled jobs under faults', () => {
   });
 
   it('C1: run no instant twice when a rolling update changes the name of a job', async () => {
-    const job = { expression: '* * * * * *', missed: 'each' };
+    // With another method too, the new name would be another job.
+    const job = { method: 'run', expression: '* * * * * *', missed: 'each' };
     await Promise.all(NAMES.map((name) => start(name, [{ ...job, name: 'old' }])));
     await pass('old', 2);
     for (const name of NAMES) {
