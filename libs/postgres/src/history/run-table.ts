@@ -26,13 +26,17 @@ export class RunTable implements RunLog {
   }
 
   async append(runs: readonly RunRow[]): Promise<void> {
-    await this.runUnlessLocked(() => this.table.query(SQL.append, [this.cluster, listOfRuns([{ runs }])], true));
+    await this.runUnlessLocked(() =>
+      this.table.query(SQL.append, [this.cluster, listOfRuns([{ runs }])], true),
+    );
     this.isWritable = true;
   }
 
   async page({ lanes, name, from, before, limit }: RunPageQuery): Promise<readonly Uint8Array[]> {
     const values = [listOf(lanes), from, before, String(limit)];
-    const rows = await (name === undefined ? this.query(SQL.page, values) : this.query(SQL.pageOfName, [name, ...values]));
+    const rows = await (name === undefined
+      ? this.query(SQL.page, values)
+      : this.query(SQL.pageOfName, [name, ...values]));
     return rows.map(([bytes]) => bytesOf(String(bytes)));
   }
 
@@ -40,21 +44,38 @@ export class RunTable implements RunLog {
     return (await this.countUpTo(ranges, Infinity, signal)).map(({ count }) => count);
   }
 
-  async findExcess(ranges: readonly RunRange[], max: number, signal: AbortSignal): Promise<readonly (string | undefined)[]> {
-    return (await this.countUpTo(ranges, max + 1, signal)).map(({ count, before }) => (count > max ? before : undefined));
+  async findExcess(
+    ranges: readonly RunRange[],
+    max: number,
+    signal: AbortSignal,
+  ): Promise<readonly (string | undefined)[]> {
+    return (await this.countUpTo(ranges, max + 1, signal)).map(({ count, before }) =>
+      count > max ? before : undefined,
+    );
   }
 
   async prune(ranges: readonly RunRange[]): Promise<number> {
-    return Number((await this.query(SQL.prune, valuesOf(ranges, () => COUNTED_MAX)))[0]?.[0] ?? 0);
+    return Number(
+      (
+        await this.query(
+          SQL.prune,
+          valuesOf(ranges, () => COUNTED_MAX),
+        )
+      )[0]?.[0] ?? 0,
+    );
   }
 
   async deleteName(name: string, lanes: readonly string[]): Promise<number> {
     return Number((await this.query(SQL.deleteName, [name, listOf(lanes)]))[0]?.[0] ?? 0);
   }
 
-  private async countUpTo(ranges: readonly RunRange[], max: number, signal: AbortSignal): Promise<readonly Counted[]> {
+  private async countUpTo(
+    ranges: readonly RunRange[],
+    max: number,
+    signal: AbortSignal,
+  ): Promise<readonly Counted[]> {
     const all = ranges.map((range): Counted => ({ ...range, count: 0 }));
-    for (let total = COUNTED_MAX; total === COUNTED_MAX; ) {
+    for (let total = COUNTED_MAX; total === COUNTED_MAX;) {
       signal.throwIfAborted();
       total = 0;
       const values = valuesOf(all, ({ count }) => Math.min(max - count, COUNTED_MAX));
@@ -83,6 +104,12 @@ export class RunTable implements RunLog {
   }
 }
 
-function valuesOf<Range extends RunRange>(ranges: readonly Range[], limitOf: (range: Range) => number): readonly string[] {
-  return [...(['lane', 'from', 'before'] as const).map((field) => listOf(ranges.map((range) => range[field]))), listOf(ranges.map(limitOf))];
+function valuesOf<Range extends RunRange>(
+  ranges: readonly Range[],
+  limitOf: (range: Range) => number,
+): readonly string[] {
+  return [
+    ...(['lane', 'from', 'before'] as const).map((field) => listOf(ranges.map((range) => range[field]))),
+    listOf(ranges.map(limitOf)),
+  ];
 }

@@ -22,7 +22,10 @@ const REPLACEMENT = `on conflict (cluster, name, id) do update
 export function listOfRuns(writes: readonly { readonly runs?: readonly RunRow[] | undefined }[]): string {
   return listOf(
     writes.flatMap(({ runs = [] }, at) =>
-      runs.map(({ name, id, lane, replaces, bytes }) => `${at + 1},${name},${id},${lane},${Number(replaces)},${Buffer.from(bytes).toString('base64')}`),
+      runs.map(
+        ({ name, id, lane, replaces, bytes }) =>
+          `${at + 1},${name},${id},${lane},${Number(replaces)},${Buffer.from(bytes).toString('base64')}`,
+      ),
     ),
   );
 }
@@ -65,5 +68,7 @@ export const SQL = {
     order by id desc limit (select $5::text::bigint)) as page order by id desc`,
   count: `select place::text as place, count(*)::text as count, min(id) as last from (${inRanges('id', COUNTED_MAX)}) as counted group by counted.place`,
   prune: deletionOf(inRanges('ctid as address', DELETED_MAX)),
-  deleteName: deletionOf(`select ctid as address from ${TABLE} where ${OF_NAME} order by id limit ${DELETED_MAX}`),
+  deleteName: deletionOf(
+    `select ctid as address from ${TABLE} where ${OF_NAME} order by id limit ${DELETED_MAX}`,
+  ),
 };

@@ -61,7 +61,8 @@ export class ScheduleTable implements ScheduleIndex {
     let hasStoredRuns = this.runs.isWritable && writes.some(({ runs }) => runs);
     const send = async (part: readonly ScheduleWrite[]): Promise<readonly Row[]> => {
       try {
-        if (hasStoredRuns && part.some(({ runs }) => runs)) return await this.query(this.sqlWithHistory[kind], [...valuesOf(part), listOfRuns(part)]);
+        if (hasStoredRuns && part.some(({ runs }) => runs))
+          return await this.query(this.sqlWithHistory[kind], [...valuesOf(part), listOfRuns(part)]);
       } catch (error) {
         if (BLOCKED.includes(codeOf(error)) && part.length > 1) throw error;
         hasStoredRuns = this.runs.isWritable = false;
