@@ -13,6 +13,7 @@ import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import { findSharedEvent } from '../leadership/term-reports.js';
 
 /** Aborted work ends within this time, in milliseconds. */
 const STUCK_MS = 20_000;
@@ -46,7 +47,7 @@ export class HandlerWarnings {
       },
     });
     for (const type of ['leadershipAcquired', 'electionAcquired'] as const)
-      events.subscribe(type, (event) => this.watchStart(event), LABEL);
+      events.subscribe(type, (event) => this.watchStart(findSharedEvent(event)), LABEL);
     events.subscribe('electionLost', ({ election }) => this.watchEnd(election), LABEL);
     node.register('handler warnings', {
       opened: () => this.reviewHandlersSoon(),

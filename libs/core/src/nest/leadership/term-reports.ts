@@ -17,6 +17,8 @@ import type { LeaderTerm, TermHandler } from './leader-term.js';
 /** Longest time for which the handlers of ended work delay its next start, in milliseconds. */
 const CLEAN_UP_MS = 10_000;
 
+const sharedEvents = new WeakMap<object, object>();
+
 interface TermListener {
   acquired(signal: AbortSignal, call: ListenerCall): void;
   lost(reason: LossReason, call?: ListenerCall): void;
@@ -121,10 +123,17 @@ export class TermReports {
 
 /** All handlers share one event, so each gets a view of it that notes who reads the signal. */
 function watchSignal<Event extends object>(event: Event, handler: TermHandler): Event {
-  return new Proxy(event, {
+  const view = new Proxy(event, {
     get(target, name): unknown {
       if (name === 'signal') handler.hasSignal = true;
       return Reflect.get(target, name);
     },
   });
+  sharedEvents.set(view, event);
+  return view;
+}
+
+/** The event behind the view that a handler has got. The queues of the other handlers hold that one. */
+export function findSharedEvent<Event extends object>(view: Event): Event {
+  return (sharedEvents.get(view) as Event | undefined) ?? view;
 }
