@@ -96,6 +96,7 @@ describe('ClusterMetricsModule', () => {
     const text = await registry.metrics();
     expect(valueOf(text, 'cluster_cron_runs_total{name="report",result="done"}')).toBe('1');
     expect(valueOf(text, 'cluster_cron_runs_total{name="report",result="failed"}')).toBe('0');
+    expect(valueOf(text, 'cluster_cron_duration_seconds_count{name="report",result="done"}')).toBe('1');
     expect(valueOf(text, 'cluster_cron_missed_total{name="report"}')).toBe('0');
     // Manual runs have no instant.
     expect(valueOf(text, 'cluster_cron_delay_seconds_count')).toBe('0');

@@ -183,6 +183,23 @@ describe('the history beside indexed schedules', () => {
     await stage.cluster.advance(2_000);
   }
 
+  it('counts a full lane again only after it has grown (H3)', async () => {
+    await start(handlerWith());
+    const searches = [...stage.cluster.engine.connections].map(({ schedules }) =>
+      jest.spyOn(Object.assign(schedules!.runs!, { rowsMax: 100 }), 'findExcess'),
+    );
+    const countWholeReads = () =>
+      searches.flatMap(({ mock }) => mock.calls).filter(([, max]) => max === 100).length;
+    const seen = [];
+    for (const added of [1, 1, 1, 100, 1, 1, 1]) {
+      await scheduleMany(added);
+      await stage.cluster.advance(62_000);
+      seen.push(countWholeReads());
+    }
+    expect(seen).toEqual([0, 0, 1, 2, 2, 2, 3]);
+    expect((await tell({ limit: 1_000 })).length).toBeLessThanOrEqual(100);
+  });
+
   it('adds no request to a run, and does not change when it starts (H1)', async () => {
     const measure = async (keepRunsMs: number) => {
       await start(handlerWith({ keepRunsMs }));

@@ -49,7 +49,7 @@ export interface RunPageQuery extends Omit<RunRange, 'lane'> {
 
 /** The runs of one cluster. Only `append` may create a table; without one, the log is empty. No call may hold up the schedules for long. */
 export interface RunLog {
-  /** The cluster keeps at most this many rows in a lane. */
+  /** The cluster cuts a lane back to this many rows. */
   readonly rowsMax: number;
   /** Stores rows whose ids differ. Rejects if the engine refuses them, and says what to do. */
   append(rows: readonly RunRow[], signal: AbortSignal): Promise<void>;

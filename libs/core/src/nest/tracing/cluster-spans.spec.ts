@@ -10,6 +10,7 @@ import { Cluster } from '../cluster.js';
 import { ClusterModule } from '../cluster.module.js';
 import { ClusterCrons } from '../crons/cluster-crons.js';
 import { ClusterCron } from '../crons/declaring/cron.decorators.js';
+import { ClusterEvents } from '../events/cluster-events.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { LeaderOnly } from '../leadership/leader-only.decorator.js';
 import { ClusterLocks } from '../locks/cluster-locks.js';
@@ -152,5 +153,15 @@ describe('work that the leader does or decides', () => {
     const tick = await endedOnce('cron invoices');
     expect(tick.parent).toBeUndefined();
     expect(tick.attributes['nest_cluster.tick']).toMatch(/^invoices@\d{4}-/u);
+  });
+
+  it('an attempt that has ended names its trace', async () => {
+    const ended = jest.fn();
+    leader()
+      .get(ClusterEvents)
+      .subscribe('cronEnded', ({ run }) => ended(run.traceId));
+    await leader().get(ClusterCrons).run('invoices');
+    await until(() => ended.mock.calls.length > 0, 'an attempt has ended');
+    expect(ended).toHaveBeenLastCalledWith(expect.stringMatching(/^(?!0+$)[\da-f]{32}$/u));
   });
 });

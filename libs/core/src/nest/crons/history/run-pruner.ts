@@ -1,7 +1,7 @@
 /** Deletes old runs, by age and by number (H3). It follows the catalog, so it also cleans up after a method that was removed. */
 import { Inject, Injectable } from '@nestjs/common';
 import { RUN_RESULTS } from '@nest-cluster/protocol';
-import { firstRunIdAt, RUN_TIME_DIGITS } from '../../../ports/run-log.js';
+import { firstRunIdAt, RUN_TIME_DIGITS, type RunRange } from '../../../ports/run-log.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
@@ -12,8 +12,14 @@ import { RunLogAccess } from './run-log-access.js';
 import { laneOf } from './run-rows.js';
 import { listOfferedMs } from './run-search.js';
 
+/** The share by which a lane may exceed its limit. To find the excess, PostgreSQL reads the whole lane, which is too dear for each minute. */
+const SLACK = 0.02;
+
 @Injectable()
 export class RunPruner {
+  /** When this node last cut the lanes of each method to their limit. */
+  private readonly cutAt = new Map<string, number>();
+
   constructor(
     @Inject(RunCatalog) private readonly catalog: RunCatalog,
     @Inject(RunLogAccess) private readonly log: RunLogAccess,
@@ -25,6 +31,7 @@ export class RunPruner {
   /** Ends early when `goesOn` returns false. */
   async pruneAll(goesOn: () => boolean): Promise<void> {
     const { catalog, clock } = this;
+    for (const method of this.cutAt.keys()) if (catalog.find(method) === undefined) this.cutAt.delete(method);
     // The recent runs come first, because they must also go while the log fails.
     for (const { method } of catalog.list())
       await catalog.change(
@@ -41,9 +48,12 @@ export class RunPruner {
   }
 
   private async pruneLog({ method, keepMs }: MethodHistory, goesOn: () => boolean): Promise<void> {
-    const from = firstRunIdAt(this.clock.now() - keepMs);
+    const now = this.clock.now();
+    const from = firstRunIdAt(now - keepMs);
     const young = RUN_RESULTS.map((result) => ({ ...ALL_TIMES, lane: laneOf(method, result), from }));
-    const excess = await this.log.ask((log, signal) => log.findExcess(young, log.rowsMax, signal));
+    const excess = (await this.hasGrown(young, this.cutAt.get(method) ?? 0))
+      ? await this.log.ask((log, signal) => log.findExcess(young, log.rowsMax, signal))
+      : undefined;
     const old = young.map(({ lane }) => ({ ...ALL_TIMES, lane, before: from }));
     for (const [at, result] of RUN_RESULTS.entries()) {
       const [id, range] = [excess?.[at], old[at]];
@@ -53,6 +63,15 @@ export class RunPruner {
       range.before = firstRunIdAt(before);
     }
     await this.log.deleteAll((log, signal) => log.prune(old, signal), goesOn);
+    if (excess !== undefined && goesOn()) this.cutAt.set(method, now);
+  }
+
+  private async hasGrown(ranges: readonly RunRange[], since: number): Promise<boolean> {
+    const added = ranges.map((range) => ({ ...range, from: firstRunIdAt(since) }));
+    const excess = await this.log.ask((log, signal) =>
+      log.findExcess(added, Math.floor(SLACK * log.rowsMax), signal),
+    );
+    return excess?.some((id) => id !== undefined) ?? false;
   }
 
   /** The workers of a handler may be scaled to zero, while other nodes still cancel its schedules. */
