@@ -6,14 +6,12 @@ import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { listRuns, listSpecs, NOT_APPLICABLE, packShards } from './test-tiers.mjs';
+import { listRuns, listSpecs, NOT_APPLICABLE } from './test-tiers.mjs';
 
 /** @typedef {{ name: string, commit: string, hasFailed: boolean, seconds: number, skipped: string[] }} Result */
 
 const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
 const CHECK = 'npm run check';
-/** An interruption loses the work of at most one shard. */
-const SHARD_SECONDS = 600;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const file = join(root, 'test-results/gate.jsonl');
@@ -85,16 +83,14 @@ function runPending() {
   if (patterns.length > 0 && !names.some(isPending))
     throw new Error(`No file matches ${patterns.join(' or ')}`);
   if (isPending(CHECK)) runCheck();
-  const shards = tiers.flatMap(({ tier, runs }) => {
-    const pending = runs.filter(({ name }) => isPending(name));
-    const count = Math.min(pending.length, Math.ceil(packShards(pending, 1)[0].seconds / SHARD_SECONDS));
-    return packShards(pending, count).map((shard) => ({ tier, ...shard }));
-  });
-  for (const [at, { tier, runs }] of shards.entries())
-    runStep(`shard ${at + 1} of ${shards.length} (${tier})`, `node scripts/test.mjs ${tier}`, {
+  for (const { tier, runs } of tiers) {
+    const pending = runs.map(({ name }) => name).filter(isPending);
+    if (pending.length === 0) continue;
+    runStep(`${pending.length} files of the ${tier} tier`, `node scripts/test.mjs ${tier}`, {
       TEST_SHARD: '1/1',
-      TEST_GATE: JSON.stringify({ file, commit, names: runs.map(({ name }) => name) }),
+      TEST_GATE: JSON.stringify({ file, commit, names: pending }),
     });
+  }
 }
 
 /** Files that have not passed come last, because often only the end of a log is read. */

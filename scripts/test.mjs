@@ -22,10 +22,10 @@ import {
 } from './test-tiers.mjs';
 
 const CORES = availableParallelism();
-/** System tests wait half of the time, so they share the cores well. The others of one worker need the machine for themselves. */
-const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: 1 };
+/** System tests and long ones wait half of the time, so they share the cores well. */
+const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: CORES + 1 };
 const SLOWEST = 20;
-/** Shorter specs are not worth a line in the table of seconds, unless they have the machine for themselves. */
+/** Shorter specs are not worth a line in the table of seconds, unless they are of the long tier. */
 const NOTED_SECONDS = 10;
 const FAILURE_LINES = 12;
 const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], files: [] };
@@ -62,14 +62,17 @@ async function runJest(args, names = /(?:)/, env = {}) {
     failed: report.numFailedTests + report.numRuntimeErrorTestSuites || (code === 0 ? 0 : 1),
     failures: failuresOf(report),
     skipped: skippedIn(report, names),
+    blamesNoSpec: code !== 0 && report.numFailedTestSuites === 0,
     files: report.testResults.map((file) => ({
       path: pathOf(file.name),
-      // If Jest fails and blames no spec, none of them counts as passed.
-      hasFailed: file.status === 'failed' || (code !== 0 && report.numFailedTestSuites === 0),
       seconds: (file.endTime - file.startTime) / 1_000,
-      skipped: skippedIn({ testResults: [file] }, names),
     })),
   };
+}
+
+/** A long spec with a test that bounds time has the machine for itself. */
+function countWorkers({ path }) {
+  return tier === 'long' && readFileSync(join(root, path), 'utf8').includes(TIMED) ? 1 : WORKERS[tier];
 }
 
 /** Runs specs of one project that select their tests in the same way. */
@@ -78,16 +81,29 @@ async function runGroup(runs) {
   const list = join(mkdtempSync(join(reports, 'list-')), 'specs.json');
   writeFileSync(list, JSON.stringify(runs.map(({ path }) => join(root, path))));
   const names = patternFor(only);
+  const workers = countWorkers(runs[0]);
   const args = [
     `--selectProjects=${project}`,
-    `--maxWorkers=${WORKERS[tier]}`,
+    `--maxWorkers=${workers}`,
     `--testNamePattern=${names.source}`,
   ];
   const filter = `--filter=${join(root, 'scripts/test-filter.cjs')}`;
-  const result = await runJest([...args, filter], names, { SPEC_LIST: list });
+  const env = { SPEC_LIST: list, ...(workers > 1 && { TESTS_SHARE_CORES: String(workers) }) };
+  if (gate) {
+    const nameByPath = Object.fromEntries(runs.map(({ path, name }) => [join(root, path), name]));
+    env.GATE_RUN = JSON.stringify({
+      file: gate.file,
+      commit: gate.commit,
+      nameByPath,
+      pattern: names.source,
+    });
+    args.push('--reporters=default', `--reporters=${join(root, 'scripts/gate-reporter.mjs')}`);
+  }
+  const result = await runJest([...args, filter], names, env);
   const nameOf = (path) => runs.find((run) => run.path === path).name;
   const files = result.files.map(({ path, ...file }) => ({ name: nameOf(path), ...file }));
-  files.forEach(reportToGate);
+  // If Jest fails and blames no spec, none of them counts as passed.
+  if (result.blamesNoSpec) for (const file of files) reportToGate({ ...file, hasFailed: true, skipped: [] });
   return { ...result, files };
 }
 
@@ -95,7 +111,7 @@ function reportToGate(result) {
   if (gate) appendFileSync(gate.file, `${JSON.stringify({ ...result, commit: gate.commit })}\n`);
 }
 
-/** The long tier runs one spec at a time, so it takes the tests that have both marks. */
+/** The long tier takes the tests that have both marks. */
 function patternFor(mark) {
   const [timed, long] = [TIMED, LONG].map((text) => `[^]*${text.replace(/[()]/g, '\\$&')}`);
   if (mark === LONG) return new RegExp(`^${long}`);
@@ -136,7 +152,7 @@ async function runTier() {
     reportToGate({ name, hasFailed: false, seconds: 0, skipped: [skipped[at]] }),
   );
   const results = [{ ...NOTHING, skipped }];
-  const groupOf = ({ project, only }) => `${project} ${only}`;
+  const groupOf = (run) => `${run.project} ${run.only} ${countWorkers(run)}`;
   for (const group of new Set(runs.map(groupOf)))
     results.push(await runGroup(runs.filter((run) => groupOf(run) === group)));
   return results;
@@ -150,7 +166,7 @@ function packOnce() {
 
 /** Each command takes a file of any tier. Tests that the arguments leave out do not count as skipped. */
 async function runOwn() {
-  const args = WORKERS[tier] === 1 ? ['--runInBand', ...own] : own;
+  const args = ['timing', 'long'].includes(tier) ? ['--runInBand', ...own] : own;
   return [{ ...(await runJest(args)), skipped: [], files: [] }];
 }
 
@@ -167,7 +183,6 @@ function reportSeconds(seconds) {
   writeFileSync(SECONDS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
 }
 
-if (own.length === 0 && WORKERS[tier] > 1) process.env.TESTS_SHARE_CORES = String(WORKERS[tier]);
 const needsDisks =
   own.length > 0 ? own.some((part) => part.includes('disk')) : !['quick', 'virtual'].includes(tier);
 if (needsDisks) prepareSqlite();

@@ -70,7 +70,7 @@ function stopwatch(texts: Texts): string {
   }))`;
 }
 
-describe('the page with a lot of data', () => {
+describe('the page with a lot of data (timed)', () => {
   const stage = PageHarness.prepare();
   const ends: (() => Promise<void>)[] = [];
 

@@ -1,3 +1,5 @@
 import { testsMaliciousNode } from '../support/fuzz/malicious-node.js';
 
-testsMaliciousNode(600);
+describe('a cluster with a malicious node (timed)', () => {
+  testsMaliciousNode(600);
+});

@@ -37,7 +37,7 @@ describe('a node with a thousand management requests per second', () => {
     await cluster.stop();
   });
 
-  it('probes as fast as with the same load on another process', async () => {
+  it('probes as fast as with the same load on another process (timed)', async () => {
     const asked = cluster.node('n1@test');
     const nodes = [...cluster.nodes.values()];
     const p99s = { idle: [] as number[], elsewhere: [] as number[], here: [] as number[] };

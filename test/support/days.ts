@@ -32,7 +32,8 @@ export function runDays(
 /** Copies the days to where they import a release, and returns that folder. */
 export function copyDaysToRelease(version: string): string {
   const release = folderOfRelease(version);
-  const folder = join(release, 'days');
+  // Another worker may be running its own copy.
+  const folder = join(release, `days-${process.env['JEST_WORKER_ID']}`);
   cpSync(DAYS, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   // The engine in memory of 0.3.0 has no revisions that follow the clock.
