@@ -1,7 +1,7 @@
 // Bundles the programs that tests start most often. Node loads 2,000 files to start the demo. This takes twice as much CPU time as the rest
 // of its start.
 import { build } from 'esbuild';
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -34,7 +34,7 @@ const usualRequire = {
 
 /** Returns the folder of the bundles. */
 export async function bundlePrograms() {
-  await build({
+  const { outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [
       'apps/demo/dist/main.js',
@@ -54,6 +54,13 @@ export async function bundlePrograms() {
     banner: { js: COMMONJS },
     plugins: [usualRequire],
     logLevel: 'error',
+    write: false,
   });
+  await mkdir(folder, { recursive: true });
+  // Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end.
+  for (const { path, contents } of outputFiles) {
+    await writeFile(`${path}.${process.pid}`, contents);
+    await rename(`${path}.${process.pid}`, path);
+  }
   return folder;
 }
