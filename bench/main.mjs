@@ -62,7 +62,7 @@ const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   --only <pattern>   only these rows of runs, lone, bulk, ticks, repeat, timers, spread, crowd, stored, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
-  --profile          prints the costliest functions for runs, lone, bulk, timers, spread, application, calls, sharing, distant and redlock
+  --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
   --check            fails if a row costs ${WORSE} times as much as in a build beside it
   --write            replaces the figures in docs/benchmarks.md and in the README`;

@@ -1,6 +1,7 @@
 // What a history of runs adds to the cost of a run. The systems alternate in rounds.
 import pg from 'pg';
 import { median, micros } from '../figures.mjs';
+import { startProfiles } from '../profile.mjs';
 import { spreadTextOf } from '../turns.mjs';
 import { LATENCY_MS, withSystems } from './main.mjs';
 import { ENV, runBacklog } from './queues.mjs';
@@ -27,24 +28,26 @@ export async function benchHistory(options, row) {
       SYSTEMS.filter((each) => each.engine === engine),
       { ...options, builds: [] },
       { env: ENV, latencyMs: LATENCY_MS },
-      (systems) => compareSystems(systems, options.quick ? 3 : 5, row),
+      (systems) => compareSystems(systems, options, row),
     );
 }
 
-async function compareSystems(systems, rounds, row) {
+async function compareSystems(systems, { quick, profile }, row) {
   for (const system of systems) {
     await runBacklog(system, BACKLOG.warm);
     if (system.isFilled)
       for (const sql of [FILL, 'vacuum analyze nest_cluster.nest_cluster_runs', 'checkpoint'])
         await query(system, sql);
   }
+  const printProfiles = profile ? await startProfiles(systems) : undefined;
   const results = systems.map(() => ({ costs: [], statements: [] }));
-  for (let round = 0; round < rounds; round++)
+  for (let round = 0; round < (quick ? 3 : 5); round++)
     for (const [at, system] of systems.entries()) {
       const before = await countStatements(system);
       results[at].costs.push((await runBacklog(system, BACKLOG.measured)).cost);
       results[at].statements.push(((await countStatements(system)) - before) / BACKLOG.measured);
     }
+  await printProfiles?.();
   for (const [at, { costs, statements }] of results.entries())
     row(systems[at].title, {
       columns: {
