@@ -147,6 +147,21 @@ describe('a tick that is due during a deploy (C4, C12)', () => {
     expect(stage.ticks).toMatchObject([{ scheduledAt: hour, missed: 0 }]);
   });
 
+  it.each([
+    ['maintenance mode', 'true', {}],
+    ['its initial delay', 'false', { initialDelay: 2 * HOUR_MS }],
+  ])('stays pending if the job is enabled again, but waits for %s', async (_what, holdsWork, options) => {
+    await stage.start(() => job(HOURLY));
+    await deploy(job(HOURLY, { disabled: true }));
+    await passHour();
+    process.env['CLUSTER_HOLD_WORK'] = holdsWork;
+    await deploy(job(HOURLY, options)).finally(() => delete process.env['CLUSTER_HOLD_WORK']);
+    const hour = await passHour();
+    await deploy(job(HOURLY));
+    expect(stage.ticks).toMatchObject([{ scheduledAt: hour, missed: 0 }]);
+    expect(status()?.missed).toBe(1);
+  });
+
   it('runs late if only the nodes that never run the job were up', async () => {
     await stage.start((name) => job(HOURLY, { disabled: name !== 'shop@c' }));
     await stage.cluster.advance(5_000);

@@ -301,9 +301,14 @@ function completeTick(
   return withResult(record, { scheduledAt, node }, 'done', null, endedAt);
 }
 
+/** Returns the record of a job that was switched off until now. `instants`: those of the record's own expression. */
+export function switchOn(record: CronRecord, instants: Instants, now: number): CronRecord {
+  return withNewPlan({ ...timingOf(record), schedule: instants }, record, now);
+}
+
 /** Returns the record of a job that has another expression now, or is enabled again. */
 function withNewPlan(
-  plan: JobPlan,
+  plan: Timing & Pick<JobPlan, 'former'>,
   { disabledAt = Infinity, ...record }: CronRecord,
   now: number,
 ): CronRecord {

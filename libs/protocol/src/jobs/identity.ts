@@ -145,6 +145,11 @@ export function withKinds(record: CronRecord, offers: readonly NodeOffer[], now:
   return { ...next, ...(warnsOldNodes && { enabledOn: [] }) };
 }
 
+/** Whether a node has started with the job enabled since it was switched off. An older node was only cut off during that deploy. */
+export function isEnabledAgain({ disabledAt = Infinity }: CronRecord, offers: readonly NodeOffer[]): boolean {
+  return offers.some((offer) => isEnabled(offer) && offer.node.startedAt > disabledAt);
+}
+
 /** Returns the current state of a kind of nodes, or undefined if the job no longer waits for this kind. */
 function updateKind(
   base: string,

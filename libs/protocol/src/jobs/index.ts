@@ -19,6 +19,7 @@ export {
   hasPlan,
   historyOf,
   isLastAttempt,
+  switchOn,
   timingOf,
 } from './decide.js';
 export type * from './decide.js';

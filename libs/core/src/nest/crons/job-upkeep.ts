@@ -8,8 +8,10 @@ import {
   emptyRecord,
   isDistinctFrom,
   isEnabled,
+  isEnabledAgain,
   judgeRename,
   suspectRename,
+  switchOn,
   withKinds,
   withoutWait,
   type CronRecord,
@@ -29,6 +31,7 @@ import { JobPlacement } from './placing/job-placement.js';
 import { RecordCache } from './storing/record-cache.js';
 import { explainPredecessor, JobWarnings } from './reporting/job-warnings.js';
 import { idOf } from './storing/keys-and-encoding.js';
+import { readFormerInstants } from './timing/recurrence.js';
 
 const UPDATE_MS = 2_000;
 
@@ -155,7 +158,10 @@ export class JobUpkeep {
 
   /** Returns the record with the current kinds of nodes, or undefined if it needs no write. */
   private updateKinds(key: string, record: CronRecord): CronRecord | undefined {
-    const next = withKinds(record, this.placement.offersOf(key), this.clock.now());
+    const [offers, now] = [this.placement.offersOf(key), this.clock.now()];
+    // The runner would switch the job on too, but it may come much later, as after maintenance mode (R9).
+    const instants = isEnabledAgain(record, offers) && readFormerInstants(record);
+    const next = withKinds(instants ? switchOn(record, instants, now) : record, offers, now);
     const [is, was] = [next, record].map(({ kinds, disabledAt, enabledOn }) =>
       JSON.stringify([kinds, disabledAt, enabledOn]),
     );
