@@ -39,6 +39,7 @@ export class Acts {
     const { stage, fleet, users } = this;
     const { ms } = act;
     fleet.note({ type: 'act', deed: act.type, ms });
+    if ('who' in act && act.who === 'holder' && users.verbs.includes('deposit')) users.call('deposit');
     switch (act.type) {
       case 'suspend':
         for (const replica of fleet.replicas) this.faults.block(replica, ms);

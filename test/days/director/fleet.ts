@@ -15,6 +15,10 @@ const LOOK_MS = 100;
 /** The time between SIGTERM and SIGKILL, and the wait before a failed start is repeated. */
 const GRACE_MS = 30_000;
 const BACKOFF_MS = 5_000;
+const HOLDER_MS = 5_000;
+
+const takesLock = (note: Note): boolean =>
+  note.type === 'took' && note.right !== 'feed' && note.right !== 'prices';
 
 export class Fleet {
   code: Code = {
@@ -29,7 +33,7 @@ export class Fleet {
   private standingOrder: Order | undefined;
   /** The latest process of each machine. */
   private readonly byHost = new Map<number, Replica>();
-  private readonly watchers = new Set<(note: Note<'began'>, replica: Replica) => void>();
+  private readonly watchers = new Set<(note: Note, replica: Replica) => void>();
   private pids = 0;
   private hosts = 0;
 
@@ -104,6 +108,7 @@ export class Fleet {
 
   /** Undefined while no process runs. */
   async find(who: Target): Promise<Replica | undefined> {
+    if (who === 'holder') return (await this.findAuthor(HOLDER_MS, takesLock)) ?? this.replicas.at(-1);
     const runner = who === 'runner' ? await this.findRunner(this.story.setup.periodMs) : undefined;
     const { replicas } = this;
     const named =
@@ -114,15 +119,8 @@ export class Fleet {
   }
 
   /** Resolves as soon as a run begins; with a key, a run of that timer. */
-  async findRunner(patienceMs: number, key?: string): Promise<Replica | void> {
-    const runner = await new Promise<Replica | void>((resolve) => {
-      const watch = (note: Note<'began'>, replica: Replica): unknown =>
-        (key ?? note.key) === note.key && resolve(replica);
-      this.watchers.add(watch);
-      void this.stage.wait(patienceMs).then(() => resolve(void this.watchers.delete(watch)));
-    });
-    await this.stage.wait(0);
-    return runner;
+  findRunner(patienceMs: number, key?: string): Promise<Replica | void> {
+    return this.findAuthor(patienceMs, (note) => note.type === 'began' && (key ?? note.key) === note.key);
   }
 
   async waitFor(holds: () => boolean, patienceMs: number): Promise<boolean> {
@@ -131,11 +129,21 @@ export class Fleet {
     return holds();
   }
 
+  private async findAuthor(patienceMs: number, isWanted: (note: Note) => boolean): Promise<Replica | void> {
+    const author = await new Promise<Replica | void>((resolve) => {
+      const watch = (note: Note, replica: Replica): unknown => isWanted(note) && resolve(replica);
+      this.watchers.add(watch);
+      void this.stage.wait(patienceMs).then(() => resolve(void this.watchers.delete(watch)));
+    });
+    await this.stage.wait(0);
+    return author;
+  }
+
   private follow(replica: Replica, note: Note): void {
     this.journal.add(note);
     if (note.type === 'opened') replica.phase = 'open';
     if (note.type === 'status') replica.status = note;
-    if (note.type === 'began') for (const watch of this.watchers) watch(note, replica);
+    for (const watch of this.watchers) watch(note, replica);
     if (note.type !== 'exited') return;
     replica.phase = 'gone';
     void this.stage

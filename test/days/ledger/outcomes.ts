@@ -144,7 +144,9 @@ export function isRedeclared(journal: Journal, { job, dueAt, at }: Tick & Note):
   const launches = journal.list('launched').filter((launch) => launch.at <= at);
   if (job === 'cleanup') return launches.some(({ methodRenames }) => methodRenames > 0);
   if (job !== 'report') return false;
-  const recent = launches.filter(({ pid }) => journal.findExit(pid) >= dueAt);
+  // A job stays switched off while no worker is up.
+  const lastUp = launches.findLast(({ isApi, pid }) => !isApi && journal.findGreen(pid) < dueAt);
+  const recent = launches.filter((launch) => launch === lastUp || journal.findExit(launch.pid) >= dueAt);
   const isPaused = journal.listRequests('pause').some((call) => call.at <= at);
   return isPaused || recent.some(({ isDisabled }) => isDisabled) || launches.some(({ isHalved }) => isHalved);
 }

@@ -1,5 +1,6 @@
 /** What a campaign must have met. A rule proves nothing while its situation never arises. */
 import type { Journal } from './journal.js';
+import { findEnd } from './rights.js';
 import { listRuns } from './runs.js';
 
 const wasAborted = (code: string) => (journal: Journal) =>
@@ -12,6 +13,14 @@ const wasLost = (start: string) => (journal: Journal) =>
 export const RARE_EVENTS: Readonly<Record<string, (journal: Journal) => boolean>> = {
   'a lock is lost': wasLost('import'),
   'a permit is lost': wasLost('export'),
+  'a holder crashes with its lock': (journal) =>
+    journal
+      .list('took')
+      .some(
+        (grant) =>
+          grant.right === 'wallet' &&
+          journal.list('exited', grant.pid).some(({ at }) => at === findEnd(journal, grant)),
+      ),
   'a rate limit refuses a call': (journal) =>
     journal.listRequests('tryQuote').some(({ result }) => result === false),
   'a request loses its node': wasRefused('CLUSTER_NODE_DOWN'),

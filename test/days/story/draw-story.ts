@@ -40,7 +40,7 @@ function drawWeighted<Value>(...choices: readonly (readonly [number, Arbitrary<V
 const usual = drawWeighted([1, drawDuration(50, 2 * MINUTE)], [1, drawDuration(500, 20_000)]);
 /** Hours cost little only while no process runs. */
 const upToHours = drawWeighted([7, usual], [1, drawDuration(2 * MINUTE, 180 * MINUTE)]);
-const who = one<Target[]>('leader', 'leader', 'runner', 'runner', 0, 1, 2);
+const who = one<Target[]>('leader', 'leader', 'runner', 'runner', 0, 1, 'holder');
 const oneOrAll = fc.oneof(who, one('all'));
 const crash = fc.record({ type: one('crash'), who });
 const trouble = fc.record({

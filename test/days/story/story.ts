@@ -66,8 +66,8 @@ export interface Setup {
   readonly isUpdate: boolean;
 }
 
-/** `runner` is the next process that begins a run. A number counts through the processes. */
-export type Target = 'leader' | 'runner' | number;
+/** `runner` is the next process that begins a run, and `holder` the next that takes a lock. A number counts through the processes. */
+export type Target = 'leader' | 'runner' | 'holder' | number;
 /** A process that vanishes has lost its host, so nothing closes its connections. */
 export type Ending = 'stop' | 'kill' | 'vanish';
 export type Change = 'nothing' | 'name' | 'method' | 'expression' | 'disabled' | 'hold';

@@ -15,7 +15,7 @@ import {
   type ElectionAcquiredEvent,
   type LeadershipAcquiredEvent,
 } from '@nest-cluster/core';
-import { HttpException, Inject, Injectable } from '@nestjs/common';
+import { Get, HttpException, Inject, Injectable } from '@nestjs/common';
 import { ExternalContextCreator } from '@nestjs/core';
 import { RpcException } from '@nestjs/microservices';
 import { of, type Observable } from 'rxjs';
@@ -112,6 +112,7 @@ export class OfficeCalls implements Record<OfficeVerb, (call: Call) => unknown> 
       leadership.engine !== '' && leadership.guarantee !== 'best-effort',
       `the leadership has no guarantee: ${leadership.limits.join()}`,
     );
+    equal(await Promise.resolve(this.showTotal()), 2, 'a forwarded route lacks its last value');
     const peer = this.bus.handlersOf('name').at(-1) ?? cluster.self.name;
     equal(await cluster.call(peer, 'name', null), cluster.self.name, 'a call has a wrong sender');
     deepEqual(
@@ -126,8 +127,15 @@ export class OfficeCalls implements Record<OfficeVerb, (call: Call) => unknown> 
     );
   }
 
+  @Get()
+  @LeaderOnly({ forward: true })
+  showTotal(): Observable<number> {
+    return of(1, 2);
+  }
+
   @OnClusterMessage('echo.*')
-  echo({ topic, key, token }: ClusterMessage): unknown {
+  echo({ topic, key, token, isRequest }: ClusterMessage): unknown {
+    ok(isRequest, 'a request looks like a message');
     return [topic, key, token > 0];
   }
 
@@ -143,6 +151,7 @@ export class OfficeCalls implements Record<OfficeVerb, (call: Call) => unknown> 
       ['CLUSTER_CALL_FAILED', () => this.cluster.call(this.cluster.self.name, 'alarm', id)],
       ['CLUSTER_VALUE_INVALID', () => bus.ask('alarm', () => id)],
       ['CLUSTER_NO_HANDLER', () => bus.request(id % 2 ? LEADER : keyOf('any'), 'nothing')],
+      ['CLUSTER_NO_HANDLER', () => this.askClosingDesk(`desk-${id}`)],
       ['CLUSTER_HANDLER_FAILED', () => bus.request(LEADER, 'alarm')],
       ['CLUSTER_HANDLER_INVALID', () => this.forwardStream()],
     ];
@@ -152,6 +161,7 @@ export class OfficeCalls implements Record<OfficeVerb, (call: Call) => unknown> 
       ClusterError,
       'a wrong concurrency is accepted',
     );
+    throws(() => bus.handle('alarm', id as never), ClusterError, 'a handler that is no function is accepted');
     for (const [code, call] of mistakes)
       await Promise.resolve(call()).then(() => ok(false, `no ${code} is thrown`), allow(code));
     await this.throwOnLeader(id).catch((error: unknown) => {
@@ -172,6 +182,14 @@ export class OfficeCalls implements Record<OfficeVerb, (call: Call) => unknown> 
   @LeaderOnly({ forward: true })
   async throwOnLeader(id: number): Promise<void> {
     throw THROWN[id % THROWN.length]?.();
+  }
+
+  /** The only handler goes while the request is on its way. */
+  private askClosingDesk(topic: string): Promise<unknown> {
+    const close = this.bus.handle(topic, () => undefined);
+    const answer = this.bus.request(keyOf(topic), topic);
+    close();
+    return answer;
   }
 }
 
