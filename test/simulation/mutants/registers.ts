@@ -29,7 +29,7 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     file: 'registers/decider.js',
     find: 'if (this.context.config.leads(this.token))\n            operations.release',
     replace: 'if (true) operations.release',
-    also: { file: 'registers/leader.js', find: 'context.leader === undefined', replace: 'false' },
+    also: { file: 'registers/leader.js', find: '!mayHaveEnded', replace: 'true' },
     scenarios: ['pauses', 'suspends', 'oneWay'],
   },
   {

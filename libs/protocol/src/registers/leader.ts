@@ -44,9 +44,13 @@ type LeaderState =
   | (Term & { readonly type: 'deciding'; readonly decider: Decider });
 
 const IDLE: LeaderState = { type: 'idle' };
+/** For this time after a check of its lease, a leader executes operations without another one, in milliseconds. */
+const TRUSTED_MS = 500;
 
 export class RegisterLeader {
   private state: LeaderState = IDLE;
+  /** The monotonic time at which this node last found that it has the lease. */
+  private ledAt = 0;
 
   constructor(
     private readonly context: RegisterContext,
@@ -208,6 +212,7 @@ export class RegisterLeader {
     const { state, context } = this;
     if (state.type === 'deciding') return state.decider.review();
     if (state.type !== 'surveying' || !context.config.leads(state.token)) return;
+    this.ledAt = context.now.mono;
     const { token, term, survey } = state;
     const { finding } = survey;
     const { groups } = context.roster;
@@ -226,11 +231,17 @@ export class RegisterLeader {
     this.state = { type: 'paused', token, term, repeatAt: this.context.now.mono + REPEAT_MS };
   }
 
-  /** A further change might reach only some replicas before the survey of the successor (K7). */
+  /**
+   * A further change might reach only some replicas before the survey of the successor (K7). A process that was paused has not even
+   * heard of that successor, and would claim all ticks that it has run meanwhile.
+   */
   private pauseAfterTerm(): void {
     const { state, context } = this;
-    if (state.type === 'deciding' && context.leader === undefined && !context.config.leads(state.token))
-      this.pause(state);
+    const { mono } = context.now;
+    const mayHaveEnded = context.leader === undefined || mono >= this.ledAt + TRUSTED_MS;
+    if (state.type !== 'deciding' || !mayHaveEnded) return;
+    if (context.config.leads(state.token)) this.ledAt = mono;
+    else this.pause(state);
   }
 
   private collectStates(surveyed: Surveyed): void {

@@ -47,12 +47,15 @@ export class Operations {
   private readonly answers = new Fifo<Answer>();
   /** By the hash of a key: no entry was deleted after this version. */
   private readonly deletions = new Float64Array(DELETION_BUCKETS);
+  /** The version on which the last answer relied, or that at which the term began. */
+  private answered: number;
 
   constructor(
     private readonly context: RegisterContext,
     private readonly append: (change: RegisterChange) => void,
     private readonly answer: (to: Incarnation, id: number, outcome: RegisterOutcome) => void,
   ) {
+    this.answered = context.table.current.version;
     this.deletions.fill(context.table.current.version);
     for (const [key, register] of context.table.all)
       this.expiries.add(key, register, context.now.mono - context.table.ageOf(key));
@@ -136,6 +139,7 @@ export class Operations {
       caller = first.from;
       if (first.version > version) return;
       answers.shift();
+      this.answered = Math.max(this.answered, first.version);
       this.answer(first.from, first.id, first.outcome);
     }
   }
@@ -149,6 +153,9 @@ export class Operations {
 
   /** The term has ended. Operations that were executed may have been acknowledged or not. */
   end(): void {
+    const { answered, context } = this;
+    const end = context.table.current;
+    if (this.answers.size > 0 && answered < end.version) context.table.tail = { answered, end };
     for (let next = this.answers.shift(); next !== undefined; next = this.answers.shift())
       this.answer(next.from, next.id, UNKNOWN);
     for (const { from, id } of this.waiters.clear()) this.answer(from, id, NO_LEADER);

@@ -48,6 +48,8 @@ export class RegisterTable {
   readonly lockAges = new LockAges(() => this.mono());
   /** Grows whenever a lock may have ended without a `changed` effect. */
   gaps = 0;
+  /** This node stopped deciding at the position `end`, and none of its answers relied on a change after the version `answered`. */
+  tail: { readonly answered: number; readonly end: Position } | undefined;
 
   constructor(
     private readonly emit: (effect: Extract<RegisterEffect, { readonly type: 'changed' }>) => void,
@@ -62,6 +64,17 @@ export class RegisterTable {
   get current(): Position {
     invariant(this.position !== undefined, 'a replica that decides or follows has a state');
     return this.position;
+  }
+
+  /** The last changes of this state are this node's own, and it has told their callers that the outcome is unknown. */
+  get hasUnansweredChanges(): boolean {
+    return this.answeredPosition !== this.position;
+  }
+
+  /** The position without those changes. */
+  get answeredPosition(): Position | undefined {
+    const { position, tail } = this;
+    return tail && isSame(tail.end, position) ? { term: tail.end.term, version: tail.answered } : position;
   }
 
   /** The part of the time to live that has certainly passed, in milliseconds. */

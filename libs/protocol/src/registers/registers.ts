@@ -180,7 +180,8 @@ class Registers implements RegisterMachine {
         // A leader that steps down keeps its lease for a moment, and acknowledges what is under way.
         else if (input.leader !== undefined) leader.end();
         if (input.leader !== undefined && context.peers.has(input.leader)) {
-          replica.answerSurvey(input.leader, input.token);
+          // A leader of another branch would merge those changes. Its invitation shows whether that is necessary.
+          if (!context.table.hasUnansweredChanges) replica.answerSurvey(input.leader, input.token);
           for (const message of this.invitation.takeMessages(input.leader, input.token))
             this.receive(input.leader, message);
         }

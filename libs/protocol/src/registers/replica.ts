@@ -12,7 +12,7 @@
  */
 import { speaks, type Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
-import type { RegisterChange, RegisterMessageOf } from './message.js';
+import type { Lineage, RegisterChange, RegisterMessageOf } from './message.js';
 import { isSame, sizeOf, type Copied } from './register-table.js';
 import { absorbed, isForeign } from './lineage.js';
 import { LOCK_AGES_PROTOCOL } from './lock-ages.js';
@@ -91,7 +91,7 @@ export class RegisterReplica {
     if (!this.promiseTerm(from, term)) return;
     const { context, state } = this;
     // The leader must merge this state before it replaces it (V5).
-    if (isForeign(context.table, lineage)) return this.answerSurvey(from, term);
+    if (this.needsMergeWith(lineage)) return this.answerSurvey(from, term);
     // The state that is under way contains this version.
     if (state.type === 'fetching' && state.from === from && state.term === term) return;
     const { position } = context.table;
@@ -168,7 +168,7 @@ export class RegisterReplica {
     this.state = IDLE;
     const hasState = message.position.version > 0;
     if (context.awaitsLostState && !hasState) this.emptyTerm = message.term;
-    if (isForeign(context.table, message.lineage)) {
+    if (this.needsMergeWith(message.lineage)) {
       if (context.leader !== context.self) return;
       this.mergeState(state.parts, message);
       context.table.lockAges.stopCounting();
@@ -229,6 +229,15 @@ export class RegisterReplica {
   /** The disk has a later version. */
   onVersionStored(): void {
     this.owesAck = true;
+  }
+
+  /**
+   * A leader claims a tick while it is cut off, and the others recover and run that tick. In a merge, the claim would replace their
+   * record, or bring a finished schedule back. No caller relies on it, so it is dropped as after any other change of the leader (V11).
+   */
+  private needsMergeWith(other: Lineage | undefined): boolean {
+    const { answeredPosition: position, lineage } = this.context.table;
+    return isForeign({ position, lineage }, other);
   }
 
   private mergeState(
