@@ -240,6 +240,41 @@ describe('the history beside indexed schedules', () => {
     expect([runs, keptSince! > stage.ticks[0]!.at]).toEqual([[], true]);
   });
 
+  it.each(['start', 'end'])(
+    'warns of a fail-over that loses a run from its %s on, and no call (Q11, H2)',
+    async (lost) => {
+      await start(handlerWith());
+      const { cluster } = stage;
+      let finish = (): void => undefined;
+      stage.work = () => stage.ticks.length > 1 || new Promise<void>((resolve) => (finish = resolve));
+      await schedule('kept', 15_000);
+      await cluster.advance(lost === 'start' ? 12_000 : 18_000);
+      const failOver = cluster.engine.cutReplica();
+      await stage.until(() => stage.ticks.length > 0);
+      finish();
+      await cluster.advance(100);
+      failOver();
+      await cluster.advance(15_000);
+      expect(stage.warnings('CLUSTER_STORE_INCOMPLETE')).not.toEqual([]);
+      expect((await list()).keptSince).toBeGreaterThan(stage.ticks[0]!.at);
+    },
+  );
+
+  it('is not complete after a fail-over that keeps the record of a job, and loses its run (H2)', async () => {
+    await start(() => [[ClusterCron('0 0 1 6 *', { name: 'report', keepRunsMs: '1d' })]]);
+    // The second run waits for a second before it is stored.
+    for (let runs = 0; runs < 2; runs++) {
+      await stage.call((crons) => crons.run('report'));
+      await stage.cluster.advance(200);
+    }
+    const failOver = stage.cluster.engine.cutReplica();
+    await stage.cluster.advance(2_000);
+    failOver();
+    await stage.cluster.advance(15_000);
+    const { runs, keptSince } = await list();
+    expect([runs.length, keptSince! > stage.ticks[1]!.at]).toEqual([1, true]);
+  });
+
   it('takes the run of a job from its record if its node has crashed before it was stored (H2)', async () => {
     await start(() => [[ClusterCron('0 0 1 6 *', { name: 'report', keepRunsMs: '1d' })]]);
     const { engine, now } = stage.cluster;

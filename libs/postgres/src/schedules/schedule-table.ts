@@ -54,8 +54,10 @@ export class ScheduleTable implements ScheduleIndex {
   }
 
   async write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
+    // Each batch ends with a row without a handler, which no transaction shares.
     const areRuns = writes.every(
-      ({ expected, row }) => expected !== undefined && (row === null || row.state === 'running'),
+      ({ id, expected, row }) =>
+        expected !== undefined && (row === null || row.state === 'running' || id.startsWith('/')),
     );
     const kind = areRuns ? 'writeRuns' : 'write';
     let hasStoredRuns = this.runs.isWritable && writes.some(({ runs }) => runs);

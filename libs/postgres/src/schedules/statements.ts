@@ -46,7 +46,7 @@ export function inputOf(more: readonly string[] = []): string {
 
 /**
  * Executes the writes of `input`, and defines `written` with their ids. Only `on conflict` always uses the index. A transaction that only
- * relies on a schedule shares its key, which holds up a claim and a deletion, but no other write. `runs`: there are only those two kinds.
+ * relies on a schedule shares its key, which holds up a claim and a deletion, but no other write. `runs`: each write is locked as those two.
  */
 export function writesTo(table: string, kinds: 'runs' | 'all' = 'all'): string {
   const insert = `insert into ${table} (cluster, id, revision, queue, due, failing, bytes)
@@ -58,7 +58,7 @@ export function writesTo(table: string, kinds: 'runs' | 'all' = 'all'): string {
         select ctid from ${table} where cluster = $1::text and id = input.id and revision = input.expected
         for ${lock} skip locked) as stored where expected is not null and ${condition}`;
   const forAll = (sql: string): string => (kinds === 'all' ? sql : '');
-  return `held as materialized (${hold(`(state is null or state = 'running')`, 'update')}
+  return `held as materialized (${hold(kinds === 'runs' ? 'true' : `(state is null or state = 'running')`, 'update')}
         ${forAll(`union all ${hold(`state <> 'running'`, 'no key update')}`)}),
       deleted as (delete from ${table} where ctid = any(array(select address from held where bytes is null)) returning id),
       replaced as (${insert} from held where bytes is not null on conflict (cluster, id) do update

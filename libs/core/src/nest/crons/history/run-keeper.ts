@@ -200,12 +200,7 @@ export class RunKeeper implements RunHistory {
     try {
       for (let runs = findNext(); runs && this.log.isInUse; runs = findNext()) {
         const batch = runs.slice(0, BATCH_MAX);
-        await this.log.ask((log, signal) =>
-          log.append(
-            mergeRuns(batch).map(([, run]) => rowOfRun(run)),
-            signal,
-          ),
-        );
+        await this.log.append(mergeRuns(batch).map(([, run]) => rowOfRun(run)));
         runs.splice(0, batch.length);
       }
     } catch (error) {

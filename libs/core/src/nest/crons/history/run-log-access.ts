@@ -2,7 +2,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { answerWithin } from '../../../ports/abort.js';
-import { RUN_ID_CHARS, type RunLog } from '../../../ports/run-log.js';
+import { RUN_ID_CHARS, type RunLog, type RunRow } from '../../../ports/run-log.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { LocalNode } from '../../node/local-node.js';
@@ -44,6 +44,12 @@ export class RunLogAccess {
         cause,
       });
     }
+  }
+
+  /** A fail-over may lose these rows and nothing else, so a witness follows them (H2). */
+  async append(rows: readonly RunRow[]): Promise<void> {
+    await this.ask((log, signal) => log.append(rows, signal));
+    await this.index.witnessWrite();
   }
 
   /** Repeats a deletion until nothing is left. Resolves with the number of rows. */

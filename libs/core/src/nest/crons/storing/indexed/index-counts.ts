@@ -144,7 +144,7 @@ async function deleteFirst(requests: IndexRequests, query: DueQuery): Promise<nu
     requests.ask((index, signal) => index.due([query], signal)),
   );
   const outcomes = await Promise.all(
-    rows.map(({ id, revision }) => requests.write({ id, expected: revision, row: null }, false)),
+    rows.map(({ id, revision }) => requests.write({ id, expected: revision, row: null })),
   );
   return outcomes.filter(({ type }) => type === 'done').length;
 }

@@ -45,7 +45,6 @@ export interface IndexSettings {
 
 interface Waiting {
   readonly write: ScheduleWrite;
-  readonly isCall: boolean;
   readonly stored: StoredRecord | undefined;
   readonly deadline: number;
   readonly resolve: (outcome: WriteOutcome) => void;
@@ -120,13 +119,13 @@ export class IndexRequests {
     return (await this.reads.request(id)).get(id);
   }
 
-  /** `isCall`: the application waits for the write. `stored`: the record in its row, for `observe`. */
-  write(write: ScheduleWrite, isCall: boolean, stored?: StoredRecord): Promise<WriteOutcome> {
+  /** `stored`: the record in its row, for `observe`. */
+  write(write: ScheduleWrite, stored?: StoredRecord): Promise<WriteOutcome> {
     const { timeoutMs, checkWriter } = this.settings;
     return new Promise((resolve, reject) => {
       checkWriter();
       const deadline = this.timeouts.clock.mono() + timeoutMs;
-      this.waiting.push({ write, isCall, stored, deadline, resolve, reject });
+      this.waiting.push({ write, stored, deadline, resolve, reject });
       if (!this.isSending) void this.sendAll();
     });
   }
@@ -140,6 +139,14 @@ export class IndexRequests {
   async checkWitness(hasSchedules: boolean): Promise<void> {
     if (hasSchedules && !this.witness.isInUse) this.witness.noteSchedules();
     if (this.witness.isInUse) await this.inTurn(() => this.send([]));
+  }
+
+  /** Writes the witness after a write that was in no batch, so that its loss is reported too. */
+  witnessWrite(): Promise<void> {
+    return this.inTurn(() => {
+      this.witness.noteSchedules();
+      return this.send([]);
+    });
   }
 
   close(): void {
@@ -184,17 +191,16 @@ export class IndexRequests {
   private async send(batch: readonly Waiting[]): Promise<void> {
     const { witness } = this;
     const { refusals } = this.settings;
-    const hasCalls = batch.some(({ isCall }) => isCall);
-    if (hasCalls) witness.noteSchedules();
-    const own = hasCalls || batch.length === 0 ? witness.nextWrite(this.settings.runtime.wall()) : undefined;
-    const writes = [...batch.map(({ write }) => write), ...(own ? [own] : [])];
+    if (batch.length > 0) witness.noteSchedules();
+    const own = witness.nextWrite(this.settings.runtime.wall());
+    const writes = [...batch.map(({ write }) => write), own];
     const { results, storeRevision, hasStoredRuns } = await this.ask(
       (index, signal) => refusals.watchWrite(index.write(writes, signal)),
       'a schedule may have been written',
     );
     this.storeRevision = storeRevision;
-    if (own && results.at(-1) === true) witness.noteWritten();
-    else if (own && results.at(-1) === false) await this.repeatWitness(own.id);
+    if (results.at(-1) === true) witness.noteWritten();
+    else if (results.at(-1) === false) await this.repeatWitness(own.id);
     for (const [at, each] of batch.entries()) {
       const result = results[at];
       if (result instanceof Error) refusals.report(result.message);
@@ -214,7 +220,7 @@ export class IndexRequests {
     }
   }
 
-  /** A lost answer or a fail-over has changed the witness. It must be written before the calls of its batch are acknowledged. */
+  /** A lost answer or a fail-over has changed the witness. It must be written before the writes of its batch are acknowledged. */
   private async repeatWitness(id: string): Promise<void> {
     const { witness } = this;
     const repeat = async (index: ScheduleIndex, signal: AbortSignal): Promise<boolean> => {

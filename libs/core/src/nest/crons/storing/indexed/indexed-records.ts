@@ -40,7 +40,7 @@ export class IndexedRecords implements RecordStore {
     const [write, register] = this.prepare(key, record, revision, runs);
     const deadline = runtime.mono() + timeoutMs;
     for (let waitMs = HELD_MS.min; ; waitMs = Math.min(2 * waitMs, HELD_MS.max)) {
-      const send = (): Promise<WriteOutcome> => this.requests.write(write, purpose === 'call', register);
+      const send = (): Promise<WriteOutcome> => this.requests.write(write, register);
       const outcome = await (purpose === 'call' && waitMs > HELD_MS.min ? this.retries.run(send) : send());
       if (outcome.type === 'conflict') return { type: 'conflict', register: storedOf(outcome.current) };
       if (outcome.type === 'done') {
@@ -64,7 +64,7 @@ export class IndexedRecords implements RecordStore {
     const found = await requests.read(idOf(key));
     if (found?.revision !== revision) return;
     const row = unreadableRow(found.bytes, requests.nextRevision(), now + POSTPONED_MS);
-    await requests.write({ id: found.id, expected: found.revision, row }, false);
+    await requests.write({ id: found.id, expected: found.revision, row });
   }
 
   /** The records as a transaction of the application sees them. */

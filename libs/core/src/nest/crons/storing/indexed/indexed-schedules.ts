@@ -233,6 +233,11 @@ export class IndexedSchedules {
     return this.opened?.records.read(key);
   }
 
+  /** From then on, this node reports it if the engine loses what it has acknowledged so far. */
+  async witnessWrite(): Promise<void> {
+    await this.opened?.requests.witnessWrite();
+  }
+
   /** Asks the engine whether the schedules are in the index. */
   async readMarker(): Promise<boolean> {
     return (await this.opened?.records.readMarker()) === true;
@@ -364,7 +369,8 @@ export class IndexedSchedules {
     const { backend } = this;
     this.warnings.raise(
       'CLUSTER_STORE_INCOMPLETE',
-      `${backend} has lost schedules or cancellations in a restart, a fail-over or a restore: check its persistence, and make them again`,
+      `${backend} has lost schedules, cancellations or the records of runs in a restart, a fail-over or a restore, so the last runs may ` +
+        'repeat: check its persistence, and make the missing schedules and cancellations again',
       { about: 'schedules', lastsMs: LOST_MS },
     );
   }

@@ -1,11 +1,13 @@
 /**
- * Finds out that the engine has lost schedules (Q11), although no node has a copy to compare with. Each node has a row whose revision
- * counts its batches, and writes it last in each batch with a call of the application. An engine loses its latest writes first.
+ * Finds out that the engine has lost schedules or their runs (Q11), although no node has a copy to compare with. Each node has a row whose
+ * revision counts its batches, and writes it last in each of them. An engine loses its latest writes first.
  */
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
 
 /** The handler of these rows. The handler of a real schedule is never empty. */
 export const WITNESSES = '';
+/** The time in the row moves in steps of this many milliseconds, so that most writes change no index of the engine. */
+const STEP_MS = 60_000;
 
 export class WriteWitness {
   private readonly id: string;
@@ -32,7 +34,12 @@ export class WriteWitness {
   }
 
   nextWrite(now: number): ScheduleWrite {
-    const row = { revision: ++this.sent, state: 'waiting', dueAt: now, isFailing: false } as const;
+    const row = {
+      revision: ++this.sent,
+      state: 'waiting',
+      dueAt: now - (now % STEP_MS),
+      isFailing: false,
+    } as const;
     return { id: this.id, expected: this.stored, row: { ...row, bytes: Buffer.of() } };
   }
 
