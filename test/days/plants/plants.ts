@@ -1,5 +1,5 @@
 /**
- * Faults that the days must find, for most guarantees. Each replaces a text in a copy of the sources, where `PLANTED` is true
+ * Faults that the days must find, one or more for each guarantee. Each replaces a text in a copy of the sources, where `PLANTED` is true
  * if `DAYS_PLANT` names it. Paths begin in `libs`.
  */
 export interface Plant {
@@ -24,6 +24,27 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: 'watchLease(lease, () => PLANTED || abortIfLost())',
     fault: 'outlasts the term',
     seed: 247,
+  },
+  'a run does not wait for earlier writes': {
+    file: `${NEST}/crons/storing/record-cache.ts`,
+    from: 'async receiveWrites(key: string): Promise<void> {',
+    to: '$& if (PLANTED) return;',
+    fault: 'a run lacks the write',
+    seed: 2,
+  },
+  'a crashed run leaves no row': {
+    file: 'protocol/src/jobs/ended-runs.ts',
+    from: 'if (before?.run?.owner &&',
+    to: '$& !PLANTED &&',
+    fault: 'the history lacks a run',
+    seed: 14,
+  },
+  'the history hides its gaps': {
+    file: `${NEST}/crons/history/run-search.ts`,
+    from: 'history.since[result] ?? 0',
+    to: '(PLANTED ? 0 : ($&))',
+    fault: 'the history lacks',
+    seed: 11,
   },
   'dropped ticks emit no event': {
     file: `${NEST}/crons/running/cron-jobs.ts`,
@@ -150,6 +171,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: 'keys, PLANTED ? 1 : token, claim)',
     fault: 'does not grow',
     seed: 2,
+  },
+  'a lock outlives its holder for long': {
+    file: `${NEST}/locks/lock-options.ts`,
+    from: 'ttlMs = TTL_MS',
+    to: '$& * (PLANTED ? 10 : 1)',
+    fault: 'stays taken',
+    seed: 30,
   },
   'there is an extra permit': {
     file: `${NEST}/locks/lock-options.ts`,

@@ -204,7 +204,19 @@ function drawStories(
       options: isBacklog ? fc.oneof(options, retries) : options,
       setup: fc.noShrink(drawSetup(seed, backend, isBacklog)),
     })
-    .map(limitBacklog);
+    .map(limitBacklog)
+    .map((story) => (seed % 17 === 2 ? spreadRuns(story) : story));
+}
+
+/** Chance hardly ever gives a run to a node whose store lags, so some days begin like that. */
+function spreadRuns({ acts, recipes, options, setup }: Story): Story {
+  const needed = [...recipes, 'digest', 'timer', 'poll', 'entries'];
+  return {
+    acts: [{ type: 'link', who: 1, ms: 30_000 + (setup.seed % 1_000), thenMs: 20_000 }, ...acts],
+    recipes: RECIPES.filter((recipe) => needed.includes(recipe)),
+    options: { ...options, runOn: 'any' },
+    setup: { ...setup, size: 3 },
+  };
 }
 
 /** An evening is too short to run each tick of several hours. */
