@@ -45,8 +45,13 @@ export function idOfRun({
   return firstRunIdAt(startedAt) + attempt.toString(16).padStart(4, '0') + rest;
 }
 
+/** Hashes are the dearest part of a row, and the runs of a backlog share their method. */
+let lastHashed: { readonly method: string; readonly digest: string } | undefined;
+
 export function hashMethod(method: string): string {
-  return hash('sha1', method, 'base64url').slice(0, 12);
+  if (lastHashed?.method !== method)
+    lastHashed = { method, digest: hash('sha1', method, 'base64url').slice(0, 12) };
+  return lastHashed.digest;
 }
 
 export function laneOf(method: string, result: EndedRunResult): string {
