@@ -187,7 +187,8 @@ describeEngines(({ name, start, startCluster, optionsAt }) => {
   });
 
   it.concurrent(
-    'may be away, slow, or restart',
+    // A server must restart before the lease ends.
+    'may be away, slow, or restart (timed)',
     async () => {
       const servers = (await startCluster?.()) ?? [await start()];
       await all(servers, (server) => server.kill());

@@ -7,11 +7,15 @@ jest.setTimeout(600_000);
 const scope = Scope.ofEachTest();
 
 describeEngines(({ start, urlAt }) => {
-  it.each(['SIGTERM', 'SIGKILL'] as const)('scales to 1, 12, 1, 0 and 3 replicas by %s', async (signal) => {
-    const { port } = scope.own(await start());
-    const fleet = scope.own(new ReplicaFleet(urlAt(port)));
-    for (const count of [1, 12, 1, 0, 3]) await fleet.scaleTo(count, signal);
-    const reasons = new Set(fleet.facts('down').map(({ value }) => value));
-    expect([...reasons]).toEqual([signal === 'SIGTERM' ? 'left' : 'failed']);
-  });
+  // Twelve replicas use two cores up. With less, their queue for one lock is longer than a caller waits.
+  it.each(['SIGTERM', 'SIGKILL'] as const)(
+    'scales to 1, 12, 1, 0 and 3 replicas by %s (timed)',
+    async (signal) => {
+      const { port } = scope.own(await start());
+      const fleet = scope.own(new ReplicaFleet(urlAt(port)));
+      for (const count of [1, 12, 1, 0, 3]) await fleet.scaleTo(count, signal);
+      const reasons = new Set(fleet.facts('down').map(({ value }) => value));
+      expect([...reasons]).toEqual([signal === 'SIGTERM' ? 'left' : 'failed']);
+    },
+  );
 });

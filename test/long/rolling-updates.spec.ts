@@ -63,7 +63,13 @@ async function start(env: NodeJS.ProcessEnv): Promise<void> {
     else if (told.tick !== undefined) ticks.push(told.tick);
     else Object.assign(shop.told, told);
   });
-  await until('the new node is ready', async () => (await get(shop, 'ready')) === 'true');
+  await until('the new node is ready', async () => (await get(shop, 'ready')) === 'true').catch(
+    (cause: unknown) => {
+      throw new Error(`shop-${all.indexOf(shop)} is not ready:\n${shop.lines.slice(-30).join('\n')}`, {
+        cause,
+      });
+    },
+  );
   serving.push(shop);
 }
 
