@@ -41,11 +41,7 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
       .get(keyOf(run))
       ?.some((row) => isAttempt(journal, row, run) && results.includes(row.result));
     if (!found && results.every((result) => run.dueAt >= findKeptSince(journal, review, run, result)))
-      yield {
-        fault: 'the history lacks a run',
-        evidence: run,
-        excuse: journal.isForgotten(run.at, (end?.at ?? run.at) + STORED_MS) ? 'lostWrites' : undefined,
-      };
+      yield { fault: 'the history lacks a run', evidence: run };
   }
 }
 

@@ -68,7 +68,9 @@ export function* findAbandonedTicks(journal: Journal): Findings {
 export function* findHastyRetries(journal: Journal): Findings {
   const { backoffMs = BACKOFF_MS } = journal.story.options;
   for (const report of journal.list('failed')) {
-    const next = listAttempts(journal, report).find(({ attempt }) => attempt > report.attempt);
+    const next = listAttempts(journal, report).find(
+      ({ attempt, at }) => attempt > report.attempt && at >= report.at,
+    );
     if (next === undefined || isChanged(journal, report) || !isSteady(journal, report.dueAt, next.at))
       continue;
     if (journal.findStop(report.pid) <= next.at) continue;

@@ -81,6 +81,18 @@ export function* findLostTicks(journal: Journal): Findings {
 }
 
 export function* findRepeatedTicks(journal: Journal): Findings {
+  for (const [first, last] of listRepetitions(journal)) {
+    const isForgotten = journal.isForgotten(Math.min(first.dueAt, first.at), last.at);
+    yield {
+      fault: `a tick of ${last.job} runs twice`,
+      evidence: last,
+      excuse: isForgotten ? 'lostWrites' : areTwoJobs(journal, first, last) ? 'newJob' : undefined,
+    };
+  }
+}
+
+/** The first and the last run of each tick that has run more often than the events have announced. */
+export function* listRepetitions(journal: Journal): Iterable<[Note<'began'>, Note<'began'>]> {
   for (const notes of groupTicks(journal).values()) {
     const runs = notes.filter((note) => note.type === 'began');
     const [first, last] = [runs[0], runs.at(-1)];
@@ -89,13 +101,7 @@ export function* findRepeatedTicks(journal: Journal): Findings {
     const repeats = journal.story.options.guarantee === 'atMostOnce' ? 0 : announced;
     // Two calls may give a timer the same time, and the second may arrive after its run has begun. The data names the call.
     const asked = new Set(runs.map(({ data, isManual }) => data ?? isManual)).size;
-    const isForgotten = journal.isForgotten(Math.min(first.dueAt, first.at), last.at);
-    if (runs.length > asked + repeats)
-      yield {
-        fault: `a tick of ${last.job} runs twice`,
-        evidence: last,
-        excuse: isForgotten ? 'lostWrites' : areTwoJobs(journal, first, last) ? 'newJob' : undefined,
-      };
+    if (runs.length > asked + repeats) yield [first, last];
   }
 }
 

@@ -5,6 +5,7 @@ import { isOrdinaryRefusal } from './calls.js';
 import type { Excuse, Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 import { findLossOfVoters } from './lost-voters.js';
+import { listRepetitions } from './ticks.js';
 
 const LOSSES = ['CLUSTER_STORE_INCOMPLETE', 'CLUSTER_STORE_UNVERIFIED'];
 /** The success of one verb shows that another can work. */
@@ -85,7 +86,7 @@ export function* findLastingWarnings(journal: Journal): Findings {
   }
 }
 
-/** A node that has written an entry and still runs can tell that the engine has lost it. */
+/** A node that has written an entry or the record of a run, and still runs can tell that the engine has lost it. */
 export function* findSilentLosses(journal: Journal): Findings {
   if (journal.list('status').some(({ warnings }) => warnings.some((code) => LOSSES.includes(code)))) return;
   const kept = new Set([
@@ -97,6 +98,9 @@ export function* findSilentLosses(journal: Journal): Findings {
     if (isForgotten && !kept.has(call.key) && journal.findExit(call.pid) === Infinity)
       yield { fault: 'the engine loses an entry without a warning', evidence: call };
   }
+  for (const [first, last] of listRepetitions(journal))
+    if (journal.isForgotten(first.at, last.at) && journal.findExit(first.pid) === Infinity)
+      yield { fault: 'the engine loses a run without a warning', evidence: first };
 }
 
 /** The process ran for all this time, was green, and had no warning. */
