@@ -20,7 +20,7 @@ const UNANSWERED: readonly unknown[] = [
 ];
 
 export class FailingCalls {
-  /** The first and the last failure since the last success. */
+  /** When the oldest call began that has failed since the last success, and when the last one failed. */
   private streak: { readonly since: number; readonly at: number } | undefined;
 
   constructor(
@@ -33,15 +33,17 @@ export class FailingCalls {
     this.streak = undefined;
   }
 
-  /** `beganAt` counts from the second failure on, because calls that have waited for long may all fail together. */
+  /** `beganAt` counts, because calls that have waited for long may all fail together. A single failure raises no warning. */
   noteFailure(error: unknown, beganAt = Infinity): void {
     if (!UNANSWERED.includes(codeOf(error))) return;
     const { streak, warnings, kind } = this;
     const at = this.runtime.mono();
-    const since = streak && at - streak.at < FORGOTTEN_MS ? Math.min(streak.since, beganAt) : at;
+    const isRepeated = streak !== undefined && at - streak.at < FORGOTTEN_MS;
+    const since = Math.min(isRepeated ? streak.since : at, beganAt);
     this.streak = { since, at };
     // An outage that this node sees has its own warnings.
     if (
+      !isRepeated ||
       at - since < FAILING_MS ||
       warnings.list().some(({ code }) => code === 'CLUSTER_NOT_GREEN' || code === 'CLUSTER_ENGINE_FAILED')
     )
