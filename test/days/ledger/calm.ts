@@ -17,8 +17,18 @@ export function measureSlack({ story }: Journal): number {
 export function measureSkew(journal: Journal, from: number, to = from): number {
   return journal
     .list('skewed')
-    .filter(({ at, until }) => at <= to && until + RECOVERY_MS >= from)
+    .filter(({ at, until }) => at <= to && findRecovery(journal, until) >= from)
     .reduce((sum, { byMs }) => sum + Math.abs(byMs), 0);
+}
+
+/** When the nodes have had their time to recover, without a further disturbance. */
+function findRecovery(journal: Journal, since: number): number {
+  return journal
+    .list('disturbed')
+    .reduce(
+      (end, { at, until }) => (at <= end ? Math.max(end, until + RECOVERY_MS) : end),
+      since + RECOVERY_MS,
+    );
 }
 
 /** No fault has hit the network, the storage or a clock. */

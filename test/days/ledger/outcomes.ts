@@ -153,13 +153,13 @@ export function isRedeclared(journal: Journal, { job, dueAt, at }: Tick & Note):
   return isPaused || recent.some(({ isDisabled }) => isDisabled) || launches.some(({ isHalved }) => isHalved);
 }
 
-/** Another run or a retry of this job was under way while the tick waited. */
+/** Another run or a retry of this job was under way while the tick waited. A node may have crashed between its claim and the call. */
 function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean {
   const from = dueAt - measureSlack(journal);
   return [...groupTicks(journal).values()].some(
     (notes) =>
       notes[0]?.job === job &&
-      notes.some(({ at }) => at < until) &&
+      notes.some((note) => (note.type === 'interrupted' ? note.dueAt : note.at) < until) &&
       notes.some((note) => note.at >= from || ('isRepeated' in note && note.isRepeated)),
   );
 }

@@ -165,12 +165,16 @@ function findNewJobs(journal: Journal): Span[] {
   return workers.flatMap(({ methodRenames, at, pid }, index): Span[] => {
     if (methodRenames === (workers[index - 1]?.methodRenames ?? 0)) return [];
     const greenAt = journal.findGreen(pid);
-    const lastExit = Math.max(...workers.slice(0, index).map((old) => journal.findExit(old.pid)));
-    // No record of the rename can be written in an outage that lasts for the whole deploy.
-    const isUnrecorded = journal
-      .list('disturbed', 0)
-      .some((outage) => outage.how === 'outage' && outage.at <= at && outage.until >= lastExit);
-    if (lastExit > greenAt && !isUnrecorded) return [];
+    // No rename can be recorded while the storage or one of the two nodes is away.
+    const wasApart = (old: number): boolean =>
+      journal
+        .list('disturbed')
+        .filter(
+          (fault) => ['outage', 'cut', 'block'].includes(fault.how) && [0, old, pid].includes(fault.pid),
+        )
+        .some((fault) => fault.at <= greenAt && fault.until >= journal.findStop(old));
+    if (workers.slice(0, index).some((old) => journal.findExit(old.pid) > greenAt && !wasApart(old.pid)))
+      return [];
     return [
       [runs.findLast((run) => run.pid < pid)?.dueAt ?? at, runs.find((run) => run.pid >= pid)?.at ?? at],
     ];
