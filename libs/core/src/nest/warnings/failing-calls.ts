@@ -20,8 +20,8 @@ const UNANSWERED: readonly unknown[] = [
 ];
 
 export class FailingCalls {
-  /** When the oldest call began that has failed since the last success, and when the last one failed. */
-  private streak: { readonly since: number; readonly at: number } | undefined;
+  /** The first and the last failure since the last success, and when the last failed call began. */
+  private streak: { readonly since: number; readonly at: number; readonly beganAt: number } | undefined;
 
   constructor(
     private readonly kind: string,
@@ -33,17 +33,16 @@ export class FailingCalls {
     this.streak = undefined;
   }
 
-  /** `beganAt` counts, because calls that have waited for long may all fail together. A single failure raises no warning. */
+  /** `beganAt` counts from the second failure on, because calls that have waited for long may all fail together. */
   noteFailure(error: unknown, beganAt = Infinity): void {
     if (!UNANSWERED.includes(codeOf(error))) return;
     const { streak, warnings, kind } = this;
     const at = this.runtime.mono();
-    const isRepeated = streak !== undefined && at - streak.at < FORGOTTEN_MS;
-    const since = Math.min(isRepeated ? streak.since : at, beganAt);
-    this.streak = { since, at };
+    const waitedSince = streak && beganAt < streak.at ? Math.min(streak.beganAt, beganAt) : beganAt;
+    const since = streak && at - streak.at < FORGOTTEN_MS ? Math.min(streak.since, waitedSince) : at;
+    this.streak = { since, at, beganAt };
     // An outage that this node sees has its own warnings.
     if (
-      !isRepeated ||
       at - since < FAILING_MS ||
       warnings.list().some(({ code }) => code === 'CLUSTER_NOT_GREEN' || code === 'CLUSTER_ENGINE_FAILED')
     )
