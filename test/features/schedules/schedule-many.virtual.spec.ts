@@ -102,6 +102,19 @@ describe('scheduleMany()', () => {
     },
   );
 
+  it.each([
+    [{}, 'last'],
+    [{ if: 'absent' }, 'first'],
+  ] as const)('with %j runs a name that the list has twice once, with its %s data', async (options, data) => {
+    await start('engine', true);
+    stage.cluster.engine.fault = () => ({ delayMs: 30 });
+    const twice = { name: 'twice', delay: 0 };
+    const list = [{ ...twice, data: 'first' }, ...listOf(1_500), { ...twice, data: 'last' }];
+    await stage.call((crons) => crons.scheduleMany('mail', list, options));
+    await stage.cluster.advance(2_000);
+    expect(stage.ticks.map((tick) => tick.data)).toEqual([data]);
+  });
+
   it('follows a transaction', async () => {
     await start('engine', true);
     await stage.call((crons) => compareWithSingleCalls(crons, new MemoryTransaction()));

@@ -68,11 +68,16 @@ export class BulkCalls {
     const { handler, schedules } = call;
     const results = schedules.map((): boolean | undefined => undefined);
     const prefix = `${handlerKeyOf(handler)}/`;
-    const lastItems = new Map(schedules.map((schedule, index) => [schedule?.name, index]));
-    const isPending = (key: string): boolean => {
-      const index = key.startsWith(prefix) ? lastItems.get(key.slice(prefix.length)) : undefined;
+    // Each name is written once. Otherwise its first item could run before the next one is written, and the work would be done twice.
+    const chosen = new Map<string, number>();
+    for (const [index, schedule] of schedules.entries())
+      if (!call.keepsFirst || !chosen.has(schedule?.name)) chosen.set(schedule?.name, index);
+    const isUnwritten = (name: string): boolean => {
+      const index = chosen.get(name);
       return index !== undefined && results[index] === undefined;
     };
+    const isPending = (key: string): boolean =>
+      key.startsWith(prefix) && isUnwritten(key.slice(prefix.length));
     const waiting: Progress['waiting'] = [];
     const earlier = this.underWay;
     this.underWay = [...earlier, { isPending, waiting }];
@@ -84,11 +89,11 @@ export class BulkCalls {
       await this.check(call);
       // The other calls of this node must still be admitted.
       const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
-      for (const batch of listBatches(call, schedules.keys(), size)) {
+      for (const batch of listBatches(call, chosen.values(), size)) {
         const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
           (each) => each.status === 'rejected',
         );
-        const remaining = failure && schedules.filter((_, index) => results[index] === undefined);
+        const remaining = failure && schedules.filter(({ name }) => isUnwritten(name));
         if (remaining)
           throw new ScheduleManyError(failure.reason, remaining, schedules.length - remaining.length);
         for (const resume of waiting.splice(0)) resume();
@@ -96,7 +101,7 @@ export class BulkCalls {
       }
       return results.map(Boolean);
     } finally {
-      lastItems.clear();
+      chosen.clear();
       this.underWay = this.underWay.filter((other) => other.waiting !== waiting);
       for (const resume of waiting.splice(0)) resume();
     }
