@@ -10,13 +10,22 @@ export interface Gate {
   readonly options: { readonly waitMs?: unknown; readonly signal?: AbortSignal } | undefined;
   /** The key depends on the arguments, so another run may pass where this one waits. */
   readonly hasOwnKey: boolean;
+  readonly isRateLimit?: boolean;
 }
 
-/**
- * Waits until the signal aborts at most, and calls `open` just before the method. That throws if the method must not begin. A decorator
- * that waits again after the method calls `close` first.
- */
-export type GateWait = (signal: AbortSignal, open: () => void, close: () => void) => Promise<unknown>;
+/** What the run gives to a decorator that waits. */
+export interface GateControl {
+  /** These options replace those of the decorator. */
+  readonly limits: { readonly signal: AbortSignal; readonly waitMs?: number };
+  /** Called after the wait. If the run has to store that its wait is over, this resolves with the milliseconds that the write took. */
+  readonly confirm: () => Promise<number> | undefined;
+  /** Called after that, just before the method. It throws if the method must not begin. */
+  readonly open: () => void;
+  /** Called before the decorator waits again after the method. */
+  readonly close: () => void;
+}
+
+export type GateWait = (control: GateControl) => Promise<unknown>;
 export type PassGate = (gate: Gate, wait: GateWait) => Promise<unknown>;
 
 interface GatedCall {
@@ -42,14 +51,13 @@ export function findGatePass(wrapper: object, argument: unknown): PassGate | und
   if (call === undefined || call.declaration !== declarationOf(wrapper) || call.opened.has(wrapper))
     return undefined;
   return (gate, wait) =>
-    call.pass(gate, (signal, open, close) =>
-      wait(
-        signal,
-        () => {
-          open();
+    call.pass(gate, (control) =>
+      wait({
+        ...control,
+        open: () => {
+          control.open();
           call.opened.add(wrapper);
         },
-        close,
-      ),
+      }),
     );
 }

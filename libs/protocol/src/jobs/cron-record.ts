@@ -47,6 +47,8 @@ export interface HandlerPause {
   readonly since: number;
   /** When the pause ended; `Infinity` while it lasts. */
   readonly until: number;
+  /** The pauses before this one, oldest first. A schedule may not have passed them yet. */
+  readonly earlier?: readonly HandlerPause[] | undefined;
 }
 
 /** A time in which the cluster kept due ticks waiting, in milliseconds since 1970. */
@@ -103,6 +105,8 @@ export interface CronRun {
   readonly lateFrom?: number | null;
   /** This owner has begun to shut down. If it leaves before the run has ended, that is a move. */
   readonly leavingOwner?: string;
+  /** This owner still waits for the lock, permit or rate limit of the method, so its crash uses no attempt. */
+  readonly waitingOwner?: string;
   /** An earlier attempt has succeeded after its node was given up, so no further one follows. */
   readonly doneBy?: Pick<CronEnd, 'node' | 'endedAt'>;
 }
@@ -186,6 +190,8 @@ export interface CronRecord {
   readonly enabledOn?: readonly number[];
   /** In the record of a handler's pause, or of an imposed wait: when that began. It has ended at `upTo`. */
   readonly pausedAt?: number;
+  /** In the record of a handler's pause: the pauses before it, oldest first. */
+  readonly earlierPauses?: readonly HandlerPause[];
 }
 
 /** What is needed to confirm an undeclared rename, or to take it back. */

@@ -9,6 +9,7 @@
  *   cancelled                               delete it
  *   a run, its node is down or gave it up   run again; after the last attempt or `lateMs`, or with `atMostOnce`: record it as interrupted
  *   the same, an earlier attempt succeeded  record it as done
+ *   the same, its method still waited       postpone it
  *   the same, it threw or was postponed     run again after its delay
  *   the same, it never began and is late    count it as missed
  *   the same, and the job is paused         wait until it is resumed, or a manual run is requested
@@ -35,7 +36,14 @@ import type {
   RunEnd,
   ScheduleDefinition,
 } from './cron-record.js';
-import { findOldestTick, isPostponedTooLong, LATE_MAX_MS, ON_TIME_MS, postponeRun } from './imposed-waits.js';
+import {
+  findOldestTick,
+  hasWaitNote,
+  isPostponedTooLong,
+  LATE_MAX_MS,
+  ON_TIME_MS,
+  postponeRun,
+} from './imposed-waits.js';
 import {
   dropTicks,
   dueAtOf,
@@ -115,6 +123,8 @@ export function decide(
     if (record.isCancelled) return { type: 'write', record: null };
     if (run.doneBy)
       return { type: 'write', record: completeTick(withNextToken(record), run, run.doneBy, plan) };
+    if (hasWaitNote(run))
+      return { type: 'write', record: { ...withNextToken(record), run: postponeRun(run, { endedAt: now }) } };
     if (isPaused && !isRequested(record, run)) return wait(Infinity);
     const left = isLeaving(run) ? withMove(run, Math.min(run.lateFrom ?? now, now)) : run;
     return withQuarantine(plan, run, decideRetry(plan, record, left, now, by, reachedAt));
@@ -326,7 +336,10 @@ function withNewPlan(
 /** Ticks during the pause of a handler do not run later. One that was waiting before it still does. */
 function afterPause({ pause, schedule }: JobPlan, record: CronRecord): CronRecord {
   if (pause === undefined || record.upTo >= pause.until) return record;
-  return (schedule?.next(record.upTo) ?? 0) > pause.since ? { ...record, upTo: pause.until } : record;
+  let { upTo } = record;
+  for (const { since, until } of [...(pause.earlier ?? []), pause])
+    if (upTo < until && (schedule?.next(upTo) ?? 0) > since) upTo = until;
+  return upTo === record.upTo ? record : { ...record, upTo };
 }
 
 /** A pause holds back other repetitions. A run that crashes its node would otherwise crash one leader after the other. */
@@ -393,7 +406,7 @@ function decideRetry(
   by: Claimant,
   reachedAt: number,
 ): JobDecision {
-  const { retryAt, ...tick } = run;
+  const { retryAt, waitingOwner: _over, ...tick } = run;
   const noted =
     run.owner === null
       ? record

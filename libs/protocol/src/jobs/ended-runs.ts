@@ -1,5 +1,6 @@
 /** What a write of a record adds to the history of runs. Nothing here takes part in a decision. */
 import type { CronRecord, CronRun, JobChange, RunEnd, RunResult } from './cron-record.js';
+import { hasWaitNote } from './imposed-waits.js';
 
 /** What can become of work. */
 export const RUN_RESULTS = ['done', 'failed', 'interrupted', 'cancelled', 'missed'] as const;
@@ -60,7 +61,11 @@ export function runsOfEnd(record: CronRecord | undefined, end: RunEnd): readonly
 export function runsOfDecision(before: CronRecord | undefined, change: JobChange): readonly EndedRun[] {
   const { missed, record } = change;
   const runs: EndedRun[] = [];
-  if (before?.run?.owner && !isSameClaim(record?.run, before.run))
+  if (
+    before?.run?.owner &&
+    !isSameClaim(record?.run, before.run) &&
+    (hasCancelledRun(before) || !hasWaitNote(before.run))
+  )
     runs.push(describeClaim(before.run, hasCancelledRun(before) ? 'cancelled' : 'interrupted'));
   // A repeated report has the same times, so it adds nothing.
   if (missed) runs.push({ ...describeUnbegun('missed', missed.since, missed.since), missed: missed.count });
@@ -101,6 +106,7 @@ function hasCancelledRun({ isCancelled, run }: CronRecord): boolean {
   return isCancelled === true || run?.isCancelled === true;
 }
 
-function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {
+/** Whether both are the same attempt of the same node. */
+export function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {
   return one?.owner === other.owner && one.attempt === other.attempt && one.startedAt === other.startedAt;
 }

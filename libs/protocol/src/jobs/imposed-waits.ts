@@ -30,7 +30,11 @@ export function joinWaits(stored: ImposedWait | undefined, wait: ImposedWait): I
 }
 
 /** The run after its node has given up the claim without calling the method. Earlier releases take it for a retry that waits. */
-export function postponeRun(run: CronRun, { endedAt, refusedForMs }: RunEnd, plan?: JobPlan): CronRun {
+export function postponeRun(
+  run: CronRun,
+  { endedAt, refusedForMs }: Pick<RunEnd, 'endedAt' | 'refusedForMs'>,
+  plan?: JobPlan,
+): CronRun {
   const { startedAt, lateFrom = run.scheduledAt } = run;
   const next = { ...run, owner: null, attempt: run.attempt - 1, retryAt: endedAt + (refusedForMs ?? 0) };
   // Its node stops or has lost the job, so it is late only from now on, like any run that moves.
@@ -48,4 +52,9 @@ export function isPostponedTooLong(plan: JobPlan, run: CronRun, now: number): bo
   if (missed !== 'skip' || run.postponedAt === undefined) return false;
   // `skip` does not end the retries of a tick that was claimed in time, so a method with retries keeps that tick until the next one.
   return backoffMs === undefined || schedule.next(run.postponedAt) <= now;
+}
+
+/** Whether the method of this run cannot have begun. The note names its owner, because earlier releases copy it into their own claims. */
+export function hasWaitNote({ owner, waitingOwner }: CronRun): boolean {
+  return owner === waitingOwner;
 }

@@ -209,10 +209,10 @@ class Job implements JobMachine {
     return hasClaim ? this.beginRun(change, register) : this.decideNext(register);
   }
 
-  private beginRun({ claim: run, record }: JobChange, register: JobRegister | undefined): State {
-    if (run === undefined || record === null) return this.decideNext(register);
+  private beginRun({ claim: run }: JobChange, register: JobRegister | undefined): State {
+    if (run === undefined || register === undefined) return this.decideNext(register);
     this.waitedSince = undefined;
-    this.effects.push({ type: 'run', run, record });
+    this.effects.push({ type: 'run', run, record: register.record, revision: register.revision });
     return { type: 'running', run, register };
   }
 

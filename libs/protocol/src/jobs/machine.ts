@@ -70,8 +70,8 @@ export type JobEffect =
   | { readonly type: 'outdated'; readonly runs: readonly EndedRun[] }
   /** A quorum has stored this change. */
   | { readonly type: 'decided'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
-  /** Call the method. Ends with `ended`. */
-  | { readonly type: 'run'; readonly run: CronRun; readonly record: CronRecord }
+  /** Call the method. `revision` is that of the claim. Ends with `ended`. */
+  | { readonly type: 'run'; readonly run: CronRun; readonly record: CronRecord; readonly revision: number }
   /** Ask the method to stop. */
   | { readonly type: 'abort'; readonly reason: 'cancelled' | 'takenOver' | 'done' };
 

@@ -8,8 +8,12 @@ import {
   isWithdrawn,
   lateAfter,
 } from './decide.js';
-import { dropTicks, hasTick, withDueTicks } from './pending-ticks.js';
+import { isSameClaim } from './ended-runs.js';
+import { dropTicks, dueAtOf, hasTick, withDueTicks } from './pending-ticks.js';
 import type { Instants } from './cron-instants.js';
+
+/** The record of a handler's pause keeps so many earlier ones. */
+const PAUSES_MAX = 100;
 
 /**
  * `cancelled` means that the schedule is deleted. `running` means the same, and that its current run was asked to stop. `absent`
@@ -74,6 +78,21 @@ export function pausedRecord(record: CronRecord, now: number, instants?: Instant
   return noted === paused ? paused : { ...noted, upTo: now };
 }
 
+/** The record of a handler's new pause. `former` is that of its last one, whose ticks must stay dropped. */
+export function pausedHandlerRecord(former: CronRecord | undefined, now: number): CronRecord {
+  const empty = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now);
+  const earlier = former && [
+    ...(former.earlierPauses ?? []),
+    { since: former.pausedAt ?? 0, until: former.upTo },
+  ];
+  return {
+    ...empty,
+    isPaused: true,
+    pausedAt: now,
+    ...(earlier && { earlierPauses: earlier.slice(-PAUSES_MAX) }),
+  };
+}
+
 /**
  * Like `scheduledRecord`, for a run that makes its own successor. Its tick is still pending until it has ended (Q8). Undefined if another
  * call has cancelled or replaced the schedule meanwhile, or if the tick is over: the run must not undo that (Q2, Q4).
@@ -98,8 +117,9 @@ export function renewedRecord(
     former,
     after,
   );
-  const keepsPlan = definition.at === null && next.plan === record.plan;
-  return keepsPlan
+  const isUnchanged =
+    definition.at === null && next.plan === record.plan && definition.data === renewedFrom.data;
+  return isUnchanged
     ? { ...next, run: record.run }
     : { ...next, run: { ...record.run, isReplaced: true }, renewedFrom };
 }
@@ -121,4 +141,20 @@ export function leavingRecord(
 /** The record after a cancellation; null if it can be deleted at once. */
 export function cancelledRecord(record: CronRecord): CronRecord | null {
   return record.run?.owner ? { ...record, isCancelled: true } : null;
+}
+
+/** The record with or without the note that the method of this claim has not begun (C16). Undefined if the claim is over. */
+export function withWaitNote(record: CronRecord, claim: CronRun, isWaiting: boolean): CronRecord | undefined {
+  if (record.run === null || claim.owner === null || !isSameClaim(record.run, claim)) return undefined;
+  const { waitingOwner: _noted, ...run } = record.run;
+  return { ...record, run: isWaiting ? { ...run, waitingOwner: claim.owner } : run };
+}
+
+/**
+ * Whether a call has moved the only tick of the claimed record into the future. A replacement that is due does not count, because a name
+ * that is replaced faster than its lock is granted would never run.
+ */
+export function isMovedAhead(claimed: CronRecord, current: CronRecord, now: number): boolean {
+  const isReplaced = current.run !== null && isWithdrawn(current, current.run);
+  return typeof claimed.definition?.at === 'number' && isReplaced && dueAtOf(current) > now;
 }

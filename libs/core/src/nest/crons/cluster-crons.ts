@@ -4,6 +4,7 @@ import {
   cancelledRecord,
   ClusterError,
   emptyRecord,
+  pausedHandlerRecord,
   pausedRecord,
   scheduledRecord,
   STORE_DEFAULTS,
@@ -357,10 +358,7 @@ export class ClusterCrons<Schedules = unknown> {
           'CLUSTER_HANDLER_INVALID',
           `the handler ${handler} was not paused, because ${old} would go on running it; update nest-cluster on that node first`,
         );
-      if (record?.isPaused) return undefined;
-      const now = this.clock.now();
-      const empty = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now);
-      return { ...empty, isPaused: true, pausedAt: now };
+      return record?.isPaused ? undefined : pausedHandlerRecord(record, this.clock.now());
     });
   }
 

@@ -29,8 +29,9 @@ export function WithLock<Args extends never[]>(
     const chosen = typeof key === 'function' ? key(...(args as Args)) : key;
     if (!(locks instanceof ClusterLocks)) return runWithMock(locks, chosen, work, options);
     if (pass === undefined) return locks.run(chosen, work, options);
-    return pass({ options, hasOwnKey: typeof key === 'function' }, (signal, open, close) => {
-      const begin = async (): Promise<unknown> => {
+    return pass({ options, hasOwnKey: typeof key === 'function' }, ({ limits, confirm, open, close }) => {
+      const begin = async (lock: { readonly signal: AbortSignal }): Promise<unknown> => {
+        if (await confirm()) lock.signal.throwIfAborted();
         open();
         try {
           return await work();
@@ -38,7 +39,7 @@ export function WithLock<Args extends never[]>(
           close();
         }
       };
-      return locks.run(chosen, begin, { ...options, signal });
+      return locks.run(chosen, begin, { ...options, ...limits });
     });
   });
 }

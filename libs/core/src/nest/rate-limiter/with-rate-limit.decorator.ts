@@ -4,8 +4,11 @@ import { holdObservable } from '../application-call.js';
 import type { PassGate } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterRateLimiter } from './cluster-rate-limiter.js';
-import { rateRequestOf, type RateLimitOptions } from './rate-options.js';
+import { rateRequestOf, type RateLimitOptions, type RateRequest } from './rate-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
+
+/** A write of so many milliseconds is ordinary. It delays all runs alike, so they keep their distance. */
+const WRITE_MS = 100;
 
 const USE: ProviderUse<ClusterRateLimiter> = {
   decorator: '@WithRateLimit()',
@@ -32,10 +35,18 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
       const rate = typeof options === 'function' ? options(...(args as OptionArgs)) : options;
       if (gate === undefined) await limiter.take?.(chosen, rate);
       else
-        await gate({ options: rate, hasOwnKey: typeof key === 'function' }, async (signal, open) => {
-          await limiter.take?.(chosen, limiter instanceof ClusterRateLimiter ? { ...rate, signal } : rate);
-          open();
-        });
+        await gate(
+          { options: rate, hasOwnKey: typeof key === 'function', isRateLimit: true },
+          async ({ limits, confirm, open }) => {
+            const given = limiter instanceof ClusterRateLimiter ? { ...rate, ...limits } : rate;
+            await limiter.take?.(chosen, given);
+            const lateMs = await confirm();
+            // After a slow write, the runs of several slots would begin together (Z3).
+            if (lateMs && missesSlot(rateRequestOf(chosen, rate), lateMs))
+              await limiter.take?.(chosen, given);
+            open();
+          },
+        );
       const result = await work();
       if (!isObservable(result)) return result;
       // A turn cannot be lost, so this signal never aborts.
@@ -54,4 +65,8 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
 /** For objects that Nest did not instantiate, for example in a unit test. */
 export function bindRateLimiter(instance: object, limiter: Pick<ClusterRateLimiter, 'take'>): void {
   Object.assign(instance, { [USE.property]: limiter });
+}
+
+function missesSlot({ cost, rate }: RateRequest, lateMs: number): boolean {
+  return lateMs > Math.max(WRITE_MS, (cost * rate.turnMs) / 2);
 }

@@ -19,7 +19,7 @@ const NAMED_MAX = 5;
 /** A run that began so far in the future comes from a wrong clock, in milliseconds. */
 const AHEAD_MS = 10_000;
 const ANNOUNCED_WAIT =
-  'waiting for the lock, permit or rate limit of the method, or to run alone after several crashes. Check the holder of the lock, or raise the limit';
+  'waiting for the lock, permit or rate limit of the method, or to run alone after several crashes. Check the holder of the lock, or raise the limit. A method that hangs keeps its lock beyond timeoutMs, unless the lock has holdMaxMs';
 
 @Injectable()
 export class JobWarnings {

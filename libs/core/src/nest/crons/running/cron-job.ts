@@ -36,6 +36,8 @@ import { readWaits } from '../storing/wait-records.js';
 import { planReturn, type Refusal } from './refusals.js';
 import { WaitingRuns } from './waiting-runs.js';
 import type { JobListener, JobMethod, JobParts } from './job-parts.js';
+import { GatedClaim } from './gated-claim.js';
+import { HAS_GATE } from '../../method-gate.js';
 import { MethodCaller } from './method-caller.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { dataOf, handlerKeyOf, idOf } from '../storing/keys-and-encoding.js';
@@ -59,8 +61,6 @@ const TAKEOVER_MS = 2_000;
 const BLOCKED_MS = 5_000;
 /** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
 const REPORT_MS = 1_000;
-/** A tick counts as waiting for this time after it is due again, in milliseconds. That covers its next wait and rest. */
-const WAITING_MS = 65_000;
 
 export class CronJob {
   private readonly machine: SchedulerMachine;
@@ -267,7 +267,7 @@ export class CronJob {
     const hasPlace = this.parts.quarantine.takePlace(key, ms, patienceMs);
     const now = this.parts.clock.now();
     if (hasPlace) this.waiting.endWait(key);
-    else this.waiting.noteWait(key, now, now + WAITING_MS);
+    else this.waiting.noteWait(key, now, now);
     return hasPlace;
   }
 
@@ -459,13 +459,17 @@ export class CronJob {
 
   private async run(effect: Effect<'run'>): Promise<void> {
     const { name: key } = effect;
-    const run = new JobRun(this.parts.runtime);
+    const gated = this.method.declaration?.marks.has(HAS_GATE)
+      ? new GatedClaim(this.method, this.parts, this.waiting, effect)
+      : undefined;
+    const run = new JobRun(this.parts.runtime, gated);
     const ended = inCleanContext(() => this.work(run, effect));
     this.runs.set(key, { run, ended });
     const outcome = await ended;
     const call = run.measureCall();
     const refusedForMs = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
     run.stopWatch?.();
+    gated?.endWait();
     this.noteAwake(this.parts.runtime.mono());
     await this.parts.records.passWrites();
     this.runs.delete(key);
@@ -496,7 +500,7 @@ export class CronJob {
   ): Promise<number> {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
-    this.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs + WAITING_MS);
+    this.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs);
     await run.rest(restMs);
     return delayMs;
   }

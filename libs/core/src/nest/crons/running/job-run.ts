@@ -5,6 +5,7 @@ import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 import type { Gate, GateWait } from '../../method-gate.js';
+import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
 
 export interface RunOutcome {
@@ -39,7 +40,10 @@ export class JobRun {
   private waitedMs = 0;
   private rejectWait: ((error: unknown) => void) | undefined;
 
-  constructor(private readonly runtime: Runtime) {}
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly gated?: GatedClaim,
+  ) {}
 
   get isAborted(): boolean {
     return this.aborted !== undefined;
@@ -52,7 +56,7 @@ export class JobRun {
     return { durationMs: Math.round(this.runtime.mono() - calledAt - this.waitedMs), traceId, isCancelled };
   }
 
-  abort(result: 'moved' | 'interrupted' | 'failed', error: unknown): void {
+  abort(result: Exclude<RunResult, 'done'>, error: unknown): void {
     if (this.aborted !== undefined) return;
     this.aborted = { result, error };
     inCleanContext(() => this.controller.abort(error));
@@ -113,7 +117,18 @@ export class JobRun {
     this.isAtGate = true;
     this.refusal = undefined;
     if (waitMs === undefined) this.waitingSince = this.runtime.mono();
+    const longMs = this.gated?.beginWait(gate);
+    const limits = {
+      signal: given ? AbortSignal.any([given, signal]) : signal,
+      ...(longMs && { waitMs: longMs }),
+    };
     const open = (): void => {
+      const result = this.gated?.findWithdrawal();
+      if (result)
+        this.abort(
+          result,
+          new ClusterError('CLUSTER_STOPPED', 'the work was paused or moved to a later time'),
+        );
       signal.throwIfAborted();
       isOpen = true;
       this.isAtGate = false;
@@ -122,13 +137,25 @@ export class JobRun {
     // The release of a lock waits out an outage, and must not turn a success into a timeout.
     const close = (): void => void (this.waitingSince ??= this.runtime.mono());
     try {
-      return await wait(given ? AbortSignal.any([given, signal]) : signal, open, close);
+      return await wait({ limits, confirm: () => this.confirmClaim(), open, close });
     } catch (error) {
       if (!isOpen) this.refusal = { gate, error };
       throw error;
     } finally {
       this.endWait();
     }
+  }
+
+  private confirmClaim(): Promise<number> | undefined {
+    const since = this.runtime.mono();
+    return this.gated?.removeNote()?.then((isRemoved) => {
+      if (!isRemoved)
+        this.abort(
+          'postponed',
+          new ClusterError('CLUSTER_STOPPED', 'the beginning of the run could not be stored'),
+        );
+      return this.runtime.mono() - since;
+    });
   }
 
   private endWait(): void {
@@ -139,7 +166,7 @@ export class JobRun {
   private findPostponement(): RunOutcome | undefined {
     const { refusal, aborted } = this;
     if (refusal === undefined || aborted?.result === 'failed') return undefined;
-    if (aborted) return { result: 'postponed' };
+    if (aborted) return { result: aborted.result === 'notStarted' ? 'notStarted' : 'postponed' };
     return postponesRun(refusal) ? { result: 'postponed', refusal } : undefined;
   }
 

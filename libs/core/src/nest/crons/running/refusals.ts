@@ -1,5 +1,5 @@
 /** When a run asks again after the lock, permit or rate limit of its method has refused it. A long wait must cost the engine little. */
-import type { CronRun } from '@nest-cluster/protocol';
+import type { CronRun, JobPlan } from '@nest-cluster/protocol';
 import { codeOf } from '../../../ports/unknown-value.js';
 import type { Gate } from '../../method-gate.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
@@ -12,6 +12,7 @@ export interface Refusal {
 /** These errors are temporary. Others, such as an invalid key, fail the run. */
 const PASSING: readonly unknown[] = [
   'CLUSTER_LOCK_TAKEN',
+  'CLUSTER_LOCK_LOST',
   'CLUSTER_RATE_LIMITED',
   'CLUSTER_BUSY',
   'CLUSTER_MINORITY',
@@ -29,6 +30,8 @@ const REST_MS = { min: 5_000, max: 30_000 };
 const LEAD_MS = 15_000;
 /** The longest delay at the beginning of a wait, and at all, in milliseconds. The limit may be raised or reset meanwhile. */
 const DELAY_MS = { first: 60_000, max: 3_600_000 };
+/** The decorators wait so long by default, in milliseconds. */
+const WAIT_MS = 30_000;
 
 /** With `waitMs`, the application has asked for a failure. A shutdown ends the wait before that time. */
 export function postponesRun({ gate, error }: Refusal): boolean {
@@ -52,4 +55,20 @@ export function planReturn(
   const waitedMs = Math.min(Math.max(0, startedAt - postponedAt), DELAY_MS.max);
   const longestMs = Math.max(waitedMs, DELAY_MS.first);
   return { restMs: 0, delayMs: Math.ceil(Math.min(freeInMs + (random() * waitedMs) / 2, longestMs)) };
+}
+
+/**
+ * A refused run loses its position in the queue, so new runs could pass it forever. It therefore waits again for as long as it has waited
+ * so far. Undefined if the wait of the decorator applies, as it does wherever the application has limited the delay.
+ */
+export function planLongWait(
+  { options, isRateLimit, hasOwnKey }: Gate,
+  { startedAt, postponedAt = startedAt }: CronRun,
+  { lateMs, missed }: Pick<JobPlan, 'lateMs' | 'missed'>,
+): number | undefined {
+  if (options?.waitMs !== undefined || lateMs !== undefined || missed === 'skip') return undefined;
+  // Such a run rests in its place and asks often, which also lets it notice a raised limit.
+  if (isRateLimit && !hasOwnKey) return undefined;
+  const waitedMs = Math.min(Math.floor(startedAt - postponedAt), DELAY_MS.max);
+  return waitedMs > WAIT_MS ? waitedMs : undefined;
 }

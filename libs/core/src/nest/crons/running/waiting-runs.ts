@@ -2,15 +2,21 @@
 
 /** A sample is enough to find a long wait. */
 const SAMPLES_MAX = 100;
+/** A tick counts as waiting for this time after it is due again, in milliseconds. That covers its next wait and rest. */
+const WAITING_MS = 65_000;
 
 export class WaitingRuns {
+  /** The keys of the current runs that wait for longer than their decorator would. */
+  readonly long = new Set<string>();
+  /** Until this monotonic time, new runs are expected to wait, because a recent one had to. */
+  contendedUntil = -Infinity;
   private readonly waits = new Map<string, { readonly since: number; readonly until: number }>();
 
-  /** The note ends at `until`, because another node may begin the tick. */
-  noteWait(key: string, since: number, until: number): void {
+  /** The note ends soon after `dueAt`, because another node may begin the tick. */
+  noteWait(key: string, since: number, dueAt: number): void {
     const known = this.waits.get(key);
     if (known || this.waits.size < SAMPLES_MAX)
-      this.waits.set(key, { since: Math.min(since, known?.since ?? since), until });
+      this.waits.set(key, { since: Math.min(since, known?.since ?? since), until: dueAt + WAITING_MS });
   }
 
   endWait(key: string): void {

@@ -152,7 +152,13 @@ export class RecordCache {
   /** The last pause of a handler; undefined if there was none. */
   pauseOf(method: string): HandlerPause | undefined {
     const record = this.readable(pauseKeyOf(method));
-    return record && { since: record.pausedAt ?? 0, until: record.isPaused ? Infinity : record.upTo };
+    return (
+      record && {
+        since: record.pausedAt ?? 0,
+        until: record.isPaused ? Infinity : record.upTo,
+        earlier: record.earlierPauses,
+      }
+    );
   }
 
   /** The record as this node knows it. Throws if it cannot be read. */

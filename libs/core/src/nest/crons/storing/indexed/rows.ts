@@ -41,10 +41,10 @@ export function readableOf(row: IndexedSchedule): StoredRecord {
  * sorted by the tick that follows them.
  */
 function placeOf(record: CronRecord): number {
-  const { run, isCancelled, history, askedAt, nextAt } = record;
+  const { run, isCancelled, isPaused, history, askedAt, nextAt } = record;
   // A schedule for the time 0 is like any other that is due.
   if (!run?.owner) return Math.max(reviewAtOf(record), Number(askedAt === null && (nextAt ?? 1) <= 0));
   // The node of the interrupted attempt may still work on it.
   const isTakenOver = run.attempt > 1 && history?.[0]?.result === 'interrupted';
-  return isCancelled || isTakenOver || run.doneBy || run.isReplaced ? 0 : waitingSinceOf(record);
+  return isCancelled || isPaused || isTakenOver || run.doneBy || run.isReplaced ? 0 : waitingSinceOf(record);
 }

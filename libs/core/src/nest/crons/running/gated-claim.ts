@@ -1,0 +1,115 @@
+/**
+ * The claim of a run whose method waits for its lock or rate limit (C16). The record may change during that wait, and the node may crash.
+ * A last attempt therefore notes its wait in the record, and removes the note before its method begins. Other attempts save those writes.
+ */
+import {
+  isLastAttempt,
+  isMovedAhead,
+  isSameClaim,
+  withWaitNote,
+  type JobRegister,
+  type SchedulerEffect,
+} from '@nest-cluster/protocol';
+import type { Cancel } from '../../../ports/runtime.js';
+import type { Gate } from '../../method-gate.js';
+import type { JobMethod, JobParts } from './job-parts.js';
+import { planLongWait } from './refusals.js';
+import type { WaitingRuns } from './waiting-runs.js';
+
+/** A shorter wait is not noted, in milliseconds. It may be just the request for a lock that is free. */
+const NOTE_MS = 250;
+/** For so many milliseconds after a longer wait, the runs of its method note theirs at once. */
+const CONTENDED_MS = 5_000;
+const CONFLICTS_MAX = 10;
+
+export class GatedClaim {
+  private timer: Cancel | undefined;
+  /** Resolves with the register that has the note, or with undefined if the write has failed. */
+  private note: Promise<JobRegister | undefined> | undefined;
+  private isFirstGate = true;
+  /** `run()` lets a retry begin during a pause. */
+  private readonly ignoresPause: boolean;
+
+  constructor(
+    private readonly method: JobMethod,
+    private readonly parts: Pick<JobParts, 'records' | 'runtime' | 'clock'>,
+    private readonly waiting: WaitingRuns,
+    private readonly claimed: Extract<SchedulerEffect, { readonly type: 'run' }>,
+  ) {
+    this.ignoresPause = claimed.record.isPaused || this.isHandlerPaused;
+  }
+
+  private get isHandlerPaused(): boolean {
+    return this.parts.records.pauseOf(this.method.key)?.until === Infinity;
+  }
+
+  /** Returns the time that replaces the default `waitMs` of the decorator, if there is one. */
+  beginWait(gate: Gate): number | undefined {
+    const { method, waiting, isFirstGate } = this;
+    const { name: key, run } = this.claimed;
+    this.isFirstGate = false;
+    if (isLastAttempt(method.rules, run)) this.planNote();
+    // At a later gate the run may hold a lock. Where the keys differ, half of the places stay open to the other keys.
+    if (!isFirstGate || (gate.hasOwnKey && 2 * (waiting.long.size + 1) > method.concurrency))
+      return undefined;
+    const waitMs = planLongWait(gate, run, method.rules);
+    if (waitMs === undefined) return undefined;
+    waiting.long.add(key);
+    waiting.noteWait(key, run.postponedAt ?? run.startedAt, run.startedAt + waitMs);
+    return waitMs;
+  }
+
+  /** Resolves with false if another node may still find the note, so that the method must not begin. Undefined if there is no note. */
+  removeNote(): Promise<boolean> | undefined {
+    const { note } = this;
+    if (this.waiting.long.has(this.claimed.name)) this.waiting.endWait(this.claimed.name);
+    this.endWait();
+    this.note = undefined;
+    return note?.then(
+      async (noted) => noted !== undefined && (await this.writeNote(false, noted)) !== undefined,
+    );
+  }
+
+  /** How the run ends if a call has paused its work since the claim, or has moved it to a later time. Otherwise undefined. */
+  findWithdrawal(): 'notStarted' | 'postponed' | undefined {
+    const { name: key, run, record } = this.claimed;
+    const copy = this.parts.records.readable(key);
+    // The copy of this node may be older than the claim.
+    const known = copy && isSameClaim(copy.run, run) ? copy : record;
+    if (run.isManual || known.askedAt !== null) return undefined;
+    const isPaused = !this.ignoresPause && (known.isPaused || this.isHandlerPaused);
+    if (!isPaused && !isMovedAhead(record, known, this.parts.clock.now())) return undefined;
+    // A first attempt becomes a due tick again, to which `missed` and `threshold` apply. A later one becomes a retry that waits.
+    return run.attempt === 1 ? 'notStarted' : 'postponed';
+  }
+
+  endWait(): void {
+    this.timer?.();
+    this.timer = undefined;
+    this.waiting.long.delete(this.claimed.name);
+  }
+
+  private planNote(): void {
+    const { runtime } = this.parts;
+    if (runtime.mono() < this.waiting.contendedUntil) this.note ??= this.writeNote(true);
+    this.timer ??= runtime.background(NOTE_MS, () => {
+      this.waiting.contendedUntil = runtime.mono() + CONTENDED_MS;
+      this.note ??= this.writeNote(true);
+    });
+  }
+
+  /** Resolves with undefined if the claim is over, or if the outcome is unknown. */
+  private async writeNote(isWaiting: boolean, known?: JobRegister): Promise<JobRegister | undefined> {
+    const { name: key, run, record, revision } = this.claimed;
+    let current = known ?? { record, revision };
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+      const next = withWaitNote(current.record, run, isWaiting);
+      // The run is postponed after an error. If the error lasts, the next claim reports it.
+      const outcome =
+        next && (await this.parts.records.write(key, next, current.revision, 'claim').catch(() => undefined));
+      if (outcome?.register === undefined || outcome.type === 'done') return outcome?.register;
+      current = outcome.register;
+    }
+    return undefined;
+  }
+}
