@@ -66,7 +66,7 @@ describe.each([
       this.isConnected = false;
     }
 
-    private sleep(ms: number): Promise<void> {
+    sleep(ms: number): Promise<void> {
       return new Promise((resolve) => this.runtime.after(ms, resolve));
     }
   }
@@ -121,6 +121,34 @@ describe.each([
     for (const node of cluster.nodes) await node.stop();
     expect(open).toEqual({ polls: 0, mostPolls: 1, streams: 0 });
   });
+
+  function beginCalledWork(lastBatchMs: number): Promise<boolean> {
+    const feed = leader.get(Feed);
+    feed.lastBatchMs = 0;
+    return leadershipOf(leader).runAsLeader(async (signal) => {
+      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await feed.sleep(lastBatchMs);
+      return findLeaders().length > 0;
+    });
+  }
+
+  it.each(['a shutdown', 'stepDown()'])(
+    'L4: called work may need longer than a lease to end in %s',
+    async (cause) => {
+      const hasOverlapped = beginCalledWork(7_000);
+      if (cause === 'a shutdown') await leader.stop();
+      else leadershipOf(leader).stepDown();
+      expect(await cluster.finish(hasOverlapped)).toBe(false);
+      await cluster.eventually('a node leads', () => findLeaders().length > 0, 1_000);
+    },
+  );
+
+  if (election === undefined)
+    it('does not keep the cluster without a leader if called work ignores its signal', async () => {
+      const hasOverlapped = beginCalledWork(20_000);
+      leadershipOf(leader).stepDown();
+      expect(await cluster.finish(hasOverlapped)).toBe(true);
+    });
 
   it('does not keep the election without a leader if it ignores its signal', async () => {
     leader.get(Feed).lastBatchMs = 3_600_000;

@@ -28,8 +28,10 @@ export class LeaderTerm {
   private readonly running = new Map<LeaderWork, AbortController>();
   /** The running handlers of the start of this term. */
   readonly handlers = new Set<TermHandler>();
-  /** Called when the last of them has ended. */
-  handlersEnded: (() => void) | undefined;
+  /** The running work that only the lease keeps from overlapping with that of the next leader. */
+  private readonly guarded = new Set<LeaderWork>();
+  /** Called when the last of these handlers and pieces has ended. */
+  renewalsEnded: (() => void) | undefined;
   private over = false;
   private settled = false;
 
@@ -63,6 +65,10 @@ export class LeaderTerm {
     return this.hasCalledWork || this.hasHandlers;
   }
 
+  get needsRenewals(): boolean {
+    return this.hasHandlers || this.guarded.size > 0;
+  }
+
   get hasHandlers(): boolean {
     return this.handlers.size > 0;
   }
@@ -79,19 +85,28 @@ export class LeaderTerm {
   endHandler(handler: TermHandler): void {
     if (!this.handlers.delete(handler) || this.hasHandlers) return;
     if (this.settled) this.settle();
-    else this.handlersEnded?.();
+    else this.reviewRenewals();
   }
 
-  begin(): LeaderWork {
+  begin(needsRenewals: boolean): LeaderWork {
     const controller = new AbortController();
     const work = new LeasedWork(this.token, controller, () => this.review());
     this.running.set(work, controller);
+    if (needsRenewals) this.guarded.add(work);
     return work;
   }
 
   finish(work: LeaderWork): void {
     this.running.delete(work);
     this.settle();
+    if (this.guarded.delete(work)) this.reviewRenewals();
+  }
+
+  /** Lets the lease expire although called work still runs. */
+  abandonCalledWork(): void {
+    if (this.guarded.size === 0) return;
+    this.guarded.clear();
+    this.reviewRenewals();
   }
 
   /** Aborts running work before the lease expires, because a renewal is overdue. */
@@ -119,6 +134,10 @@ export class LeaderTerm {
     this.end(why);
     this.settled = true;
     this.settle();
+  }
+
+  private reviewRenewals(): void {
+    if (!this.settled && !this.needsRenewals) this.renewalsEnded?.();
   }
 
   private settle(): void {

@@ -21,7 +21,7 @@ import { currentWork, runWork } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
-import { TermReports } from './term-reports.js';
+import { CLEAN_UP_MS, TermReports } from './term-reports.js';
 import type { ListenerCall } from '../events/cluster-events.js';
 import { TextLogger } from '../text-logger.js';
 import { HOLDS_WORK } from './holds-work.js';
@@ -252,7 +252,8 @@ export abstract class Leadership {
     if (term === undefined || term.isClosed || !this.isLeader()) return { isDone: false };
     // Checked last: the held lease must belong to this token.
     if (provider?.token() !== term.token) return { isDone: false };
-    const piece = term.begin();
+    // The record of a job keeps its runs apart, so the other jobs need not wait for one.
+    const piece = term.begin(kind !== 'run');
     if (isCall) this.calls++;
     const finish = (): void => {
       if (isCall) this.calls--;
@@ -351,7 +352,7 @@ export abstract class Leadership {
     const cancelLimit = limitDeafHandlers(this.unsettled, timeoutMs, this.logger, this.runtime);
     await workEnded(this.unsettled, timeoutMs, this.logger, this.runtime);
     cancelLimit();
-    if (this.term?.hasHandlers) this.provider?.stepDown();
+    if (this.term?.needsRenewals) this.provider?.stepDown();
   }
 
   /** @internal Ends the term, because the provider has failed. */
@@ -459,9 +460,16 @@ export abstract class Leadership {
     if (term.isOver) return;
     term.end(why);
     this.renewals.stop();
-    if (!term.hasHandlers) return provider.stepDown();
-    // A provider that has stepped down renews nothing, and the lease may be shorter than the last batch of a handler.
-    term.handlersEnded = () => provider.stepDown();
+    if (!term.needsRenewals) return provider.stepDown();
+    // A provider that has stepped down renews nothing, and the lease may be shorter than the last batch of the work.
+    const cancelLimit = this.runtime.background(
+      CLEAN_UP_MS,
+      () => this.isEndingWork || term.abandonCalledWork(),
+    );
+    term.renewalsEnded = () => {
+      cancelLimit();
+      provider.stepDown();
+    };
     this.reports?.reportEnd('steppedDown');
   }
 }

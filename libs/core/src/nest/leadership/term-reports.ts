@@ -14,8 +14,8 @@ import type { ListenerCall } from '../events/cluster-events.js';
 import { settlesWithin } from '../with-timeout.js';
 import type { LeaderTerm, TermHandler } from './leader-term.js';
 
-/** Longest time for which the handlers of ended work delay its next start, in milliseconds. */
-const CLEAN_UP_MS = 10_000;
+/** Longest time for which aborted work and its handlers delay the next start, in milliseconds. */
+export const CLEAN_UP_MS = 10_000;
 
 const sharedEvents = new WeakMap<object, object>();
 
