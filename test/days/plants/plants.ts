@@ -132,8 +132,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a lease is released before its work ends': {
     file: `${NEST}/leadership/leader-term.ts`,
-    from: 'this.settled && !this.isWorking',
-    to: '$& || (this.settled && !this.hasHandlers && PLANTED)',
+    from: 'this.running.set(work, controller);',
+    to: "$& if (PLANTED) controller.signal.addEventListener('abort', () => this.finish(work));",
     fault: 'before the work of the last one',
     seed: 37,
   },

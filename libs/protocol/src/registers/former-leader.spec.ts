@@ -39,11 +39,10 @@ function meet(leader: RegisterNode): void {
   cluster.pass(200);
 }
 
-function expectEverywhere(values: Record<string, string>): void {
-  for (const { machine } of cluster.alive)
-    expect(Object.fromEntries(Array.from(machine.registers, ([key, { value }]) => [key, value]))).toEqual(
-      values,
-    );
+function readReplicas(): Record<string, string>[] {
+  return cluster.alive.map(({ machine }) =>
+    Object.fromEntries(Array.from(machine.registers, ([key, { value }]) => [key, value])),
+  );
 }
 
 describe.each(['follows', 'leads again'])('a former leader that %s', (role) => {
@@ -54,7 +53,7 @@ describe.each(['follows', 'leads again'])('a former leader that %s', (role) => {
     claimBoth();
     recoverAndRunBoth();
     meet(next());
-    expectEverywhere({ job: 'done' });
+    expect(readReplicas()).toEqual(Array(4).fill({ job: 'done' }));
   });
 
   it('brings an acknowledged change that only it has, even if unanswered ones follow', () => {
@@ -65,7 +64,7 @@ describe.each(['follows', 'leads again'])('a former leader that %s', (role) => {
     former.write('order', 'paid');
     recoverAndRunBoth();
     meet(next());
-    expectEverywhere({ job: 'done', order: 'paid' });
+    expect(readReplicas()).toEqual(Array(4).fill({ job: 'done', order: 'paid' }));
   });
 
   it('changes nothing when it wakes up without its lease', () => {
@@ -75,6 +74,6 @@ describe.each(['follows', 'leads again'])('a former leader that %s', (role) => {
     recoverAndRunBoth();
     claimBoth();
     meet(next());
-    expectEverywhere({ job: 'done', order: 'paid' });
+    expect(readReplicas()).toEqual(Array(4).fill({ job: 'done', order: 'paid' }));
   });
 });
