@@ -4,6 +4,7 @@ import { ClusterLeadership, ClusterLocks, type ClusterStore, type Lock } from '@
 import { messageOf, TextLogger, isRecord, runtimeOf } from '@nest-cluster/core/internal';
 import { Deletions } from './deletions.js';
 import { ClusterKeyv } from './cluster-keyv.js';
+import { entryKeyOf } from './entry-key.js';
 import { Patience } from './patience.js';
 
 /** The required part of `CACHE_MANAGER`, or of a `Keyv`. */
@@ -13,6 +14,8 @@ export interface LoadedCache {
   /** `ttl` is in milliseconds. */
   set(key: string, value: unknown, ttl?: number): Promise<unknown>;
 }
+
+type TtlOf = (value: unknown) => number | undefined;
 
 /** Time for which a node waits for the load of another one, in milliseconds. */
 const WAIT_MS = 30_000;
@@ -36,20 +39,25 @@ export class ClusterCacheLoader {
    * wait for its value. Without a leader, while the engine is silent, or after 30 s, a node loads by itself. Rejects if `load` does; then the next node tries.
    * A value whose key is deleted during its load is returned, but not cached.
    */
-  async wrap<Value>(key: string, load: () => Value | Promise<Value>, ttl?: number): Promise<Value> {
+  async wrap<Value>(
+    key: string,
+    load: () => Value | Promise<Value>,
+    ttl?: number | ((value: Value) => number),
+  ): Promise<Value> {
     const cached = await this.cache.get(key);
     // The caller knows the type of the value.
     if (await this.isHit(cached)) return cached as Value;
+    const ttlOf: TtlOf = (value) => (typeof ttl === 'function' ? ttl(value as Value) : ttl);
     const result: Promise<unknown> =
       this.loads.get(key) ??
-      this.loadOnce(key, load, ttl).finally(() => {
+      this.loadOnce(key, load, ttlOf).finally(() => {
         if (this.loads.get(key) === result) this.loads.delete(key);
       });
     this.loads.set(key, result);
     return result as Promise<Value>;
   }
 
-  private async loadOnce(key: string, load: () => unknown, ttl: number | undefined): Promise<unknown> {
+  private async loadOnce(key: string, load: () => unknown, ttlOf: TtlOf): Promise<unknown> {
     const { cache, store } = this;
     const entry = storeKeyOf(cache, key) ?? key;
     await Deletions.of(store).listen();
@@ -58,19 +66,14 @@ export class ClusterCacheLoader {
     try {
       // The holder of a lock reads the value that an earlier one has loaded (X6).
       const cached = await cache.get(key);
-      return (await this.isHit(cached)) ? cached : await this.loadAndSet(key, entry, load, ttl);
+      return (await this.isHit(cached)) ? cached : await this.loadAndSet(key, entry, load, ttlOf);
     } finally {
       lock?.release().catch((error: unknown) => this.failed(error));
     }
   }
 
   /** `entry` is the key in the store. */
-  private async loadAndSet(
-    key: string,
-    entry: string,
-    load: () => unknown,
-    ttl: number | undefined,
-  ): Promise<unknown> {
+  private async loadAndSet(key: string, entry: string, load: () => unknown, ttlOf: TtlOf): Promise<unknown> {
     const { cache, store } = this;
     let isOutdated = false;
     let writing: Promise<unknown> | undefined;
@@ -90,7 +93,7 @@ export class ClusterCacheLoader {
       const value = await load();
       // A value that was set meanwhile is newer.
       if (!(await this.isHit(await cache.get(key))) && !isOutdated)
-        await (writing = cache.set(key, value, ttl));
+        await (writing = cache.set(key, value, ttlOf(value)));
       return value;
     } finally {
       isOver = true;
@@ -125,7 +128,7 @@ export class ClusterCacheLoader {
 
 /** The key in the cluster's store. The cache is a `ClusterKeyv`, a `Keyv` around one, or a manager of several. */
 function storeKeyOf(cache: unknown, key: string): string | undefined {
-  if (cache instanceof ClusterKeyv) return cache.prefix + key;
+  if (cache instanceof ClusterKeyv) return entryKeyOf(cache.prefix, key);
   if (!isRecord(cache)) return undefined;
   const { stores, store, namespace, useKeyPrefix } = cache;
   if (Array.isArray(stores))

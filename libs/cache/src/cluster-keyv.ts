@@ -2,7 +2,7 @@
  * A store for Keyv on the store of the cluster. It follows the interface of Keyv 5, which Keyv 6 accepts as well. It does not import
  * Keyv's types, because they differ between these versions.
  */
-import { ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
+import { Cluster, ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
 import {
   CacheRefusal,
   codeOf,
@@ -22,6 +22,7 @@ import {
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
+import { entryKeyOf } from './entry-key.js';
 import { LateDeletes } from './late-deletes.js';
 import { MissBatches } from './miss-batches.js';
 import { Patience, PROBE_KEY } from './patience.js';
@@ -101,7 +102,7 @@ export class ClusterKeyv {
   /** The value; undefined if it is not cached or this node does not have the store. */
   async get<Value>(key: string): Promise<Value | undefined> {
     if (!this.store.ready) return undefined;
-    const entry = this.prefix + key;
+    const entry = entryKeyOf(this.prefix, key);
     if (this.isOutdated(entry)) return undefined;
     this.evictionFor(key)?.used(entry);
     const value = await this.store.get<Value>(entry);
@@ -117,11 +118,11 @@ export class ClusterKeyv {
    * does not expire.
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    const entry = this.prefix + key;
+    const entry = entryKeyOf(this.prefix, key);
     return this.change(entry, `${key} was not cached`, async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
-        await this.write(key, value, numberOf(ttl, 'milliseconds') ?? ttl);
+        await this.write(key, value, this.readTtl(key, ttl));
       } catch (error) {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
@@ -141,7 +142,7 @@ export class ClusterKeyv {
 
   /** Resolves with true if the key was cached. */
   async delete(key: string): Promise<boolean> {
-    const entry = this.prefix + key;
+    const entry = entryKeyOf(this.prefix, key);
     return this.change(entry, `${key} was not deleted from the cache`, async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
@@ -220,11 +221,15 @@ export class ClusterKeyv {
     const unconfirmed = patience
       .listUnconfirmed()
       .filter((key) => namespaces.some((namespace) => key.startsWith(this.startOf(namespace))));
-    const keys = [...new Set([...unconfirmed, ...(await this.keysOf(namespaces))])];
+    const keys = new Set([...unconfirmed, ...(await this.keysOf(namespaces))]);
+    const deleteKeys = (some: readonly string[]): Promise<void> =>
+      inBatches(some, DELETED_AT_ONCE, runtimeOf(store), (key) => patience.observe(this.deleteEntry(key)));
     // The copy may be empty only because the engine is silent.
-    await inBatches(keys.length > 0 ? keys : [PROBE_KEY], DELETED_AT_ONCE, runtimeOf(store), (key) =>
-      patience.observe(this.deleteEntry(key)),
-    );
+    await deleteKeys(keys.size > 0 ? [...keys] : [PROBE_KEY]);
+    if (!store.providers.get(Cluster).engine) return;
+    // The engine may have confirmed writes to other nodes that this copy did not have yet.
+    await patience.observe(store.access.catchUp());
+    await deleteKeys((await this.keysOf(namespaces)).filter((key) => !keys.has(key)));
   }
 
   /** Resolves with false if the engine falls silent first. */
@@ -275,7 +280,7 @@ export class ClusterKeyv {
   /** Writes before it waits for anything, so a later `delete` cannot be overtaken. */
   private async write(key: string, value: unknown, ttl: number | undefined): Promise<void> {
     const { store } = this;
-    const entry = this.prefix + key;
+    const entry = entryKeyOf(this.prefix, key);
     const eviction = store.ready ? this.evictionFor(key) : undefined;
     const limits = {
       bytesMax: this.bytesMax ?? BUDGET_SHARE * store.budget.bytesAt(1),
@@ -354,6 +359,12 @@ export class ClusterKeyv {
       if (starts.some((start) => key.startsWith(start))) keys.push(key);
     });
     return keys;
+  }
+
+  private readTtl(key: string, ttl: number | undefined): number | undefined {
+    if (Number.isNaN(ttl))
+      this.warn(`${key} is cached without an expiry`, 'its ttl is NaN; pass milliseconds', 'invalid ttl');
+    return ttl === Infinity ? undefined : (numberOf(ttl, 'milliseconds') ?? ttl);
   }
 
   private limitOf(name: string, given: unknown, unit: 'bytes' | 'count'): number | undefined {

@@ -54,6 +54,24 @@ describe('ClusterCacheLoader', () => {
     expect(countWrites() - before).toBe(4);
   });
 
+  it('takes the ttl from the loaded value, like wrap() of cache-manager', async () => {
+    await cluster.finish(
+      loaderOf(cacheOf('a')).wrap(
+        'token',
+        () => ({ validMs: 60_000 }),
+        ({ validMs }) => validMs,
+      ),
+    );
+    expect(cluster.node('a').store.ttl('cache:users:token')).toBeCloseTo(60_000, -3);
+  });
+
+  it('caches the value of a long key, unless that is deleted during the load', async () => {
+    const [cache, kept, deleted] = [cacheOf('a'), 'k'.repeat(600), 'k'.repeat(601)];
+    await cluster.finish(loaderOf(cache).wrap(kept, () => true));
+    await cluster.finish(loaderOf(cache).wrap(deleted, () => cache.del(deleted)));
+    expect(await cache.mget([kept, deleted])).toEqual([true, undefined]);
+  });
+
   it('loads the same key of two caches at once', async () => {
     const since = cluster.now;
     const loadUser = () => loaderOf(cacheOf('a')).wrap('7', () => 'Ada');

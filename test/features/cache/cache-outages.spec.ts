@@ -74,3 +74,14 @@ it('logs that a node stops with a delete that it could not repeat', async () => 
   await cluster.node('a').stop();
   expect(warn.mock.calls.flat()).toContainEqual(expect.stringContaining('may serve outdated values'));
 });
+
+it('clears a value that another node has stored, although its own copy lags', async () => {
+  await beginOutage();
+  await endOutage();
+  engine.fault = ({ part, type }) => ({ delayMs: part === 'store' && type === 'event' ? 100 : 1 });
+  const written = other.set('stock', 'old');
+  await cluster.advance(20);
+  await cluster.finish(Promise.all([written, own.clear()]));
+  await cluster.advance(1_000);
+  expect([await own.get('stock'), await other.get('stock')]).toEqual([undefined, undefined]);
+});

@@ -110,6 +110,12 @@ describe('ClusterKeyv', () => {
     }
   });
 
+  it('keeps a value whose ttl is Infinity or NaN, and warns of NaN', async () => {
+    for (const ttl of [Infinity, NaN]) await cacheOf('a').set(`for ${ttl}`, 1, ttl);
+    expect(await cacheOf('a').mget(['for Infinity', 'for NaN'])).toEqual([1, 1]);
+    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^for NaN is cached without an expiry/u)]]);
+  });
+
   it('evicts the oldest keys when it is full', async () => {
     for (let key = 0; key <= ENTRIES_MAX + 1; key++) await cacheOf('a').set(`key:${key}`, key);
     expect(await cacheOf('a').mget(['key:1', 'key:2', 'key:51'])).toEqual([undefined, 2, 51]);
