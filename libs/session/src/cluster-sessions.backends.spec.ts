@@ -158,3 +158,13 @@ it('leaves half of the open writes to the application', async () => {
   await store.set('order', 1);
   expect((await flood).filter(({ status }) => status === 'fulfilled')).toHaveLength(10);
 });
+
+it('shows a request the login and the logout that its node is still writing', async () => {
+  await start();
+  for (const at of [0, 1]) {
+    const readAfter = async (write: Promise<unknown>): Promise<unknown> =>
+      (await cluster.finish(Promise.all([write, begin(at, 'get', `id-${at}`)])))[1];
+    expect(await readAfter(begin(at, 'set', `id-${at}`, ADA))).toEqual(ADA);
+    expect(await readAfter(begin(at, 'destroy', `id-${at}`))).toBeNull();
+  }
+});

@@ -12,6 +12,7 @@ import {
   type SessionCounts,
 } from '@nest-cluster/core/internal';
 import { Store, type SessionData } from 'express-session';
+import { holdResponse, PendingWrites } from './pending-writes.js';
 import { RequestSaves } from './request-saves.js';
 import { SessionEntries } from './session-entries.js';
 import {
@@ -53,6 +54,7 @@ export class ClusterSessions extends Store {
   /** The sessions of requests, as they were loaded or saved. A socket may keep one for longer than the marker of a logout lasts. */
   readonly #snapshots = new WeakMap<object, Snapshot>();
   readonly #saves = new RequestSaves();
+  readonly #pending = new PendingWrites();
 
   constructor(store: ClusterStore, options: WithDurations<ClusterSessionsOptions> = {}) {
     super();
@@ -71,7 +73,8 @@ export class ClusterSessions extends Store {
 
   /** Reads the session from the leader or the engine. Passes null if there is none. */
   get(id: string, done: (error: unknown, session?: SessionData | null) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
+      await this.#pending.awaitWrites(id);
       const text = await this.#entries.readSession(id);
       const session = text === undefined ? undefined : parseSession(text);
       const isFound = session !== undefined && !hasExpiredForFastify(session);
@@ -82,19 +85,24 @@ export class ClusterSessions extends Store {
 
   /** Saves the session. After its logout, the call succeeds without an effect, as if it had come just before. */
   set(id: string, session: WebSession, done?: (error?: unknown) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
       const text = encodeSession(session);
       const before = this.#snapshots.get(session);
       // The session of a request has methods. Plain data may be a template that its caller uses again.
       const after = 'regenerate' in session ? snapshotOf(id, session) : undefined;
       const isChanged = before?.id !== id || before.data !== after?.data;
-      const isSaved = await this.#saves.run(id, session, isChanged, (isWhole) =>
+      const save = this.#saves.run(id, session, isChanged, (isWhole) =>
         before?.id !== id
           ? this.#entries.putSession(id, text, ttlOf(this.#lifetimeOf(session)))
           : this.#changeSession(id, session, (stored) =>
               isWhole ? text : renewSession(stored, session, visitOf(before, session)),
             ),
       );
+      if (isChanged) {
+        this.#pending.trackWrite(id, save);
+        holdResponse(session, save);
+      }
+      const isSaved = await save;
       if (after) this.#snapshots.set(session, after);
       this.#counts[isSaved ? 'saved' : 'dropped']++;
     });
@@ -123,7 +131,7 @@ export class ClusterSessions extends Store {
 
   /** Extends the session, and keeps the data that is stored. It writes only once in a tenth of the cookie's `maxAge`. */
   override touch(id: string, session: WebSession, done?: (error?: unknown) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
       const lifetimeMs = this.#lifetimeOf(session);
       const visit = visitOf(this.#snapshots.get(session), session);
       const leftMs = this.#entries.peekTtl(id) ?? 0;
@@ -134,12 +142,14 @@ export class ClusterSessions extends Store {
 
   /** Ends the session on all nodes. */
   destroy(id: string, done?: (error?: unknown) => void): void {
-    this.#answer(done, () => this.#destroy(id));
+    const logout = this.#destroy(id);
+    this.#pending.trackWrite(id, logout);
+    return this.#answer(done, () => logout);
   }
 
   /** Passes all sessions by their ids. They must fit into the memory of this process. */
   override all(done: (error: unknown, sessions?: Record<string, SessionData>) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
       const sessions: [string, SessionData][] = [];
       await this.#entries.visitSessions((id, text) => sessions.push([id, parseSession(text)]));
       return Object.fromEntries(sessions);
@@ -148,7 +158,7 @@ export class ClusterSessions extends Store {
 
   /** Passes the number of sessions. It reads each of them. */
   override length(done: (error: unknown, length?: number) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
       let length = 0;
       await this.#entries.visitSessions(() => length++);
       return length;
@@ -157,7 +167,7 @@ export class ClusterSessions extends Store {
 
   /** Ends all sessions. */
   override clear(done?: (error?: unknown) => void): void {
-    this.#answer(done, async () => {
+    return this.#answer(done, async () => {
       const ids: string[] = [];
       await this.#entries.visitSessions((id) => ids.push(id));
       await inBatches(ids, CLEARED_AT_ONCE, this.#store.runtime, (id) => this.#destroy(id));
@@ -195,11 +205,16 @@ export class ClusterSessions extends Store {
     return Math.min(Math.max(ms, 0), LIFETIME_MS_MAX);
   }
 
+  /**
+   * Code that was written for `connect-redis` awaits calls without a callback, so these return a promise. The declared type stays that of
+   * `express-session`, with which subclasses override the methods.
+   */
   #answer<Result>(
     done: ((error: unknown, result?: Result) => void) | undefined,
     work: () => Promise<Result>,
   ): void {
-    work().then(
+    const answer = work();
+    answer.then(
       (result) => done?.(null, result),
       (error: unknown) => {
         this.#counts.failed++;
@@ -207,6 +222,7 @@ export class ClusterSessions extends Store {
         else new TextLogger('ClusterSessions').reportFailure('a call without a callback failed', error);
       },
     );
+    return (done ? undefined : answer) as void;
   }
 }
 
