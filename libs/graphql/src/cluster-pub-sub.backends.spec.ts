@@ -108,6 +108,32 @@ describe('a pub-sub engine on the cluster', () => {
     expect(() => at(0).unsubscribe(99)).not.toThrow();
   });
 
+  it.each(['return', 'throw'] as const)(
+    'ends the reads around an early %s(), and keeps no subscription',
+    async (end) => {
+      const [read, unread] = [at(0).asyncIterableIterator('early'), at(0).asyncIterableIterator('early')];
+      const first = read.next();
+      await Promise.allSettled([read, unread].map((events) => events[end](new Error('the client left'))));
+      const subscribe = jest.spyOn(at(0), 'subscribe');
+      const results: unknown[] = [];
+      for (const next of [first, read.next(), unread.next()])
+        void next.then(({ done }) => results.push(done));
+      await cluster.advance(10);
+      expect(results).toEqual([true, true, true]);
+      expect(subscribe).not.toHaveBeenCalled();
+    },
+  );
+
+  it('sends a Buffer as a Buffer, and a Uint8Array as it is', async () => {
+    const heard: string[] = [];
+    const id = await at(1).subscribe('bytes', (event) => heard.push(String(event)));
+    for (const event of [Buffer.from('hi'), [{ toJSON: () => Buffer.from('ho') }], new Uint8Array([1, 2])])
+      await at(0).publish('bytes', event);
+    await cluster.eventually('all have arrived', () => heard.length === 3);
+    at(1).unsubscribe(id);
+    expect(heard).toEqual(['hi', 'ho', '1,2']);
+  });
+
   it('goes on after a subscriber that throws or rejects', async () => {
     const heard: unknown[] = [];
     const ids = await Promise.all([

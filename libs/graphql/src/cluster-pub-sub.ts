@@ -1,16 +1,33 @@
 /** GraphQL subscriptions on the cluster's bus. All triggers share one topic, so a new subscription misses nothing. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterBus } from '@nest-cluster/core';
-import { plainBody, TextLogger, callHandler } from '@nest-cluster/core/internal';
+import {
+  plainBody,
+  TextLogger,
+  callHandler,
+  redisGlob,
+  topicMatcher,
+  withBuffers,
+} from '@nest-cluster/core/internal';
 import { PubSubEngine } from 'graphql-subscriptions';
 import { IteratorEvents } from './iterator-events.js';
 
 /** Topics of the bus. */
 export interface Topics {
-  readonly graphql: { readonly body: { readonly trigger: string; readonly payload: unknown } };
+  readonly graphql: {
+    readonly body: {
+      readonly trigger: string;
+      readonly payload: unknown;
+      /** The binary data of the payload was a `Buffer`. Releases up to 0.4.0 neither send nor read this. */
+      readonly hasBuffer?: true;
+    };
+  };
 }
 
 type Listener = (payload: unknown) => unknown;
+
+/** A glob does not match the topics that the bus reserves, but a trigger may have such a name. */
+const UNRESERVED = '/';
 
 /**
  * Sends events to the subscribers on all nodes, including this one: at most once, and in order for each sender.
@@ -21,13 +38,21 @@ export class ClusterPubSub extends PubSubEngine {
   private readonly logger = new TextLogger('ClusterPubSub');
   private readonly byTrigger = new Map<string, Map<number, Listener>>();
   private readonly triggers = new Map<number, string>();
+  private readonly patterns = new Map<
+    number,
+    { matches(topic: string): boolean; readonly listener: Listener }
+  >();
   private subscribed = 0;
 
   constructor(@Inject(ClusterBus) private readonly bus: ClusterBus<Topics>) {
     super();
-    bus.handle('graphql', ({ body: { trigger, payload } }) => {
+    bus.handle('graphql', ({ body }) => {
+      const trigger = String(body.trigger);
+      const payload = body.hasBuffer ? withBuffers(body.payload) : body.payload;
       for (const listener of this.byTrigger.get(trigger)?.values() ?? [])
         void this.deliver(trigger, payload, listener);
+      for (const pattern of this.patterns.values())
+        if (pattern.matches(UNRESERVED + trigger)) void this.deliver(trigger, payload, pattern.listener);
     });
   }
 
@@ -38,7 +63,11 @@ export class ClusterPubSub extends PubSubEngine {
    */
   publish(trigger: string, payload: unknown): Promise<void> {
     try {
-      this.bus.publish('graphql', { trigger, payload: plainBody(payload) });
+      const marks: { hasBuffer?: true } = {};
+      const plain = plainBody(payload, 'typed', () => (marks.hasBuffer = true));
+      // An id may serve as a trigger. A number stays one, because releases up to 0.4.0 tell it from its text.
+      const name = typeof trigger === 'object' ? String(trigger) : trigger;
+      this.bus.publish('graphql', { trigger: name, payload: plain, ...marks });
       return Promise.resolve();
     } catch (error) {
       this.logger.error(`the event ${trigger} was not sent: ${String(error)}`);
@@ -49,17 +78,26 @@ export class ClusterPubSub extends PubSubEngine {
     }
   }
 
-  /** Calls the function for each event of the trigger. Resolves with the id for `unsubscribe`. */
-  subscribe(trigger: string, onMessage: Listener): Promise<number> {
+  /**
+   * Calls the function for each event of the trigger. With `{ pattern: true }`, the trigger has the wildcards of Redis.
+   * Resolves with the id for `unsubscribe`.
+   */
+  subscribe(trigger: string, onMessage: Listener, options?: object): Promise<number> {
     const id = ++this.subscribed;
-    const listeners = this.byTrigger.get(trigger) ?? new Map<number, Listener>();
-    this.byTrigger.set(trigger, listeners.set(id, onMessage));
-    this.triggers.set(id, trigger);
+    const name = String(trigger);
+    if ((options as { readonly pattern?: unknown } | undefined)?.pattern) {
+      this.patterns.set(id, { matches: topicMatcher(UNRESERVED + redisGlob(name)), listener: onMessage });
+    } else {
+      const listeners = this.byTrigger.get(name) ?? new Map<number, Listener>();
+      this.byTrigger.set(name, listeners.set(id, onMessage));
+      this.triggers.set(id, name);
+    }
     return Promise.resolve(id);
   }
 
   /** Ends a subscription. */
   unsubscribe(id: number): void {
+    this.patterns.delete(id);
     const trigger = this.triggers.get(id);
     if (trigger === undefined) return;
     this.triggers.delete(id);
@@ -70,12 +108,13 @@ export class ClusterPubSub extends PubSubEngine {
 
   /**
    * Events of one or several triggers, for resolvers of subscriptions. While a client is slow, up to 10,000 events
-   * wait for it. Newer ones are dropped, and the log says so.
+   * wait for it. Newer ones are dropped, and the log says so. The options are those of `subscribe`.
    */
   override asyncIterableIterator<Payload>(
     triggers: string | readonly string[],
+    options: object = {},
   ): ReturnType<typeof PubSubEngine.prototype.asyncIterableIterator<Payload>> {
-    return new IteratorEvents(this, this.logger).asyncIterableIterator<Payload>(triggers);
+    return new IteratorEvents(this, this.logger, options).asyncIterableIterator<Payload>(triggers);
   }
 
   private async deliver(trigger: string, payload: unknown, listener: Listener): Promise<void> {

@@ -1,5 +1,4 @@
 /** What a node asks the socket.io servers of the other nodes to do with their sockets. */
-import { types } from 'node:util';
 import type { BroadcastOptions, Session } from 'socket.io-adapter';
 import type { Head, Stamp } from './event-log.js';
 
@@ -86,16 +85,4 @@ export type SendPart = (part: unknown) => Promise<unknown>;
 export function nameOf(call: Call): string {
   if ('packet' in call) return `the event ${String(call.packet.data[0])}`;
   return 'args' in call ? `the event ${call.args[0]}` : `the order to ${call.type}`;
-}
-
-/** socket.io gives binary data as `Buffer`, and the bus as `Uint8Array`. Changes the value in place. */
-export function withBuffers<Value>(value: Value): Value {
-  if (typeof value !== 'object' || value === null) return value;
-  if (types.isUint8Array(value))
-    return Buffer.from(value.buffer, value.byteOffset, value.byteLength) as Value;
-  if (types.isSet(value)) return new Set(Array.from(value, withBuffers)) as Value;
-  if (value instanceof Map) for (const [key, item] of value) value.set(key, withBuffers(item));
-  const fields = value as Record<string, unknown>;
-  for (const key of Object.keys(fields)) fields[key] = withBuffers(fields[key]);
-  return value;
 }

@@ -85,6 +85,8 @@ export class NamespaceAdapter extends Adapter {
   }
 
   override async fetchSockets(opts: BroadcastOptions): Promise<(Socket | SocketDetails)[]> {
+    const joining = isLocal(opts) ? undefined : this.servers.awaitJoin();
+    if (joining) await joining;
     const own = super.fetchSockets(opts) as Promise<Socket[]>;
     const nodes = isLocal(opts) ? [] : this.servers.others();
     const others = nodes.map(async (node) => {

@@ -1,8 +1,8 @@
 /** Connection state recovery of one server. Each node keeps the sessions and events of all, so they outlive a node that stops. */
 import { deserialize, serialize } from 'node:v8';
-import type { Runtime } from '@nest-cluster/core/internal';
+import { type Runtime, withBuffers } from '@nest-cluster/core/internal';
 import type { BroadcastOptions, Session } from 'socket.io-adapter';
-import { withBuffers, type Broadcast, type Children, type ClaimAnswer, type LeftSession } from './calls.js';
+import type { Broadcast, Children, ClaimAnswer, LeftSession } from './calls.js';
 import { ENTRY_BYTES, EventLog, LOG_BYTES_MAX, type Head, type Stamp } from './event-log.js';
 
 interface LoggedEvent {

@@ -1,14 +1,7 @@
 /** Connects the socket.io servers of this node with the same ones on the other nodes. All share one topic. */
 import { ClusterError, type Cluster, type ClusterBus, type ClusterMessage } from '@nest-cluster/core';
-import { plainBody, runtimeOf, TextLogger, type Runtime } from '@nest-cluster/core/internal';
-import {
-  nameOf,
-  withBuffers,
-  type Broadcast,
-  type Call,
-  type SendPart,
-  type SocketDetails,
-} from './calls.js';
+import { plainBody, runtimeOf, TextLogger, type Runtime, withBuffers } from '@nest-cluster/core/internal';
+import { nameOf, type Broadcast, type Call, type SendPart, type SocketDetails } from './calls.js';
 import { broadcastFromJson, broadcastToJson } from './json-broadcast.js';
 import { NumberedServers } from './numbered-servers.js';
 import { correspondingPort, type NamespaceAddress, type ServerAddress } from './server-address.js';
@@ -59,6 +52,7 @@ const GONE = ['CLUSTER_NODE_DOWN', 'CLUSTER_NODE_UNKNOWN', 'CLUSTER_NO_HANDLER',
 const CONCURRENCY = 10_000;
 /** Ends the look at the servers of an earlier release, whatever it answers. */
 const SERVERS_MAX = 100;
+const JOIN_POLL_MS = 20;
 
 export class Servers {
   readonly runtime: Runtime;
@@ -68,6 +62,7 @@ export class Servers {
   private readonly numbered: NumberedServers;
   private readonly ambiguousPaths = new Set<string>();
   private asked = 0;
+  private hasWaited = false;
   private readonly endings: readonly (() => void)[];
 
   /** @param timeoutMs for questions without a timeout of their own */
@@ -116,6 +111,20 @@ export class Servers {
       if (codeOf(error) === 'CLUSTER_NOT_STARTED') return [];
       throw error;
     }
+  }
+
+  /** A node listens before it has joined its engine, and knows no other server until then. Undefined if there is nothing to wait for. */
+  awaitJoin(deadline = this.runtime.mono() + this.timeoutMs): Promise<void> | undefined {
+    const { bus, cluster, runtime } = this;
+    if (this.hasWaited || bus.node?.state !== 'member' || !cluster.engine) return undefined;
+    if (!cluster.hasJoined && runtime.mono() < deadline)
+      return new Promise<void>((resolve) => runtime.after(JOIN_POLL_MS, resolve)).then(() =>
+        this.awaitJoin(deadline),
+      );
+    this.hasWaited = true;
+    if (!cluster.hasJoined)
+      this.logger.warn('fetchSockets() finds only the sockets of this node until it has joined its cluster');
+    return undefined;
   }
 
   /** The incarnations of the nodes that are up, by name. */

@@ -10,20 +10,29 @@ export type BodyForm = 'typed' | 'json';
 /**
  * Applications publish entities and any kind of binary data, and the bus only sends plain objects and `Uint8Array`. This copies
  * the fields of an instance, or takes the result of its `toJSON()`. Subclasses of built-in types become their base type.
+ * `noteBuffer` is called for each `Buffer`.
  */
-export function plainBody(value: unknown, form: BodyForm = 'typed'): unknown {
-  return plain(value, '', form, 0);
+export function plainBody(value: unknown, form: BodyForm = 'typed', noteBuffer?: () => void): unknown {
+  return plain(value, '', form, 0, noteBuffer);
 }
 
-function plain(given: unknown, key: string | number, form: BodyForm, level: number): unknown {
+function plain(
+  given: unknown,
+  key: string | number,
+  form: BodyForm,
+  level: number,
+  noteBuffer?: () => void,
+): unknown {
   const value = replaced(given, key, form);
   if (typeof value === 'function' || typeof value === 'symbol') return undefined;
   if (typeof value !== 'object' || value === null) return value;
+  if (noteBuffer && Buffer.isBuffer(value)) noteBuffer();
   if (types.isAnyArrayBuffer(value)) return new Uint8Array(value);
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   if (level >= LEVELS_MAX)
     throw new ClusterError('CLUSTER_VALUE_INVALID', 'the data has a circular reference, or too many levels');
-  const inner = (item: unknown, name: string | number = ''): unknown => plain(item, name, form, level + 1);
+  const inner = (item: unknown, name: string | number = ''): unknown =>
+    plain(item, name, form, level + 1, noteBuffer);
   if (Array.isArray(value)) return Array.from(value, inner);
   if (types.isBoxedPrimitive(value)) return inner(value.valueOf());
   if (form === 'typed') {
@@ -40,4 +49,16 @@ function replaced(value: unknown, key: string | number, form: BodyForm): unknown
   const { toJSON } = value as { readonly toJSON?: unknown };
   if (typeof toJSON !== 'function' || (form === 'typed' && types.isDate(value))) return value;
   return toJSON.call(value, String(key));
+}
+
+/** Applications expect binary data as `Buffer`, and the bus gives it as `Uint8Array`. Changes the value in place. */
+export function withBuffers<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null) return value;
+  if (types.isUint8Array(value))
+    return Buffer.from(value.buffer, value.byteOffset, value.byteLength) as Value;
+  if (types.isSet(value)) return new Set(Array.from(value, withBuffers)) as Value;
+  if (value instanceof Map) for (const [key, item] of value) value.set(key, withBuffers(item));
+  const fields = value as Record<string, unknown>;
+  for (const key of Object.keys(fields)) fields[key] = withBuffers(fields[key]);
+  return value;
 }

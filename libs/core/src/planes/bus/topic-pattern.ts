@@ -24,6 +24,11 @@ export function starGlob(text: string): string {
   return text.split('*').map(literalGlob).join('*');
 }
 
+/** The glob of a pattern of Redis, in which `+` is not special. */
+export function redisGlob(pattern: string): string {
+  return pattern.replace(/\\.|\+/gs, (one) => (one === '+' ? '\\+' : one));
+}
+
 /** Does not backtrack, as a regular expression would: the glob may come from a peer, and the topic from a user. */
 export function topicMatcher(glob: string): TopicMatcher {
   const [head = ''] = glob.split(/[*+?[\\]/, 1);
