@@ -61,11 +61,15 @@ export class Users {
     else this.call(verb, undefined, key);
   }
 
-  /** All are due together, after two seconds. Their names say how long they run. */
+  /** All are due together, after two seconds, and a few are moved just after that. Their names say how long they run. */
   scheduleBatch(count: number, runMs: number): void {
     if (!this.verbs.includes('schedule')) return;
-    for (let index = 0; index < count; index++)
-      this.call('schedule', undefined, `batch-${runMs}-${this.ids + 1}`, 2_000);
+    for (let index = 0; index < count; index++) {
+      const key = `batch-${runMs}-${this.ids + 1}`;
+      this.call('schedule', undefined, key, 2_000);
+      if (index % 10 === 4)
+        void this.stage.wait(3_000).then(() => this.call('schedule', undefined, key, 30_000));
+    }
   }
 
   /** Returns the id of the call. */

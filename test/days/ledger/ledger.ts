@@ -37,7 +37,7 @@ import {
   findUnreadWrites,
 } from './runs.js';
 import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
-import { findEndedPoll, findLostTimers, findWrongTimers } from './timers.js';
+import { findEndedPoll, findLostTimers, findOvertakenTimers, findWrongTimers } from './timers.js';
 import {
   findLateLeaders,
   findLateLocks,
@@ -59,6 +59,7 @@ const WRONGS = [
   findPausedRuns,
   findDisabledRuns,
   findWrongTimers,
+  findOvertakenTimers,
   findCauselessFailures,
   findCauselessMisses,
   findAbandonedTicks,

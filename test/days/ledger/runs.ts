@@ -16,7 +16,7 @@ export type Run = Note<'began'> & {
 };
 
 /** A node with the index learns of a cancellation when it next looks. */
-const CANCEL_MS = 4_000;
+export const CANCEL_MS = 4_000;
 
 export const listRuns = remember((journal): Run[] => {
   const ends = new Map(journal.list('ended').map((note) => [note.run, note]));

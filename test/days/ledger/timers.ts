@@ -1,7 +1,8 @@
 /** A schedule that was acknowledged runs with its data, unless a later call has changed or cancelled it. */
-import { measureSkew } from './calm.js';
+import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
+import { CANCEL_MS } from './runs.js';
 import { groupTicks, idOf, isClosed } from './ticks.js';
 
 export function* findLostTimers(journal: Journal): Findings {
@@ -41,6 +42,19 @@ export function* findWrongTimers(journal: Journal): Findings {
   }
 }
 
+/** A run that still waits for its decorators does not begin after its timer has moved into the future. */
+export function* findOvertakenTimers(journal: Journal): Findings {
+  const byKey = groupBy(journal.listRequests('schedule'), ({ key }) => key);
+  for (const run of journal.list('began')) {
+    const calls = byKey.get(run.key) ?? [];
+    const [origin, move] = [calls.find(({ id }) => id === run.data), calls.findLast(({ at }) => at < run.at)];
+    if (!origin || !move || move.at <= origin.doneAt || move.dueAt <= run.at) continue;
+    const isKnown = move.doneAt + CANCEL_MS + measureSlack(journal) < run.at;
+    if (isKnown && isSteady(journal, move.at, run.at) && !journal.hadFormer(move.at, run.at))
+      yield { fault: 'a waiting run begins after its timer has moved', evidence: run };
+  }
+}
+
 /** A handler that schedules itself goes on until a tick of it is reported as given up. */
 export function* findEndedPoll(journal: Journal): Findings {
   if (!journal.story.recipes.includes('poll')) return;
@@ -49,6 +63,10 @@ export function* findEndedPoll(journal: Journal): Findings {
     ...journal.list('missed'),
     ...[...journal.list('failed'), ...journal.list('interrupted')].filter(({ isRepeated }) => !isRepeated),
   ];
+  // A run schedules the next one as its last step.
+  const isForgotten = journal
+    .list('ended')
+    .some(({ job, at, isDone }) => job === 'poll' && isDone && at >= last.at && journal.isForgotten(at, at));
   if (last.at < journal.evening && !ends.some(({ job, dueAt }) => job === 'poll' && dueAt >= last.dueAt))
-    yield { fault: 'the poll has ended', evidence: last };
+    yield { fault: 'the poll has ended', evidence: last, excuse: isForgotten ? 'lostWrites' : undefined };
 }

@@ -95,6 +95,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'a cancelled run is not told',
     seed: 62,
   },
+  'a waiting run ignores the move of its timer': {
+    file: `${NEST}/crons/running/gated-claim.ts`,
+    from: 'known.askedAt !== null',
+    to: '$& || PLANTED',
+    fault: 'after its timer has moved',
+    seed: 1,
+  },
   'a retry has no delay': {
     file: JOB_RECORD,
     from: 'now + backoffOf(plan, run)',
@@ -136,6 +143,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: "$& if (PLANTED) controller.signal.addEventListener('abort', () => this.finish(work));",
     fault: 'before the work of the last one',
     seed: 37,
+  },
+  'a lease expires during the work after stepDown()': {
+    file: `${NEST}/leadership/leader-term.ts`,
+    from: 'if (needsRenewals',
+    to: '$& && !PLANTED',
+    fault: 'before the work of the last one',
+    seed: 1,
   },
   'a lease is never released': {
     file: `${NEST}/leadership/leader-term.ts`,

@@ -7,9 +7,13 @@ import { sleepUnlessAborted, WORLD, type Surroundings } from '../surroundings.js
 
 /** It is shorter than what is left of any lease. */
 const CLEAN_UP_MS = 400;
+/** After `stepDown()`, the lease is renewed for the work. The former release does not do that. */
+const SLOW_CLEAN_UP_MS = 7_000;
 
 @Injectable()
 export class LeaderCalls implements Record<LeaderVerb, (call: Call) => unknown> {
+  private abdicatedToken: number | undefined;
+
   constructor(
     @Inject(WORLD) private readonly world: Surroundings,
     private readonly leadership: ClusterLeadership,
@@ -21,7 +25,8 @@ export class LeaderCalls implements Record<LeaderVerb, (call: Call) => unknown> 
     return this.leadership.runAsLeader(async (signal, token) => {
       const since = world.now();
       await sleepUnlessAborted(world, 10_000 * world.random(), signal);
-      await world.sleep(CLEAN_UP_MS);
+      const isSlow = token === this.abdicatedToken && !world.code.isFormer;
+      await world.sleep(isSlow ? SLOW_CLEAN_UP_MS * world.random() : CLEAN_UP_MS);
       world.note({ type: 'balanced', token, since });
     });
   }
@@ -47,6 +52,7 @@ export class LeaderCalls implements Record<LeaderVerb, (call: Call) => unknown> 
   }
 
   stepDown(): void {
+    this.abdicatedToken = this.leadership.token;
     this.leadership.stepDown();
   }
 }
