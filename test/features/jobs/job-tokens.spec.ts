@@ -33,3 +33,23 @@ describe.each(['leader', 'any'] as const)('the token of a handler that runs on %
     expect(await runSchedule()).toBeGreaterThanOrEqual(early);
   });
 });
+
+it('grows on a node that could join only after a term which the engine has lost', async () => {
+  stage.nodes = ['shop@a', 'shop@b'];
+  await stage.start(() => [[OnClusterSchedule('mail', { runOn: 'any' })]]);
+  const { cluster, leader: late } = stage;
+  const other = cluster.nodes.find((node) => node !== late)!;
+  await late.stop();
+  await other.stop();
+  cluster.split([other.name], [late.name]);
+  await late.start();
+  await cluster.advance(1_000);
+  await other.start();
+  await stage.until(() => other.isLeader);
+  const before = other.leadership.token;
+  await other.stop();
+  cluster.engine!.restart('empty');
+  cluster.heal();
+  await stage.until(() => late.store.ready);
+  expect(await runSchedule()).toBeGreaterThan(before);
+});

@@ -71,6 +71,8 @@ export class CronJob {
   private isFilling = false;
   /** Whether this node could run the method when the scheduler last asked. The scheduler wakes all records when this becomes true. */
   private wasRunner = false;
+  /** When that last became true, by the wall clock. A node may join long after its start. */
+  private runnerSince = 0;
   /** A bootstrap hook has asked for a run, and may be waiting for it. Only manual runs start (N10). */
   private runsForHook = false;
   /** The name and incarnation under which this node claims ticks. */
@@ -307,6 +309,7 @@ export class CronJob {
     const { records } = this.parts;
     const { key, timing, concurrency, rules } = this.method;
     const isRunner = this.mayRun();
+    if (isRunner && !this.wasRunner) this.runnerSince = this.parts.runtime.wall();
     if (isRunner && !this.wasRunner && timing === undefined) {
       this.share.begin();
       records.index?.follow(key, () => ({
@@ -338,7 +341,7 @@ export class CronJob {
 
   /**
    * A restored lease names a leader of long ago, and a lost one names none. Tokens follow the clock, so until this node meets a leader,
-   * the time of its start lies between the last token and the next one.
+   * the time at which it became a runner lies between the last token and the next one.
    */
   private readToken(): number {
     const { cluster } = this.parts;
@@ -347,7 +350,8 @@ export class CronJob {
       cluster.nodes.some((node) => node.incarnation === leader?.incarnation && isUp(node));
     if (leader && (this.token !== undefined || meetsLeader()))
       this.token = Math.max(leader.token, this.token ?? 0);
-    return this.token ?? Math.max(leader?.token ?? 0, Math.floor(cluster.self.startedAt));
+    const since = this.wasRunner ? this.runnerSince : this.parts.runtime.wall();
+    return this.token ?? Math.max(leader?.token ?? 0, Math.floor(since));
   }
 
   private place(): Placement {
