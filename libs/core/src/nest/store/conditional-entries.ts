@@ -197,20 +197,13 @@ export class ConditionalEntries {
     this.bytes += bytesOf(key, register?.value) - bytesOf(key, previous?.value);
     if (register === undefined) {
       this.values.delete(key);
-      const expired = !receipt && hasRunOut(previous, this.runtime.wall());
-      this.changes.next({ type: 'deleted', key, node, local: false, expired, replaced });
+      this.changes.next({ type: 'deleted', key, node, local: false, expired: false, replaced });
     } else {
       const value = new StoreValue(register.value);
       this.values.set(key, value);
       this.changes.next({ type: 'written', key, value, node, local: false, replaced });
     }
   }
-}
-
-/** A copy of the state has no receipt for a delete either, so only the time shows an expiry. Nodes of protocol 5 store none. */
-function hasRunOut(register: Register | undefined, now: number): boolean {
-  if (!register?.ttlMs || register.time === undefined) return false;
-  return wallOf(register.time) + register.ttlMs <= now + SKEW_MS;
 }
 
 /** An entry is in two tables, which share only its value. */
