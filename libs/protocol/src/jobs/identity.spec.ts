@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../node.js';
-import { findPredecessor, ROLLING_MS, withKinds } from './identity.js';
+import { findPredecessor, ROLLING_MS, withKinds, withoutWait } from './identity.js';
 import { emptyRecord, type CronRecord } from './decide.js';
 import type { NodeOffer } from './placement.js';
 
@@ -84,4 +84,11 @@ it('a new job waits on a node whose base name ran the older job, and has no othe
   const old = { key: 'old', offers: offers.slice(1), record: withKinds(EMPTY, offers, 0) };
   const job = { key: 'new', offers: [offer('east', 9, { label: 'Billing.mail()' })], record: undefined };
   expect(findPredecessor(job, [old, job], 10)).toBe('old');
+});
+
+it.each([
+  { unreported: { count: 2, since: 5 } },
+  { report: { missed: { count: 1, since: 5 }, owner: 'gone', at: 9 } },
+])('a renamed job takes over what the former one has yet to report: %j (C4)', (open) => {
+  expect(withoutWait({ ...EMPTY, follows: 'old' }, { ...EMPTY, ...open }, null)).toMatchObject(open);
 });

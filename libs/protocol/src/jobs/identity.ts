@@ -79,7 +79,7 @@ export function withoutWait(
   instants: Instants | null,
 ): CronRecord {
   if (former === undefined || follows === undefined) return record;
-  const next = continueAfter(record, former);
+  const next = takeReports(continueAfter(record, former), former);
   const until = next.run?.scheduledAt === next.upTo ? next.upTo - 1 : next.upTo;
   const { skipped: _earlier, ...known }: SuspectedRename =
     rename?.from === follows ? rename : { from: follows, nodes: [] };
@@ -88,6 +88,13 @@ export function withoutWait(
     ...next,
     rename: { ...known, ...(skips && { skipped: ticksBetween(instants, record.upTo, until) }) },
   };
+}
+
+/** No node runs the former record any more, so none would make the reports that it still has (C4). */
+function takeReports(record: CronRecord, { unreported, report }: CronRecord): CronRecord {
+  const next = unreported ? dropTicks(record, unreported) : record;
+  if (next.report && report?.missed) return dropTicks(next, report.missed);
+  return report ? { ...next, report } : next;
 }
 
 /** The record after the nodes have confirmed or refuted that this job has replaced the former one. Undefined if they show nothing new. */
