@@ -33,6 +33,8 @@ export class Runs {
   async run(job: Job, tick: ClusterTick, finish?: () => Promise<void>): Promise<void> {
     const { name, scheduledAt, attempt, token, data, signal, isManual } = tick;
     const { note, pid, now, story } = this.world;
+    // The former release calls a method even after its run has ended, so an application must check that.
+    if (this.world.code.isFormer) signal.throwIfAborted();
     const number = ++this.count;
     const run = { job, key: job === 'timer' ? name : '', dueAt: scheduledAt, run: `${pid}.${number}` };
     const shop = this.isHurried || now() - scheduledAt > RECENT_MS ? undefined : this.findShop();

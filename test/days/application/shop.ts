@@ -44,6 +44,9 @@ export class Shop {
       note({ type: 'answered', id: call.id, result: await department[call.verb](call) });
     } catch (error) {
       note({ type: 'refused', id: call.id, code: nameError(error) });
+      // The next success ends this warning, which may be before the next regular status.
+      if (this.lastStatus && this.cluster.warnings.some(({ code }) => code === 'CLUSTER_CALLS_FAILING'))
+        this.noteStatus();
     }
   }
 

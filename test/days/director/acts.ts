@@ -1,7 +1,7 @@
 /** Carries out the acts of a story. */
 import { STATUS_MS, type Code } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
-import { hasEngine, type Act, type Change, type Ending, type Story } from '../story/story.js';
+import { hasEngine, type Act, type Change, type Ending, type Story, type Target } from '../story/story.js';
 import type { Faults } from './faults.js';
 import type { Fleet, Replica } from './fleet.js';
 import type { Users } from './users.js';
@@ -65,6 +65,9 @@ export class Acts {
         if (this.story.recipes.includes('books')) users.call('balance', leader);
         return void users.call('stepDown', leader);
       }
+      case 'link':
+        await this.faults.begin(act);
+        return void this.flushCache(act);
       case 'quiet':
         this.quietUntil = stage.now + ms + act.thenMs;
         return stage.wait(ms);
@@ -137,6 +140,13 @@ export class Acts {
     await this.awaitNextStep();
     await stage.wait(ms);
     await fleet.end(replica, 'stop');
+  }
+
+  /** The node clears the cache shortly before it gets the values that the others have stored meanwhile. */
+  private async flushCache({ who, ms }: Extract<Act, { who: Target }>): Promise<void> {
+    if (typeof who !== 'number' || !this.story.recipes.includes('cache')) return;
+    await this.stage.wait(0.9 * ms);
+    this.users.call('flush', await this.fleet.find(who));
   }
 
   private async pauseReport(ms: number): Promise<void> {

@@ -58,11 +58,7 @@ export function* findWrongSessions(journal: Journal): Findings {
 
 /** The node that has outdated a value must live until it reaches the others again. */
 export function* findOutdatedValues(journal: Journal): Findings {
-  const cached = new Set(
-    journal.survivors.flatMap(
-      ({ pid }) => journal.list('listed', pid).findLast(({ what }) => what === 'cache')?.items ?? [],
-    ),
-  );
+  const cached = listCached(journal);
   for (const call of journal.listRequests('fill', 'evict')) {
     if (!cached.has(String(call.result)) || journal.isFormer(call.pid)) continue;
     const stop = Math.min(journal.findStop(call.pid), journal.end);
@@ -73,6 +69,26 @@ export function* findOutdatedValues(journal: Journal): Findings {
         excuse: call.doneAt === Infinity ? 'lostWrites' : undefined,
       };
   }
+}
+
+/** On an engine, `clear()` also removes the values that have not reached its node yet. A disturbed write may arrive after it. */
+export function* findUnclearedValues(journal: Journal): Findings {
+  if (!hasEngine(journal.story.setup)) return;
+  const cached = listCached(journal);
+  const kept = journal
+    .listRequests('fill')
+    .filter(
+      ({ id, at, doneAt, pid }) =>
+        cached.has(String(id)) && ![0, pid].some((hit) => journal.was('disturbed', at, doneAt, hit)),
+    );
+  for (const call of journal.listRequests('flush'))
+    if (journal.findExit(call.pid) === Infinity && kept.some(({ doneAt }) => doneAt + SPREAD_MS < call.at))
+      yield {
+        fault: 'a cached value outlives clear()',
+        evidence: call,
+        excuse:
+          call.doneAt === Infinity && journal.isForgotten(call.at, journal.end) ? 'lostWrites' : undefined,
+      };
 }
 
 export function* findDifferentCopies(journal: Journal): Findings {
@@ -86,6 +102,14 @@ export function* findDifferentCopies(journal: Journal): Findings {
     .flat()
     .find((each) => each.startsWith('set-') && !copies.every((keys) => keys.includes(each)));
   if (key) yield { fault: 'stores or their subscribers differ in the evening', evidence: { key } };
+}
+
+function listCached(journal: Journal): Set<string> {
+  return new Set(
+    journal.survivors.flatMap(
+      ({ pid }) => journal.list('listed', pid).findLast(({ what }) => what === 'cache')?.items ?? [],
+    ),
+  );
 }
 
 function findHighest(counts: readonly Request[], before: number): number {

@@ -4,6 +4,7 @@ import {
   findDifferentCopies,
   findLostWrites,
   findOutdatedValues,
+  findUnclearedValues,
   findWrongCounts,
   findWrongSessions,
 } from './data.js';
@@ -80,6 +81,7 @@ const WRONGS = [
   unlessVotersAreLost(findWrongCounts),
   findWrongSessions,
   findOutdatedValues,
+  findUnclearedValues,
   findDifferentCopies,
   findRepeatedEvents,
   findFailedCalls,

@@ -39,8 +39,7 @@ export function* findUnboundRuns(journal: Journal): Findings {
     const dueAt = run.at + timeoutMs + measureSlack(journal);
     if (run.overAt > dueAt && !journal.was('blocked', run.at, dueAt, run.pid))
       yield { fault: 'a run outlasts its timeout', evidence: run };
-    if (run.isAborted && !journal.isFormer(run.pid))
-      yield { fault: 'a method begins after its run has ended', evidence: run };
+    if (run.isAborted) yield { fault: 'a method begins after its run has ended', evidence: run };
     if (run.at + measureSkew(journal, run.at) < run.dueAt && !run.isManual)
       yield { fault: `a tick of ${run.job} runs early`, evidence: run };
   }

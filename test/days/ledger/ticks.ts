@@ -96,12 +96,15 @@ export function* listRepetitions(journal: Journal): Iterable<[Note<'began'>, Not
   for (const notes of groupTicks(journal).values()) {
     const runs = notes.filter((note) => note.type === 'began');
     const [first, last] = [runs[0], runs.at(-1)];
-    if (first === undefined || last === undefined) continue;
+    if (first === undefined || last === undefined || first === last) continue;
     const announced = notes.filter((note) => 'isRepeated' in note && note.isRepeated).length;
     const repeats = journal.story.options.guarantee === 'atMostOnce' ? 0 : announced;
     // Two calls may give a timer the same time, and the second may arrive after its run has begun. The data names the call.
     const asked = new Set(runs.map(({ data, isManual }) => data ?? isManual)).size;
-    if (runs.length > asked + repeats) yield [first, last];
+    // Without latency, several manual runs fit into the millisecond of their calls.
+    const calls = journal.list('called').filter(({ verb, at }) => verb === 'runNow' && at === first.dueAt);
+    const manual = Math.min(calls.length, runs.filter(({ isManual }) => isManual).length);
+    if (runs.length > asked + Math.max(0, manual - 1) + repeats) yield [first, last];
   }
 }
 

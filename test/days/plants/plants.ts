@@ -34,8 +34,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a crashed run leaves no row': {
     file: 'protocol/src/jobs/ended-runs.ts',
-    from: 'if (before?.run?.owner &&',
-    to: '$& !PLANTED &&',
+    from: '!isSameClaim(record?.run, before.run)',
+    to: '$& && !PLANTED',
     fault: 'the history lacks a run',
     seed: 14,
   },
@@ -269,6 +269,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: 'if (!PLANTED) $&',
     fault: 'an outdated value',
     seed: 21,
+  },
+  'clear() deletes only what its node has': {
+    file: 'cache/src/cluster-keyv.ts',
+    from: '!store.providers.get(Cluster).engine',
+    to: '$& || PLANTED',
+    fault: 'outlives clear()',
+    seed: 1,
   },
   'publish() drops each message': {
     file: `${NEST}/bus/cluster-bus.ts`,

@@ -31,7 +31,8 @@ export interface Launch {
   readonly story: Story;
 }
 
-export type DataVerb = 'count' | 'set' | 'delete' | 'login' | 'logout' | 'visit' | 'fill' | 'evict' | 'audit';
+export type DataVerb =
+  'count' | 'set' | 'delete' | 'login' | 'logout' | 'visit' | 'fill' | 'evict' | 'flush' | 'audit';
 export type LockVerb = 'deposit' | 'import' | 'export' | 'unlock' | 'quote' | 'tryQuote' | 'backOff';
 export type BusVerb = 'publish' | 'send' | 'forward' | 'refund' | 'request' | 'ask' | 'stream' | 'listRoom';
 export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';

@@ -79,6 +79,10 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
     return old;
   }
 
+  flush(): Promise<void> {
+    return this.cache.clear();
+  }
+
   async audit(): Promise<void> {
     const { note, now } = this.world;
     const cached: string[] = [];
