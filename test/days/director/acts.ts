@@ -9,6 +9,8 @@ import type { Users } from './users.js';
 type ActOf<Type extends Act['type']> = Extract<Act, { type: Type }>;
 
 const GREEN_MS = 300_000;
+/** After a longer wait, the cache would repeat its `clear()`. No fault is shorter. */
+const FLUSH_MS = 50;
 
 export class Acts {
   /** No user calls before this time. */
@@ -145,7 +147,7 @@ export class Acts {
   /** The node clears the cache shortly before it gets the values that the others have stored meanwhile. */
   private async flushCache({ who, ms }: Extract<Act, { who: Target }>): Promise<void> {
     if (typeof who !== 'number' || !this.story.recipes.includes('cache')) return;
-    await this.stage.wait(0.9 * ms);
+    await this.stage.wait(ms - FLUSH_MS);
     this.users.call('flush', await this.fleet.find(who));
   }
 

@@ -23,7 +23,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'watchLease(lease, abortIfLost)',
     to: 'watchLease(lease, () => PLANTED || abortIfLost())',
     fault: 'outlasts the term',
-    seed: 247,
+    seed: 608,
   },
   'a run does not wait for earlier writes': {
     file: `${NEST}/crons/storing/record-cache.ts`,
@@ -100,7 +100,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'known.askedAt !== null',
     to: '$& || PLANTED',
     fault: 'after its timer has moved',
-    seed: 1,
+    seed: 45,
   },
   'a retry has no delay': {
     file: JOB_RECORD,
@@ -121,14 +121,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'const isPaused = record.isPaused',
     to: '$& && !PLANTED',
     fault: 'a paused job runs',
-    seed: 87,
+    seed: 689,
   },
   'the run of a crashed node waits': {
     file: CRON_JOB,
     from: 'this.owners.mayWork(',
     to: '(PLANTED && parts.clock.now() < run.startedAt + 120_000) || $&',
     fault: 'repeated late',
-    seed: 5,
+    seed: 115,
   },
   'isLeader() ignores the clock': {
     file: `${NEST}/leadership/leadership.ts`,
@@ -149,11 +149,11 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'if (needsRenewals',
     to: '$& && !PLANTED',
     fault: 'before the work of the last one',
-    seed: 1,
+    seed: 37,
   },
   'a lease is never released': {
     file: `${NEST}/leadership/leader-term.ts`,
-    from: 'this.settled && ',
+    from: 'this.settled && !this.isWorking',
     to: '!PLANTED && $&',
     fault: 'a leader is replaced late',
     seed: 27,
@@ -275,7 +275,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: '!store.providers.get(Cluster).engine',
     to: '$& || PLANTED',
     fault: 'outlives clear()',
-    seed: 1,
+    seed: 155,
   },
   'publish() drops each message': {
     file: `${NEST}/bus/cluster-bus.ts`,
@@ -310,6 +310,6 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'async leave(): Promise<void> {',
     to: "$& if (PLANTED && this.current) return void (await (this.leaving ??= Promise.resolve().then(() => this.end('it left'))));",
     fault: 'a stop is reported late',
-    seed: 2,
+    seed: 11,
   },
 };
