@@ -20,7 +20,7 @@ it('gets the work of new days done', async () => {
 it.each([
   ['0.3.0', '0 nodes work on the feed', 1],
   ['0.3.0', 'a ready store lacks an update', 1],
-  ['0.3.0', 'the token of the wallet does not grow', 1],
+  ['0.3.0', 'the token of the export 1 does not grow', 143],
   ['0.3.0', 'a tick of report vanishes', 1],
   ['0.4.0', 'an attempt fails although its method was not called', 12],
   ['0.4.0', 'a method begins after its run has ended', 2],
