@@ -1,13 +1,13 @@
 import type { CronRun } from '@nest-cluster/protocol';
 import { BLOCK_MS, RunOwners, type OwnerParts } from './run-owners.js';
 
-const RUN = { node: 'a', owner: 'a-1' } as CronRun;
+const RUN = { node: 'a', owner: 'a-1', startedAt: 100 } as CronRun;
 
-function createOwners(isConnected: () => boolean, status = 'down') {
+function createOwners(isConnected: () => boolean, status = 'down', process = {}) {
   const time = { now: 0 };
   const awaited: string[] = [];
   const parts = {
-    cluster: { nodes: [{ name: 'a', incarnation: 'a-1', status }] },
+    cluster: { nodes: [{ name: 'a', incarnation: 'a-1', status, ...process }] },
     node: { running: { plane: { mayBeBlocked: async () => isConnected() } } },
     runtime: { mono: () => time.now },
   } as unknown as OwnerParts;
@@ -38,6 +38,15 @@ describe('the owner of a run that is not up (C10)', () => {
     expect(await mayWorkAt(0)).toBe(true);
     isConnected = false;
     expect(await mayWorkAt(5_000)).toBe(false);
+  });
+
+  it.each([
+    [50, true],
+    [150, false],
+  ])('beside a namesake that started at %i is awaited: %s', async (startedAt, isAwaited) => {
+    expect(await createOwners(() => true, 'up', { incarnation: 'a-other', startedAt }).mayWorkAt(0)).toBe(
+      isAwaited,
+    );
   });
 
   it('is not awaited if it has left', async () => {

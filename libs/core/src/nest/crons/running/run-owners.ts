@@ -61,10 +61,14 @@ export class RunOwners {
     if (this.missing.size > MISSING_MAX) this.missing.clear();
     const absence = this.missing.get(owner) ?? { since: now, askAt: now, state: 'unknown' };
     this.missing.set(owner, absence);
+    // A view that lacks the owner may be outdated, and still show the process that had its name before.
     const hasStopped =
       known?.status === 'left' ||
       run.leavingOwner === owner ||
-      nodes.some((node) => node.name === run.node && isUp(node));
+      nodes.some(
+        (node) =>
+          node.name === run.node && isUp(node) && (known !== undefined || node.startedAt >= run.startedAt),
+      );
     const isAwaited = !hasStopped && now < absence.since + BLOCK_MS && this.mayBeBlocked(owner, run, absence);
     return isAwaited || now < absence.since + leastMs;
   }
