@@ -92,7 +92,8 @@ function* sampleRecoveries(journal: Journal): Samples {
   }
   const ended = new Set(journal.list('ended').map(({ run }) => run));
   for (const runs of groupBy(
-    journal.list('began'),
+    // A method that begins with an aborted signal cannot do the work, so it is no repetition.
+    journal.list('began').filter(({ isAborted }) => !isAborted),
     ({ job, key, dueAt }) => `${job}/${key}@${dueAt}`,
   ).values())
     for (const [index, { run, pid }] of runs.entries()) {
