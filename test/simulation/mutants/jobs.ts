@@ -116,9 +116,9 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     fault: 'an attempt counts only after its run has ended',
     breaks: ['Q5'],
     file: 'jobs/decide.js',
-    find: 'const { retryAt, ...tick } = run;',
+    find: 'const { retryAt, waitingOwner: _over, ...tick } = run;',
     replace:
-      'if (run.owner !== null) run = { ...run, attempt: run.attempt - 1 }; const { retryAt, ...tick } = run;',
+      'if (run.owner !== null) run = { ...run, attempt: run.attempt - 1 }; const { retryAt, waitingOwner: _over, ...tick } = run;',
     scenarios: ['crashLeader', 'split'],
   },
   {

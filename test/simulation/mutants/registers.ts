@@ -20,6 +20,8 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     file: 'registers/leader.js',
     find: "return 'recovered';",
     replace: "return 'guessed';",
+    // A former leader drops such changes by itself, which would hide the fault.
+    also: { file: 'registers/operations.js', find: 'answered < end.version', replace: 'false' },
     scenarios: ['halfRecovers'],
     options: ['--listed', '--nodes', '4'],
   },
