@@ -68,7 +68,8 @@ export const JOB_MUTANTS: readonly Mutant[] = [
     breaks: ['C2', 'C3', 'C4'],
     file: 'jobs/job.js',
     find: "if (outcome.type !== 'done')",
-    replace: "if (outcome.type === 'left')",
+    replace:
+      "if (change.claim && outcome.type !== 'done') outcome = { ...outcome, register: { record: change.record, revision: 0 } }; if (outcome.type === 'left')",
     scenarios: ['crashLeader', 'split'],
   },
   {
