@@ -229,7 +229,8 @@ describe('a lost majority', () => {
       const [survivor] = cluster.others(await cluster.settled()) as [DemoNode];
       const opened = await stage.open(survivor);
       await opened.says('#voter-words', '3 voters, 1 more may fail');
-      await Promise.all(cluster.others(survivor).map((node) => node.end('SIGKILL')));
+      // Paused processes keep their ports. If those were closed, the survivor would recover without the button.
+      for (const node of cluster.others(survivor)) node.signal('SIGSTOP');
       await opened.page.getByRole('button', { name: 'Recover…' }).click();
       await answer(opened, 'Recover').click();
       await opened.says('#voter-words', '1 voter, none may fail');
