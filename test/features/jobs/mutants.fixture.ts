@@ -79,6 +79,11 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     }),
   },
   {
+    fault: 'each new runner begins the wait for a blocked node again',
+    scenario: 'a block that outlasts two runners',
+    apply: replace('RunOwners', 'shareWaits', () => undefined),
+  },
+  {
     fault: 'a late success is ignored',
     scenario: 'a late success',
     apply: replace('Job', 'recordResult', ({ args, original }) => {

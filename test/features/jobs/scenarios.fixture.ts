@@ -67,11 +67,12 @@ async function passHour({ cluster }: JobStage, afterMs: number): Promise<void> {
 }
 
 /** The node of the run keeps its connection, but none of its requests is answered until the returned function is called. */
-async function blockRun({ stage }: Trial): Promise<() => void> {
+async function blockRun({ stage }: Trial, stopped: readonly string[] = []): Promise<() => void> {
   let finish = (): void => undefined;
-  stage.nodes = ['shop@a', 'shop@b'];
+  stage.nodes = ['shop@a', 'shop@b', ...stopped];
   stage.work = ({ attempt }) => attempt === 1 && new Promise<void>((resolve) => (finish = resolve));
   await stage.start(() => job(RARELY));
+  for (const name of stopped) await stage.cluster.node(name).stop();
   await startRun(stage);
   const { engine } = stage.cluster;
   const blocked = engine.connections[stage.nodes.indexOf(runnerOf(stage).name)];
@@ -149,6 +150,30 @@ export const SCENARIOS = {
       const unblock = await blockRun(trial);
       await stage.cluster.advance(95_000);
       check(stage.ticks.length === 2, 'the run still waits for its node');
+      unblock();
+    },
+  },
+  'a block that outlasts two runners': {
+    rule: 'C10',
+    onlyEngine: true,
+    async run(trial) {
+      const { stage, draw, check } = trial;
+      const later = ['shop@c', 'shop@d'];
+      const unblock = await blockRun(trial, later);
+      const { cluster } = stage;
+      const since = cluster.now;
+      let runner = stage.nodes.find((name) => name !== runnerOf(stage).name) ?? '';
+      for (const name of later) {
+        await cluster.advance(draw(18_000, 22_000));
+        await cluster.node(name).start();
+        await cluster.advance(2_000);
+        await cluster.node(runner).stop();
+        runner = name;
+      }
+      await cluster.advance(since + 70_000 - cluster.now);
+      check(stage.ticks.length === 1, 'a new runner has not waited');
+      await cluster.advance(20_000);
+      check(stage.ticks.length === 2, 'a new runner has begun the wait again');
       unblock();
     },
   },

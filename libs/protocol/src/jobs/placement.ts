@@ -39,6 +39,8 @@ export interface JobOffer {
   readonly health?: RunnerHealth | undefined;
   /** Since when a claimed tick has waited on this node: for the lock, permit or rate limit of its method, or to run alone. */
   readonly waitingSince?: number | undefined;
+  /** For how many milliseconds the owners of runs have been awaited, by incarnation. The next runner continues these waits (C10). */
+  readonly awaitedMs?: Readonly<Record<string, number>> | undefined;
 }
 
 /** An offer, as the other nodes see it. */

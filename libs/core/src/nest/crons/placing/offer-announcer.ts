@@ -8,24 +8,34 @@ import type { MethodHealth } from './method-health.js';
 const ANNOUNCE_MS = 500;
 
 export class OfferAnnouncer {
-  private trouble: Pick<JobOffer, 'health' | 'waitingSince'> = {};
+  private trouble: Pick<JobOffer, 'health' | 'waitingSince' | 'awaitedMs'> = {};
   private announceAt = 0;
 
   constructor(
     private readonly method: JobSettings & Pick<JobOffer, 'label' | 'source'>,
     private readonly placement: Pick<JobPlacement, 'offer'>,
     private readonly health: MethodHealth | undefined,
-    private readonly findWaitingSince: (now: number) => number | undefined,
+    private readonly findWaits: (now: number) => Pick<JobOffer, 'waitingSince' | 'awaitedMs'>,
   ) {}
 
-  /** Returns true if the health or the earliest wait has changed, so that the offer must be announced again. */
+  /** Returns true if the health or a wait has changed, so that the offer must be announced again. */
   updateTrouble({ mono, wall }: Instant): boolean {
     if (mono < this.announceAt) return false;
     this.announceAt = mono + ANNOUNCE_MS;
     this.health?.update();
-    const [health, waitingSince] = [this.health?.current, this.findWaitingSince(wall)];
-    if (health === this.trouble.health && waitingSince === this.trouble.waitingSince) return false;
-    this.trouble = { ...(health && { health }), ...(waitingSince && { waitingSince }) };
+    const health = this.health?.current;
+    const { waitingSince, awaitedMs } = this.findWaits(wall);
+    if (
+      health === this.trouble.health &&
+      waitingSince === this.trouble.waitingSince &&
+      JSON.stringify(awaitedMs) === JSON.stringify(this.trouble.awaitedMs)
+    )
+      return false;
+    this.trouble = {
+      ...(health && { health }),
+      ...(waitingSince && { waitingSince }),
+      ...(awaitedMs && { awaitedMs }),
+    };
     return true;
   }
 

@@ -114,9 +114,10 @@ export class CronJob {
           () => parts.runtime.mono(),
         )
       : undefined);
-    this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) =>
-      this.waiting.findEarliest(now),
-    );
+    this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) => ({
+      waitingSince: this.waiting.findEarliest(now),
+      awaitedMs: this.owners.shareWaits(parts.placement.offersOf(method.key)),
+    }));
     this.machine = createScheduler({
       concurrency: method.concurrency,
       placesMax: health && !method.timing ? () => health.countPlaces() : undefined,

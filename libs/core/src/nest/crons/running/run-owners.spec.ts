@@ -1,7 +1,8 @@
-import type { CronRun } from '@nest-cluster/protocol';
+import type { CronRun, JobOffer } from '@nest-cluster/protocol';
 import { BLOCK_MS, RunOwners, type OwnerParts } from './run-owners.js';
 
 const RUN = { node: 'a', owner: 'a-1', startedAt: 100 } as CronRun;
+const announce = (ms: number) => ({ awaitedMs: { 'a-1': ms } }) as unknown as JobOffer;
 
 function createOwners(isConnected: () => boolean, status = 'down', process = {}) {
   const time = { now: 0 };
@@ -18,7 +19,7 @@ function createOwners(isConnected: () => boolean, status = 'down', process = {})
     await new Promise(setImmediate);
     return owners.mayWork('a-1', RUN, 0);
   };
-  return { mayWorkAt, awaited };
+  return { mayWorkAt, awaited, owners, parts };
 }
 
 describe('the owner of a run that is not up (C10)', () => {
@@ -47,6 +48,21 @@ describe('the owner of a run that is not up (C10)', () => {
     expect(await createOwners(() => true, 'up', { incarnation: 'a-other', startedAt }).mayWorkAt(0)).toBe(
       isAwaited,
     );
+  });
+
+  it('is awaited for the rest of the shortest wait that other nodes announce', async () => {
+    const { mayWorkAt, owners } = createOwners(() => true);
+    expect(owners.shareWaits([announce(60_000), announce(40_000)])).toEqual({ 'a-1': 40_000 });
+    expect([await mayWorkAt(29_000), await mayWorkAt(30_000)]).toEqual([true, false]);
+  });
+
+  it('gets the whole wait again if it was up meanwhile', async () => {
+    const { mayWorkAt, owners, parts } = createOwners(() => true);
+    owners.shareWaits([announce(60_000)]);
+    Object.assign(parts.cluster.nodes[0] ?? {}, { status: 'up' });
+    expect(owners.shareWaits([announce(60_000)])).toBeUndefined();
+    Object.assign(parts.cluster.nodes[0] ?? {}, { status: 'down' });
+    expect([await mayWorkAt(0), await mayWorkAt(60_000)]).toEqual([true, true]);
   });
 
   it('is not awaited if it has left', async () => {

@@ -3,7 +3,7 @@
  * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. An open connection does not prove
  * that the process lives, so the wait has a limit.
  */
-import { isUp, mayStandIn, type CronRun } from '@nest-cluster/protocol';
+import { isUp, mayStandIn, type CronRun, type JobOffer } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { Cluster } from '../../cluster.js';
 import type { LocalNode } from '../../node/local-node.js';
@@ -12,6 +12,8 @@ import type { LocalNode } from '../../node/local-node.js';
 export const BLOCK_MS = 70_000;
 /** Minimum interval of the questions about one owner, in milliseconds. */
 const ASK_MS = 2_000;
+/** A wait is announced for so long, in milliseconds. The runner may change just when the wait ends. */
+const SHARE_MS = BLOCK_MS + 20_000;
 const MISSING_MAX = 1_024;
 
 export interface OwnerParts {
@@ -30,7 +32,8 @@ export interface OwnerListener {
 interface Absence {
   readonly since: number;
   askAt: number;
-  state: 'unknown' | 'awaited' | 'gone';
+  /** With `adopted`, another node has begun the wait, and this one has not asked the engine yet. */
+  state: 'unknown' | 'adopted' | 'awaited' | 'gone';
 }
 
 interface NodeCounts {
@@ -58,9 +61,7 @@ export class RunOwners {
       return true;
     }
     const now = this.parts.runtime.mono();
-    if (this.missing.size > MISSING_MAX) this.missing.clear();
-    const absence = this.missing.get(owner) ?? { since: now, askAt: now, state: 'unknown' };
-    this.missing.set(owner, absence);
+    const absence = this.missing.get(owner) ?? this.noteAbsence(owner, now, 'unknown');
     // A view that lacks the owner may be outdated, and still show the process that had its name before.
     const hasStopped =
       known?.status === 'left' ||
@@ -73,6 +74,25 @@ export class RunOwners {
     return isAwaited || now < absence.since + leastMs;
   }
 
+  /** Adopts the waits that other nodes announce, and returns those that this node must announce. Durations need no common clock. */
+  shareWaits(offers: readonly JobOffer[]): JobOffer['awaitedMs'] {
+    const now = this.parts.runtime.mono();
+    // The shortest wait counts, because a node with a longer one may have missed a return of the owner.
+    const announced = offers
+      .flatMap(({ awaitedMs }) => Object.entries(awaitedMs ?? {}))
+      .sort(([, one], [, other]) => one - other);
+    for (const [owner, ms] of announced)
+      if (ms >= 0 && !this.missing.has(owner)) this.noteAbsence(owner, now - ms, 'adopted');
+    if (this.missing.size === 0) return undefined;
+    for (const node of this.parts.cluster.nodes) if (isUp(node)) this.missing.delete(node.incarnation);
+    const waits = [...this.missing]
+      .filter(
+        ([, { state, since }]) => (state === 'adopted' || state === 'awaited') && now < since + SHARE_MS,
+      )
+      .map(([owner, { since }]) => [owner, Math.floor((now - since) / ASK_MS) * ASK_MS] as const);
+    return waits.length > 0 ? Object.fromEntries(waits) : undefined;
+  }
+
   /** Whether this node may own runs without a lease. It may not if it is cut off, because the majority would repeat them (C9). */
   reachesQuorum(): boolean {
     return mayStandIn(this.parts.cluster, this.countNodes().trusted);
@@ -80,6 +100,13 @@ export class RunOwners {
 
   countUp(): number {
     return this.countNodes().up;
+  }
+
+  private noteAbsence(owner: string, since: number, state: Absence['state']): Absence {
+    if (this.missing.size > MISSING_MAX) this.missing.clear();
+    const absence = { since, askAt: since, state };
+    this.missing.set(owner, absence);
+    return absence;
   }
 
   /** Each run asks several times, and its cost must not grow with the cluster. */
@@ -100,7 +127,7 @@ export class RunOwners {
     absence.askAt = runtime.mono() + ASK_MS;
     void plane.mayBeBlocked(owner).then((mayBe) => {
       if (absence.state === 'gone') return;
-      if (mayBe && absence.state === 'unknown') this.listener.awaited(run.node);
+      if (mayBe && absence.state !== 'awaited') this.listener.awaited(run.node);
       absence.state = mayBe ? 'awaited' : 'gone';
       if (!mayBe) this.listener.gone();
     });
