@@ -56,6 +56,13 @@ describe('the owner of a run that is not up (C10)', () => {
     expect([await mayWorkAt(29_000), await mayWorkAt(30_000)]).toEqual([true, false]);
   });
 
+  it('is awaited no longer by a new node that finds the run before the offers', async () => {
+    const { mayWorkAt, owners } = createOwners(() => true, 'up', { name: 'b', incarnation: 'b-1' });
+    await mayWorkAt(0);
+    owners.shareWaits([announce(0), announce(40_000)]);
+    expect([await mayWorkAt(29_000), await mayWorkAt(30_000)]).toEqual([true, false]);
+  });
+
   it('gets the whole wait again if it was up meanwhile', async () => {
     const { mayWorkAt, owners, parts } = createOwners(() => true);
     owners.shareWaits([announce(60_000)]);

@@ -30,7 +30,7 @@ export interface OwnerListener {
 }
 
 interface Absence {
-  readonly since: number;
+  since: number;
   askAt: number;
   /** With `adopted`, another node has begun the wait, and this one has not asked the engine yet. */
   state: 'unknown' | 'adopted' | 'awaited' | 'gone';
@@ -80,11 +80,17 @@ export class RunOwners {
     // The shortest wait counts, because a node with a longer one may have missed a return of the owner.
     const announced = offers
       .flatMap(({ awaitedMs }) => Object.entries(awaitedMs ?? {}))
+      .filter(([, ms]) => ms >= 0)
       .sort(([, one], [, other]) => one - other);
-    for (const [owner, ms] of announced)
-      if (ms >= 0 && !this.missing.has(owner)) this.noteAbsence(owner, now - ms, 'adopted');
-    if (this.missing.size === 0) return undefined;
-    for (const node of this.parts.cluster.nodes) if (isUp(node)) this.missing.delete(node.incarnation);
+    if (announced.length === 0 && this.missing.size === 0) return undefined;
+    const { nodes } = this.parts.cluster;
+    for (const [owner, ms] of announced) {
+      const absence = this.missing.get(owner) ?? this.noteAbsence(owner, now - ms, 'adopted');
+      // A node that has joined after the owner's end may find the run before the offers.
+      if (!nodes.some(({ incarnation }) => incarnation === owner))
+        absence.since = Math.min(absence.since, now - ms);
+    }
+    for (const node of nodes) if (isUp(node)) this.missing.delete(node.incarnation);
     const waits = [...this.missing]
       .filter(
         ([, { state, since }]) => (state === 'adopted' || state === 'awaited') && now < since + SHARE_MS,
