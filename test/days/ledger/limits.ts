@@ -52,9 +52,10 @@ export function* findUnguardedRuns(journal: Journal): Findings {
 function* findBursts(journal: Journal, calls: readonly (Note & { readonly since: number })[]): Findings {
   const sorted = calls.toSorted((one, other) => one.at - other.at);
   for (const [index, first] of sorted.entries()) {
-    // The limiter accepts an answer that comes up to one interval late, as after a change of the leader.
-    let from = Math.max(first.since, first.at - RATE.intervalMs);
+    let from = first.at;
     for (const [before, call] of sorted.slice(index, index + WINDOW).entries()) {
+      // The limiter accepts an answer that comes up to one interval late, as after a change of the leader. Another may overtake it.
+      from = Math.min(from, Math.max(call.since, call.at - RATE.intervalMs));
       if (journal.was('disturbed', call.since, call.at)) from = Math.min(from, call.since);
       const ms = call.at - from + 2 * measureSkew(journal, from, call.at) + measureSlack(journal);
       if (before + 1 > RATE.burst + (ms * RATE.limit) / RATE.intervalMs)
