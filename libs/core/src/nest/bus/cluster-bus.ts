@@ -82,7 +82,8 @@ export class ClusterBus<Topics extends object = object> {
   private readonly inGroups: Groups;
   private readonly leaderWait: LeaderWait;
   @Inject(ClusterWarnings) private readonly warnings!: ClusterWarnings;
-  private failing: FailingCalls | undefined;
+  private leaderRequests: FailingCalls | undefined;
+  private nodeRequests: FailingCalls | undefined;
 
   constructor(
     /** @internal */
@@ -301,8 +302,8 @@ export class ClusterBus<Topics extends object = object> {
       wait: this.leaderWait,
       isHopeless: () => this.leadership.isLeavingWithoutLeader,
     };
-    this.failing ??= new FailingCalls('requests to the leader', this.warnings, this.runtime);
-    return this.failing.watch(requestLeader(() => this.busAgain(), search, ask, body, this.runtime));
+    this.leaderRequests ??= new FailingCalls('requests to the leader', this.warnings, this.runtime);
+    return this.leaderRequests.watch(requestLeader(() => this.busAgain(), search, ask, body, this.runtime));
   }
 
   private route(
@@ -316,15 +317,20 @@ export class ClusterBus<Topics extends object = object> {
     return tracedCall('request', topic, () => {
       if (target === LEADER)
         return this.requestLeader(this.leadership, { topic, timeoutMs, signal, take }, body);
+      this.nodeRequests ??= new FailingCalls('requests by name or key', this.warnings, this.runtime);
       if (target instanceof KeyTarget)
-        return requestByKey(
-          () => this.busAgain(),
-          { key: target.key, topic, timeoutMs, signal, take },
-          body,
-          this.runtime,
+        return this.nodeRequests.watch(
+          requestByKey(
+            () => this.busAgain(),
+            { key: target.key, topic, timeoutMs, signal, take },
+            body,
+            this.runtime,
+          ),
         );
       checkNodeName(target);
-      return bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal, take }, body, BY_NAME);
+      return this.nodeRequests.watch(
+        bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal, take }, body, BY_NAME),
+      );
     });
   }
 
