@@ -7,9 +7,10 @@ import { checkBusyDay } from '../support/busy-day/checks.js';
 
 const seconds = Number(process.env['BUSY_DAY_SECONDS'] ?? 120);
 
+// The load uses two cores up, and a node that gets too little of them loses its lease.
 for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
-  engine.describe(`a busy day on ${engine.name}`, () => checkBusyDay(seconds, engine));
+  engine.describe(`a busy day on ${engine.name} (timed)`, () => checkBusyDay(seconds, engine));
 
-describe('a busy day on the mesh', () => {
+describe('a busy day on the mesh (timed)', () => {
   checkBusyDay(seconds);
 });
