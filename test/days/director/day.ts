@@ -13,6 +13,8 @@ import { Users } from './users.js';
 const EVENING_MAX_MS = 240_000;
 /** A replica that gets no further run is named as broken for five minutes after its last failure. */
 const FAILING_MS = 320_000;
+/** A node may vanish before it has recorded the result of a run. That run then stays open for up to 90 s. */
+const UNRECORDED = { withinMs: 500, openMs: 95_000 };
 const MORNING_MAX_MS = 30_000;
 const REVIEW_MS = 5_000;
 const DISABLED_MS = 30_000;
@@ -115,7 +117,8 @@ export class Day {
       stage.now + EVENING_MAX_MS,
       (journal.list('failed').at(-1)?.at ?? 0) + FAILING_MS,
     );
-    const isOver = (): boolean => isSettled(journal) || stage.now >= deadline;
+    const earliest = this.findEndOfUnrecordedRuns();
+    const isOver = (): boolean => (stage.now >= earliest && isSettled(journal)) || stage.now >= deadline;
     do {
       await users.insist('tidy');
       await stage.wait(REVIEW_MS);
@@ -127,5 +130,16 @@ export class Day {
           ...fleet.replicas.map((replica) => users.insist('audit', replica)),
         ]);
     } while (!isOver());
+  }
+
+  private findEndOfUnrecordedRuns(): number {
+    const { journal } = this;
+    const exit = journal
+      .list('exited')
+      .findLast(
+        ({ how, pid, at }) =>
+          how === 'vanish' && journal.list('ended', pid).some((end) => end.at >= at - UNRECORDED.withinMs),
+      );
+    return exit ? exit.at + UNRECORDED.openMs : 0;
   }
 }
