@@ -1,5 +1,5 @@
 /** Warnings whose cause lies with another node (N7). */
-import { ClusterBus, LEADER } from '@nest-cluster/core';
+import { ClusterBus, keyOf, LEADER } from '@nest-cluster/core';
 import { MemoryDisk } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 
@@ -41,7 +41,7 @@ it('warns on a node whose writes fail because of the disks of the others', async
   expect(cluster.nodes.map(listCodes)).toContainEqual(['CLUSTER_CALLS_FAILING']);
 });
 
-it('warns on a green node whose requests to the leader keep failing, until one succeeds', async () => {
+it.each(['role', 'name', 'key'] as const)('warns on a node whose requests by %s keep failing', async (by) => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     backend: 'engine',
@@ -51,11 +51,13 @@ it('warns on a green node whose requests to the leader keep failing, until one s
   cluster.leader
     ?.get(ClusterBus)
     .handle('price', ({ body }) => body ?? new Promise(() => undefined), { concurrency: 10 });
+  await cluster.advance(1_000);
+  const target = { role: LEADER, name: cluster.leader?.name ?? '', key: keyOf('a') } as const;
   const ask = (body?: number) =>
     cluster.finish(
       caller
         .get(ClusterBus)
-        .request(LEADER, 'price', body)
+        .request(target[by], 'price', body)
         .catch(() => undefined),
     );
   await ask();

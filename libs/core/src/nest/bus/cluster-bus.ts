@@ -317,9 +317,9 @@ export class ClusterBus<Topics extends object = object> {
     return tracedCall('request', topic, () => {
       if (target === LEADER)
         return this.requestLeader(this.leadership, { topic, timeoutMs, signal, take }, body);
-      this.nodeRequests ??= new FailingCalls('requests by name or key', this.warnings, this.runtime);
       if (target instanceof KeyTarget)
-        return this.nodeRequests.watch(
+        return this.watchRequest(
+          topic,
           requestByKey(
             () => this.busAgain(),
             { key: target.key, topic, timeoutMs, signal, take },
@@ -328,10 +328,18 @@ export class ClusterBus<Topics extends object = object> {
           ),
         );
       checkNodeName(target);
-      return this.nodeRequests.watch(
+      return this.watchRequest(
+        topic,
         bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal, take }, body, BY_NAME),
       );
     });
+  }
+
+  /** The cluster's own requests, such as those for the clocks, fail whenever a node vanishes. */
+  private watchRequest(topic: string, answer: Promise<unknown>): Promise<unknown> {
+    if (isHousekeeping(topic)) return answer;
+    this.nodeRequests ??= new FailingCalls('requests by name or key', this.warnings, this.runtime);
+    return this.nodeRequests.watch(answer);
   }
 
   /** For a request that began while this node was in the cluster, and waits for a node that accepts it (N6). */
