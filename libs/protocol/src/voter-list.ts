@@ -57,6 +57,12 @@ export function hasSeat(voters: readonly Seat[], incarnation: string): boolean {
   return voters.some((seat) => seat.incarnation === incarnation);
 }
 
+/** A forged list may seat a process twice. Its quorum would look complete, and still need more votes than there are (W7). */
+export function dropRepeatedSeats(list: VoterList): VoterList {
+  const seats = new Map(list.voters.map((seat) => [seat.incarnation, seat]));
+  return seats.size === list.voters.length ? list : { ...list, voters: [...seats.values()] };
+}
+
 /** True if both lists have the same processes. */
 export function areSameSeats(one: readonly Seat[], other: readonly Seat[]): boolean {
   return one.length === other.length && one.every(({ incarnation }) => hasSeat(other, incarnation));

@@ -122,3 +122,24 @@ describe('a list of voters and a node of protocol 5', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 });
+
+it('W7: the nodes elect a leader after a forged list has given one process most of the seats', () => {
+  const cluster = new LeadershipCluster({ size: 3, older: [] });
+  for (const id of 'abc') cluster.join(id);
+  cluster.pass(5 * leaseMs);
+  const from = cluster.node('c').info.incarnation;
+  const voters = 'aaaaabc'.split('').map((id) => cluster.node(id).info);
+  const record: VoterRecord = {
+    founding: 0,
+    generation: 1,
+    founder: from,
+    ballot: { counter: 1, proposer: from },
+    step: 0,
+    isFirst: false,
+    list: { version: 1, author: null, voters, lockMs: 0 },
+  };
+  for (const id of 'ab') cluster.input(id, { type: 'message', from, message: { type: 'voters', record } });
+  cluster.pass(5 * leaseMs);
+  expect(cluster.node('a').machine.voting.list?.voters).toHaveLength(3);
+  expect(cluster.leaders()).toHaveLength(1);
+});

@@ -2,7 +2,7 @@
 import type { Instant } from '../instant.js';
 import type { LeadershipMessage, VoterRecord } from '../message.js';
 import { speaks, type Incarnation, type NodeInfo, type NodeName } from '../node.js';
-import { hasSeat, SEATS_MAX, VOTERS_PROTOCOL } from '../voter-list.js';
+import { dropRepeatedSeats, hasSeat, SEATS_MAX, VOTERS_PROTOCOL } from '../voter-list.js';
 import type { Candidate } from './candidate.js';
 import type { LeadershipEffects } from './effects.js';
 import type { Electorate } from './electorate/electorate.js';
@@ -122,7 +122,7 @@ export class VoterChanges {
     const now = at.mono;
     const { record: before, list } = listed;
     invariant(supersedes(record, before), 'a node adopts only a later list of voters');
-    listed.record = record;
+    listed.record = { ...record, list: dropRepeatedSeats(record.list) };
     // Also ends a poll, whose votes were given for the previous record.
     candidate.endTerm('leaseTaken');
     candidate.proposer.learnBallot(record.ballot);

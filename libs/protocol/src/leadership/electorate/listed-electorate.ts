@@ -12,7 +12,13 @@
 import type { Guarantee } from '../../event.js';
 import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
 import { isObserver, isUp, speaks, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
-import { VOTERS_PROTOCOL, type KeptList, type Seat, type VoterList } from '../../voter-list.js';
+import {
+  dropRepeatedSeats,
+  VOTERS_PROTOCOL,
+  type KeptList,
+  type Seat,
+  type VoterList,
+} from '../../voter-list.js';
 import { isSame } from '../lease/ballot.js';
 import { withoutObservers, type LiveMembers, type View } from '../live-members.js';
 import type { Electorate } from './electorate.js';
@@ -159,7 +165,7 @@ export class ListedElectorate implements Electorate {
 
   /** The next list of this term. It differs from the current one by one seat at most. */
   requestList(token: number, list: VoterList): void {
-    this.wanted = { token, list };
+    this.wanted = { token, list: dropRepeatedSeats(list) };
   }
 
   amend(token: number, now: number, ballot: Ballot): void {
