@@ -222,6 +222,8 @@ export class CronJob {
     if (!this.takesRuns && this.machine.isIdle) return;
     if (key === undefined) {
       this.health?.update();
+      // A term may pass without a claim of this node, and a failover may then lose the token in the record.
+      if (this.wasRunner || this.token !== undefined) this.readToken();
       return this.stepScheduler({ type: 'changed' });
     }
     if (!this.mayActOn(key)) return;
