@@ -82,6 +82,19 @@ export function* findLostTicks(journal: Journal): Findings {
 
 export function* findRepeatedTicks(journal: Journal): Findings {
   for (const [first, last] of listRepetitions(journal)) {
+    // A node of 0.4.0 repeats a tick if it changes the schedule while its clock is behind that tick.
+    const isOldFault =
+      last.job === 'digest' &&
+      journal
+        .listRequests('declare')
+        .some(
+          ({ pid, at }) =>
+            journal.isFormer(pid) &&
+            at >= first.at &&
+            at <= last.at &&
+            at - measureSkew(journal, at) < first.dueAt,
+        );
+    if (isOldFault) continue;
     const isForgotten = journal.isForgotten(Math.min(first.dueAt, first.at), last.at);
     yield {
       fault: `a tick of ${last.job} runs twice`,
