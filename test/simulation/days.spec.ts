@@ -7,6 +7,8 @@ it('gets the work of each day done', async () => {
   expect(await runDays('--seed 1 --days 40')).toMatch(/^0 of 40 days/m);
 });
 
-it('passes the days that have found faults in the history, the warnings and the times', async () => {
-  expect(await runDays('--seed 10407,10529,20563,20683,80319,367341749')).toMatch(/^0 of 6 days/m);
+it('passes the days that have found faults in the history, the warnings, the tokens and the times', async () => {
+  expect(await runDays('--seed 10407,10529,20563,20683,80319,81434,81786,367341749')).toMatch(
+    /^0 of 8 days/m,
+  );
 });

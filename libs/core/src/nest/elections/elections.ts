@@ -22,6 +22,7 @@ import { TextLogger } from '../text-logger.js';
 import { LocalNode } from '../node/local-node.js';
 import { otherCandidates } from '../leadership/rank.js';
 import { candidateOf } from '../leadership/leadership-lifecycle.js';
+import { WorkHold } from '../leadership/work-hold.js';
 
 /** Duration of a session without renewal, as a multiple of `leaseMs`. Sessions must outlast the election of a new leader of the cluster. */
 const LEASES = 3;
@@ -42,6 +43,7 @@ export class Elections {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(WorkHold) hold: WorkHold,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     for (const space of [SESSIONS, ELECTIONS])
@@ -51,7 +53,7 @@ export class Elections {
     node.register('elections', {
       enter: (self, running) =>
         this.start({
-          ...candidateOf(self, running, node, options),
+          ...candidateOf(self, running, node, hold, options),
           ...(options.holdWork && { candidate: false }),
         }),
       handOver: (timeoutMs) => this.release(timeoutMs),

@@ -5,20 +5,11 @@ import { OwedDepartures } from './owed-departures.js';
 import { LeaderOffers } from './leader-offers.js';
 import { LeaderWarnings } from './leader-warnings.js';
 import { StartingCandidate } from './starting-candidate.js';
-import { WorkHold } from './work-hold.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { DEFAULTS } from '../options/defaults.js';
 
 export const ELECTIONS: Feature = {
-  providers: [
-    Elections,
-    LeaderOffers,
-    LeaderWarnings,
-    StartingCandidate,
-    WorkHold,
-    HandlerWarnings,
-    OwedDepartures,
-  ],
+  providers: [Elections, LeaderOffers, LeaderWarnings, StartingCandidate, HandlerWarnings, OwedDepartures],
   options: (reader) => ({
     rebalanceAfterMs: reader.integer(
       reader.at('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),

@@ -9,12 +9,12 @@ import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { otherCandidates } from '../leadership/rank.js';
+import { WorkHold } from '../leadership/work-hold.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { LeaderOffers } from './leader-offers.js';
-import { WorkHold } from './work-hold.js';
 
 const REVIEW_MS = 250;
 /** Nodes that start together end their hooks at different times, which should not change the leader. In milliseconds. */

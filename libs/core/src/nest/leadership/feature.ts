@@ -2,9 +2,10 @@ import type { Feature } from '../node/node-part.js';
 import { OWN_LEADERSHIP } from '../tokens.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { LeadershipLifecycle } from './leadership-lifecycle.js';
+import { WorkHold } from './work-hold.js';
 import { LeaderOnlyExplorer } from './leader-only.explorer.js';
 
 export const LEADERSHIP: Feature = {
-  providers: [LeadershipLifecycle, LeaderOnlyExplorer],
+  providers: [LeadershipLifecycle, LeaderOnlyExplorer, WorkHold],
   offers: [OWN_LEADERSHIP, ClusterLeadership],
 };

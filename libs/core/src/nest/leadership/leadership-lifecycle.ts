@@ -9,6 +9,7 @@ import type { ClusterLeadership } from './cluster-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';
 import { isStopping, rankOf } from './rank.js';
+import { WorkHold } from './work-hold.js';
 
 @Injectable()
 export class LeadershipLifecycle {
@@ -16,10 +17,11 @@ export class LeadershipLifecycle {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
     @Inject(LocalNode) node: LocalNode,
+    @Inject(WorkHold) hold: WorkHold,
   ) {
     node.register('leadership', {
       elect: (self, running) =>
-        leadership.start(running.leadership, candidateOf(self, running, node, options), running.listed),
+        leadership.start(running.leadership, candidateOf(self, running, node, hold, options), running.listed),
       drain: () => {
         for (const election of [leadership, ...leadership.entered.values()]) election.goLast();
       },
@@ -40,6 +42,7 @@ export function candidateOf(
   { name, incarnation }: NodeInfo,
   running: RunningNode,
   node: Pick<LocalNode, 'isOpen'>,
+  hold: WorkHold,
   { cluster, priority, leadership: { candidate } }: ResolvedOptions,
 ): LeadershipSelf {
   return {
@@ -48,7 +51,7 @@ export function candidateOf(
     incarnation,
     priority,
     candidate,
-    rank: (but, isHandover) => rankOf(running, node.isOpen, but, isHandover),
+    rank: (but, isHandover) => rankOf(running, hold, node.isOpen, but, isHandover),
     isStopping: (holder) => isStopping(running, holder),
   };
 }

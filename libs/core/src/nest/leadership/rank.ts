@@ -2,6 +2,7 @@
 import { bySeniority, isObserver, type NodeInfo } from '@nest-cluster/protocol';
 import { BEHIND_ALL } from '../../planes/index.js';
 import type { RunningNode } from '../node/node-part.js';
+import type { WorkHold } from './work-hold.js';
 
 /** The other healthy members that may lead, and that do not shut down. */
 export function otherCandidates({ plane, data }: RunningNode): readonly NodeInfo[] {
@@ -23,9 +24,17 @@ export function isStopping({ plane, data }: RunningNode, incarnation: string): b
  * The number of turns that this node leaves to others. After a handover the youngest node goes first, because a deploy stops it last.
  * After a crash the oldest does, and all others share the second turn, because the older nodes may have crashed too.
  */
-export function rankOf(running: RunningNode, isOpen: boolean, but?: string, isHandover = false): number {
+export function rankOf(
+  running: RunningNode,
+  hold: WorkHold,
+  isOpen: boolean,
+  but?: string,
+  isHandover = false,
+): number {
   const { self, voting } = running.plane.view();
   const merits = (node: NodeInfo, isStarted: boolean): readonly number[] => [
+    // A node that holds its work leaves its turn unused (R9).
+    Number(isStarted && !hold.holdsWork(node.incarnation)),
     Number(isStarted),
     node.priority,
     // A node without a seat may not reach the voters (V7).
