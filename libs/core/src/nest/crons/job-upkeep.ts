@@ -43,6 +43,11 @@ export class JobUpkeep {
   private readonly writing = new Set<string>();
   /** The jobs whose last write has failed. */
   private readonly failed = new Set<string>();
+  /**
+   * The records whose kinds this node has written since the last regular check or change of an offer. After a cut, two nodes may be in
+   * charge for a moment, and would undo each other's writes as fast as the store answers.
+   */
+  private readonly noted = new Set<string>();
 
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
@@ -57,6 +62,7 @@ export class JobUpkeep {
   ) {
     const updateAll = (): void => {
       warnings.updateWarnings();
+      this.noted.clear();
       if (!node.shutdown.hasBegun) for (const { method } of jobs.all.values()) this.updateRecord(method);
     };
     node.register('job upkeep', {
@@ -74,6 +80,7 @@ export class JobUpkeep {
     };
     records.subscribe(updateNow);
     placement.subscribe((key) => {
+      this.noted.clear();
       for (const own of jobs.all.keys())
         if (key === undefined || key === own || key === records.readable(own)?.follows) updateNow(own);
     });
@@ -104,6 +111,7 @@ export class JobUpkeep {
       return async () => void (await records.change(key, (now) => this.judgeRename(key, now)));
     if (key !== method && !placement.isOffered(key) && !record.run?.owner)
       return () => records.move(key, method);
+    if (this.noted.has(key)) return undefined;
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
   }
 
@@ -149,6 +157,7 @@ export class JobUpkeep {
   }
 
   private async noteKinds(key: string, before: CronRecord): Promise<void> {
+    this.noted.add(key);
     const written = await this.records.change(key, (record) => record && this.updateKinds(key, record));
     if (written?.disabledAt !== undefined && before.disabledAt === undefined)
       this.logger.warn(
