@@ -197,7 +197,10 @@ function findNewJobs(journal: Journal): Span[] {
   });
 }
 
-/** The runs are of two names of a method, and a fault kept the nodes apart when the later name came up. */
+/**
+ * The runs are of two names of a method, which the cluster takes for two jobs. Their nodes did not meet when the later name came up, or
+ * the older job has come back after a fault of its node (C11).
+ */
 export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]): boolean {
   const workers = journal.list('launched').filter(({ isApi }) => !isApi);
   const [old, renamed] = workers.filter(({ pid }) =>
@@ -205,9 +208,20 @@ export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]):
   );
   const first = workers.find(({ methodRenames }) => methodRenames === renamed?.methodRenames);
   if (!old || !first || old.methodRenames === first.methodRenames) return false;
-  return journal
-    .listDisturbances(first.at, journal.list('opened', first.pid)[0]?.at ?? first.at)
-    .some(({ pid }) => pid === old.pid || pid === first.pid);
+  const oldRunAt = runs.find(({ pid }) => pid === old.pid)?.at ?? 0;
+  const haveMet = workers.some(
+    ({ pid, methodRenames }) => methodRenames === old.methodRenames && journal.findExit(pid) > first.at,
+  );
+  const hasComeBack = journal
+    .listDisturbances(first.at, oldRunAt)
+    .some(({ pid, until }) => pid === old.pid && until <= oldRunAt);
+  return (
+    !haveMet ||
+    hasComeBack ||
+    journal
+      .listDisturbances(first.at, journal.list('opened', first.pid)[0]?.at ?? first.at)
+      .some(({ pid }) => pid === old.pid || pid === first.pid)
+  );
 }
 
 function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | undefined {
