@@ -113,12 +113,12 @@ export class Day {
       ),
     );
     fleet.note({ type: 'evening' });
-    const deadline = Math.max(
-      stage.now + EVENING_MAX_MS,
-      (journal.list('failed').at(-1)?.at ?? 0) + FAILING_MS,
-    );
+    const usualEnd = stage.now + EVENING_MAX_MS;
+    const findDeadline = (): number =>
+      Math.max(usualEnd, (journal.list('failed').findLast(({ at }) => at < usualEnd)?.at ?? 0) + FAILING_MS);
     const earliest = this.findEndOfUnrecordedRuns();
-    const isOver = (): boolean => (stage.now >= earliest && isSettled(journal)) || stage.now >= deadline;
+    const isOver = (): boolean =>
+      (stage.now >= earliest && isSettled(journal)) || stage.now >= findDeadline();
     do {
       await users.insist('tidy');
       await stage.wait(REVIEW_MS);
