@@ -88,6 +88,8 @@ export class CronJob {
   private readonly announcer: OfferAnnouncer;
   /** The token of the last known leader. A job for any node also runs while there is none. */
   private token: number | undefined;
+  /** The highest token of any leader. A term may pass without a claim of this node, and neither a record nor the clock need show it. */
+  private seenToken = 0;
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
   private reportedAt = -Infinity;
@@ -219,11 +221,11 @@ export class CronJob {
 
   /** Lets the scheduler decide again, because this record has changed. Without a key, the nodes have changed. */
   wakeScheduler(key?: string): void {
+    if (key === undefined)
+      this.seenToken = Math.max(this.seenToken, this.parts.leadership.leader?.token ?? 0);
     if (!this.takesRuns && this.machine.isIdle) return;
     if (key === undefined) {
       this.health?.update();
-      // A term may pass without a claim of this node, and a failover may then lose the token in the record.
-      if (this.wasRunner || this.token !== undefined) this.readToken();
       return this.stepScheduler({ type: 'changed' });
     }
     if (!this.mayActOn(key)) return;
@@ -354,7 +356,7 @@ export class CronJob {
     if (leader && (this.token !== undefined || meetsLeader()))
       this.token = Math.max(leader.token, this.token ?? 0);
     const since = this.wasRunner ? this.runnerSince : this.parts.runtime.wall();
-    return this.token ?? Math.max(leader?.token ?? 0, Math.floor(since));
+    return Math.max(this.seenToken, this.token ?? Math.max(leader?.token ?? 0, Math.floor(since)));
   }
 
   private place(): Placement {
