@@ -199,7 +199,7 @@ function findNewJobs(journal: Journal): Span[] {
 
 /**
  * The runs are of two names of a method, which the cluster takes for two jobs. Their nodes did not meet when the later name came up, or
- * the older job has come back after a fault of its node (C11).
+ * the older job has come back after a crash or a fault (C11).
  */
 export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]): boolean {
   const workers = journal.list('launched').filter(({ isApi }) => !isApi);
@@ -212,9 +212,10 @@ export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]):
   const haveMet = workers.some(
     ({ pid, methodRenames }) => methodRenames === old.methodRenames && journal.findExit(pid) > first.at,
   );
-  const hasComeBack = journal
-    .listDisturbances(first.at, oldRunAt)
-    .some(({ pid, until }) => pid === old.pid && until <= oldRunAt);
+  // A process that replaces a crashed one may wait for its name, so it is back only when it is green.
+  const hasComeBack =
+    journal.findGreen(old.pid) > first.at ||
+    journal.listDisturbances(first.at, oldRunAt).some(({ pid, how }) => pid === old.pid || how === 'outage');
   return (
     !haveMet ||
     hasComeBack ||
