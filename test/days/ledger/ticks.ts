@@ -95,11 +95,14 @@ export function* findRepeatedTicks(journal: Journal): Findings {
             at - measureSkew(journal, at) < first.dueAt,
         );
     if (isOldFault) continue;
+    const hasTwin = journal
+      .list('began')
+      .some((run) => idOf(run) === idOf(first) && areTwoJobs(journal, first, run));
     const isForgotten = journal.isForgotten(Math.min(first.dueAt, first.at), last.at);
     yield {
       fault: `a tick of ${last.job} runs twice`,
       evidence: last,
-      excuse: isForgotten ? 'lostWrites' : areTwoJobs(journal, first, last) ? 'newJob' : undefined,
+      excuse: isForgotten ? 'lostWrites' : hasTwin ? 'newJob' : undefined,
     };
   }
 }
