@@ -219,7 +219,7 @@ export interface StoreProviderListener {
   changed(change: ApplicationChange): void;
   /** About this many writes never reach `changed`, because this node got only the latest values of their keys (S6). */
   missed(count: number): void;
-  ready(readiness: StoreReadiness): void;
+  ready(readiness: StoreReadiness, unmetIncarnations?: readonly string[]): void;
   /** A `keep` has dropped this number of changes. This node has saved the values of `saved` of them (P4). */
   dropped(total: number, saved: number): void;
   /**

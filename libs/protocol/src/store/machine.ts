@@ -272,8 +272,11 @@ export type StoreEffect =
   | { readonly type: 'acked'; readonly id: number }
   | { readonly type: 'failed'; readonly id: number; readonly code: ClusterErrorCode; readonly reason: string }
   | { readonly type: 'change'; readonly change: StoreChange }
-  /** The node has the store (S7). `isComplete` is false if it started with a partial copy because no node had the rest. */
-  | { readonly type: 'ready'; readonly isComplete: boolean }
+  /**
+   * The node has the store (S7). `isComplete` is false if it started with a partial copy because no node had the rest, or without the
+   * stores of the `unmet` voters.
+   */
+  | { readonly type: 'ready'; readonly isComplete: boolean; readonly unmet?: readonly string[] }
   /** A `keep` has taken effect on this node, on either side. `isOwn`: the changes were those of its side (P4). */
   | { readonly type: 'dropped'; readonly dropped: DroppedChanges; readonly isOwn: boolean }
   /** Calls the register of choices. The value is a plain text. Ends with `registerAnswered`. */

@@ -50,6 +50,8 @@ const NAMED_MAX = 10;
 const REFUSED_MS = { min: 2_000, max: 60_000 };
 /** Writes that have only failed for so long count as refused, in milliseconds. */
 const FAILING_MS = 10_000;
+/** Within this time after a link has opened, missing writes arrive or show as a lag, in milliseconds. */
+const CATCH_UP_MS = 30_000;
 const STORE_TASK = 'write to the store';
 
 @Injectable()
@@ -60,7 +62,9 @@ export class StoreReporter implements StoreProviderListener {
   private readonly refusals = new Map<string, { readonly at: number; isOver: boolean }>();
   /** For each task, the first and the last failure since its last answer. */
   private readonly failures = new Map<string, { readonly since: number; readonly at: number }>();
-  private readonly connectedTo = new Set<string>();
+  /** Since when this node replicates with each incarnation. */
+  private readonly connectedTo = new Map<string, number>();
+  private isLagging = false;
 
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
@@ -178,7 +182,7 @@ export class StoreReporter implements StoreProviderListener {
     );
   }
 
-  ready(readiness: StoreReadiness): void {
+  ready(readiness: StoreReadiness, unmet?: readonly string[]): void {
     const { store, events, warnings } = this;
     this.disk.ready(readiness !== 'stopped');
     store.indexes.end();
@@ -191,11 +195,19 @@ export class StoreReporter implements StoreProviderListener {
           'CLUSTER_STORE_INCOMPLETE',
           `the store is ready with ${count(store.size, 'key')}, but may be incomplete: the node that it was copied from ` +
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
+          { holds: () => unmet === undefined || !this.hasCaughtUp(unmet) },
         );
       store.noticeReady();
       events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
     }
     this.nodes.reviewState();
+  }
+
+  private hasCaughtUp(incarnations: readonly string[]): boolean {
+    const latest = this.runtime.mono() - CATCH_UP_MS;
+    return (
+      !this.isLagging && incarnations.every((each) => (this.connectedTo.get(each) ?? Infinity) <= latest)
+    );
   }
 
   lost({ keys, records, isCertain }: StoreLoss, system: string): void {
@@ -245,6 +257,7 @@ export class StoreReporter implements StoreProviderListener {
     problem = 'this node or another one lacks writes that are older than 5 s',
   ): void {
     const { warnings } = this;
+    this.isLagging = isLagging;
     if (isLagging)
       warnings.raise('CLUSTER_STORE_LAGS', `${problem}; the cluster is not green until this is over`);
     else warnings.clear('CLUSTER_STORE_LAGS', undefined, 'the store is up to date again');
@@ -252,7 +265,7 @@ export class StoreReporter implements StoreProviderListener {
   }
 
   connected(node: NodeInfo): void {
-    this.connectedTo.add(node.incarnation);
+    this.connectedTo.set(node.incarnation, this.runtime.mono());
     this.warnings.clear('CLUSTER_DATA_PORT_UNREACHABLE', node.name);
     this.events.emit(new StoreConnectedEvent(node, this.runtime.wall()));
     this.nodes.reviewState();

@@ -93,7 +93,7 @@ export class DataPlane {
           if (effect.type === 'otherCluster' && effect.outcome !== 'peerRefused')
             this.stop('the data of this node is of another cluster');
           store.carryOut(effect);
-          if (effect.type === 'ready') this.completeStore(effect.isComplete);
+          if (effect.type === 'ready') this.completeStore(effect.isComplete, effect.unmet);
         },
         failed: (error) => this.failed(error),
         rejected: (reason, detail) => this.reject(reason, detail),
@@ -104,9 +104,9 @@ export class DataPlane {
     this.current.start();
   }
 
-  private completeStore(isComplete: boolean): void {
+  private completeStore(isComplete: boolean, unmet?: readonly string[]): void {
     const { machines } = this.config;
-    const finish = (): void => this.store.finishCopy(isComplete);
+    const finish = (): void => this.store.finishCopy(isComplete, unmet);
     const registers = machines.find((machine) => machine.awaitCopy !== undefined);
     if (registers) registers.awaitCopy?.(finish);
     else finish();

@@ -76,9 +76,9 @@ export class ReplicatedStore implements StoreProvider {
   }
 
   /** This node has the conditional entries, too. */
-  finishCopy(isComplete: boolean): void {
+  finishCopy(isComplete: boolean, unmet?: readonly string[]): void {
     this.copied = 'all';
-    this.listener?.ready(isComplete ? 'complete' : 'incomplete');
+    this.listener?.ready(isComplete ? 'complete' : 'incomplete', unmet);
   }
 
   get bytes(): number {

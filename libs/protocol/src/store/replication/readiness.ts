@@ -35,7 +35,7 @@ export type JoinState =
       readonly copiedAt: number;
     }
   /** `isComplete` is false if the node started with a partial copy, or gave up on voters that may hold acknowledged writes. */
-  | { readonly type: 'ready'; readonly isComplete: boolean };
+  | { readonly type: 'ready'; readonly isComplete: boolean; readonly unmet?: readonly Incarnation[] };
 
 interface Goal {
   readonly generation: number | undefined;
@@ -139,7 +139,7 @@ export class Readiness {
     if (core.isServing || state.type !== 'ready' || (core.disk?.hasStore === false && !core.hasFailedDisk))
       return;
     core.isServing = true;
-    core.effects.push({ type: 'ready', isComplete: state.isComplete });
+    core.effects.push({ ...state });
   }
 
   private next(state: JoinState): JoinState {
@@ -178,7 +178,9 @@ export class Readiness {
       if (this.isOld(state) && this.openOf(this.goals()).length > 0) return this.withGoals(state.copiedAt);
       // No ready peer is left. This node must not become ready alone.
       if (this.readyPeers().length === 0) return { type: 'discovering', since: this.core.now.mono };
-      return { type: 'ready', isComplete: !lacksHolder(this.core) };
+      if (!lacksHolder(this.core)) return { type: 'ready', isComplete: true };
+      const unmet = this.core.voters(cannotBeMergedYet).map(({ node }) => node.incarnation);
+      return { type: 'ready', isComplete: false, unmet };
     }
     const peer = bestSource(open);
     if (peer !== undefined && !this.receiver.isBusy) this.receiver.want(peer);
