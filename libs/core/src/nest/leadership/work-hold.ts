@@ -1,11 +1,11 @@
 /** Which members have the option `holdWork` (R9). All nodes warn of it, so an operator learns from any one whether all of them hold. */
 import { Inject, Injectable } from '@nestjs/common';
 import { EphemeralEntries } from '../../planes/index.js';
-import type { Cluster } from '../cluster.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { OWN_CLUSTER, RESOLVED_OPTIONS } from '../tokens.js';
+import { isCounted } from '../past-incarnations.js';
+import { RESOLVED_OPTIONS } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
 const CODE = 'CLUSTER_WORK_HELD';
@@ -19,11 +19,10 @@ export class WorkHold {
   private readonly isOn: boolean;
 
   constructor(
-    @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RESOLVED_OPTIONS) { holdWork, role }: ResolvedOptions,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
-    @Inject(LocalNode) node: LocalNode,
+    @Inject(LocalNode) private readonly node: LocalNode,
   ) {
     this.isOn = holdWork && role === 'member';
     const space = entries.space('hold', {
@@ -59,9 +58,11 @@ export class WorkHold {
 
   private describeHold(): string {
     const [held, working]: [string[], string[]] = [[], []];
-    for (const { up, role, self, incarnation, name } of this.cluster.nodes)
-      if (up && role === 'member')
-        ((self ? this.isOn : this.holdsWork(incarnation)) ? held : working).push(name);
+    const view = this.node.running?.plane.view();
+    for (const { node } of view?.members.filter(isCounted) ?? []) {
+      const isSelf = node.incarnation === view?.self.incarnation;
+      ((isSelf ? this.isOn : this.holdsWork(node.incarnation)) ? held : working).push(node.name);
+    }
     return working.length === 0
       ? `all nodes hold their work, so no job, schedule or leader-only work starts. ${REMEDY}`
       : `work is held on ${listNames(held)}, but still runs on ${listNames(working)}. Set holdWork (CLUSTER_HOLD_WORK) on all nodes, or on none`;
