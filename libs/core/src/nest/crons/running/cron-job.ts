@@ -118,7 +118,9 @@ export class CronJob {
       : undefined);
     this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) => ({
       waitingSince: this.waiting.findEarliest(now),
-      awaitedMs: this.owners.shareWaits(parts.placement.offersOf(method.key)),
+      awaitedMs: this.owners.awaitsBlocks
+        ? this.owners.shareWaits(parts.placement.offersOf(method.key))
+        : undefined,
     }));
     this.machine = createScheduler({
       concurrency: method.concurrency,

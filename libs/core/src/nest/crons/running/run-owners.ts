@@ -52,6 +52,11 @@ export class RunOwners {
     private readonly listener: OwnerListener,
   ) {}
 
+  /** Only an engine takes a blocked node for down, so a mesh has no such waits to share. */
+  get awaitsBlocks(): boolean {
+    return this.parts.node.running?.plane.mayBeBlocked !== undefined;
+  }
+
   /** Whether the owner may still work on its run. A missing owner is awaited for at least `leastMs`. */
   mayWork(owner: string, run: CronRun, leastMs: number): boolean {
     const { nodes } = this.parts.cluster;
