@@ -82,19 +82,6 @@ export function* findLostTicks(journal: Journal): Findings {
 
 export function* findRepeatedTicks(journal: Journal): Findings {
   for (const [first, last] of listRepetitions(journal)) {
-    // A node of 0.4.0 repeats a tick if it changes the schedule while its clock is behind that tick.
-    const isOldFault =
-      last.job === 'digest' &&
-      journal
-        .listRequests('declare')
-        .some(
-          ({ pid, at }) =>
-            journal.isFormer(pid) &&
-            at >= first.at &&
-            at <= last.at &&
-            at - measureSkew(journal, at) < first.dueAt,
-        );
-    if (isOldFault) continue;
     const hasTwin = journal
       .list('began')
       .some((run) => idOf(run) === idOf(first) && areTwoJobs(journal, first, run));
