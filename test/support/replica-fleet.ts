@@ -44,7 +44,8 @@ export class ReplicaFleet {
   >();
   private readonly folder = mkdtempSync(join(tmpdir(), 'replicas-'));
   private keptSince = 0;
-  private readonly killed = new Set<string>();
+  /** When each replica was killed or frozen. Infinity stands for any time after the last fact that it has written. */
+  private readonly interruptedAt = new Map<string, number>();
 
   constructor(private readonly url: string) {
     writeFileSync(join(this.folder, 'history'), '');
@@ -53,7 +54,7 @@ export class ReplicaFleet {
   /** Ends the oldest replicas, among which the leader usually is. Resolves when the others work. */
   async scaleTo(count: number, signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     const ending = this.replicas.splice(0, this.replicas.length - count);
-    if (signal === 'SIGKILL') for (const each of ending) this.killed.add(this.all.get(each)?.name ?? '');
+    if (signal === 'SIGKILL') for (const each of ending) this.noteInterruption(each, Infinity);
     await Promise.all(
       ending.map(({ process }) =>
         process.kill(signal)
@@ -73,7 +74,9 @@ export class ReplicaFleet {
     );
     this.replicas = this.replicas.filter((each) => each !== leader);
     await leader.ask('freezeWithLock');
+    this.noteInterruption(leader, Infinity);
     await this.awaitWork();
+    this.noteInterruption(leader, Number(process.hrtime.bigint() / 1_000n));
     leader.signal('SIGCONT');
     this.replicas.push(leader);
     await this.awaitWork();
@@ -163,13 +166,16 @@ export class ReplicaFleet {
       .map(({ value }) => value);
   }
 
-  /** A kill can come between a replica's last run and the record of its end. That tick must run again (C3), and no other may. */
+  private noteInterruption(replica: ProcessDriver, at: number): void {
+    this.interruptedAt.set(this.all.get(replica)?.name ?? '', at);
+  }
+
+  /** A kill or a freeze can come between a replica's last run and the record of its end. That tick must run again (C3), and no other may. */
   private uninterruptedTicks(): readonly Fact['value'][] {
     const ticks = this.facts('tick').filter(({ to }) => to > this.keptSince);
-    const last = new Map(ticks.map((tick) => [tick.node, tick]));
-    return ticks
-      .filter((tick) => !this.killed.has(tick.node) || last.get(tick.node) !== tick)
-      .map(({ value }) => value);
+    const before = ticks.filter(({ node, to }) => to < (this.interruptedAt.get(node) ?? 0));
+    const last = new Map(before.map((tick) => [tick.node, tick]));
+    return ticks.filter((tick) => last.get(tick.node) !== tick).map(({ value }) => value);
   }
 
   private askAll<Answer>(act: string, ...args: readonly unknown[]): Promise<Answer[]> {
