@@ -1,6 +1,6 @@
 /** Generates messages of a malicious node with the secret: any valid message, from true and false parts. */
-import type { Ballot, LeadershipMessage, VoterConfiguration } from '../message.js';
-import type { Incarnation } from '../node.js';
+import type { Ballot, LeadershipMessage, VoterConfiguration, VoterRecord } from '../message.js';
+import type { Incarnation, NodeName } from '../node.js';
 import type { Random } from '../random.js';
 
 const CENTURY_MS = 100 * 365.25 * 86_400_000;
@@ -9,6 +9,7 @@ const REMOVED_MAX = 80;
 export class MaliciousNode {
   /** Numbers from other messages. Almost correct values have more effect than random ones. */
   private readonly numbers: number[] = [0, 1];
+  private generation = 0;
 
   constructor(
     private readonly self: Incarnation,
@@ -63,6 +64,24 @@ export class MaliciousNode {
       default:
         return { type: 'resigned', token: count() };
     }
+  }
+
+  forgeRecord(wall: number): VoterRecord {
+    const all = [this.self, ...this.others];
+    const voters = Array.from({ length: this.below(6) }, () => this.pick(all)).map((incarnation) => ({
+      name: (this.chance(0.8) ? incarnation : this.pick(all)) as string as NodeName,
+      incarnation,
+    }));
+    if (this.chance(0.2)) this.generation++;
+    return {
+      founding: this.below(2),
+      generation: this.generation,
+      founder: this.pick(all),
+      ballot: this.ballot(wall),
+      step: this.count(wall),
+      isFirst: this.chance(0.5),
+      list: { version: this.count(wall), author: this.pick([null, ...all]), voters, lockMs: 0 },
+    };
   }
 
   private configuration(wall: number): VoterConfiguration {

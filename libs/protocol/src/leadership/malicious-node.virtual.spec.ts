@@ -1,7 +1,7 @@
 /**
- * W7: after a malicious node with the secret has gone, the others have a leader within 20 s. Only the last one crashes: after the
- * crash of a majority of `size`, the others cannot know that no leader runs behind a partition (L1). `LIAR_SEEDS=500
- * LIAR_FIRST=1000` runs other seeds.
+ * W7: after a malicious node with the secret has gone, the others have a leader within 20 s. After the crash of a majority of `size`,
+ * they need a recovery, because they cannot know that no leader runs behind a partition (L1). `LIAR_SEEDS=500 LIAR_FIRST=1000`
+ * runs other seeds.
  */
 import { isLeadershipMessage } from '../message.js';
 import type { Incarnation } from '../node.js';
@@ -24,10 +24,11 @@ function lie(
   dead: readonly string[],
   end: 'left' | 'down',
   seed: number,
+  forgesLists = false,
 ): void {
   const random = seededRandom(seed);
   const malicious = new MaliciousNode(id as Incarnation, [...HONEST, ...dead] as Incarnation[], random);
-  cluster.join(id, 'malicious');
+  cluster.join(id, forgesLists ? id : 'malicious');
   cluster.loses = ({ to, message }) => {
     if (to === id && isLeadershipMessage(message)) malicious.learn(message);
     return false;
@@ -35,6 +36,10 @@ function lie(
   for (let lies = 0; lies < LIES; lies++) {
     const to = HONEST[Math.floor(random() * HONEST.length)] ?? 'a';
     cluster.input(to, { type: 'message', from: id as Incarnation, message: malicious.say(cluster.wall) });
+    if (forgesLists && random() < 0.1) {
+      const record = malicious.forgeRecord(cluster.wall);
+      cluster.input(to, { type: 'message', from: id as Incarnation, message: { type: 'voters', record } });
+    }
     for (const other of dead) if (random() < 0.1) cluster.rumour(other, to, random() < 0.5);
     cluster.pass(random() * 100);
   }
@@ -71,3 +76,33 @@ it.each([3, 4])(
   },
   600_000,
 );
+
+it('W7: after forged lists and the crash of several malicious nodes, the others elect a leader, or ask for a recovery that gives them one', () => {
+  const stuck = [];
+  for (let seed = FIRST; seed < FIRST + 4 * SEEDS; seed++) {
+    const cluster = new LeadershipCluster({ size: 3, older: [] });
+    for (const id of HONEST) cluster.join(id);
+    cluster.pass(5_000);
+    const dead: string[] = [];
+    for (let round = 1; round <= 2 * MALICIOUS_NODES; round++) {
+      lie(
+        cluster,
+        `malicious-${round}`,
+        dead,
+        seed % 2 ? 'down' : 'left',
+        seed * 2 * MALICIOUS_NODES + round,
+        true,
+      );
+      dead.push(`malicious-${round}`);
+    }
+    cluster.pass(RECOVERY_MS);
+    const missingAt = (id: string) => cluster.node(id).machine.voting.missing;
+    for (const asking of HONEST) {
+      if (missingAt(asking).length === 0) continue;
+      cluster.input(asking, { type: 'recover', ended: missingAt(asking) });
+      cluster.pass(RECOVERY_MS);
+    }
+    if (cluster.leaders().length !== 1) stuck.push(seed);
+  }
+  expect(stuck).toEqual([]);
+}, 600_000);

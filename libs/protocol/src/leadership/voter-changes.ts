@@ -118,10 +118,12 @@ export class VoterChanges {
   }
 
   private adopt(listed: ListedElectorate, record: VoterRecord, at: Instant): void {
-    const { candidate, voter, voters, members, effects } = this.parts;
+    const { candidate, voter, voters, members, effects, count } = this.parts;
     const now = at.mono;
     const { record: before, list } = listed;
     invariant(supersedes(record, before), 'a node adopts only a later list of voters');
+    // This node has missed the end of its list. Its count is from before that list, and would wait for nodes that are long gone.
+    if (before?.isFirst === false && record.isFirst) listed.countAgain(count(now), now);
     listed.record = { ...record, list: dropRepeatedSeats(record.list) };
     // Also ends a poll, whose votes were given for the previous record.
     candidate.endTerm('leaseTaken');

@@ -12,6 +12,7 @@
  */
 import type { VoterConfiguration } from '../../message.js';
 import { isObserver, isUp, type Incarnation, type NodeInfo, type NodeName } from '../../node.js';
+import { hasSeat, type Seat } from '../../voter-list.js';
 import { arrivals, type View } from '../live-members.js';
 import type { Electorate } from '../electorate/electorate.js';
 import { KnownNodes } from './known-nodes.js';
@@ -35,6 +36,7 @@ export class SizedElectorate implements Electorate {
   private readonly nodes: KnownNodes;
   private readonly reports: VoterReports;
   private isLeaderless = false;
+  private seats: readonly Seat[] = [];
   private lastAt = 0;
 
   constructor(
@@ -129,7 +131,8 @@ export class SizedElectorate implements Electorate {
     this.change('replaced');
   }
 
-  setLeaderless(isLong: boolean): void {
+  setLeaderless(isLong: boolean, seats: readonly Seat[] = []): void {
+    this.seats = seats;
     this.isLeaderless = isLong;
   }
 
@@ -190,6 +193,8 @@ export class SizedElectorate implements Electorate {
 
   private get isBlocked(): boolean {
     const { upConfigured, upCount } = this.nodes;
+    // A first list needs a majority of its own, for which the votes of other nodes are of no use.
+    if (this.nodes.returned.some((incarnation) => hasSeat(this.seats, incarnation))) return true;
     return upConfigured < upCount && upConfigured < majority(this.expected);
   }
 

@@ -4,6 +4,7 @@
 import type { Guarantee } from '../../event.js';
 import type { Ballot, VoterConfiguration, VoterRecord } from '../../message.js';
 import type { Incarnation, NodeInfo, NodeName } from '../../node.js';
+import type { Seat } from '../../voter-list.js';
 import type { View } from '../live-members.js';
 
 export interface Electorate {
@@ -40,8 +41,8 @@ export interface Electorate {
   isQuorum?(voterIds: ReadonlySet<string>): boolean;
   /** The configuration for requests; undefined if none was ever agreed on. */
   readonly configuration: VoterConfiguration | undefined;
-  /** `isLong`: there has been no leader for a long time, so the configuration may be wrong. */
-  setLeaderless(isLong: boolean): void;
+  /** `isLong`: there has been no leader for a long time, so the configuration may be wrong. `seats`: those of a first list. */
+  setLeaderless(isLong: boolean, seats?: readonly Seat[]): void;
   /** A later term has changed the configuration, so the leader of this term can no longer change it. */
   isOutdated(token: number): boolean;
   /**

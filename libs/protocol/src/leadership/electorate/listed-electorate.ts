@@ -217,7 +217,7 @@ export class ListedElectorate implements Electorate {
   }
 
   setLeaderless(isLong: boolean): void {
-    this.counting?.setLeaderless(isLong);
+    this.counting?.setLeaderless(isLong, this.record?.list.voters);
   }
 
   isOutdated(token: number): boolean {
