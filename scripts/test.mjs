@@ -22,8 +22,11 @@ import {
 } from './test-tiers.mjs';
 
 const CORES = availableParallelism();
-/** System tests and long ones wait half of the time, so they share the cores well. */
-const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: CORES + 1 };
+/**
+ * System tests wait half of the time, so they share the cores well. Many long tests keep their nodes under load, which takes processor
+ * time for as long as they last. With more of them than cores, the tier gets slower, and nodes miss their leases.
+ */
+const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: CORES };
 const SLOWEST = 20;
 /** Shorter specs are not worth a line in the table of seconds, unless they are of the long tier. */
 const NOTED_SECONDS = 10;
