@@ -39,14 +39,13 @@ async function start(names: string[], url?: string, program = PROGRAM): Promise<
 }
 
 async function expectAllDone(url?: string): Promise<void> {
-  const [node, killed] = (await start(
-    ['a@127.0.0.1', 'killed@127.0.0.1', 'broken@127.0.0.1', 'b@127.0.0.1'],
-    url,
-  )) as [StoreDriver, StoreDriver];
+  const nodes = await start(['a@127.0.0.1', 'killed@127.0.0.1', 'broken@127.0.0.1', 'b@127.0.0.1'], url);
+  const [node, killed] = nodes as [StoreDriver, StoreDriver];
   // The pause exceeds the wait of the decorator, so the first runs are refused.
   await node.ask('pause', 600_000);
   await node.ask('make', COUNT);
-  await until('runs are refused', () => node.ask('countRefused'));
+  // A node rests after a refusal. One that had none would work off the backlog before the broken node gets a run.
+  for (const each of nodes) await until('runs are refused', () => each.ask('countRefused'));
   await node.ask('reset');
   await until('a third is done', () => journal().length > COUNT / 3, PATIENCE_MS);
   expect(await node.ask('warnings')).toContain('keep failing on broken@127.0.0.1, but');
