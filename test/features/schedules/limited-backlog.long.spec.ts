@@ -13,6 +13,8 @@ import { until } from '../../support/until.js';
 
 const PROGRAM = 'limited-node.mjs';
 const COUNT = 2_000;
+/** The default of `concurrency`. */
+const PLACES = 10;
 const PATIENCE_MS = 400_000;
 const scope = Scope.ofEachTest();
 let file: string;
@@ -44,8 +46,9 @@ async function expectAllDone(url?: string): Promise<void> {
   // The pause exceeds the wait of the decorator, so the first runs are refused.
   await node.ask('pause', 600_000);
   await node.ask('make', COUNT);
-  // A node rests after a refusal. One that had none would work off the backlog before the broken node gets a run.
-  for (const each of nodes) await until('runs are refused', () => each.ask('countRefused'));
+  // A refused run rests in its place. Places without one would work off the backlog before the broken node gets a run.
+  for (const each of nodes)
+    await until('all runs are refused', async () => (await each.ask<number>('countRefused')) >= PLACES);
   await node.ask('reset');
   await until('a third is done', () => journal().length > COUNT / 3, PATIENCE_MS);
   expect(await node.ask('warnings')).toContain('keep failing on broken@127.0.0.1, but');
