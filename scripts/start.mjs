@@ -10,6 +10,7 @@ import { prepareSqlite } from './sqlite.mjs';
 
 const GRACE_MS = 10_000;
 const PROBE_MS = 200;
+const ANSWER_MS = 5_000;
 const SCREEN_LINES = 20;
 const main = fileURLToPath(new URL('../apps/demo/dist/main.js', import.meta.url));
 
@@ -24,7 +25,8 @@ let stopping = false;
 let footer = '';
 let linesSinceFooter = 0;
 
-await refuseTakenPorts();
+// The ports are held until the nodes start, so that the engine gets none of them.
+const holders = await holdPorts();
 if (disk && !prepareSqlite()) process.exit(1);
 if (disk) console.log(`The nodes keep their data in ${data}. Delete it to start empty.`);
 const token = process.env.CLUSTER_MANAGEMENT_TOKEN ?? randomBytes(16).toString('hex');
@@ -45,6 +47,7 @@ const shared = {
   DEMO_CHAOS: '1',
   ...(server ? { CLUSTER_ENGINE: server.url } : mesh),
 };
+await Promise.all(holders.map((holder) => new Promise((resolve) => holder.close(resolve))));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(0));
 ports.forEach(startNode);
 await announceGreen();
@@ -89,18 +92,20 @@ function refuseEngine(error) {
   process.exit(1);
 }
 
-async function refuseTakenPorts() {
+async function holdPorts() {
+  const held = [];
   for (const port of ports) {
     const error = await new Promise((resolve) => {
-      const server = createServer();
-      server.once('error', resolve);
-      server.listen(port, () => server.close(() => resolve(undefined)));
+      const holder = createServer((socket) => socket.destroy());
+      holder.once('error', resolve);
+      held.push(holder.listen(port, () => resolve(undefined)));
     });
     if (!error) continue;
     const why = error.code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${error.code})`;
     console.error(`Port ${port} ${why}: choose others with npm start -- --port N. Nothing was started.`);
     process.exit(1);
   }
+  return held;
 }
 
 function startNode(port, index) {
@@ -162,7 +167,8 @@ async function announceGreen() {
 
 async function status(port) {
   try {
-    return await (await fetch(`http://127.0.0.1:${port}/demo/status`)).json();
+    const signal = AbortSignal.timeout(ANSWER_MS);
+    return await (await fetch(`http://127.0.0.1:${port}/demo/status`, { signal })).json();
   } catch {
     return undefined;
   }

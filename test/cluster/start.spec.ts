@@ -18,7 +18,11 @@ interface Started {
 }
 
 function start(...args: string[]): Started {
-  const child = spawn(process.execPath, [START, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  return runNode(START, ...args);
+}
+
+function runNode(...args: string[]): Started {
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   return { process: child, lines: linesOf(child), closed: once(child, 'close') };
 }
 
@@ -36,14 +40,20 @@ async function ended({ process: child, closed }: Started): Promise<number | null
   return child.exitCode;
 }
 
+/** A failure shows what the nodes have printed. */
+function awaitGreen({ lines }: Started, nodes: number) {
+  return until('it reports that all are green', () => {
+    expect(lines.join('\n')).toContain(`${nodes} nodes are green`);
+    return true;
+  });
+}
+
 it('runs three green nodes with one leader within 10 s, and Ctrl-C ends all of them (timed)', async () => {
   const port = await freePorts(3);
   const since = Date.now();
   const started = start('--port', String(port));
   try {
-    await until('it reports that all are green', () =>
-      started.lines.some((line) => /3 nodes are green/.test(line)),
-    );
+    await awaitGreen(started, 3);
     expect(Date.now() - since).toBeLessThan(withRoom(10_000));
     await until('it prints the address of the page', () =>
       started.lines.some((line) => line.startsWith(`http://localhost:${port}/cluster/ui?token=`)),
@@ -62,12 +72,14 @@ it('shuts its nodes down without a signal, and with --once as soon as they are g
   expect(started.lines.join('\n')).toMatch(/nodes are green[^]*no longer leads[^]*ended with code 0/);
 });
 
-it('counts on after Ctrl-C with --disk (R3)', async () => {
+it('counts on within 15 s after Ctrl-C with --disk (R3) (timed)', async () => {
   const port = await freePorts(3);
   const count = async (): Promise<unknown> => {
+    const since = Date.now();
     const started = start('--disk', '--port', String(port));
     try {
-      await until('all are green', () => started.lines.some((line) => /3 nodes are green/.test(line)));
+      await awaitGreen(started, 3);
+      expect(Date.now() - since).toBeLessThan(withRoom(15_000));
       return await (await fetch(`http://127.0.0.1:${port}/demo/counters/a`, { method: 'POST' })).json();
     } finally {
       started.process.kill('SIGINT');
@@ -83,12 +95,13 @@ it('counts on after Ctrl-C with --disk (R3)', async () => {
 
 const withRedis =
   installedProgram('redis-server') !== undefined || process.env['CI'] === 'true' ? it : it.skip;
-withRedis('starts a server for --engine, and its nodes use it (needs redis-server)', async () => {
+// The nodes of a new Redis wait for one lease before they elect a leader.
+withRedis('starts a server for --engine, and is green within 15 s (needs redis-server) (timed)', async () => {
+  const since = Date.now();
   const started = start('--engine', 'redis', '--port', String(await freePorts(3)));
   try {
-    await until('it reports that all are green', () =>
-      started.lines.some((line) => /3 nodes are green/.test(line)),
-    );
+    await awaitGreen(started, 3);
+    expect(Date.now() - since).toBeLessThan(withRoom(15_000));
     expect(started.lines.join('\n')).toMatch(/talks only to redis/);
     expect(started.lines.join('\n')).not.toMatch(/has no effect/);
     started.process.kill('SIGINT');
@@ -96,6 +109,19 @@ withRedis('starts a server for --engine, and its nodes use it (needs redis-serve
   } finally {
     started.process.kill('SIGKILL');
   }
+});
+
+withRedis('gives its engine no port of a node (needs redis-server)', async () => {
+  const port = await freePorts(1);
+  const drawPortFirst = `import crypto from 'node:crypto';
+    import { syncBuiltinESMExports } from 'node:module';
+    const [draws, { randomInt }] = [[${port}], crypto];
+    crypto.randomInt = (...range) => draws.pop() ?? randomInt(...range);
+    syncBuiltinESMExports();`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(drawPortFirst)}`;
+  const started = runNode(preload, START, '--engine=redis', '--once', '--nodes=1', `--port=${port}`);
+  expect(await ended(started)).toBe(0);
+  expect(started.lines.join('\n')).toContain('1 nodes are green');
 });
 
 it('reports a port that is in use, and starts nothing', async () => {
@@ -115,7 +141,7 @@ it('reports a port that is in use, and starts nothing', async () => {
 it('ends its nodes when it is killed itself', async () => {
   const port = await freePorts(2);
   const started = start('--nodes', '2', '--port', String(port));
-  await until('both are green', () => started.lines.some((line) => /2 nodes are green/.test(line)));
+  await awaitGreen(started, 2);
   started.process.kill('SIGKILL');
   await until('both ports are free', async () => {
     for (const offset of [0, 1]) (await listen(port + offset)).close();
