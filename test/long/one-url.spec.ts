@@ -50,6 +50,19 @@ describeRedis('Redis without persistence', () => {
   });
 });
 
+describeRedis('a leader that freezes before it records the end of a run', () => {
+  it('has that tick repeated by another replica, and no other tick (C3)', async () => {
+    const server = scope.own(await startRedis());
+    const fleet = scope.own(new ReplicaFleet(`redis://127.0.0.1:${server.port}`));
+    await fleet.scaleTo(3);
+    await fleet.freezeLeader('freezeInRun');
+    const ticks = fleet.facts('tick');
+    const twice = ticks.filter((one) => ticks.some((other) => other !== one && other.value === one.value));
+    expect(twice).toHaveLength(2);
+    expect(twice[0]?.node).not.toBe(twice[1]?.node);
+  });
+});
+
 describeNats('a single NATS server', () => {
   it('survives a power failure that loses the last writes', async () => {
     const server = scope.own(await startNats());

@@ -66,14 +66,14 @@ export class ReplicaFleet {
     if (count > 0) await this.awaitWork();
   }
 
-  /** Freezes the leader while it holds the lock, until the others work without it. */
-  async freezeLeader(): Promise<void> {
+  /** Freezes the leader while it holds the lock or at the end of a run, until the others work without it. */
+  async freezeLeader(act: 'freezeWithLock' | 'freezeInRun' = 'freezeWithLock'): Promise<void> {
     const leader = await until(
       'one leads',
       async () => this.replicas[(await this.states()).findIndex(({ isLeader }) => isLeader)],
     );
     this.replicas = this.replicas.filter((each) => each !== leader);
-    await leader.ask('freezeWithLock');
+    await leader.ask(act);
     this.noteInterruption(leader, Infinity);
     await this.awaitWork();
     this.noteInterruption(leader, Number(process.hrtime.bigint() / 1_000n));

@@ -39,9 +39,12 @@ await once(
   'listening',
 );
 
+let isFreezingInRun = false;
 class Jobs {
   atLeastOnce({ scheduledAt }) {
     record('tick', { value: Number(new Date(scheduledAt)) });
+    if (isFreezingInRun) process.kill(process.pid, 'SIGSTOP');
+    isFreezingInRun = false;
   }
 
   atMostOnce({ scheduledAt }) {
@@ -106,6 +109,7 @@ const acts = {
     void repeat(25, async () => claim('lock', () => lock.isHeld, lock.token));
   },
   freezeWithLock: () => (isFreezing = true),
+  freezeInRun: () => (isFreezingInRun = true),
 };
 process.once('disconnect', () => process.exit(0));
 process.on('message', async ({ id, act, args }) => {
