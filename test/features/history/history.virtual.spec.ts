@@ -2,6 +2,7 @@ import {
   ClusterCron,
   ClusterCrons,
   ClusterEvents,
+  ClusterLeadership,
   OnClusterSchedule,
   type ClusterOptions,
   type ClusterRun,
@@ -142,6 +143,42 @@ describe.each(SETUPS)('the history of runs on %s', (setup, backend, options) => 
       { handler: null, node: null, missed: 2, scheduledAt: stage.ticks[slow - 1]!.scheduledAt + 1_000 },
     ]);
   });
+
+  it.each(['has the former name', 'lacks the job', 'has dropped formerNames'])(
+    'has each run of a renamed job once after a crash, if the leader %s (H2)',
+    async (leader) => {
+      const declare = (name: string, more = {}) => [[ClusterCron('*/10 * * * * *', { name, ...more })]];
+      const renamed = declare('report', { formerNames: ['summary'] });
+      await start(() => declare('summary'), { keepRunsMs: 86_400_000 });
+      const old = stage.leader;
+      await stage.giveFollowers(renamed);
+      await stage.cluster.advance(20_000);
+      old.get(ClusterLeadership).stepDown();
+      await stage.cluster.advance(40_000);
+      for (const node of stage.cluster.nodes) if (node !== old) node.get(ClusterLeadership).standBack(true);
+      await stage.cluster.advance(20_000);
+      expect(stage.leader.name).toBe(old.name);
+      expect(new Set((await list()).runs.map(({ name }) => name))).toEqual(new Set(['summary', 'report']));
+      if (leader !== 'has the former name') await deploy(() => renamed);
+      if (leader === 'has dropped formerNames') await deploy(() => declare('report'));
+      if (leader === 'lacks the job') {
+        await deploy(() => []);
+        await stage.giveFollowers(renamed);
+      }
+      await stage.cluster.advance(3_000);
+      const lost = stage.cluster.nodes.find((node) => node !== stage.leader)!;
+      stage.cluster.split(
+        stage.nodes.filter((name) => name !== lost.name),
+        [lost.name],
+      );
+      await lost.stop();
+      await stage.cluster.advance(40_000);
+      const { runs } = await list({ result: 'done' });
+      expect(runs.map(({ scheduledAt }) => scheduledAt).reverse()).toEqual(
+        stage.ticks.map(({ scheduledAt }) => Number(scheduledAt)),
+      );
+    },
+  );
 
   it('drops the oldest successes beyond its limit, and no failure for them (H3)', async () => {
     await start();

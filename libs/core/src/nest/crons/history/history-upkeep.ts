@@ -11,7 +11,7 @@ import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { withGap, withSettings } from './method-history.js';
+import { withGap, withRename, withSettings, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunKeeper } from './run-keeper.js';
 import { RunLogAccess } from './run-log-access.js';
@@ -129,11 +129,21 @@ export class HistoryUpkeep {
     const { keeper, placement, clock } = this;
     await this.writers.enterList();
     for (const { method } of this.catalog.list())
-      await keeper.changeHistory(method, (history) => withGap(history, this.lostAt));
+      await keeper.changeHistory(method, (history) => this.noteRename(withGap(history, this.lostAt)));
     for (const [method, keepMs] of keeper.own)
       await keeper.changeHistory(method, (history) =>
         withSettings(history, [keepMs, ...listOfferedMs(placement, method)], clock.now()),
       );
+  }
+
+  /** The leader that restores runs after a crash may not have the job, and the nodes that declared the rename may be gone by then. */
+  private noteRename(history: MethodHistory): MethodHistory {
+    const offers = this.placement.offersOf(history.method);
+    const isDeclared = offers.some(
+      ({ isFormer, formerKeys = [] }) => isFormer === true || formerKeys.length > 0,
+    );
+    if (!isDeclared && !this.keeper.own.has(history.method)) return history;
+    return withRename(history, isDeclared, this.clock.now());
   }
 
   private async ensureOrigin(): Promise<void> {

@@ -12,6 +12,8 @@ export interface MethodHistory {
   readonly keepMs: number;
   /** A node that may run the method keeps no runs. */
   readonly isOff: boolean;
+  /** Earlier runs in the record of this job may be kept under its other name. It is `Infinity` while a node declares the rename. */
+  readonly renamedUntil?: number;
   /** Earlier runs may be missing, whatever their age. */
   readonly since: ByResult<number>;
   /** Compressed lines, because the errors of a method repeat. */
@@ -46,6 +48,11 @@ export function withSettings(history: MethodHistory, offered: readonly number[],
   if (offered.length === 0 || (isOff === history.isOff && keepMs === history.keepMs)) return history;
   // A longer time does not bring back what was pruned.
   return { ...withGap(history, history.isOff ? now : now - history.keepMs), isOff, keepMs };
+}
+
+export function withRename(history: MethodHistory, isDeclared: boolean, now: number): MethodHistory {
+  if (isDeclared === (history.renamedUntil === Infinity)) return history;
+  return { ...history, renamedUntil: isDeclared ? Infinity : now };
 }
 
 export function listRecent(

@@ -75,11 +75,6 @@ export class RunKeeper implements RunHistory {
     return keepRunsMs;
   }
 
-  /** Whether this is the former or the present key of a renamed job. */
-  isRenamed(key: string): boolean {
-    return [...this.renamed].some((keys) => keys.includes(key));
-  }
-
   /** The runs that end when a call deletes this record now. */
   describeDeletion(record: CronRecord): readonly EndedRun[] {
     return runsOfDeletion(record, this.clock.now());

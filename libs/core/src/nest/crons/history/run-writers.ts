@@ -68,12 +68,13 @@ export class RunWriters {
   }
 
   /** Adds the runs in the record of a job that the history lacks. Returns the time before which others may be missing. */
-  private restoreRuns({ method, since, keepMs }: MethodHistory): number {
+  private restoreRuns({ method, since, keepMs, renamedUntil = 0 }: MethodHistory): number {
     const now = this.clock.now();
     const record = this.records.readable(method);
-    // The record of a renamed job does not say under which name each run is kept.
-    if (record === undefined || this.keeper.isRenamed(method)) return now;
+    if (record === undefined) return now;
     const past = historyOf(record);
+    // The record of a renamed job does not say under which name each run is kept.
+    if (past.some(({ startedAt }) => (startedAt ?? 0) < renamedUntil)) return now;
     for (const { startedAt, attempt, result, error, ...run } of past)
       if (startedAt !== null && attempt !== null && startedAt >= Math.max(since[result] ?? 0, now - keepMs))
         this.keeper.keepRuns(method, [{ ...describeClaim({ ...run, startedAt, attempt }, result), error }]);
