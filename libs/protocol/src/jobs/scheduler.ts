@@ -177,11 +177,24 @@ class Scheduler implements SchedulerMachine {
   private markReady(name: string, since: number): void {
     this.ready.set(name, since);
     this.urgent.delete(name);
+    const record = this.readRecord(name);
+    if (record && isUrgent(record)) this.urgent.add(name);
+  }
+
+  private readRecord(name: string): CronRecord | undefined {
     try {
-      const record = this.config.register(name)?.record;
-      if (record && isUrgent(record)) this.urgent.add(name);
+      return this.config.register(name)?.record;
     } catch {
       // `drive()` reports a record that cannot be read.
+      return undefined;
+    }
+  }
+
+  /** The wait for a missing owner begins with the first question about it, and must not come on top of the wait for a place (C10). */
+  private checkOwners(): void {
+    for (const name of this.urgent) {
+      const run = this.readRecord(name)?.run;
+      if (run?.owner) this.config.isUp(run.owner, run);
     }
   }
 
@@ -204,6 +217,7 @@ class Scheduler implements SchedulerMachine {
     if (this.pollAt <= mono) {
       this.pollAt = mono + POLL_MS;
       for (const name of this.polled) this.wake(name);
+      if (this.leads && !this.hasPlace) this.checkOwners();
     }
     for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
       takeEarliest(this.heap);
