@@ -8,7 +8,9 @@ it('gets the work of each day done', async () => {
 });
 
 it('passes the days that have found faults in the history, the warnings, the tokens and the times', async () => {
-  expect(await runDays('--seed 10407,10529,20563,20683,80319,81434,81786,83304,84836,367341749')).toMatch(
-    /^0 of 10 days/m,
-  );
+  expect(
+    await runDays(
+      '--seed 10407,10529,20563,20683,80319,81434,81786,83304,84836,85121,85306,85513,85637,367341749',
+    ),
+  ).toMatch(/^0 of 14 days/m);
 });

@@ -13,7 +13,7 @@ import { Users } from './users.js';
 const EVENING_MAX_MS = 240_000;
 /** A replica that gets no further run is named as broken for five minutes after its last failure. */
 const FAILING_MS = 320_000;
-/** A node may vanish before it has recorded the result of a run. That run then stays open for up to 90 s. */
+/** A node may vanish during a run, or before it has recorded the result. That run then stays open for up to 90 s. */
 const UNRECORDED = { withinMs: 500, openMs: 95_000 };
 const MORNING_MAX_MS = 30_000;
 const REVIEW_MS = 5_000;
@@ -134,11 +134,13 @@ export class Day {
 
   private findEndOfUnrecordedRuns(): number {
     const { journal } = this;
+    const ends = new Map(journal.list('ended').map(({ run, at }) => [run, at]));
     const exit = journal
       .list('exited')
       .findLast(
         ({ how, pid, at }) =>
-          how === 'vanish' && journal.list('ended', pid).some((end) => end.at >= at - UNRECORDED.withinMs),
+          how === 'vanish' &&
+          journal.list('began', pid).some(({ run }) => (ends.get(run) ?? at) >= at - UNRECORDED.withinMs),
       );
     return exit ? exit.at + UNRECORDED.openMs : 0;
   }

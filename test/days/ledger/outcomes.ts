@@ -21,9 +21,12 @@ export function* findCauselessFailures(journal: Journal): Findings {
   const { timeoutMs = Infinity } = journal.story.options;
   for (const report of journal.list('failed')) {
     if (journal.isFormer(report.pid)) continue;
-    const run = listAttempts(journal, report).findLast(
+    const runs = listAttempts(journal, report).filter(
       ({ pid, attempt, at }) => pid === report.pid && attempt === report.attempt && at <= report.at,
     );
+    // If the engine has lost the claim, an attempt with the same number may begin in the instant of a timeout.
+    const run =
+      runs.findLast(({ at }) => report.code !== 'CLUSTER_CALL_TIMEOUT' || at < report.at) ?? runs.at(-1);
     if (run === undefined)
       yield { fault: 'an attempt fails although its method was not called', evidence: report };
     else if (
