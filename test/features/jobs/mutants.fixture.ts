@@ -134,7 +134,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
     fault: 'all runs of a crashed node are repeated together',
     scenario: 'a schedule that crashes its nodes',
-    apply: replace('Quarantine', 'takePlace', () => true),
+    apply: replace('Quarantine', 'enter', () => true),
   },
   {
     fault: 'a refusal by a rate limit costs an attempt',

@@ -3,7 +3,7 @@
  * node claims, runs or records one of its ticks. Each method has its own scheduler, so none can starve another.
  *
  *   a name is in   while
- *   ready          it waits for a decision, which needs a free place. Manual and interrupted runs come first, then the oldest
+ *   ready          it waits for a decision, which needs a free slot. Manual and interrupted runs come first, then the oldest
  *   active         its machine works
  *   timed          its next tick or attempt is not due, or it is left to another node for a while
  *   polled         another node runs it, or its record could not be read or written
@@ -18,18 +18,18 @@ import { isUrgent } from './pending-ticks.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {
-  /** The number of places. Each run takes one, so at most this many run at the same time. */
+  /** The number of slots. Each run takes one, so at most this many run at the same time. */
   readonly concurrency: number;
   /** A lower limit that applies now. Default: none. */
-  readonly placesMax?: (() => number) | undefined;
-  /** Whether a run gives up its place while its result is recorded. Default false. */
-  readonly freesPlaceEarly?: () => boolean;
-  /** If the record that changes now has waited for a place outside of this node: since when, as a wall clock time. */
+  readonly slotsMax?: (() => number) | undefined;
+  /** Whether a run gives up its slot while its result is recorded. Default false. */
+  readonly freesSlotEarly?: () => boolean;
+  /** If the record that changes now has waited for a slot outside of this node: since when, as a wall clock time. */
   readonly backlogSince?: () => number | undefined;
-  /** The place of the node for a run that must be alone. Default: no run waits for it. */
+  /** Where the node keeps a run that must be alone. Default: no run waits for it. */
   readonly quarantine?: {
-    takePlace(name: string, ms: number, patienceMs: number): boolean;
-    leavePlace(name: string): void;
+    enter(name: string, ms: number, patienceMs: number): boolean;
+    leave(name: string): void;
   };
   /** For how many milliseconds the decision about a record is left to other nodes; `Infinity` if it needs none. Default 0. */
   readonly deferMs?: ((name: string) => number) | undefined;
@@ -64,8 +64,8 @@ export interface SchedulerMachine {
   nextDeadline(): number;
   /** No run is under way, and all results are recorded. */
   readonly isIdle: boolean;
-  /** The number of places that no record has or waits for. */
-  readonly freePlaces: number;
+  /** The number of slots that no record has or waits for. */
+  readonly freeSlots: number;
 }
 
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
@@ -74,7 +74,7 @@ const POLL_MS = 1_000;
 const ACTIVATIONS_MAX = 64;
 
 class Scheduler implements SchedulerMachine {
-  /** The names that wait for a free place, each with the wall clock time since which it has waited. */
+  /** The names that wait for a free slot, each with the wall clock time since which it has waited. */
   private readonly ready = new Map<string, number>();
   /** The ready names that go before a backlog. */
   private readonly urgent = new Set<string>();
@@ -83,7 +83,7 @@ class Scheduler implements SchedulerMachine {
   private readonly active = new Map<string, JobMachine>();
   /** Active names whose record has changed meanwhile. */
   private readonly outdated = new Set<string>();
-  /** Active names that only record a result, and have no place. */
+  /** Active names that only record a result, and have no slot. */
   private readonly recording = new Set<string>();
   /** The active machines that have a deadline. */
   private readonly retrying = new Set<JobMachine>();
@@ -105,20 +105,20 @@ class Scheduler implements SchedulerMachine {
     return this.active.size === 0;
   }
 
-  get freePlaces(): number {
-    return Math.max(0, this.places - this.active.size + this.recording.size - this.ready.size);
+  get freeSlots(): number {
+    return Math.max(0, this.slots - this.active.size + this.recording.size - this.ready.size);
   }
 
-  private get places(): number {
-    return Math.min(this.config.concurrency, this.config.placesMax?.() ?? Infinity);
+  private get slots(): number {
+    return Math.min(this.config.concurrency, this.config.slotsMax?.() ?? Infinity);
   }
 
   private get canActivate(): boolean {
-    return this.ready.size > 0 && this.hasPlace;
+    return this.ready.size > 0 && this.hasSlot;
   }
 
-  private get hasPlace(): boolean {
-    return this.active.size - this.recording.size < this.places;
+  private get hasSlot(): boolean {
+    return this.active.size - this.recording.size < this.slots;
   }
 
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
@@ -146,8 +146,8 @@ class Scheduler implements SchedulerMachine {
     if (job === undefined) return;
     // While others wait, this step claims nothing.
     if (this.ready.size === 0) this.checkLead();
-    // A record that is always due must not keep its place while others wait.
-    this.mayClaim = this.leads && this.ready.size === 0 && (this.hasPlace || !this.recording.has(name));
+    // A record that is always due must not keep its slot while others wait.
+    this.mayClaim = this.leads && this.ready.size === 0 && (this.hasSlot || !this.recording.has(name));
     this.drive(name, job, input);
     // A cancellation may have overtaken the answer to the claim.
     if (this.outdated.has(name)) this.wake(name);
@@ -190,7 +190,7 @@ class Scheduler implements SchedulerMachine {
     }
   }
 
-  /** The wait for a missing owner begins with the first question about it, and must not come on top of the wait for a place (C10). */
+  /** The wait for a missing owner begins with the first question about it, and must not come on top of the wait for a slot (C10). */
   private checkOwners(): void {
     for (const name of this.urgent) {
       const run = this.readRecord(name)?.run;
@@ -205,7 +205,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   private wakeAll(): void {
-    // A time in which this node could not run anything was no wait for a place.
+    // A time in which this node could not run anything was no wait for a slot.
     for (const name of this.ready.keys()) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
     for (const name of this.config.names()) this.wake(name);
   }
@@ -217,7 +217,7 @@ class Scheduler implements SchedulerMachine {
     if (this.pollAt <= mono) {
       this.pollAt = mono + POLL_MS;
       for (const name of this.polled) this.wake(name);
-      if (this.leads && !this.hasPlace) this.checkOwners();
+      if (this.leads && !this.hasSlot) this.checkOwners();
     }
     for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
       takeEarliest(this.heap);
@@ -257,11 +257,11 @@ class Scheduler implements SchedulerMachine {
     this.drive(name, job, { type: 'tick' });
   }
 
-  /** A run keeps the place until its result is recorded, because the next one may crash the node at once. */
+  /** A run stays in quarantine until its result is recorded, because the next one may crash the node at once. */
   private admit(name: string, { aloneMs, patienceMs = Infinity }: JobChange, waitedMs: number): boolean {
     const { quarantine } = this.config;
-    quarantine?.leavePlace(name);
-    return aloneMs === undefined || (quarantine?.takePlace(name, aloneMs, patienceMs - waitedMs) ?? true);
+    quarantine?.leave(name);
+    return aloneMs === undefined || (quarantine?.enter(name, aloneMs, patienceMs - waitedMs) ?? true);
   }
 
   private drive(name: string, job: JobMachine, input: JobInput): void {
@@ -269,7 +269,7 @@ class Scheduler implements SchedulerMachine {
       for (const effect of job.step(input, this.now)) {
         this.effects.push({ name, ...effect });
         if (effect.type !== 'write') continue;
-        if (effect.isResult && this.config.freesPlaceEarly?.()) this.recording.add(name);
+        if (effect.isResult && this.config.freesSlotEarly?.()) this.recording.add(name);
         else this.recording.delete(name);
       }
     } catch (error) {
@@ -279,7 +279,7 @@ class Scheduler implements SchedulerMachine {
     else this.retrying.delete(job);
     if (!job.isIdle) return void this.active.set(name, job);
     this.active.delete(name);
-    this.config.quarantine?.leavePlace(name);
+    this.config.quarantine?.leave(name);
     this.recording.delete(name);
     if (this.config.deferMs?.(name) === Infinity) return void this.outdated.delete(name);
     const hasFailed = input.type === 'answered' && !('register' in input.outcome);

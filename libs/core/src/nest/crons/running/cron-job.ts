@@ -124,17 +124,17 @@ export class CronJob {
     }));
     this.machine = createScheduler({
       concurrency: method.concurrency,
-      placesMax: health && !method.timing ? () => health.countPlaces() : undefined,
+      slotsMax: health && !method.timing ? () => health.countPlaces() : undefined,
       quarantine: parts.quarantine && {
-        takePlace: (...place) => this.takeQuarantine(...place),
-        leavePlace: (key) => parts.quarantine.leavePlace(key),
+        enter: (...place) => this.takeQuarantine(...place),
+        leave: (key) => parts.quarantine.leave(key),
       },
       names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
       self: () => ({ node: this.self.node, owner: this.self.owner, token: this.readToken() }),
       leads: () => this.updateRunnerRole(),
-      freesPlaceEarly: () => !method.timing && records.index?.isActive === true,
+      freesSlotEarly: () => !method.timing && records.index?.isActive === true,
       backlogSince: () => this.share.findBacklogSince(),
       deferMs: method.timing ? undefined : (key) => this.share.measureDeferral(key),
       isUp: (owner, run) =>
@@ -273,7 +273,7 @@ export class CronJob {
   }
 
   private takeQuarantine(key: string, ms: number, patienceMs: number): boolean {
-    const hasPlace = this.parts.quarantine.takePlace(key, ms, patienceMs);
+    const hasPlace = this.parts.quarantine.enter(key, ms, patienceMs);
     const now = this.parts.clock.now();
     if (hasPlace) this.waiting.endWait(key);
     else this.waiting.noteWait(key, now, now);
@@ -326,7 +326,7 @@ export class CronJob {
         hasRun: (id) => this.runs.has(handlerKeyOf(id)),
         takesRetry: (record) => this.health?.measureDelay(record) === 0,
         keepFailedMs: rules.keepFailedMs,
-        freePlaces: this.machine.freePlaces,
+        freeSlots: this.machine.freeSlots,
         share: this.share.current,
       }));
     }

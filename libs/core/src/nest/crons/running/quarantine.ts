@@ -21,7 +21,7 @@ export class Quarantine {
    * Whether this record has the place now. It keeps it for at most `ms`, because its run may hang. `patienceMs` is what is left of its
    * wait, and infinite for a run that must be alone.
    */
-  takePlace(key: string, ms: number, patienceMs: number): boolean {
+  enter(key: string, ms: number, patienceMs: number): boolean {
     const now = this.runtime.mono();
     for (const { until, isAtStake } of this.holders.values())
       if (until > now && (isAtStake || patienceMs > 0)) return false;
@@ -29,7 +29,7 @@ export class Quarantine {
     return true;
   }
 
-  leavePlace(key: string): void {
+  leave(key: string): void {
     if (!this.holders.delete(key)) return;
     this.waking?.();
     this.waking = this.runtime.background(REST_MS, this.freed);

@@ -3,7 +3,7 @@
  * there while such a node is a member. Schedules are always in the engine.
  *
  * While a register exists, it is the record, and the engine has at most an outdated copy. Only revisions of registers are positive, so
- * each write names the place that it has read.
+ * each write names the location that it has read.
  */
 import type { CronRecord } from '@nest-cluster/protocol';
 import type { Decisions } from '../../coordination/decisions.js';

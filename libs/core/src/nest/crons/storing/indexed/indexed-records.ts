@@ -47,7 +47,7 @@ export class IndexedRecords implements RecordStore {
         if (purpose === 'call') this.announce(write);
         return { type: 'done', register, history: outcome.hasStoredRuns ? 'stored' : undefined };
       }
-      // A claim that waited would keep a place. The schedule comes back into the window when it is free.
+      // A claim that waited would keep a slot. The schedule comes back into the window when it is free.
       if (purpose === 'claim') return { type: 'conflict', register: undefined };
       if (runtime.mono() + waitMs > deadline)
         throw new ClusterError(

@@ -11,7 +11,7 @@ export const NEVER = Number.MAX_SAFE_INTEGER;
 export function rowOf(record: CronRecord, revision: number, value = encoded(record)): ScheduleRow {
   const failedAt = record.report ? undefined : givenUpAt(record);
   const state = record.run?.owner ? 'running' : failedAt === undefined ? 'waiting' : 'givenUp';
-  const dueAt = Math.min(Math.max(Math.floor(failedAt ?? placeOf(record)), 0), NEVER) || 0;
+  const dueAt = Math.min(Math.max(Math.floor(failedAt ?? sortTimeOf(record)), 0), NEVER) || 0;
   return { revision, state, dueAt, isFailing: isFailing(record), bytes: bytesOfValue(value) };
 }
 
@@ -40,7 +40,7 @@ export function readableOf(row: IndexedSchedule): StoredRecord {
  * Returns the due time by which the row is sorted. 0 stands for what must be seen at once, even during a pause or a run. Other runs are
  * sorted by the tick that follows them.
  */
-function placeOf(record: CronRecord): number {
+function sortTimeOf(record: CronRecord): number {
   const { run, isCancelled, isPaused, history, askedAt, nextAt } = record;
   // A schedule for the time 0 is like any other that is due.
   if (!run?.owner) return Math.max(reviewAtOf(record), Number(askedAt === null && (nextAt ?? 1) <= 0));

@@ -1,7 +1,7 @@
 /**
  * The switch of the schedules from entries of the store to the index (Q12). It goes one way, and begins with a marker in the store.
  *
- * - A schedule moves in one atomic step, so it is an entry or a row, and a write to its former place fails.
+ * - A schedule moves in one atomic step, so it is an entry or a row, and a write to its former location fails.
  * - A node that knows the marker first catches up with the store. It then moves the entry of a schedule before it touches the row.
  * - The index reports an entry that the copy of a node lacks, as after a fail-over that has undone its move. That entry moves first, too.
  * - A node that does not know the marker trusts only entries that its copy has too, because those are older than the marker. After any other
@@ -177,7 +177,7 @@ export class SwitchedRecords implements RecordStore {
     if (this.entries.has(key)) await this.joinMove(key);
   }
 
-  /** Moves each entry that the index reports in place of a row, and answers with that row. */
+  /** Moves each entry that the index reports instead of a row, and answers with that row. */
   withMoves(rows: RecordStore): RecordStore {
     const resolve = async (
       key: string,

@@ -29,7 +29,7 @@ export interface CallParts {
   readonly requests: IndexRequests;
   readonly order: CallOrder;
   readonly turns: RunnerTurns;
-  /** Resolves when the index is the place of these schedules; undefined if it is already. */
+  /** Resolves when the index stores these schedules; undefined if it does already. */
   readonly awaitIndex: (keys: readonly string[]) => Promise<void> | undefined;
   readonly storeIn: (call: TransactionCall) => RecordStore;
 }

@@ -111,7 +111,7 @@ export class WakeUps {
     else bus.send(next, TOPIC, [handler, ONLY_YOU]);
   }
 
-  /** No node knows which of the others has a free place. */
+  /** No node knows which of the others has a free slot. */
   private offer(handler: string): void {
     if (!this.parts.window.offer(handler)) this.wakeAll(handler);
   }

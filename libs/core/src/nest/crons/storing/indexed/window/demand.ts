@@ -4,7 +4,7 @@ import type { DueQuery, IndexedSchedule } from '../../../../../ports/schedule-in
 
 /** Twice the interval of reads, in milliseconds. */
 export const HORIZON_MS = 2_000;
-/** Besides one schedule for each free place, a handler holds at most so many schedules in each state. */
+/** Besides one schedule for each free slot, a handler holds at most so many schedules in each state. */
 export const SPARE = 500;
 
 /** What a handler needs now. */
@@ -17,8 +17,8 @@ export interface Demand {
   /** Whether this node has a run of this schedule, even if the engine has lost its claim. */
   readonly hasRun: (id: string) => boolean;
   readonly concurrency: number;
-  /** Places for which this node has no due schedule. */
-  readonly freePlaces: number;
+  /** Slots for which this node has no due schedule. */
+  readonly freeSlots: number;
   readonly keepFailedMs: number | undefined;
   /** This node is one of `count` that run the handler side by side. */
   readonly share: { readonly index: number; readonly count: number };

@@ -1,5 +1,5 @@
 /**
- * The schedules of one handler that this node will soon run, or delete. It holds one for each free place, and a stock that follows its
+ * The schedules of one handler that this node will soon run, or delete. It holds one for each free slot, and a stock that follows its
  * pace. It asks for more only when it can hold more, so a backlog that does not move costs nothing (Q9).
  */
 import type { IndexedSchedule } from '../../../../../ports/schedule-index.js';
@@ -48,12 +48,12 @@ export class DueLane {
     return this.held[this.state].size;
   }
 
-  /** A schedule has given up its place. */
+  /** A schedule has given up its slot. */
   noteEnd(): void {
     this.pace.ends = this.measurePace() + 1;
   }
 
-  /** A time in which this node could not run anything was no wait for a place. */
+  /** A time in which this node could not run anything was no wait for a slot. */
   restart(): void {
     this.fullSince &&= this.held.all.now();
   }
@@ -67,8 +67,8 @@ export class DueLane {
   }
 
   /** Whether this node runs a new schedule of its own without a reservation. It takes only one, so that a batch is shared. */
-  keeps(dueAt: number, { isRunner, isPaused, freePlaces, concurrency }: Demand): boolean {
-    const isIdle = freePlaces === concurrency && this.size === 0 && this.fullSince === undefined;
+  keeps(dueAt: number, { isRunner, isPaused, freeSlots, concurrency }: Demand): boolean {
+    const isIdle = freeSlots === concurrency && this.size === 0 && this.fullSince === undefined;
     return this.reserves && isRunner && !isPaused && isIdle && dueAt <= this.held.all.now() + NOW_MS;
   }
 
@@ -88,7 +88,7 @@ export class DueLane {
     const base = this.reserves ? -demand.concurrency : demand.concurrency;
     const wanted = Math.max(0, Math.min(Math.floor(this.measurePace()) + base, SPARE));
     const stock = allowance > 0 ? Math.min(wanted, this.size + allowance) : 0;
-    if (demand.freePlaces > 0 || (stock > 0 && this.size <= stock * LOW))
+    if (demand.freeSlots > 0 || (stock > 0 && this.size <= stock * LOW))
       return this.reserves
         ? this.askForMore(demand, stock, now)
         : this.askForFirst(demand, stock, until, now);
@@ -98,16 +98,16 @@ export class DueLane {
   }
 
   /** Asks for the earliest rows. The answer replaces what this node holds. */
-  private askForFirst({ freePlaces }: Demand, stock: number, until: number, now: number): Question {
+  private askForFirst({ freeSlots }: Demand, stock: number, until: number, now: number): Question {
     const { held, state } = this;
-    // Rows that are due and do not begin in a free place must not keep out the others.
-    const stuck = freePlaces > 0 && held.all.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
-    const limit = Math.max(this.size, freePlaces + Math.min(stock + stuck, SPARE));
+    // Rows that are due and do not begin in a free slot must not keep out the others.
+    const stuck = freeSlots > 0 && held.all.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
+    const limit = Math.max(this.size, freeSlots + Math.min(stock + stuck, SPARE));
     const known = held.listRevisions(state);
     const take = (rows: readonly IndexedSchedule[]): void => {
       held.keepOnly(state, rows);
       const fresh = rows.filter(({ id, revision }) => known.get(id) !== revision);
-      this.enter(fresh, freePlaces, rows.length >= limit, now);
+      this.enter(fresh, freeSlots, rows.length >= limit, now);
       this.covered = { until, limit };
       this.refillAt = this.size * LOW;
     };
@@ -115,13 +115,13 @@ export class DueLane {
   }
 
   /** Asks to reserve further rows. The answer adds to what this node holds. Schedules that are not due yet never keep out due ones. */
-  private askForMore({ freePlaces, share }: Demand, stock: number, now: number): Question {
+  private askForMore({ freeSlots, share }: Demand, stock: number, now: number): Question {
     const { held, state } = this;
-    const looksAhead = this.size < freePlaces + stock;
-    const limit = freePlaces + Math.max(0, stock - this.size);
+    const looksAhead = this.size < freeSlots + stock;
+    const limit = freeSlots + Math.max(0, stock - this.size);
     const take = (rows: readonly IndexedSchedule[]): void => {
       const isCut = rows.length >= limit;
-      this.enter(rows, freePlaces, isCut || !looksAhead, now);
+      this.enter(rows, freeSlots, isCut || !looksAhead, now);
       this.refillAt = isCut ? this.size - rows.length * (1 - LOW) : this.size * LOW;
     };
     const until = looksAhead ? now + AHEAD_MS : now;
@@ -150,12 +150,12 @@ export class DueLane {
     return { query: { ...query, limit }, reserves: true, take: takePart };
   }
 
-  private enter(rows: readonly IndexedSchedule[], freePlaces: number, hasMore: boolean, now: number): void {
+  private enter(rows: readonly IndexedSchedule[], freeSlots: number, hasMore: boolean, now: number): void {
     const { all } = this.held;
     let entered = 0;
     all.backlogSince = this.fullSince;
     for (const row of rows) {
-      if (entered >= freePlaces && row.bytes.length > all.freeBytes) break;
+      if (entered >= freeSlots && row.bytes.length > all.freeBytes) break;
       this.held.put(this.state, row);
       entered++;
     }

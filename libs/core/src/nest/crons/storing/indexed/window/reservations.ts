@@ -1,5 +1,5 @@
 /**
- * How nodes that run a handler side by side get different schedules (Q13). A reservation changes only the place of a row in the order: its
+ * How nodes that run a handler side by side get different schedules (Q13). A reservation changes only the sort time of a row: its
  * due time becomes the end of the reservation, in tenths of a second. That is far before all true due times, so the row still counts
  * as due, comes first when its reservation has ended, and is run by nodes that know no reservations. The claim alone decides who runs it.
  */

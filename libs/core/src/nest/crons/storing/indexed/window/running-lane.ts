@@ -63,14 +63,14 @@ export class RunningLane {
   }
 
   private needsSurvey(
-    { isRunner, freePlaces, share }: Demand,
+    { isRunner, freeSlots, share }: Demand,
     { self, others }: Owners,
     mono: number,
   ): boolean {
     const { surveyedAt, doubts } = this;
     if (surveyedAt < Math.max(doubts.own, mono - Math.max(SURVEY_MS.min, SURVEY_MS.node * share.count)))
       return true;
-    if (!isRunner || (freePlaces === 0 && share.index >= WATCHERS)) return false;
+    if (!isRunner || (freeSlots === 0 && share.index >= WATCHERS)) return false;
     return (
       surveyedAt < doubts.others ||
       [...this.held.running.values()].some(({ owner = '' }) => owner !== self && !others.has(owner))

@@ -20,7 +20,7 @@ import { HeldRows, type Holdings } from './held-rows.js';
 import { countUnreserved, reservationAt } from './reservations.js';
 import { RunningLane, type Owners } from './running-lane.js';
 
-/** The most that all handlers together hold, beside the schedules for their places. */
+/** The most that all handlers together hold, beside the schedules for their slots. */
 const BYTES_MAX = 16 * 1024 * 1024;
 /**
  * After a read, a message causes the next one only after the time `read`, and a further one for each `row`. Nodes that run a handler side
@@ -109,7 +109,7 @@ export class ScheduleWindow {
   offer(name: string): boolean {
     const handler = this.handlers.get(name);
     const demand = handler?.demand();
-    if (!handler || !demand?.isRunner || (demand.freePlaces === 0 && demand.share.count > 1)) return false;
+    if (!handler || !demand?.isRunner || (demand.freeSlots === 0 && demand.share.count > 1)) return false;
     this.readSoon(handler, 0);
     return true;
   }
@@ -127,7 +127,7 @@ export class ScheduleWindow {
   adoptRow(id: string): void {
     const handler = this.findHandler(id);
     const demand = handler?.demand();
-    if (!handler || !demand?.isRunner || demand.freePlaces === 0) return;
+    if (!handler || !demand?.isRunner || demand.freeSlots === 0) return;
     this.requests.read(id).then(
       (row) => {
         const stored = row && readableOf(row);
