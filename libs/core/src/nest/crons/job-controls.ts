@@ -1,0 +1,140 @@
+/** Finds the job, the schedule or the handler that a call names, and changes or deletes its record. */
+import {
+  cancelledRecord,
+  ClusterError,
+  emptyRecord,
+  STORE_DEFAULTS,
+  type CancelResult,
+  type CronRecord,
+} from '@nest-cluster/protocol';
+import { checkKey } from '../../planes/index.js';
+import type { ClusterClock } from '../coordination/cluster-clock.js';
+import { noteUnknown } from '../options/call-options.js';
+import type { CallWriter } from './call-writer.js';
+import {
+  checkHandler,
+  checkNames,
+  readTransaction,
+  type ScheduleTransactionOptions,
+} from './declaring/job-options.js';
+import type { JobPlacement } from './placing/job-placement.js';
+import type { RecordCache } from './storing/record-cache.js';
+import type { JobStatus } from './reporting/job-status.js';
+import {
+  type Change,
+  idOf,
+  keyOf,
+  scheduleKeyOf,
+  handlerKeyOf,
+  pauseKeyOf,
+  UnreadableRecord,
+} from './storing/keys-and-encoding.js';
+
+export class JobControls {
+  constructor(
+    private readonly writer: CallWriter,
+    private readonly records: RecordCache,
+    private readonly status: JobStatus,
+    private readonly placement: JobPlacement,
+    private readonly clock: ClusterClock,
+  ) {}
+
+  async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
+    const transaction = readTransaction('crons.cancel()', options);
+    noteUnknown('crons.cancel()', options, ['transaction']);
+    if (transaction && schedule === undefined)
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        'only a schedule can be cancelled in a transaction; pass its handler and its name',
+      );
+    const key = recordKeyOf(name, schedule);
+    if (schedule === undefined && this.status.isOffered(key))
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        `a node has the job ${name}, so it cannot be cancelled; use pause(), or remove the job from the code first`,
+      );
+    if (schedule === undefined && this.status.handlers().some((handler) => handler.name === name))
+      throw new ClusterError(
+        'CLUSTER_KEY_INVALID',
+        `${name} is a handler; pass the name of its schedule, too`,
+      );
+    const calling = this.writer.callingRun(key);
+    if (calling && !calling.signal.aborted) calling.run.ownsSchedule = false;
+    const record = await this.writer
+      .changeRecord(
+        key,
+        (known) => {
+          if (known === undefined) return undefined;
+          // No node may be left that has the method, and that would delete the record after its run.
+          const isOrphan =
+            (schedule === undefined || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
+          return isOrphan ? null : cancelledRecord(known);
+        },
+        false,
+        transaction,
+      )
+      .catch(async (error: unknown) => {
+        if (!(error instanceof UnreadableRecord) || transaction) throw error;
+        if ((await this.records.write(key, null, error.revision, 'call')).type === 'done') return null;
+        throw error;
+      });
+    if (record === undefined) return 'absent';
+    return record === null ? 'cancelled' : 'running';
+  }
+
+  async changeExisting(
+    name: string,
+    schedule: string | undefined,
+    change: (record: CronRecord) => CronRecord | undefined,
+  ): Promise<void> {
+    const key = recordKeyOf(name, schedule);
+    if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
+      throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
+    const recordKey = schedule === undefined ? this.placement.findRecordKey(key) : key;
+    let hasMoved = false;
+    await this.writer.changeRecord(recordKey, (record) => {
+      hasMoved = record === undefined && recordKey !== key;
+      if (hasMoved) return undefined;
+      if (record !== undefined && !record.isCancelled) return change(record);
+      if (schedule !== undefined)
+        throw new ClusterError('CLUSTER_NO_HANDLER', `there is no schedule ${idOf(key)}`);
+      const { nextAt: _unknown, ...empty } = emptyRecord(
+        { ...this.status.of(key), schedule: null },
+        this.clock.now(),
+      );
+      return change({ ...empty, createdAt: empty.upTo });
+    });
+    if (hasMoved) await this.writer.changeRecord(key, (record) => record && change(record));
+  }
+
+  async changePause(handler: string, change: Change): Promise<void> {
+    checkHandler(handler);
+    if (!this.hasHandler(handler))
+      throw new ClusterError(
+        'CLUSTER_NO_HANDLER',
+        `no node has an @OnClusterSchedule() method for ${handler}`,
+      );
+    await this.writer.changeRecord(pauseKeyOf(handlerKeyOf(handler)), change);
+  }
+
+  meansHandler(name: string): boolean {
+    const key = keyOf(name);
+    return !this.status.isOffered(key) && this.records.readable(key) === undefined && this.hasHandler(name);
+  }
+
+  private hasHandler(name: string): boolean {
+    return (
+      this.status.handlers().some((handler) => handler.name === name) ||
+      this.records.pauseOf(handlerKeyOf(name)) !== undefined
+    );
+  }
+}
+
+export function recordKeyOf(name: string, schedule: string | undefined): string {
+  if (schedule === undefined) {
+    checkKey(name, STORE_DEFAULTS.keyBytesMax);
+    return keyOf(name);
+  }
+  checkNames(name, schedule);
+  return scheduleKeyOf(name, schedule);
+}

@@ -1,0 +1,148 @@
+/** Makes and replaces schedules. */
+import { ClusterError, scheduledRecord, type CronRecord, renewedRecord } from '@nest-cluster/protocol';
+import type { Runtime } from '../../ports/runtime.js';
+import type { ClusterClock } from '../coordination/cluster-clock.js';
+import { TextLogger } from '../text-logger.js';
+import type { CallWriter } from './call-writer.js';
+import type { BulkCall, ScheduleChange } from './bulk-calls.js';
+import {
+  readCondition,
+  readTransaction,
+  timesOf,
+  type ClusterSchedule,
+  type ScheduleCallOptions,
+} from './declaring/job-options.js';
+import { notePastTicks } from './declaring/past-start.js';
+import { encodeData, readList } from './declaring/schedule-list.js';
+import type { TransactionStep } from './storing/indexed/transaction-calls.js';
+import type { RecordCache } from './storing/record-cache.js';
+import { idOf, isPending, scheduleKeyOf, handlerKeyOf } from './storing/keys-and-encoding.js';
+import { continueInterval, readFormerInstants } from './timing/recurrence.js';
+
+export class ScheduleMaker {
+  private hasWarned = false;
+
+  constructor(
+    private readonly writer: CallWriter,
+    private readonly records: RecordCache,
+    private readonly clock: ClusterClock,
+    private readonly runtime: Runtime,
+  ) {}
+
+  async schedule(
+    handler: string,
+    schedule: ClusterSchedule,
+    options?: ScheduleCallOptions,
+  ): Promise<boolean | void> {
+    const transaction = readTransaction('crons.schedule()', options);
+    const keepsFirst = readCondition(options);
+    const { key, change, creates, conclude } = this.prepareChange(
+      handler,
+      schedule,
+      keepsFirst,
+      this.clock.now(),
+    );
+    await this.writer.changeRecord(key, change, creates, transaction);
+    const isMade = conclude();
+    return keepsFirst ? isMade : undefined;
+  }
+
+  async scheduleMany(
+    handler: string,
+    schedules: Iterable<ClusterSchedule>,
+    options?: ScheduleCallOptions,
+  ): Promise<boolean[] | void> {
+    const { records } = this;
+    const { bulk } = this.writer;
+    const transaction = readTransaction('crons.scheduleMany()', options);
+    const keepsFirst = readCondition(options, 'crons.scheduleMany()');
+    const now = this.clock.now();
+    const call: BulkCall = {
+      handler,
+      schedules: readList(handler, schedules),
+      keepsFirst,
+      now,
+      prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
+      write: ({ key, change, creates }, step) =>
+        this.writer.repeatAtStart(key, () => records.change(key, change, creates, step)),
+    };
+    const storeIn = (step: TransactionStep): Promise<boolean[]> =>
+      bulk.storeIn(
+        (keys, act) => this.writer.repeatAtStart(handlerKeyOf(handler), () => step(keys, act)),
+        call,
+      );
+    const results = await (transaction && call.schedules.length > 0
+      ? records.index.within(transaction, undefined, storeIn)
+      : bulk.store(call));
+    return keepsFirst ? results : undefined;
+  }
+
+  private prepareChange(
+    handler: string,
+    schedule: ClusterSchedule,
+    keepsFirst: boolean,
+    calledAt: number,
+  ): ScheduleChange {
+    const times = timesOf(handler, schedule, calledAt);
+    const { timing, at, after } = times;
+    const data = encodeData(schedule);
+    const definition = { id: this.runtime.id(), at, data, ...(keepsFirst && { keepsFirst }) };
+    const key = scheduleKeyOf(handler, schedule.name);
+    const calling = this.writer.callingRun(key);
+    let isKept = false;
+    const change = (record: CronRecord | undefined, isRunTooEarly = false): CronRecord | undefined => {
+      isKept = false;
+      // The write was repeated after a lost answer, and a node has claimed its tick meanwhile.
+      if (record?.definition?.id === definition.id) return undefined;
+      isKept = keepsFirst && isTaken(record, isRunTooEarly || calling?.run.ownsSchedule === true);
+      if (isKept) return undefined;
+      const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
+      const now = this.clock.now();
+      const from = after !== undefined && lastTickAt <= after ? after : now;
+      const former = readFormerInstants(record);
+      const continued = continueInterval(timing, record);
+      // A run that does not await this call may have ended by now.
+      if (!calling?.run.ownsSchedule) {
+        const next = scheduledRecord(record, continued, definition, now, former, from);
+        return notePastTicks(next, record, times);
+      }
+      const renewed = renewedRecord(record, calling.claim, continued, definition, now, former, from);
+      if (renewed) return notePastTicks(renewed, record, times);
+      if (record?.run?.isReplaced && !record.isCancelled) {
+        new TextLogger('ClusterCrons').log(
+          `${idOf(key)} keeps the schedule that another call has made during its run`,
+        );
+        return undefined;
+      }
+      const error = new ClusterError(
+        'CLUSTER_STOPPED',
+        `${idOf(key)} was not scheduled again, because this run of it was cancelled or given up`,
+      );
+      calling.run.abort('interrupted', error);
+      throw error;
+    };
+    const conclude = (): boolean => {
+      if (timing.schedule?.next(after ?? this.clock.now()) === Infinity)
+        new TextLogger('ClusterCrons').warn(
+          `the schedule ${idOf(key)} has no tick left before its endAt, so it will not run; pass a later endAt`,
+        );
+      this.warnOfMemory();
+      return !isKept;
+    };
+    return { key, change, creates: calling === undefined, dataBytes: data.length, conclude };
+  }
+
+  private warnOfMemory(): void {
+    if (this.hasWarned || this.records.isDurable) return;
+    this.hasWarned = true;
+    new TextLogger('ClusterCrons').warn(
+      'schedules are kept in memory, so a stop of all nodes loses them; set CLUSTER_STORE_DIRECTORY or CLUSTER_ENGINE to keep them',
+    );
+  }
+}
+
+/** `ignoresRun`: the call comes from the run of this record, or has let it go first. A schedule with `at` ends with its run. */
+function isTaken(record: CronRecord | undefined, ignoresRun: boolean): boolean {
+  if (record === undefined || !isPending(record)) return false;
+  return !(ignoresRun && record.nextAt === null);
+}
