@@ -61,7 +61,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 18,
   },
   'no failed run is retried': {
-    file: CRON_JOB,
+    file: `${NEST}/crons/running/current-runs.ts`,
     from: 'isUnrecoverable(error)',
     to: '($& || (PLANTED && error !== undefined))',
     fault: 'given up with attempts left',
@@ -89,7 +89,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 62,
   },
   'a cancelled run is not aborted': {
-    file: CRON_JOB,
+    file: `${NEST}/crons/running/current-runs.ts`,
     from: 'const why = ABORT_REASONS',
     to: 'if (PLANTED) return; $&',
     fault: 'a cancelled run is not told',

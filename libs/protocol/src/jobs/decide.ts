@@ -97,7 +97,7 @@ export function emptyRecord(plan: Timing, now: number): CronRecord {
 
 /**
  * Returns the next write of the record, or how long to wait. The deciding node has no run of this record. `isUp`: whether the owner of this
- * run may still work on it. `waitedSince`: since when the record has waited for a free place on the deciding node. That time makes no tick
+ * run may still work on it. `waitedSince`: since when the record has waited for a free slot on the deciding node. That time makes no tick
  * late.
  */
 export function decide(
@@ -369,7 +369,7 @@ function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { read
   const delayMs = startedAt - lateFrom;
   if (next.retryAt - (delayMs > ON_TIME_MS ? startedAt : lateFrom) >= lateMs)
     return { ...next, lateFrom: null };
-  // The run has begun beyond the threshold, because it has waited for a place, or because it runs however late it is.
+  // The run has begun beyond the threshold, because it has waited for a slot, or because it runs however late it is.
   return delayMs > lateMs ? { ...next, lateFrom: startedAt } : next;
 }
 

@@ -40,8 +40,8 @@ export function postponeRun(
   // Its node stops or has lost the job, so it is late only from now on, like any run that moves.
   if (refusedForMs === undefined) return { ...next, lateFrom: lateFrom === null ? null : endedAt };
   if (run.postponedAt !== undefined) return next;
-  const hasWaitedForPlace = lateFrom !== null && startedAt - lateFrom > (plan?.lateMs ?? Infinity);
-  return { ...next, postponedAt: startedAt, ...(hasWaitedForPlace && { lateFrom: startedAt }) };
+  const hasWaitedForSlot = lateFrom !== null && startedAt - lateFrom > (plan?.lateMs ?? Infinity);
+  return { ...next, postponedAt: startedAt, ...(hasWaitedForSlot && { lateFrom: startedAt }) };
 }
 
 /** Whether the options of the application drop this tick, which was postponed before its first attempt. */

@@ -105,7 +105,7 @@ class Job implements JobMachine {
     retrying: { tick: ({ end, register }) => this.recordResult(end, register) },
   };
 
-  /** Since when the record has waited for a place. It is undefined once a run has begun: a tick that waits for the previous run is late. */
+  /** Since when the record has waited for a slot. It is undefined once a run has begun: a tick that waits for the previous run is late. */
   private waitedSince: number | undefined;
 
   constructor(private readonly config: JobConfig) {

@@ -28,7 +28,7 @@ export interface JobConfig {
   readonly delayMs?: ((record: CronRecord | undefined) => number) | undefined;
   /** Whether this change may be written now. Otherwise it is decided again. Default true. */
   readonly admits?: ((change: JobChange) => boolean) | undefined;
-  /** Wall clock time since which the record has waited for a free place. Default: it has not waited. */
+  /** Wall clock time since which the record has waited for a free slot. Default: it has not waited. */
   readonly waitedSince?: number;
   /** The register as this node knows it. It may be older than that of the leader. */
   readonly register: () => JobRegister | undefined;

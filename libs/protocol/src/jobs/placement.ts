@@ -105,7 +105,7 @@ export interface Placement {
   readonly share?: JobShare;
 }
 
-/** The place of a node among those that run a handler side by side. It is only a hint, so nodes need not agree on it (Q13). */
+/** The position of a node among those that run a handler side by side. It is only a hint, so nodes need not agree on it (Q13). */
 export interface JobShare {
   /** The position of this node, from 0 on. */
   readonly index: number;

@@ -11,7 +11,7 @@ const TICKS = 3;
 const FAILING_MS = 300_000;
 /** Bounds of the pause between two probes, in milliseconds. */
 const PROBE_MS = { min: 1_000, max: 30_000 };
-/** A due retry is left to other nodes for this time, in milliseconds. They may have no free place. */
+/** A due retry is left to other nodes for this time, in milliseconds. They may have no free slot. */
 const RETRY_MS = { usual: 5_000, last: 60_000 };
 
 /** The failures of one method on this node since its last success. Times are monotonic. */
@@ -45,7 +45,7 @@ export class FailureStreak {
   }
 
   /** The most runs that the node may have now. The limit ends without further failures, because a probe may last long. */
-  countPlaces(now: number): number {
+  countSlots(now: number): number {
     const quietMs = now - this.lastAt;
     if (!this.isAlone || !this.isLong(now) || quietMs > 2 * PROBE_MS.max) return Infinity;
     return Number(quietMs >= Math.min(Math.max(this.lastAt - this.firstAt, PROBE_MS.min), PROBE_MS.max));

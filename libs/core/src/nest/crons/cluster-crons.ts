@@ -157,11 +157,13 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** What this node did, for metrics. */
   counters(): CronCounters[] {
-    return [...this.jobs.all.values()].map(({ method: { key, timing }, counts, caller: { delays } }) => ({
-      name: timing ? idOf(key) : `${idOf(key)}/*`,
-      ...counts,
-      delaySeconds: delays.read(),
-    }));
+    return [...this.jobs.all.values()].map(
+      ({ method: { key, timing }, runs: { counts }, caller: { delays } }) => ({
+        name: timing ? idOf(key) : `${idOf(key)}/*`,
+        ...counts,
+        delaySeconds: delays.read(),
+      }),
+    );
   }
 
   /** Makes the schedule unless one with its name waits or runs. Resolves with true if it was made. */

@@ -17,7 +17,7 @@ type Records = Pick<RecordCache, 'peek'> & {
 
 export class HandlerShare {
   current = WHOLE;
-  /** When this node last began to run the handler, and since when schedules may have waited for a place by then. */
+  /** When this node last began to run the handler, and since when schedules may have waited for a slot by then. */
   private began: { readonly at: number; readonly backlogSince: number } | undefined;
 
   constructor(
@@ -25,13 +25,13 @@ export class HandlerShare {
     private readonly now: () => number,
   ) {}
 
-  /** A new node joins the backlog of the others. A later beginning ends an outage, which was no wait for a place. */
+  /** A new node joins the backlog of the others. A later beginning ends an outage, which was no wait for a slot. */
   begin(): void {
     const at = this.now();
     this.began = { at, backlogSince: this.began ? at : Math.min(at, this.current.since) };
   }
 
-  /** Returns since when due schedules have waited for a place. A wait for a place makes no tick late, on whichever node it was. */
+  /** Returns since when due schedules have waited for a slot. A wait for a slot makes no tick late, on whichever node it was. */
   findBacklogSince(): number | undefined {
     const here = this.records.index?.backlogSince;
     if (this.current.count === 1 || this.began === undefined) return here;

@@ -121,7 +121,7 @@ export class JobPlacement {
       : findPredecessor(this.describeJob(key), this.listJobs(), this.runtime.wall());
   }
 
-  place(request: PlacementRequest): Placement {
+  findPlacement(request: PlacementRequest): Placement {
     return placeJob(request, this.viewOf(request.key));
   }
 

@@ -42,8 +42,8 @@ export class MethodHealth {
     this.current = this.streak.updateHealth(this.listOthers(), this.mono());
   }
 
-  countPlaces(): number {
-    return this.current === 'failsAlone' ? this.streak.countPlaces(this.mono()) : Infinity;
+  countSlots(): number {
+    return this.current === 'failsAlone' ? this.streak.countSlots(this.mono()) : Infinity;
   }
 
   /** For how many milliseconds this node leaves the due work of a schedule to others. */
@@ -54,7 +54,7 @@ export class MethodHealth {
     return measureRetryDelay(record, isLast, own, this.listOthers());
   }
 
-  /** Like `measureDelay`, for a job. Other nodes always have a free place for a job. */
+  /** Like `measureDelay`, for a job. Other nodes always have a free slot for a job. */
   measureJobDelay(record: CronRecord | undefined): number {
     return this.current === 'failsAlone' || this.measureDelay(record) > 0 ? JOB_DELAY_MS : 0;
   }

@@ -136,7 +136,7 @@ export class JobStatus {
         const isPaused = this.records.pauseOf(method)?.until === Infinity;
         const announced = counts.schedules > 0 ? this.findAnnouncedWait(method) : Infinity;
         const waitingSince = this.sinceDue(method, Math.min(earliest, announced));
-        // Schedules may be overdue because they wait for a place.
+        // Schedules may be overdue because they wait for a slot.
         const isStuck =
           counts.running === 0 && (this.sinceDue(method, earliest) ?? Infinity) < now - OVERDUE_MS;
         const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);

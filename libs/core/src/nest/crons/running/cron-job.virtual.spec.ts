@@ -52,7 +52,10 @@ class Node {
           return { type, register: decoded(register) };
         },
       },
-      placement: { offer: () => undefined, place: () => ({ role: this.isLeader ? 'leader' : 'none' }) },
+      placement: {
+        offer: () => undefined,
+        findPlacement: () => ({ role: this.isLeader ? 'leader' : 'none' }),
+      },
       leadership: {
         holds: () => false,
         isLeader: () => this.isUp && this.isLeader,

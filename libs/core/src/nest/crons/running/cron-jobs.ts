@@ -160,7 +160,7 @@ export class CronJobs {
     for (const job of this.jobs.values()) {
       const { missed, lateMs, guarantee } = job.method.rules;
       if (guarantee === 'atMostOnce' || (missed !== 'skip' && lateMs === undefined)) job.close();
-      if (guarantee === 'atMostOnce') finishing.push(job.awaitMethods());
+      if (guarantee === 'atMostOnce') finishing.push(job.runs.awaitMethods());
       // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
       else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(stopsBy), this.runtime));
     }
@@ -171,7 +171,7 @@ export class CronJobs {
   private async handOver(timeoutMs: number): Promise<void> {
     this.stop();
     const jobs = [...this.jobs.values()];
-    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.awaitMethods())), this.runtime);
+    await settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.runs.awaitMethods())), this.runtime);
     await settlesWithin(RECORD_MS, Promise.all(jobs.map((job) => job.awaitIdle())), this.runtime);
     for (const job of jobs) job.abandon();
   }

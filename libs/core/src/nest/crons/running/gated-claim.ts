@@ -49,7 +49,7 @@ export class GatedClaim {
     const { name: key, run } = this.claimed;
     this.isFirstGate = false;
     if (isLastAttempt(method.rules, run)) this.planNote();
-    // At a later gate the run may hold a lock. Where the keys differ, half of the places stay open to the other keys.
+    // At a later gate the run may hold a lock. Where the keys differ, half of the slots stay open to the other keys.
     if (!isFirstGate || (gate.hasOwnKey && 2 * (waiting.long.size + 1) > method.concurrency))
       return undefined;
     const waitMs = planLongWait(gate, run, method.rules);

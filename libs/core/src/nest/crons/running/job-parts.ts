@@ -1,5 +1,5 @@
 /** What a job is made of: the application's method, the parts of its node, and the receiver of its reports. */
-import type { EndedRun, JobChange } from '@nest-cluster/protocol';
+import type { EndedRun, JobChange, SchedulerEffect } from '@nest-cluster/protocol';
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { Leadership } from '../../leadership/leadership.js';
 import type { Declaration } from '../../methods.js';
@@ -9,6 +9,8 @@ import type { ClusterTick, CronFailedEvent } from '../declaring/tick-and-events.
 import type { RecordCache } from '../storing/record-cache.js';
 import type { Quarantine } from './quarantine.js';
 import type { OwnerParts } from './run-owners.js';
+
+export type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 
 export interface JobMethod extends JobSettings {
   /** The names of the class and the method, for messages. */
@@ -41,7 +43,7 @@ export interface JobParts extends OwnerParts {
       'isActive' | 'backlogSince' | 'follow' | 'postpone' | 'passOn'
     >;
   };
-  readonly placement: Pick<JobPlacement, 'offer' | 'place' | 'offersOf'>;
+  readonly placement: Pick<JobPlacement, 'offer' | 'findPlacement' | 'offersOf'>;
   /** The election of the method. */
   readonly leadership: Leadership;
   readonly clock: ClusterClock;

@@ -34,7 +34,7 @@ export class MethodCaller {
     private readonly method: JobMethod,
     private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock'>,
     private readonly owners: RunOwners,
-    private readonly place: () => Placement,
+    private readonly findPlacement: () => Placement,
   ) {}
 
   /** The run of this method from which the current call comes, if there is one. */
@@ -66,7 +66,8 @@ export class MethodCaller {
           return perform(token, abortIfLost);
         }, 'run');
     if (led?.isDone) return led.result;
-    if (this.place().role !== 'standIn' || !this.owners.reachesQuorum()) return { result: 'notStarted' };
+    if (this.findPlacement().role !== 'standIn' || !this.owners.reachesQuorum())
+      return { result: 'notStarted' };
     const abortIfLost = (): void => {
       if (!this.owners.reachesQuorum())
         run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));

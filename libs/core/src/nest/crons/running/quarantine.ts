@@ -1,10 +1,10 @@
 /**
- * The one place of a node for a run that may have crashed its earlier nodes (C15). All jobs and handlers share it, so a further crash
+ * Where a node keeps a run that may have crashed its earlier nodes (C15). All jobs and handlers share it, so a further crash
  * counts against only one such run.
  */
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
 
-/** A claim that cannot be written frees the place at once, so the next one waits for this many milliseconds. */
+/** A claim that cannot be written leaves at once, so the next one waits for this many milliseconds. */
 const REST_MS = 50;
 
 export class Quarantine {
@@ -18,7 +18,7 @@ export class Quarantine {
   ) {}
 
   /**
-   * Whether this record has the place now. It keeps it for at most `ms`, because its run may hang. `patienceMs` is what is left of its
+   * Whether this record is in quarantine now. It is alone for at most `ms`, because its run may hang. `patienceMs` is what is left of its
    * wait, and infinite for a run that must be alone.
    */
   enter(key: string, ms: number, patienceMs: number): boolean {

@@ -24,7 +24,7 @@ const PASSING: readonly unknown[] = [
   'CLUSTER_STORE_UNAVAILABLE',
   'CLUSTER_NOT_STARTED',
 ];
-/** Bounds of the time for which a refused run keeps its place, in milliseconds. */
+/** Bounds of the time for which a refused run keeps its slot, in milliseconds. */
 const REST_MS = { min: 5_000, max: 30_000 };
 /** A run asks again so long before its rate limit is free, in milliseconds, and then waits in the queue of the rate limiter. */
 const LEAD_MS = 15_000;
@@ -40,8 +40,8 @@ export function postponesRun({ gate, error }: Refusal): boolean {
 }
 
 /**
- * The run keeps its place for `restMs`, and is due `delayMs` later. If all runs have one key, the next would be refused too, so it rests.
- * Otherwise it leaves its place to other keys, and the runs of its key come back ever further apart.
+ * The run keeps its slot for `restMs`, and is due `delayMs` later. If all runs have one key, the next would be refused too, so it rests.
+ * Otherwise it leaves its slot to other keys, and the runs of its key come back ever further apart.
  */
 export function planReturn(
   { gate, error }: Refusal,
@@ -67,7 +67,7 @@ export function planLongWait(
   { lateMs, missed }: Pick<JobPlan, 'lateMs' | 'missed'>,
 ): number | undefined {
   if (options?.waitMs !== undefined || lateMs !== undefined || missed === 'skip') return undefined;
-  // Such a run rests in its place and asks often, which also lets it notice a raised limit.
+  // Such a run rests in its slot and asks often, which also lets it notice a raised limit.
   if (isRateLimit && !hasOwnKey) return undefined;
   const waitedMs = Math.min(Math.floor(startedAt - postponedAt), DELAY_MS.max);
   return waitedMs > WAIT_MS ? waitedMs : undefined;

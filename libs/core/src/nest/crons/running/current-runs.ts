@@ -1,0 +1,168 @@
+/** The runs of one method on this node, from the stored claim to the report of the end. */
+import {
+  ClusterError,
+  definitionOfRun,
+  describeAttempt,
+  repeatsFailure,
+  type CronRecord,
+  type EndedRun,
+  type JobInput,
+  type JobPlan,
+} from '@nest-cluster/protocol';
+import { CronFailedEvent } from '../declaring/tick-and-events.js';
+import { summarizeError } from '../history/run-reports.js';
+import { planReturn, type Refusal } from './refusals.js';
+import { GatedClaim } from './gated-claim.js';
+import { HAS_GATE } from '../../method-gate.js';
+import { JobRun, type RunOutcome } from './job-run.js';
+import { inCleanContext } from '../../../ports/clean-context.js';
+import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
+import type { MethodHealth } from '../placing/method-health.js';
+import { dataOf, idOf } from '../storing/keys-and-encoding.js';
+import type { Effect, JobListener, JobMethod, JobParts } from './job-parts.js';
+import type { MethodCaller } from './method-caller.js';
+import type { WaitingRuns } from './waiting-runs.js';
+
+interface OwningJob {
+  readonly caller: MethodCaller;
+  readonly health: MethodHealth | undefined;
+  readonly waiting: WaitingRuns;
+  mayBegin(effect: Effect<'run'>): boolean;
+  planOf(record: CronRecord, key: string): JobPlan | undefined;
+  stepRecord(key: string, input: JobInput): void;
+  reportError(key: string, error: unknown): void;
+  runGuarded(key: string, act: () => void): void;
+}
+
+const ABORT_REASONS = {
+  cancelled: 'was cancelled',
+  takenOver: 'runs on another node now',
+  done: 'has succeeded on another node',
+};
+/** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
+const BLOCKED_MS = 5_000;
+
+export class CurrentRuns {
+  readonly all = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
+  /** Runs on this node by their result, and ticks that this node found missed. */
+  readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
+  /** Monotonic time at which the event loop was last seen to turn. */
+  private awakeAt = 0;
+
+  constructor(
+    private readonly method: JobMethod,
+    private readonly parts: JobParts,
+    private readonly listener: JobListener,
+    private readonly job: OwningJob,
+  ) {}
+
+  /** Resolves when the methods that run now have ended. */
+  async awaitMethods(): Promise<void> {
+    await Promise.all(Array.from(this.all.values(), ({ ended }) => ended));
+  }
+
+  noteAwake(mono: number): void {
+    const ms = mono - this.awakeAt;
+    this.awakeAt = mono;
+    if (ms > BLOCKED_MS && this.all.size > 0) this.listener.blocked(idOf(this.method.key), ms);
+  }
+
+  abortRun({ name: key, reason }: Effect<'abort'>): void {
+    const why = ABORT_REASONS[reason];
+    const run = this.all.get(key)?.run;
+    if (run && reason === 'cancelled') run.isCancelled = true;
+    run?.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+  }
+
+  reportDecision({ name: key, change, runs }: Effect<'decided'>): void {
+    this.counts.missed += change.missed?.count ?? 0;
+    for (const ended of runs) this.reportEnd(key, ended);
+    this.listener.decided(this.nameRecord(key), change);
+  }
+
+  async run(effect: Effect<'run'>): Promise<void> {
+    const { name: key } = effect;
+    const gated = this.method.declaration?.marks.has(HAS_GATE)
+      ? new GatedClaim(this.method, this.parts, this.job.waiting, effect)
+      : undefined;
+    const run = new JobRun(this.parts.runtime, gated);
+    const ended = inCleanContext(() => this.work(run, effect));
+    this.all.set(key, { run, ended });
+    const outcome = await ended;
+    const call = run.measureCall();
+    const refusedForMs = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
+    run.stopWatch?.();
+    gated?.endWait();
+    this.noteAwake(this.parts.runtime.mono());
+    await this.parts.records.passWrites();
+    this.all.delete(key);
+    const { result, error } = outcome;
+    if (result !== 'notStarted' && result !== 'postponed')
+      this.counts[result === 'moved' ? 'interrupted' : result]++;
+    if (!outcome.refusal) this.job.waiting.endWait(key);
+    const isFinal = isUnrecoverable(error);
+    if (result === 'done') this.job.health?.noteSuccess();
+    // The application has said that a final error lies in the work, and not in this node.
+    if (result === 'failed' && !isFinal) this.job.health?.noteFailure(`${key} ${effect.run.scheduledAt}`);
+    if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
+    const end = { result, isFinal, call, refusedForMs, ...summarizeError(error, result === 'failed') };
+    this.job.stepRecord(key, { type: 'ended', ...end });
+    this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
+  }
+
+  private reportEnd(key: string, run: EndedRun | undefined): void {
+    if (run?.attempt)
+      this.job.runGuarded(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
+  }
+
+  /** Resolves with the time after which the refused run is due again. */
+  private async restAfter(
+    refusal: Refusal,
+    run: JobRun,
+    { name: key, run: claim }: Effect<'run'>,
+  ): Promise<number> {
+    const { runtime, clock } = this.parts;
+    const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
+    this.job.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs);
+    await run.rest(restMs);
+    return delayMs;
+  }
+
+  private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {
+    const { records, runtime } = this.parts;
+    const known = records.readable(key);
+    // The copy of this node may be older than the claim.
+    const current = known?.run?.startedAt === run.startedAt ? known : record;
+    const plan = this.job.planOf(current, key);
+    const isRepeated =
+      !isFinal && plan !== undefined && repeatsFailure(plan, current, this.parts.clock.now());
+    const data = dataOf({ definition: definitionOfRun(record) });
+    this.listener.threw(
+      new CronFailedEvent(
+        this.nameRecord(key),
+        error,
+        run.scheduledAt,
+        run.attempt,
+        isRepeated,
+        data,
+        runtime.wall(),
+      ),
+    );
+  }
+
+  private async work(run: JobRun, effect: Effect<'run'>): Promise<RunOutcome> {
+    try {
+      await run.unlessAborted(this.parts.records.receiveWrites(effect.name));
+    } catch (error) {
+      if (!run.isAborted) this.job.reportError(effect.name, error);
+      return { result: 'notStarted' };
+    }
+    if (!this.job.mayBegin(effect)) return { result: 'notStarted' };
+    return this.job.caller.performRun(run, effect);
+  }
+
+  /** A job has its present name, also while its record has a former one. */
+  private nameRecord(key: string): string {
+    return idOf(this.method.timing ? this.method.key : key);
+  }
+}
