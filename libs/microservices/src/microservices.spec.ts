@@ -257,7 +257,10 @@ describe('Nest microservices over the cluster', () => {
     await expect(ask('nobody')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
     await expect(ask('outside')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
     const late = client.with({ timeoutMs: 20 }).send('endless', {});
-    await expect(time.finish(firstValueFrom(late))).rejects.toMatchObject({ code: 'CLUSTER_CALL_TIMEOUT' });
+    await expect(time.finish(firstValueFrom(late))).rejects.toMatchObject({
+      code: 'CLUSTER_CALL_TIMEOUT',
+      message: expect.stringContaining('timeoutMs'),
+    });
   });
 
   it('sends a request per subscription, and aborts the handler when it is unsubscribed', async () => {
