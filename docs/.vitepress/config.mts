@@ -19,10 +19,13 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Choose a setup', 'start/choose-a-setup'],
     ['Development', 'start/development'],
     ['Moving from other tools', 'start/migration'],
+    ['Moving from Bull', 'start/from-bull'],
   ],
   Guides: [
     ['Scheduled jobs', 'guides/jobs'],
     ['Delayed jobs and schedules', 'guides/schedules'],
+    ['Retries and timeouts', 'guides/retries'],
+    ['Workers and tenants', 'guides/scaling'],
     ['Schedules in your transaction', 'guides/transactions'],
     ['History of runs', 'guides/history'],
     ['Leader election', 'guides/leadership'],
@@ -87,6 +90,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   ],
   Reference: [
     ['Options', 'reference/options'],
+    ['Rules of jobs', 'reference/jobs'],
     ['Guarantees', 'reference/guarantees'],
     ['Errors and warnings', 'reference/errors'],
     ['Metrics', 'reference/metrics'],

@@ -43,7 +43,7 @@ it('releases a seat that was not paid', async () => {
     time: 'virtual',
     module: (clusterModule) => ({ imports: [clusterModule], providers: [Reservations] }),
   });
-  await cluster.node('node-1').get(Reservations).hold('12', cluster.now);
+  await cluster.node('node-1').get(Reservations).hold('12');
   await cluster.skip(15 * 60_000);
   const released = () => cluster.nodes.flatMap((node) => node.get(Reservations).released);
   await cluster.eventually('the seat is released', () => released().length > 0);

@@ -7,15 +7,15 @@ export class Reservations {
 
   constructor(private readonly crons: ClusterCrons) {}
 
-  async hold(seat: string, now = Date.now()): Promise<void> {
-    await this.crons.schedule('release-seat', { name: seat, at: now + 15 * 60_000, data: { seat } });
+  async hold(seat: string): Promise<void> {
+    await this.crons.schedule('release-seat', { name: seat, delay: '15m', data: { seat } });
   }
 
   async paid(seat: string): Promise<void> {
     await this.crons.cancel('release-seat', seat);
   }
 
-  @OnClusterSchedule('release-seat', { attempts: 5, concurrency: 10 })
+  @OnClusterSchedule('release-seat')
   release({ data }: ClusterTick<{ seat: string }>): void {
     this.released.push(data.seat);
   }

@@ -4,7 +4,7 @@ import { ClusterTestingModule } from '@nest-cluster/testing';
 import { requestCharge } from './printed/charge-once.js';
 import { Charges } from './printed/charges.js';
 import { Digests } from './printed/digests.js';
-import { followProvider } from './printed/pause-charges.js';
+import { followProvider, Renewals } from './printed/pause-charges.js';
 import { requestCharges } from './printed/request-charges.js';
 import { retryFailedCharges } from './printed/retry-charges.js';
 
@@ -21,7 +21,7 @@ beforeEach(async () => {
     time: 'virtual',
     now: '2030-06-03T05:59:00Z',
     nodes: ['a'],
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Charges, Digests] }),
+    module: (clusterModule) => ({ imports: [clusterModule], providers: [Charges, Digests, Renewals] }),
   });
   crons = cluster.node('a').get(ClusterCrons);
   digests = cluster.node('a').get(Digests);
@@ -86,4 +86,38 @@ it('charges each order of a list', async () => {
   await cluster.finish(requestCharges(crons, ['7', '8'], new Date(cluster.now)));
   await cluster.advance(1_000);
   expect(provider).toHaveBeenCalledTimes(2);
+});
+
+it('retries the other charges if one is gone before its turn', async () => {
+  answerWith(402);
+  await cluster.finish(requestCharges(crons, ['7', '8', '9'], new Date(cluster.now)));
+  await cluster.advance(1_000);
+  const page = await crons.listSchedules();
+  await crons.cancel('charge', '8');
+  jest.spyOn(crons, 'listSchedules').mockResolvedValueOnce(page);
+  const provider = answerWith(200).mockClear();
+  await retryFailedCharges(crons);
+  await cluster.advance(1_000);
+  expect(provider).toHaveBeenCalledTimes(2);
+});
+
+it('gives a failing recurring charge no extra run', async () => {
+  const provider = answerWith(503);
+  await crons.schedule('charge', { name: '7', cron: '0 6 3 * *', data: { order: '7' } });
+  await cluster.advance(MINUTE + 15_000);
+  expect(await crons.listSchedules({ failing: true })).toHaveLength(1);
+  await retryFailedCharges(crons);
+  await cluster.advance(1_000);
+  expect(provider).toHaveBeenCalledTimes(3);
+});
+
+it('makes the monthly charge that was due during a pause', async () => {
+  const provider = answerWith(200);
+  await crons.schedule('renew', { name: 'ada', cron: '0 6 3 * *' });
+  await followProvider(crons, 'down');
+  await cluster.advance(MINUTE + 20_000);
+  expect(provider).not.toHaveBeenCalled();
+  await followProvider(crons, 'up');
+  await cluster.advance(2_000);
+  expect(provider).toHaveBeenCalledTimes(1);
 });
