@@ -61,3 +61,13 @@ export function findGatePass(wrapper: object, argument: unknown): PassGate | und
       }),
     );
 }
+
+/** A spread alone would lose the options that a class defines as getters, so the known ones are read by their names. */
+export function applyLimits<Options extends object>(
+  options: Options,
+  names: readonly string[],
+  limits: GateControl['limits'],
+): Options {
+  const known = names.map((name): [string, unknown] => [name, options?.[name as keyof Options]]);
+  return { ...options, ...Object.fromEntries(known), ...limits };
+}

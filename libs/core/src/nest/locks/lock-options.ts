@@ -37,7 +37,7 @@ export interface LockRequest extends Required<Omit<LockOptions, 'signal'>> {
   readonly signal: AbortSignal | undefined;
 }
 
-const OPTIONS = ['waitMs', 'ttlMs', 'holdMaxMs', 'holdMinMs', 'permits', 'signal'];
+export const LOCK_OPTIONS = ['waitMs', 'ttlMs', 'holdMaxMs', 'holdMinMs', 'permits', 'signal'];
 const WAIT_MS = 30_000;
 const TTL_MS = 10_000;
 const LOCK_TTL_MS_MIN = 100;
@@ -52,7 +52,7 @@ export function requestOf(
   options: WithDurations<LockOptions>,
 ): LockRequest {
   const keys = keysOf(given);
-  noteUnknown('a lock', options, OPTIONS);
+  noteUnknown('a lock', options, LOCK_OPTIONS);
   const { waitMs = WAIT_MS, ttlMs = TTL_MS, holdMinMs: least = 0, holdMaxMs: most, signal } = options;
   const holdMinMs = checkedMs('holdMinMs', least, 0, LOCK_TTL_MS_MAX);
   return {

@@ -1,9 +1,10 @@
 /**
  * `@WithLock()`: a method that runs while its node holds a lock.
  */
+import { applyLimits } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterLocks, type LockOptions } from './cluster-locks.js';
-import { requestOf } from './lock-options.js';
+import { LOCK_OPTIONS, requestOf } from './lock-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
 const USE: ProviderUse<ClusterLocks> = {
@@ -39,7 +40,7 @@ export function WithLock<Args extends never[]>(
           close();
         }
       };
-      return locks.run(chosen, begin, { ...options, ...limits });
+      return locks.run(chosen, begin, applyLimits(options ?? {}, LOCK_OPTIONS, limits));
     });
   });
 }

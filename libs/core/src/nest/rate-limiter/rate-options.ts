@@ -35,7 +35,7 @@ export interface RateRequest {
   readonly signal: AbortSignal | undefined;
 }
 
-const OPTIONS = ['limit', 'intervalMs', 'burst', 'cost', 'waitMs', 'localLimit', 'signal'];
+export const RATE_OPTIONS = ['limit', 'intervalMs', 'burst', 'cost', 'waitMs', 'localLimit', 'signal'];
 const WAIT_MS = 30_000;
 const YEAR_MS = 366 * 24 * 3_600_000;
 
@@ -43,7 +43,7 @@ export function rateRequestOf(key: string, options: WithDurations<RateLimitOptio
   checkRateKey(key);
   if (!isRecord(options as unknown))
     throw invalidOption('the rate', options, 'an object such as { limit: 10, intervalMs: 1_000 }');
-  noteUnknown('a rate limit', options, OPTIONS);
+  noteUnknown('a rate limit', options, RATE_OPTIONS);
   const { limit, localLimit, waitMs = WAIT_MS, signal } = options;
   const intervalMs = checkedMs('intervalMs', options.intervalMs, 1, YEAR_MS);
   const burst = checkedAmount('burst', options.burst ?? 1);

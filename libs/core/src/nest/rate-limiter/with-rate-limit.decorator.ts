@@ -1,10 +1,10 @@
 /** `@WithRateLimit()`: a method that waits for its turn. */
 import { isObservable, type Observable } from 'rxjs';
 import { holdObservable } from '../application-call.js';
-import type { PassGate } from '../method-gate.js';
+import { applyLimits, type PassGate } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import { ClusterRateLimiter } from './cluster-rate-limiter.js';
-import { rateRequestOf, type RateLimitOptions, type RateRequest } from './rate-options.js';
+import { RATE_OPTIONS, rateRequestOf, type RateLimitOptions, type RateRequest } from './rate-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
 /** A write of so many milliseconds is ordinary. It delays all runs alike, so they keep their distance. */
@@ -38,7 +38,8 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
         await gate(
           { options: rate, hasOwnKey: typeof key === 'function', isRateLimit: true },
           async ({ limits, confirm, open }) => {
-            const given = limiter instanceof ClusterRateLimiter ? { ...rate, ...limits } : rate;
+            const given =
+              limiter instanceof ClusterRateLimiter ? applyLimits(rate, RATE_OPTIONS, limits) : rate;
             await limiter.take?.(chosen, given);
             const lateMs = await confirm();
             // After a slow write, the runs of several slots would begin together (Z3).
