@@ -24,11 +24,11 @@ for (const engine of ENGINES)
   engine.describe(`a loaded cluster of a release on ${engine.name}`, () => {
     it.each([
       {
-        release: '0.4.0',
+        release: '0.5.0',
         way: `to the current build${engine.name === 'PostgreSQL' ? '' : ' (long)'}`,
         steps: FORTH,
       },
-      ...['0.2.0', '0.3.0', '0.4.0'].map((release) => ({
+      ...['0.2.0', '0.3.0', '0.4.0', '0.5.0'].map((release) => ({
         release,
         way: 'to the current build and back (long)',
         steps: [...FORTH, ...BACK],

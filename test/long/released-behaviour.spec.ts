@@ -3,8 +3,7 @@ import { readPages } from '../docs/pages.js';
 import { DIFFERENCES } from './released-behaviour/differences.js';
 import { RUN_MS, runReleasedSpecs } from './released-behaviour/released-specs.js';
 
-const RELEASES = ['0.2.0', '0.3.0', '0.4.0'];
-const PARTS = {
+const EARLY_PARTS = {
   features: 'libs/testing/src/cluster/[^/]*',
   adapters: [
     'libs/(graphql|locks|microservices|session|terminus)/src/[^/]*',
@@ -18,12 +17,26 @@ const PARTS = {
     'test/docs/(?!(deployment|docstrings|engines|links|printed-code|rest-api|rules|shell-calls|sql-lease|troubleshooting)[.])[^/]*',
 };
 
-describe.each(RELEASES)('the specs of %s', (release) => {
+/** Since 0.5.0, each feature has a folder, and the name of a spec tells whether it needs servers. */
+const WITHOUT_SERVERS = '(?<![.](long|system|timing))';
+const inFeatures = (folders: string): string => `test/features/(${folders})/[^/]*${WITHOUT_SERVERS}`;
+const PARTS = {
+  jobs: inFeatures('jobs|history'),
+  schedules: inFeatures('schedules'),
+  coordination: inFeatures('leadership|locks|rate-limiter'),
+  data: inFeatures('store|messages'),
+  adapters: `${inFeatures('cache|sessions|socket-io|throttler')}|libs/(graphql|locks|microservices|session|terminus)/src/[^/]*${WITHOUT_SERVERS}`,
+  operation: `${inFeatures('backup|management|module')}|${EARLY_PARTS.features}`,
+  examples: EARLY_PARTS.examples + WITHOUT_SERVERS,
+};
+const RELEASES = { '0.2.0': EARLY_PARTS, '0.3.0': EARLY_PARTS, '0.4.0': EARLY_PARTS, '0.5.0': PARTS };
+
+describe.each(Object.entries(RELEASES))('the specs of %s', (release, parts) => {
   const listed = DIFFERENCES.filter(({ releases }) => releases.includes(release)).flatMap(
     ({ tests }) => tests,
   );
 
-  it.each(Object.entries(PARTS))(
+  it.each(Object.entries(parts))(
     'pass for its %s',
     (part, specs) => {
       const outcomes = runReleasedSpecs(release, specs);

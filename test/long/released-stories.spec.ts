@@ -1,4 +1,4 @@
-/** Programs keep working: what succeeds in generated stories with the last release succeeds with this build, and takes about as long. */
+/** Programs keep working: what succeeds in generated stories with the last releases succeeds with this build, and takes about as long. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { copyDaysToRelease, DAYS, DAYS_MS } from '../support/days.js';
@@ -23,9 +23,9 @@ function compareDays(former: string, current: string, seeds: readonly number[]):
   return stdout + stderr;
 }
 
-it('finds nothing that is worse than in 0.4.0', () => {
+it.each(['0.4.0', '0.5.0'])('finds nothing that is worse than in %s', (release) => {
   const seeds = Array.from({ length: STORIES }, (_, index) => index + 1);
-  const output = compareDays(copyDaysToRelease('0.4.0'), DAYS, seeds);
+  const output = compareDays(copyDaysToRelease(release), DAYS, seeds);
   process.stdout.write(output);
   expect(output).toContain(`${STORIES} stories show 0 regressions`);
 });

@@ -20,7 +20,7 @@ import { until } from '../support/until.js';
 
 const PROGRAM = 'users-node.mjs';
 const CURRENT = join(__dirname, '../support', PROGRAM);
-const RELEASES = ['0.3.0', '0.4.0'];
+const RELEASES = ['0.3.0', '0.4.0', '0.5.0'];
 const USERS_PER_STEP = 40;
 const WAIT_MS = 60_000;
 const TEST_MS = 400_000;

@@ -50,7 +50,7 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
       writeFileSync(env.JOURNAL, '');
     }, TEST_MS);
 
-    it.each(['0.2.0', '0.3.0', '0.4.0'])(
+    it.each(['0.2.0', '0.3.0', '0.4.0', '0.5.0'])(
       'run each tick once through an update from %s, an absence and a rename',
       async (release) => {
         const released = programOfRelease(release, PROGRAM);

@@ -17,7 +17,7 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter((each) =
   /Redis|PostgreSQL/.test(each.name),
 ))
   describe(`${name}`, () => {
-    it.each(['0.1.0b', '0.1.0c', '0.2.0', '0.3.0', '0.4.0'])(
+    it.each(['0.1.0b', '0.1.0c', '0.2.0', '0.3.0', '0.4.0', '0.5.0'])(
       'wakes a node of %s, and is woken by it',
       async (release) => {
         const url = urlAt(scope.own(await start()).port);
