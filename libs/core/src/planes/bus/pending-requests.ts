@@ -128,7 +128,7 @@ export class PendingRequests {
       reject(
         new ClusterError(
           'CLUSTER_NODE_DOWN',
-          `${topic} on ${to.name} has no answer: ${why}; it may have run. Raise timeoutMs if it needs longer`,
+          `${topic} on ${to.name} has no answer: ${why}; it may have run`,
         ),
       );
     }
@@ -160,7 +160,7 @@ export class PendingRequests {
           id,
           new ClusterError(
             'CLUSTER_CALL_TIMEOUT',
-            `${topic} on ${to.name} has not answered within ${Math.round(timeoutMs)} ms; it may have run`,
+            `${topic} on ${to.name} has not answered within ${Math.round(timeoutMs)} ms; it may have run. Raise timeoutMs if it needs longer`,
           ),
         );
     }
