@@ -91,6 +91,8 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   Reference: [
     ['Options', 'reference/options'],
     ['Rules of jobs', 'reference/jobs'],
+    ['Rules of the store', 'reference/store'],
+    ['All events', 'reference/events'],
     ['Guarantees', 'reference/guarantees'],
     ['Errors and warnings', 'reference/errors'],
     ['Metrics', 'reference/metrics'],

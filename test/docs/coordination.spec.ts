@@ -8,7 +8,7 @@ import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Seats } from './coordination-example.js';
 import { readPages } from './pages.js';
 
-const page = readPages('guides/conditional-writes', 'guides/locks');
+const page = readPages('guides/conditional-writes', 'guides/locks', 'reference/store');
 
 it('shows code that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'coordination-example.ts'), 'utf8');

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import * as core from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Alerts } from './events-example.js';
+import { readPages } from './pages.js';
 
-const page = readFileSync(join(__dirname, '../../docs/guides/events.md'), 'utf8');
+const page = readPages('guides/events', 'reference/events');
 
 it('contains an example that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'events-example.ts'), 'utf8');

@@ -16,7 +16,7 @@ it('contains code that is compiled here', () => {
   expect(README).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 
-it('begins with a job that runs once, and a listener that acts only on the leader', async () => {
+it('shows a job that runs once, and a listener that acts only on the leader', async () => {
   const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',

@@ -1,5 +1,5 @@
 import { Injectable, Module } from '@nestjs/common';
-import { ClusterCron, ClusterModule, gossip, LeaderOnly, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
+import { ClusterCron, ClusterModule, LeaderOnly, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
 
 @Injectable()
 export class Shop {
@@ -15,6 +15,9 @@ export class Shop {
   }
 }
 
-// In place of gossip(): dns(…), kubernetes(…), or { engine: 'postgres://…', schedules: 'indexed' }
-@Module({ imports: [ClusterModule.forRoot(gossip())], providers: [Shop] })
+@Module({
+  // Without a database, pass gossip(), dns(…) or kubernetes(…).
+  imports: [ClusterModule.forRoot({ engine: 'postgres://localhost/shop', schedules: 'indexed' })],
+  providers: [Shop],
+})
 export class AppModule {}
