@@ -104,7 +104,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a retry has no delay': {
     file: JOB_RECORD,
-    from: 'now + backoffOf(plan, run)',
+    from: 'now + backoffOf(plan, countedAttempts(run))',
     to: 'PLANTED ? now : $&',
     fault: 'a retry does not wait',
     seed: 13,

@@ -93,6 +93,8 @@ export interface CronRun {
   readonly retryAt?: number;
   /** Since when this attempt has waited for the lock, permit or rate limit of its method. */
   readonly postponedAt?: number;
+  /** Number of those waits that have ended beyond a threshold which does not apply. */
+  readonly lateWaits?: number;
   /** The schedule of the run was cancelled, and a new one has taken the name. */
   readonly isCancelled?: boolean;
   /** The schedule was replaced during the run. The run is then not repeated, unless it has replaced the schedule itself. */
@@ -238,8 +240,8 @@ export interface RunEnd {
   readonly stack?: string | undefined;
   /** The error says that another attempt is useless. */
   readonly isFinal?: boolean | undefined;
-  /** A lock, a permit or a rate limit has refused the postponed run. It asks again after so many milliseconds. */
-  readonly refusedForMs?: number | undefined;
+  /** When a lock, a permit or a rate limit refused the postponed run, and how long after its end it asks again. */
+  readonly refusal?: { readonly at: number; readonly delayMs: number } | undefined;
   /** When the run ended, in milliseconds since 1970. */
   readonly endedAt: number;
   /** The `id` of the schedule whose data the run received. */

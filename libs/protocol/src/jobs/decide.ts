@@ -36,14 +36,8 @@ import type {
   RunEnd,
   ScheduleDefinition,
 } from './cron-record.js';
-import {
-  findOldestTick,
-  hasWaitNote,
-  isPostponedTooLong,
-  LATE_MAX_MS,
-  ON_TIME_MS,
-  postponeRun,
-} from './imposed-waits.js';
+import { hasWaitNote } from './imposed-waits.js';
+import { ATTEMPTS, findOldestTick, isTooLate, LATE_MAX_MS, restartLateness } from './lateness.js';
 import {
   dropTicks,
   dueAtOf,
@@ -58,8 +52,6 @@ import { shortenMessage, shortenStack } from './stored-errors.js';
 
 export type * from './cron-record.js';
 
-/** Most runs of one tick, unless the plan has another limit. */
-export const ATTEMPTS = 5;
 /** Further moves count as attempts, because the run itself may cause them. */
 const MOVES_MAX = 100;
 /** The delay between attempts stops doubling here, in milliseconds. */
@@ -132,14 +124,7 @@ export function decide(
   if (askedAt === null && isPaused) return wait(Infinity);
   if (plan.schedule === null) return decideOnlyTick(plan, record, now, by);
   if (askedAt === null)
-    return decideNextTick(
-      plan,
-      plan.schedule,
-      afterPause(plan, record),
-      now,
-      by,
-      findOldestTick(plan, reachedAt),
-    );
+    return decideNextTick(plan, plan.schedule, afterPause(plan, record), now, by, reachedAt);
   return claimTick(
     { ...record, askedAt: null },
     { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
@@ -177,9 +162,8 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
 export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): boolean {
   const { run, isCancelled } = record;
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
-  if (plan.backoffMs === undefined || isLastAttempt(plan, run)) return false;
   const next = withBackoff(plan, run, now);
-  return !isStale(plan, next, next.retryAt);
+  return hasRetry(plan, run) && !isTooLate(plan, next, next.retryAt);
 }
 
 /** Another call has replaced the schedule of this run by one that lacks its tick. */
@@ -360,17 +344,36 @@ export function lateAfter(run: CronRun, stoppedAt: number): CronRun {
   return run.lateFrom === null ? run : { ...run, lateFrom: stoppedAt };
 }
 
-/** The run after an attempt that threw at this time. A threshold that leaves no time for even the first retry does not apply (C12). */
+/** The run after an attempt that threw at this time. */
 function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { readonly retryAt: number } {
-  const { lateMs = Infinity } = plan;
-  const { scheduledAt, startedAt, lateFrom = scheduledAt } = run;
-  const next = { ...run, retryAt: now + backoffOf(plan, run) };
-  if (lateFrom === null || countedAttempts(run) > 1) return next;
-  const delayMs = startedAt - lateFrom;
-  if (next.retryAt - (delayMs > ON_TIME_MS ? startedAt : lateFrom) >= lateMs)
-    return { ...next, lateFrom: null };
-  // The run has begun beyond the threshold, because it has waited for a slot, or because it runs however late it is.
-  return delayMs > lateMs ? { ...next, lateFrom: startedAt } : next;
+  const retryAt = now + backoffOf(plan, countedAttempts(run));
+  return { ...(countedAttempts(run) > 1 ? run : restartLateness(plan, run, retryAt)), retryAt };
+}
+
+/** The run after its node has given up the claim without using an attempt. Earlier releases take it for a retry that waits. */
+function postponeRun(
+  run: CronRun,
+  { endedAt, refusal }: Pick<RunEnd, 'endedAt' | 'refusal'>,
+  plan?: JobPlan,
+): CronRun {
+  const left = { ...run, owner: null, attempt: run.attempt - 1, retryAt: endedAt + (refusal?.delayMs ?? 0) };
+  // Its node stops or has lost the job, so it is late only from now on, like any run that moves.
+  if (refusal === undefined) return lateAfter(left, endedAt);
+  const { postponedAt = run.startedAt, lateWaits = 0 } = run;
+  const next = { ...left, postponedAt };
+  if (plan === undefined) return next;
+  const mayBeDropped = left.attempt === 0 && plan.schedule !== null && !run.isManual;
+  const retryAt =
+    mayBeDropped && hasRetry(plan, run) ? refusal.at + backoffOf(plan, lateWaits + 1) : undefined;
+  const timed = run.postponedAt === undefined ? restartLateness(plan, next, retryAt) : next;
+  if (timed.lateFrom !== null || !mayBeDropped || left.retryAt <= postponedAt + (plan.lateMs ?? Infinity))
+    return timed;
+  // Beyond a threshold that does not apply, the waits are spaced and limited like attempts.
+  const waited = { ...timed, lateWaits: lateWaits + 1 };
+  return {
+    ...waited,
+    retryAt: isTooLate(plan, waited, endedAt) ? endedAt : Math.max(left.retryAt, retryAt ?? 0),
+  };
 }
 
 /** Raises the fencing token, because the node of the run may only be cut off, and still work with the token of this leader. */
@@ -378,15 +381,13 @@ function withNextToken(record: CronRecord): CronRecord {
   return { ...record, token: (record.token ?? 0) + 1 };
 }
 
-function backoffOf({ backoffMs = 0 }: JobPlan, run: CronRun): number {
-  const doubled = backoffMs * 2 ** Math.min(countedAttempts(run) - 1, 32);
+function backoffOf({ backoffMs = 0 }: JobPlan, attempts: number): number {
+  const doubled = backoffMs * 2 ** Math.min(attempts - 1, 32);
   return Math.max(backoffMs, Math.min(doubled, BACKOFF_MAX_MS));
 }
 
-/** Only a limit that the application has given ends the repetitions of a tick. */
-function isStale({ lateMs = Infinity, backoffMs = 0 }: JobPlan, run: CronRun, now: number): boolean {
-  const { isManual, lateFrom = run.scheduledAt } = run;
-  return !isManual && lateFrom !== null && lateMs > backoffMs && lateFrom < now - lateMs;
+function hasRetry(plan: JobPlan, run: CronRun): boolean {
+  return plan.backoffMs !== undefined && !isLastAttempt(plan, run);
 }
 
 function countedAttempts({ attempt, moves = 0 }: CronRun): number {
@@ -421,23 +422,21 @@ function decideRetry(
   // The clock of this node may be behind that of the node which claimed it.
   if (record.definition && !run.isManual && record.askedAt === null && run.scheduledAt > now)
     return wait(run.scheduledAt);
-  const isTooLate =
-    record.askedAt === null && (run.attempt === 0 ? isPostponedTooLong : isStale)(plan, run, reachedAt);
+  const isLate = isTooLate(plan, run, reachedAt);
+  const isOver = isLate && record.askedAt === null;
   if (run.owner === null && (retryAt ?? run.postponedAt) !== undefined) {
     if (dueAtOf(record) > now && record.askedAt === null) return wait(dueAtOf(record));
-    if (!isTooLate) return claimTick({ ...record, askedAt: null }, tick, now, by);
+    if (!isOver) return claimTick({ ...record, askedAt: null }, tick, now, by);
     if (run.attempt === 0) return drop(record);
     return drop(withResult(record, run, 'failed', record.history?.[0]?.error ?? null, now));
   }
   if (run.attempt === 0) {
     const { since = Infinity, until = 0 } = plan.pause ?? {};
     const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
-    const isInTime = run.scheduledAt >= findOldestTick(plan, reachedAt) && !wasPaused;
-    return run.isManual || plan.schedule === null || isInTime
-      ? claimTick(record, tick, now, by)
-      : drop(record);
+    const isDropped = isLate || (wasPaused && !run.isManual && plan.schedule !== null);
+    return isDropped ? drop(record) : claimTick(record, tick, now, by);
   }
-  if (isLastAttempt(plan, run) || isTooLate)
+  if (isLastAttempt(plan, run) || isOver)
     return { type: 'write', record: withResult(noted, run, 'interrupted', null, now), interrupted: run };
   const hasCrashed = run.owner !== null && !isLeaving(run);
   const counted = hasCrashed ? { ...tick, crashes: (run.crashes ?? 0) + 1 } : tick;
@@ -497,7 +496,7 @@ function decideNextTick(
   record: CronRecord,
   now: number,
   by: Claimant,
-  oldest: number,
+  reachedAt: number,
 ): JobDecision {
   const { missed: mode } = plan;
   const { upTo } = record;
@@ -505,8 +504,11 @@ function decideNextTick(
   if (first === Infinity) return expire(plan, record, now);
   if (first > now)
     return record.nextAt === first ? wait(first) : { type: 'write', record: { ...record, nextAt: first } };
-  const chosen = mode === 'each' ? schedule.next(Math.max(upTo, oldest - 1)) : schedule.last(first, now);
-  const runs = chosen >= oldest && chosen <= now;
+  const chosen =
+    mode === 'each'
+      ? schedule.next(Math.max(upTo, findOldestTick(plan, reachedAt) - 1))
+      : schedule.last(first, now);
+  const runs = chosen <= now && !isTooLate(plan, { scheduledAt: chosen }, reachedAt);
   const last = chosen <= now ? chosen : schedule.last(first, now);
   const count = last === first ? 0 : schedule.count(upTo, last, MISSED_COUNT_MAX);
   const missed = count + Number(!runs);

@@ -1,5 +1,6 @@
 import type { JobPlan } from './cron-record.js';
-import { findOldestTick, joinWaits } from './imposed-waits.js';
+import { joinWaits } from './imposed-waits.js';
+import { findOldestTick } from './lateness.js';
 
 const HOUR_MS = 3_600_000;
 const hours = (since: number, until: number) => ({ since: since * HOUR_MS, until: until * HOUR_MS });

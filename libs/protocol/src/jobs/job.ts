@@ -93,12 +93,9 @@ class Job implements JobMachine {
     reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
     running: {
       changed: (state) => this.abortIfObsolete(state),
-      ended: ({ run, register }, { result, error, stack, isFinal, call, refusedForMs }) => {
+      ended: ({ run, register }, input) => {
         const definitionId = register && definitionOfRun(register.record)?.id;
-        return this.recordResult(
-          { run, result, error, stack, isFinal, call, refusedForMs, endedAt: this.now.wall, definitionId },
-          register,
-        );
+        return this.recordResult({ run, endedAt: this.now.wall, definitionId, ...input }, register);
       },
     },
     recording: { answered: (state, { outcome }) => this.finishRecording(state, outcome) },

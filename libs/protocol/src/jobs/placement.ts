@@ -37,6 +37,8 @@ export interface JobOffer {
   readonly keepRunsMs?: number | undefined;
   /** How the runs of a method with `runOn: 'any'` go on this node. Unset while no node fails. */
   readonly health?: RunnerHealth | undefined;
+  /** With `succeeds`, the failing nodes whose ticks have then succeeded here. Unset without retries, and in releases before 0.6. */
+  readonly rescued?: readonly string[] | undefined;
   /** Since when a claimed tick has waited on this node: for the lock, permit or rate limit of its method, or to run alone. */
   readonly waitingSince?: number | undefined;
   /** For how many milliseconds the owners of runs have been awaited, by incarnation. The next runner continues these waits (C10). */

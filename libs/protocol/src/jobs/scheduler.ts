@@ -22,6 +22,8 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
   readonly concurrency: number;
   /** A lower limit that applies now. Default: none. */
   readonly slotsMax?: (() => number) | undefined;
+  /** Whether this record goes before a backlog, as manual and interrupted runs do. Default false. */
+  readonly goesFirst?: ((record: CronRecord) => boolean) | undefined;
   /** Whether a run gives up its slot while its result is recorded. Default false. */
   readonly freesSlotEarly?: () => boolean;
   /** If the record that changes now has waited for a slot outside of this node: since when, as a wall clock time. */
@@ -178,7 +180,7 @@ class Scheduler implements SchedulerMachine {
     this.ready.set(name, since);
     this.urgent.delete(name);
     const record = this.readRecord(name);
-    if (record && isUrgent(record)) this.urgent.add(name);
+    if (record && (isUrgent(record) || this.config.goesFirst?.(record))) this.urgent.add(name);
   }
 
   private readRecord(name: string): CronRecord | undefined {

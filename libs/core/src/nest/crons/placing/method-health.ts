@@ -2,12 +2,13 @@
 import {
   awaitsRetry,
   FailureStreak,
-  isLastAttempt,
+  listFailedNodes,
   measureRetryDelay,
   type Claimant,
   type CronRecord,
   type JobPlan,
   type NodeOffer,
+  type OpenRun,
   type RunnerHealth,
 } from '@nest-cluster/protocol';
 
@@ -16,30 +17,63 @@ import {
  * 'skip'` still counts it as on time.
  */
 const JOB_DELAY_MS = 700;
+/** A node may announce its failures so long after one of its ticks has succeeded here, in milliseconds. */
+const ANNOUNCED_MS = 3_000;
 
 export class MethodHealth {
   current: RunnerHealth | undefined;
-  private readonly streak = new FailureStreak();
+  private readonly streak: FailureStreak;
+  /** The nodes whose failed ticks have succeeded here, each with the monotonic time of the last one. */
+  private readonly rescued = new Map<string, number>();
+  /** The delay of a retry does not depend on the times of its schedule. */
+  private readonly plan: JobPlan;
 
   constructor(
-    private readonly rules: Pick<JobPlan, 'guarantee' | 'attempts'>,
+    rules: Omit<JobPlan, 'expression' | 'timeZone' | 'schedule'>,
     private readonly self: () => Claimant,
     private readonly offers: () => readonly NodeOffer[],
     private readonly mono: () => number,
-  ) {}
+    private readonly now: () => number,
+    listRuns: () => readonly OpenRun[],
+  ) {
+    this.streak = new FailureStreak(listRuns);
+    this.plan = { ...rules, expression: '', timeZone: '', schedule: null };
+  }
 
-  noteSuccess(): void {
+  noteSuccess(claimed: CronRecord): void {
     this.streak.noteSuccess();
+    for (const node of listFailedNodes(claimed)) this.rescued.set(node, this.mono());
     if (this.current !== undefined) this.update();
   }
 
-  noteFailure(tick: string): void {
-    this.streak.noteFailure(tick, this.mono());
+  noteFailure(tick: string, workedMs: number): void {
+    this.streak.noteFailure(tick, workedMs, this.mono());
     this.update();
   }
 
   update(): void {
-    this.current = this.streak.updateHealth(this.listOthers(), this.mono());
+    const [others, now] = [this.listOthers(), this.mono()];
+    this.current = this.streak.updateHealth(others, now);
+    for (const [name, at] of this.rescued)
+      if (
+        at < now - ANNOUNCED_MS &&
+        !others.some(({ node, health }) => node.name === name && health === 'failsAlone')
+      )
+        this.rescued.delete(name);
+  }
+
+  /** Whether a node fails alone, and none of its ticks has succeeded here yet. Its retries go before a backlog, so that it is named soon. */
+  doubtsNode(name?: string): boolean {
+    return this.listOthers().some(
+      ({ node, health }) =>
+        health === 'failsAlone' && node.name === (name ?? node.name) && !this.rescued.has(node.name),
+    );
+  }
+
+  listRescued(): string[] | undefined {
+    const { backoffMs, attempts, guarantee } = this.plan;
+    const hasRetries = backoffMs !== undefined && attempts !== 1 && guarantee !== 'atMostOnce';
+    return hasRetries && this.current === 'succeeds' ? [...this.rescued.keys()] : undefined;
   }
 
   countSlots(): number {
@@ -49,9 +83,9 @@ export class MethodHealth {
   /** For how many milliseconds this node leaves the due work of a schedule to others. */
   measureDelay(record: CronRecord | undefined): number {
     if (!record?.run || !awaitsRetry(record)) return 0;
-    const isLast = isLastAttempt(this.rules, { ...record.run, attempt: record.run.attempt + 1 });
-    const own = { health: this.current, node: { name: this.self().node } };
-    return measureRetryDelay(record, isLast, own, this.listOthers());
+    const sparesLast = this.streak.sparesLastAttempt(record.run.attempt, this.mono());
+    const own = { health: this.current, node: { name: this.self().node }, sparesLast };
+    return measureRetryDelay(this.plan, record, own, this.listOthers(), this.now());
   }
 
   /** Like `measureDelay`, for a job. Other nodes always have a free slot for a job. */

@@ -8,7 +8,7 @@ import type { MethodHealth } from './method-health.js';
 const ANNOUNCE_MS = 500;
 
 export class OfferAnnouncer {
-  private trouble: Pick<JobOffer, 'health' | 'waitingSince' | 'awaitedMs'> = {};
+  private trouble: Partial<JobOffer> = {};
   private announceAt = 0;
 
   constructor(
@@ -23,19 +23,14 @@ export class OfferAnnouncer {
     if (mono < this.announceAt) return false;
     this.announceAt = mono + ANNOUNCE_MS;
     this.health?.update();
-    const health = this.health?.current;
-    const { waitingSince, awaitedMs } = this.findWaits(wall);
-    if (
-      health === this.trouble.health &&
-      waitingSince === this.trouble.waitingSince &&
-      JSON.stringify(awaitedMs) === JSON.stringify(this.trouble.awaitedMs)
-    )
-      return false;
-    this.trouble = {
-      ...(health && { health }),
-      ...(waitingSince && { waitingSince }),
-      ...(awaitedMs && { awaitedMs }),
+    const all = {
+      health: this.health?.current,
+      rescued: this.health?.listRescued(),
+      ...this.findWaits(wall),
     };
+    const trouble = Object.fromEntries(Object.entries(all).filter(([, value]) => value));
+    if (JSON.stringify(trouble) === JSON.stringify(this.trouble)) return false;
+    this.trouble = trouble;
     return true;
   }
 

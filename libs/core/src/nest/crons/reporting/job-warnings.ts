@@ -147,14 +147,11 @@ export class JobWarnings {
 }
 
 function describeBrokenNodes(key: string, offers: readonly NodeOffer[]): string[] {
-  const [broken, healthy] = ['failsAlone', 'succeeds'].map((wanted) =>
-    offers
-      .flatMap(({ health, node }): string[] => (health === wanted ? [node.name] : []))
-      .sort()
-      .slice(0, NAMED_MAX)
-      .join(', '),
-  );
-  return broken && healthy
+  const isOutdone = (name: string): boolean =>
+    offers.some(({ health, rescued }) => health === 'succeeds' && (rescued?.includes(name) ?? true));
+  const names = offers.flatMap(({ health, node }): string[] => (health === 'failsAlone' ? [node.name] : []));
+  const broken = names.filter(isOutdone).sort().slice(0, NAMED_MAX).join(', ');
+  return broken
     ? [
         `the runs of ${idOf(key)} keep failing on ${broken}, but succeed on other nodes. Read the log there, or replace that node`,
       ]

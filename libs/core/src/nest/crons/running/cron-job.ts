@@ -3,6 +3,7 @@
  * the node, because the method may still be running when the node enters the cluster again.
  */
 import {
+  awaitsRetry,
   ClusterError,
   createScheduler,
   mayStartTicks,
@@ -82,6 +83,8 @@ export class CronJob {
           () => this.self,
           () => parts.placement.offersOf(method.key),
           () => parts.runtime.mono(),
+          () => parts.clock.now(),
+          () => Array.from(this.runs.all.values(), ({ run }) => run),
         )
       : undefined);
     this.tokens = new RunTokens(parts);
@@ -105,6 +108,7 @@ export class CronJob {
     this.machine = createScheduler({
       concurrency: method.concurrency,
       slotsMax: health && !method.timing ? () => health.countSlots() : undefined,
+      goesFirst: health && (({ run }) => run !== null && health.doubtsNode(run.node)),
       quarantine: parts.quarantine && {
         enter: (...entry) => this.takeQuarantine(...entry),
         leave: (key) => parts.quarantine.leave(key),
@@ -154,6 +158,10 @@ export class CronJob {
     const { isLeaderOnly, runsOnAny, timing } = this.method;
     if (runsOnAny) return timing ? 'any' : 'spread';
     return isLeaderOnly ? 'leaderOnly' : 'leader';
+  }
+
+  private get sharesIndex(): boolean {
+    return this.runOn === 'spread' && this.parts.records.index?.isActive === true;
   }
 
   private get recordKey(): string {
@@ -252,10 +260,11 @@ export class CronJob {
   /** The index has reserved the row for this node, so the others would not see a retry that it leaves to them. */
   private passOnRetry(key: string): void {
     const { records, clock } = this.parts;
-    if (this.runOn !== 'spread' || !records.index?.isActive) return;
+    if (!this.sharesIndex) return;
     const record = records.readable(key);
     const delayMs = this.health?.measureDelay(record) ?? 0;
-    if (delayMs > 0 && (record?.run?.retryAt ?? 0) + delayMs > clock.now()) records.index.passOn(key);
+    if (delayMs > 0 && (record?.run?.retryAt ?? 0) + delayMs > clock.now())
+      records.index?.passOn(key, delayMs);
   }
 
   private takeQuarantine(key: string, ms: number, patienceMs: number): boolean {
@@ -310,6 +319,7 @@ export class CronJob {
         isPaused: this.runsForHook || records.pauseOf(key)?.until === Infinity,
         concurrency,
         hasRun: (id) => this.runs.all.has(handlerKeyOf(id)),
+        wantsRetries: () => this.machine.freeSlots > 0 || this.health?.doubtsNode() === true,
         takesRetry: (record) => this.health?.measureDelay(record) === 0,
         keepFailedMs: rules.keepFailedMs,
         freeSlots: this.machine.freeSlots,
@@ -383,7 +393,12 @@ export class CronJob {
   }
 
   private write({ name: key, record, revision, isResult, runs }: Effect<'write'>): void {
-    const answer = (outcome: JobOutcome): void => this.stepRecord(key, { type: 'answered', outcome });
+    const answer = (outcome: JobOutcome): void => {
+      this.stepRecord(key, { type: 'answered', outcome });
+      // The other nodes would find the retry of a failed probe only behind their backlog.
+      if (this.health?.current === 'failsAlone' && record && awaitsRetry(record) && this.sharesIndex)
+        this.parts.records.index?.passOn(key, 0);
+    };
     this.parts.records
       .write(key, record, revision, isResult ? 'result' : 'claim', runs)
       .then(answer, (error: unknown) => {

@@ -8,6 +8,7 @@ import {
   type EndedRun,
   type JobInput,
   type JobPlan,
+  type RunEnd,
 } from '@nest-cluster/protocol';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
@@ -48,6 +49,7 @@ export class CurrentRuns {
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
+  private hasCaughtRefusal = false;
 
   constructor(
     private readonly method: JobMethod,
@@ -90,7 +92,7 @@ export class CurrentRuns {
     this.all.set(key, { run, ended });
     const outcome = await ended;
     const call = run.measureCall();
-    const refusedForMs = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
+    const refusal = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
     run.stopWatch?.();
     gated?.endWait();
     this.noteAwake(this.parts.runtime.mono());
@@ -101,11 +103,12 @@ export class CurrentRuns {
       this.counts[result === 'moved' ? 'interrupted' : result]++;
     if (!outcome.refusal) this.job.waiting.endWait(key);
     const isFinal = isUnrecoverable(error);
-    if (result === 'done') this.job.health?.noteSuccess();
+    if (result === 'done') this.job.health?.noteSuccess(effect.record);
     // The application has said that a final error lies in the work, and not in this node.
-    if (result === 'failed' && !isFinal) this.job.health?.noteFailure(`${key} ${effect.run.scheduledAt}`);
+    if (result === 'failed' && !isFinal)
+      this.job.health?.noteFailure(`${key} ${effect.run.scheduledAt}`, call?.durationMs ?? 0);
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
-    const end = { result, isFinal, call, refusedForMs, ...summarizeError(error, result === 'failed') };
+    const end = { result, isFinal, call, refusal, ...summarizeError(error, result === 'failed') };
     this.job.stepRecord(key, { type: 'ended', ...end });
     this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
   }
@@ -115,17 +118,22 @@ export class CurrentRuns {
       this.job.runGuarded(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
   }
 
-  /** Resolves with the time after which the refused run is due again. */
   private async restAfter(
     refusal: Refusal,
     run: JobRun,
     { name: key, run: claim }: Effect<'run'>,
-  ): Promise<number> {
+  ): Promise<RunEnd['refusal']> {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
     this.job.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs);
+    if (run.hasReturned && !this.hasCaughtRefusal)
+      this.listener.advise?.(
+        `a decorator of ${this.method.label} has caught the refusal of its lock or rate limit, and the run is repeated all the same. If that decorator does the work in another way, set waitMs on @WithLock() or @WithRateLimit()`,
+      );
+    this.hasCaughtRefusal ||= run.hasReturned;
+    const at = clock.now();
     await run.rest(restMs);
-    return delayMs;
+    return { at, delayMs };
   }
 
   private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {

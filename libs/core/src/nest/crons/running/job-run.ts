@@ -27,6 +27,9 @@ export class JobRun {
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
   isCancelled = false;
+  /** The method has returned, and not thrown. */
+  hasReturned = false;
+  readonly claimedAt: number;
   traceId: string | null = null;
   private calledAt: number | undefined;
   private readonly controller = new AbortController();
@@ -43,7 +46,14 @@ export class JobRun {
   constructor(
     private readonly runtime: Runtime,
     private readonly gated?: GatedClaim,
-  ) {}
+  ) {
+    this.claimedAt = runtime.mono();
+  }
+
+  /** For how many milliseconds the method has worked; 0 while it waits at a gate. */
+  get workedMs(): number {
+    return this.isAtGate ? 0 : (this.measureCall()?.durationMs ?? 0);
+  }
 
   get isAborted(): boolean {
     return this.aborted !== undefined;
@@ -97,6 +107,7 @@ export class JobRun {
     const call = async (): Promise<RunOutcome> => {
       try {
         await method(new LeasedWork(token, this.controller, abortIfLost));
+        this.hasReturned = true;
         // Another decorator may have caught the error of the gate.
         return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done' };
       } catch (error) {

@@ -165,9 +165,9 @@ export class IndexedSchedules {
       this.opened?.indexed.postpone(key, revision, this.clock.now()).catch(() => undefined);
   }
 
-  /** Hands a retry that this node has reserved to the other runners. */
-  passOn(key: string): void {
-    this.opened?.wakeUps.passRetry(idOf(key));
+  /** Hands a retry that this node has reserved to the other runners, for so many milliseconds. */
+  passOn(key: string, delayMs: number): void {
+    this.opened?.wakeUps.passRetry(idOf(key), delayMs);
   }
 
   /** Waits for a switch that all nodes have agreed to. Resolves with true if the schedules are in the index. */

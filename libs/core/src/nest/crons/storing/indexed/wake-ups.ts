@@ -5,6 +5,7 @@
 import type { Runtime } from '../../../../ports/runtime.js';
 import type { ClusterBus } from '../../../bus/cluster-bus.js';
 import type { Cluster } from '../../../cluster.js';
+import { RESERVED_MS } from './window/reservations.js';
 import type { ScheduleWindow } from './window/schedule-window.js';
 
 const TOPIC = 'nest-cluster:schedules';
@@ -31,7 +32,7 @@ export class WakeUps {
   private readonly wanted = new Map<string, number>();
   /** The runner that has last got work, for the handlers that have had runners. */
   private readonly last = new Map<string, string>();
-  private readonly retries = new Set<string>();
+  private readonly retries = new Map<string, number>();
 
   constructor(private readonly parts: WakeUpParts) {
     parts.window.passOn = (handler) => {
@@ -66,9 +67,9 @@ export class WakeUps {
   }
 
   /** The other runners get the id of this schedule, because its reservation hides it from their reads. */
-  passRetry(id: string): void {
+  passRetry(id: string, delayMs: number): void {
     if (this.retries.size === 0) this.parts.runtime.background(GATHER_MS, () => this.sendRetries());
-    this.retries.add(id);
+    this.retries.set(id, delayMs);
   }
 
   private sendRetries(): void {
@@ -76,7 +77,10 @@ export class WakeUps {
     const held = [...this.retries];
     this.retries.clear();
     if (hasLeft() || !cluster.isMember) return;
-    const ids = held.filter((id) => window.dropRow(id)).slice(0, RETRIES_MAX);
+    // A dropped row comes back only after its reservation, which a shorter delay must not wait for.
+    const ids = held
+      .flatMap(([id, ms]) => (ms < RESERVED_MS || window.dropRow(id) ? [id] : []))
+      .slice(0, RETRIES_MAX);
     if (ids.length > 0) bus.publishGathered(RETRIES_TOPIC, [cluster.self.name, ...ids]);
   }
 

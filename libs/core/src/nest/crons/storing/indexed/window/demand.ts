@@ -14,6 +14,8 @@ export interface Demand {
   readonly isPaused: boolean;
   /** Whether this node would begin the retry of a record as soon as it is due. */
   readonly takesRetry: (record: CronRecord) => boolean;
+  /** Whether this node looks at the retries that others pass on. */
+  wantsRetries(): boolean;
   /** Whether this node has a run of this schedule, even if the engine has lost its claim. */
   readonly hasRun: (id: string) => boolean;
   readonly concurrency: number;

@@ -127,7 +127,7 @@ export class ScheduleWindow {
   adoptRow(id: string): void {
     const handler = this.findHandler(id);
     const demand = handler?.demand();
-    if (!handler || !demand?.isRunner || demand.freeSlots === 0) return;
+    if (!handler || !demand?.isRunner || !demand.wantsRetries()) return;
     this.requests.read(id).then(
       (row) => {
         const stored = row && readableOf(row);

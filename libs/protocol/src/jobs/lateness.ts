@@ -1,0 +1,52 @@
+/** Whether a tick is too late for its next attempt (C12, C16). `isTooLate` decides that; `restartLateness` says from when it counts. */
+import type { CronRun, JobPlan } from './cron-record.js';
+
+/** Most runs of one tick, unless the plan has another limit. */
+export const ATTEMPTS = 5;
+/** The default threshold, in milliseconds. */
+export const LATE_MAX_MS = 86_400_000;
+/** The threshold of `missed: 'skip'`, in milliseconds. */
+const ON_TIME_MS = 1_000;
+
+/** A tick that no node has claimed has only its `scheduledAt`. */
+export function isTooLate(
+  plan: JobPlan,
+  tick: Pick<CronRun, 'scheduledAt'> & Partial<CronRun>,
+  now: number,
+): boolean {
+  const { schedule, lateMs, missed, backoffMs, attempts = ATTEMPTS } = plan;
+  const { scheduledAt, attempt = 0, lateFrom = scheduledAt, postponedAt, lateWaits = 0 } = tick;
+  if (tick.isManual) return false;
+  const isPastThreshold = lateMs !== undefined && lateFrom !== null && lateFrom < now - lateMs;
+  // Only a threshold that the application has set ends the repetitions of a tick.
+  if (attempt > 0) return isPastThreshold && lateMs > (backoffMs ?? 0);
+  if (schedule === null) return false;
+  if ((tick.retryAt ?? postponedAt) === undefined) return scheduledAt < findOldestTick(plan, now);
+  if (lateMs !== undefined) return isPastThreshold || lateWaits >= attempts;
+  if (missed !== 'skip' || postponedAt === undefined) return false;
+  // `skip` does not end the retries of a tick that was claimed in time, so a method with retries keeps that tick until the next one.
+  return backoffMs === undefined || schedule.next(postponedAt) <= now;
+}
+
+/** The earliest time of a tick that may still be claimed for the first time. */
+export function findOldestTick({ missed, lateMs, waits }: JobPlan, now: number): number {
+  if (lateMs !== undefined || missed === 'skip') return now - (lateMs ?? ON_TIME_MS);
+  let [leftMs, at] = [LATE_MAX_MS, now];
+  for (const { since, until } of waits?.toSorted((one, other) => other.until - one.until) ?? []) {
+    const countedMs = Math.max(0, at - until);
+    if (countedMs > leftMs) break;
+    leftMs -= countedMs;
+    at = Math.min(at, since);
+  }
+  return at - leftMs;
+}
+
+/** The run after its first failure or refusal. A threshold that ends before the first retry does not apply. */
+export function restartLateness({ lateMs = Infinity }: JobPlan, run: CronRun, retryAt = -Infinity): CronRun {
+  const { scheduledAt, startedAt, lateFrom = scheduledAt } = run;
+  if (lateFrom === null) return run;
+  const delayMs = startedAt - lateFrom;
+  if (retryAt - (delayMs > ON_TIME_MS ? startedAt : lateFrom) >= lateMs) return { ...run, lateFrom: null };
+  // The run has begun beyond the threshold, because it has waited for a slot, or because it runs however late it is.
+  return delayMs > lateMs ? { ...run, lateFrom: startedAt } : run;
+}
