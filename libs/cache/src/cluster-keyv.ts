@@ -24,6 +24,7 @@ import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
 import { entryKeyOf } from './entry-key.js';
 import { LateDeletes } from './late-deletes.js';
+import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
 import { MissBatches } from './miss-batches.js';
 import { Patience, PROBE_KEY } from './patience.js';
 import { WholeKeys } from './whole-keys.js';
@@ -161,11 +162,13 @@ export class ClusterKeyv {
       // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
       const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
       const namespaces = isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces];
-      const isDone = await this.awaitClear(namespaces).catch((error: unknown) => {
-        if (!isPassing(error, this.store)) throw error;
-        if (!this.store.ready) this.warn('The cache is not cleared yet', error);
-        return false;
-      });
+      const isDone = await watchWrites(this.store, (later) => this.awaitClear(namespaces, later)).catch(
+        (error: unknown) => {
+          if (!isPassing(error, this.store)) throw error;
+          if (!this.store.ready) this.warn('The cache is not cleared yet', error);
+          return false;
+        },
+      );
       if (!isDone) this.clearLater(namespaces);
       return true;
     });
@@ -214,7 +217,7 @@ export class ClusterKeyv {
     return store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing).then(() => true);
   }
 
-  private async deleteAll(namespaces: readonly (string | undefined)[]): Promise<void> {
+  private async deleteAll(namespaces: readonly (string | undefined)[], later: LaterWrites): Promise<void> {
     const { store } = this;
     const patience = Patience.of(store);
     for (const namespace of namespaces) Deletions.of(store).announce({ start: this.startOf(namespace) });
@@ -222,8 +225,11 @@ export class ClusterKeyv {
       .listUnconfirmed()
       .filter((key) => namespaces.some((namespace) => key.startsWith(this.startOf(namespace))));
     const keys = new Set([...unconfirmed, ...(await this.keysOf(namespaces))]);
+    // A later write replaces the cleared value, unless it fails.
+    const deleteKey = (key: string): Promise<unknown> =>
+      later.get(key)?.catch(() => this.deleteEntry(key)) ?? this.deleteEntry(key);
     const deleteKeys = (some: readonly string[]): Promise<void> =>
-      inBatches(some, DELETED_AT_ONCE, runtimeOf(store), (key) => patience.observe(this.deleteEntry(key)));
+      inBatches(some, DELETED_AT_ONCE, runtimeOf(store), (key) => patience.observe(deleteKey(key)));
     // The copy may be empty only because the engine is silent.
     await deleteKeys(keys.size > 0 ? [...keys] : [PROBE_KEY]);
     if (!store.providers.get(Cluster).engine) return;
@@ -233,11 +239,14 @@ export class ClusterKeyv {
   }
 
   /** Resolves with false if the engine falls silent first. */
-  private async awaitClear(namespaces: readonly (string | undefined)[]): Promise<boolean> {
+  private async awaitClear(
+    namespaces: readonly (string | undefined)[],
+    later: LaterWrites,
+  ): Promise<boolean> {
     if (this.lacksStore) await this.refuseChange();
     // This read waits for the store, behind the earlier writes.
     if (!this.store.ready) await this.store.get(this.prefix);
-    const deleted = this.deleteAll(namespaces);
+    const deleted = this.deleteAll(namespaces, later);
     return this.writing.ack === 'local'
       ? Patience.of(this.store).awaitChanges(deleted)
       : deleted.then(() => true);
@@ -270,7 +279,7 @@ export class ClusterKeyv {
         .repeat(this.startOf(namespace), async () => {
           // With the answer, the copy has the entries that other nodes have written before.
           await patience.observe(store.delete(PROBE_KEY, this.writing));
-          await this.deleteAll([namespace]);
+          await watchWrites(store, (later) => this.deleteAll([namespace], later));
         })
         .catch((error: unknown) =>
           this.warn('The cache was not cleared. Call clear() on a node that runs', error, 'failed clear'),
@@ -296,7 +305,9 @@ export class ClusterKeyv {
         'CLUSTER_ENTRIES_FULL',
         `it takes ${bytes} bytes, and the cache has room for ${room}. Raise bytesMax, or store.bytesMax`,
       );
-    await store.set(entry, encoded, ttl ? { ttl, ...this.writing } : this.writing);
+    const written = store.set(entry, encoded, ttl ? { ttl, ...this.writing } : this.writing);
+    noteWrite(store, entry, written);
+    await written;
     if (before) await before;
     await this.trim(eviction, limits);
   }

@@ -116,6 +116,18 @@ describe('ClusterKeyv', () => {
     expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^for NaN is cached without an expiry/u)]]);
   });
 
+  it('keeps what its node sets after the call of clear()', async () => {
+    const [cache, other] = [new ClusterKeyv(storeOf('a')), new ClusterKeyv(storeOf('a'))];
+    await cluster.finish(Promise.all([cache.set('old', 1), cache.set('replaced', 1)]));
+    await cluster.finish(
+      Promise.all([cache.set('earlier', 1), cache.clear(), cache.set('replaced', 2), other.set('new', 3)]),
+    );
+    await cluster.advance(1_000);
+    const reader = new ClusterKeyv(storeOf('b'));
+    const values = Promise.all(['old', 'earlier', 'replaced', 'new'].map((key) => reader.get(key)));
+    expect(await cluster.finish(values)).toEqual([undefined, undefined, 2, 3]);
+  });
+
   it('evicts the oldest keys when it is full', async () => {
     for (let key = 0; key <= ENTRIES_MAX + 1; key++) await cacheOf('a').set(`key:${key}`, key);
     expect(await cacheOf('a').mget(['key:1', 'key:2', 'key:51'])).toEqual([undefined, 2, 51]);
