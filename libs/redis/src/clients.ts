@@ -56,6 +56,7 @@ interface Emitter {
 interface Ioredis extends Emitter {
   readonly isCluster: boolean;
   readonly stream?: Emitter;
+  readonly connector?: { connectToSentinel?: (address: unknown, options?: object) => Ioredis };
   nodes?(): readonly Ioredis[];
   readonly options?: { readonly sentinels?: unknown };
   duplicate(...options: readonly unknown[]): Ioredis;
@@ -121,6 +122,7 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
   const client = template.isCluster
     ? template.duplicate([], options)
     : template.duplicate({ ...options, ...ofSentinel });
+  guardSentinels(client);
   const listeners = new Map<unknown, Set<(message: string) => void>>();
   client.on('message', (channel, message) =>
     listeners.get(channel)?.forEach((heard) => heard(String(message))),
@@ -149,6 +151,29 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
       // Version 5 subscribes to the sentinels even if it was closed while it connected.
       client.on('failoverSubscribed', () => client.disconnect());
     },
+  };
+}
+
+/**
+ * After a reconnection to a sentinel, version 5 subscribes again without catching a failure, which ends the process. No option reaches
+ * those connections, and only the connector knows the sentinels that it has discovered.
+ */
+function guardSentinels({ connector }: Ioredis): void {
+  const connect = connector?.connectToSentinel?.bind(connector);
+  if (connector === undefined || connect === undefined) return;
+  connector.connectToSentinel = (address, options) => {
+    // A connection without options only asks for the primary.
+    if (options === undefined) return connect(address);
+    // A greeting that times out would make a closed connection count as ready, so that it is never opened again.
+    const sentinel = connect(address, {
+      ...options,
+      autoResubscribe: false,
+      autoResendUnfulfilledCommands: false,
+      disableClientInfo: true,
+    });
+    sentinel.on('error', () => undefined);
+    sentinel.on('ready', () => void sentinel.subscribe('+switch-master').catch(() => undefined));
+    return sentinel;
   };
 }
 

@@ -1,6 +1,7 @@
 /** Redis as people run it: few rights, backups, full memory, Sentinel and Redis Cluster. */
-import { execFile } from 'node:child_process';
+import { execFile, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -198,6 +199,34 @@ describeRedis('Redis in operation', () => {
     const lost = await Promise.all(nodes.map(countLost));
     // Without the announcement, nodes stay until Sentinel makes the former primary a replica.
     expect(isPaused ? lost.join() : await ask(primary.port, 'ROLE')).toMatch(isPaused ? /^0,0$/ : /^master/);
+  });
+
+  it('outlives a sentinel that stops behind a proxy, and hears it again, with ioredis 5', async () => {
+    const primary = scope.own(await startRedis());
+    const [first, second] = [
+      scope.own(await startSentinel(primary)),
+      scope.own(await startSentinel(primary)),
+    ];
+    const proxy = scope.own(await ServiceAddress.start(second.port));
+    const node = fork(
+      join(__dirname, '../../support/sentinel-node.mjs'),
+      [first.port, proxy.port].map(String),
+      { env: {}, silent: true },
+    );
+    scope.defer(() => void node.kill('SIGKILL'));
+    let errors = '';
+    node.stderr?.on('data', (text) => (errors += text));
+    const countListeners = async ({ port }: ServerProcess) =>
+      (await ask(port, 'CLIENT', 'LIST')).split(' sub=1').length - 1;
+    await until('both connections listen', async () => (await countListeners(second)) === 2);
+    const { all } = proxy.connections;
+    await second.kill();
+    await until('the node has tried for a while', () => errors !== '' || proxy.connections.all > all + 24);
+    expect(errors).toBe('');
+    proxy.leadTo(first.port);
+    await until('they listen again', async () => (await countListeners(first)) === 4);
+    node.send('write');
+    expect(await once(node, 'message')).toContainEqual(expect.stringMatching(/^5[.]/));
   });
 
   it('follows a fail-over of Redis Cluster', async () => {
