@@ -1,6 +1,8 @@
+import { serialize, deserialize } from 'node:v8';
 import { Injectable, type Provider } from '@nestjs/common';
 import {
   LeaderOnly,
+  LeadershipAcquiredEvent,
   OnElectionAcquired,
   OnLeadershipAcquired,
   OnLeadershipLost,
@@ -151,5 +153,21 @@ describe('L10: a warning', () => {
     end();
     await cluster.advance(10);
     expect(listWarnings(node)).toEqual([]);
+  });
+});
+
+it('gives a handler an event that can be cloned for a thread', async () => {
+  const events: LeadershipAcquiredEvent[] = [];
+  class Work {
+    @OnLeadershipAcquired()
+    begin(event: LeadershipAcquiredEvent): void {
+      events.push(event);
+    }
+  }
+  await start(Work, 1);
+  expect(events[0]).toBeInstanceOf(LeadershipAcquiredEvent);
+  expect(deserialize(serialize(events[0]))).toMatchObject({
+    type: 'leadershipAcquired',
+    token: events[0]?.token,
   });
 });

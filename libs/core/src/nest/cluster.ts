@@ -19,8 +19,7 @@ import type { ClusterView, ControlPlaneCounters } from '../ports/control-plane.j
 import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
 import type { ClusterBus } from './bus/cluster-bus.js';
 import { FormerCalls, type ClusterAnswer } from './bus/former-calls.js';
-import type { ClusterEvent } from './events/cluster-event.js';
-import type { ClusterEvents } from './events/cluster-events.js';
+import type { ClusterEvents, ClusterEventOf } from './events/cluster-events.js';
 import type { ClusterLeadership } from './leadership/cluster-leadership.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME, STANDING } from './tokens.js';
@@ -203,7 +202,7 @@ export class Cluster {
   }
 
   /** All events. Same as `ClusterEvents.events$`. */
-  get events$(): Observable<ClusterEvent> {
+  get events$(): Observable<ClusterEventOf<'*'>> {
     return this.clusterEvents.events$;
   }
 

@@ -27,12 +27,12 @@ const FORMER_TYPES: Partial<Record<ClusterEventType, readonly (keyof FormerEvent
 /** What a listener can subscribe to. */
 export type ListenedType = ClusterEventType | keyof FormerEventMap | '*';
 
-/** Event type of a listener; `*` means every event. */
+/** Event type of a listener; `*` means every event but `cronEnded`. */
 export type ClusterEventOf<Type extends ListenedType> = Type extends ClusterEventType
   ? ClusterEventMap[Type]
   : Type extends keyof FormerEventMap
     ? FormerEventMap[Type]
-    : ClusterEvent;
+    : Exclude<ClusterEvent, { readonly type: 'cronEnded' }>;
 
 /** Calls one listener of an event, for an emitter that must know when its listeners end. */
 export type ListenerCall = (
@@ -51,7 +51,7 @@ type AnyListener = (event: never) => unknown;
 @Injectable()
 export class ClusterEvents {
   private readonly logger = new TextLogger('ClusterEvents');
-  private readonly subject = new Subject<ClusterEvent>();
+  private readonly subject = new Subject<ClusterEventOf<'*'>>();
   private readonly listeners = new Map<string, Map<AnyListener, Delivery<ClusterEvent>>>();
   private readonly pending: ClusterEvent[] = [];
   private readonly calls = new WeakMap<ClusterEvent, ListenerCall>();
@@ -66,7 +66,7 @@ export class ClusterEvents {
    * All events but `cronEnded`. Completes when the application shuts down. Errors in subscribers are not caught, as usual
    * with rxjs.
    */
-  readonly events$: Observable<ClusterEvent> = this.subject.asObservable();
+  readonly events$: Observable<ClusterEventOf<'*'>> = this.subject.asObservable();
 
   constructor(@Optional() @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 

@@ -254,7 +254,9 @@ describe('ClusterEvents', () => {
       first.push(event.type);
       if (event.type === 'nodeUp') events.emit(down());
     });
-    events.subscribe('*', (event) => second.push(event.type));
+    events.subscribe('*', (event) =>
+      second.push(event.type satisfies Exclude<ClusterEvent['type'], 'cronEnded'>),
+    );
     events.emit(up());
     expect(first).toEqual(['nodeUp', 'nodeDown']);
     expect(second).toEqual(first);

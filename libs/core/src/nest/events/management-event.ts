@@ -1,6 +1,6 @@
 /** The event that reports an action of an operator. */
 
-/** What an operator can do on the dashboard, or with its REST API. */
+/** What an operator can do on the dashboard, or with its REST API. Any release may add actions. */
 export type ManagementAction =
   | `key.${'write' | 'delete'}`
   | `store.${'clear' | 'export' | 'import'}`

@@ -121,14 +121,17 @@ export class TermReports {
   }
 }
 
-/** All handlers share one event, so each gets a view of it that notes who reads the signal. */
+/** All handlers share one event, so each gets a copy that notes who reads the signal. A proxy could not be posted to a thread. */
 function watchSignal<Event extends object>(event: Event, handler: TermHandler): Event {
-  const view = new Proxy(event, {
-    get(target, name): unknown {
-      if (name === 'signal') handler.hasSignal = true;
-      return Reflect.get(target, name);
-    },
-  });
+  const get = (): unknown => {
+    handler.hasSignal = true;
+    return Reflect.get(event, 'signal');
+  };
+  const view = Object.create(Reflect.getPrototypeOf(event), {
+    ...Object.getOwnPropertyDescriptors(event),
+    signal: { enumerable: true, get },
+  }) as Event;
+  Object.freeze(view);
   sharedEvents.set(view, event);
   return view;
 }

@@ -9,7 +9,7 @@ import { RUNTIME } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
 import type { DialFailure } from '../../ports/transport.js';
 
-/** Codes of all warnings. */
+/** Codes of all warnings. Any release may add some. */
 export type WarningCode =
   | 'CLUSTER_CALLS_FAILING'
   | 'CLUSTER_CLOCKS_DIFFER'
