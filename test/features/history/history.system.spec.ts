@@ -127,6 +127,32 @@ describePostgres('the history of runs in PostgreSQL', () => {
 });
 
 describeRedis('the history of runs in Redis', () => {
+  it.each([
+    ['noeviction', ''],
+    ['volatile-lru', ' (long)'],
+  ])(
+    'shrinks to a tenth of a full server with %s, and its oldest successes go first (S12)%s',
+    async (policy) => {
+      const { port } = scope.own(await startRedis('--maxmemory', '8mb', '--maxmemory-policy', policy));
+      await start(redisEngine({ url: `redis://127.0.0.1:${port}` }));
+      await crons.schedule('mail', { name: 'later', delay: '1d' });
+      await crons.cancel('mail', 'later');
+      const begun = Date.now();
+      await expectEachRunsOnce('old'.repeat(80), 1_200);
+      await expectEachRunsOnce('new', 600);
+      const key = await ask(port, 'KEYS', '*runs');
+      const readShare = async () => Number(await ask(port, 'MEMORY', 'USAGE', key, 'SAMPLES', '0')) / 2 ** 23;
+      expect(await readShare()).toBeGreaterThan(0.2);
+      await ask(port, 'SETRANGE', 'ballast', '5000000', 'x');
+      await scope.logged(/the oldest runs were deleted.*raise maxmemory/);
+      expect(Math.abs((await readShare()) - 0.1)).toBeLessThan(0.01);
+      const countRuns = async (name: string) => (await crons.listRuns({ name })).runs.length;
+      expect(await Promise.all(['first0', 'later', 'new0'].map(countRuns))).toEqual([0, 1, 1]);
+      expect((await crons.listRuns()).keptSince).toBeGreaterThan(begun);
+      expect((await crons.listRuns({ result: 'cancelled' })).keptSince).toBeLessThan(begun);
+    },
+  );
+
   it('leaves the last of the memory to the schedules, and needs no further permission (H1)', async () => {
     const { port } = scope.own(await startRedis());
     const commands =

@@ -1,6 +1,7 @@
 /** Small sessions flood two nodes on a Redis that also holds the application's cache (Z9). */
 import { promisify } from 'node:util';
 import { NestFactory } from '@nestjs/core';
+import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterModule, ClusterStore } from '@nest-cluster/core';
 import { ClusterSessions } from '@nest-cluster/session';
 import { Redis } from 'ioredis';
@@ -35,6 +36,21 @@ async function flood(store: ClusterStore, node: number): Promise<number> {
 }
 
 describeRedis('a Redis of 10 MB with volatile-lru', () => {
+  it.each([
+    ['some keys expire', 'EX'],
+    ['no key expires (long)', undefined],
+  ])('caches beside lasting keys that take four fifths of it, while %s', async (_, expiry) => {
+    const { port } = scope.own(await startRedis('--maxmemory', '10mb', '--maxmemory-policy', 'volatile-lru'));
+    await ask(port, 'SETRANGE', 'orders', '6200000', 'x');
+    await ask(port, 'SETRANGE', 'users', '600000', 'x');
+    if (expiry) await ask(port, 'SET', 'page', PAGE, expiry, '600');
+    const store = await openStore(`redis://127.0.0.1:${port}`);
+    await until('the keys are measured', () => store.ready && store.budget.limitOf('session') < 1_000_000);
+    const cache = new ClusterKeyv(store, { ack: 'quorum' });
+    await cache.set('page', PAGE);
+    expect(await cache.get('page')).toBe(PAGE);
+  });
+
   it.each([
     { beside: 'a full cache and lasting keys', cached: 10_000, lasting: 3_000, user: '' },
     {

@@ -63,6 +63,16 @@ export interface RunLog {
     max: number,
     signal: AbortSignal,
   ): Promise<readonly (string | undefined)[]>;
+  /**
+   * For an engine with a limit of memory, of which `shares` are parts. Once it is `full`, this finds the oldest rows without which it is
+   * `calm`, as far as the log exceeds `kept`. A group of lanes loses rows only after the groups before it have lost all. The result has,
+   * for each lane that loses rows, the time before which they lie.
+   */
+  findSurplus?(
+    groups: readonly (readonly string[])[],
+    shares: Readonly<Record<'full' | 'calm' | 'kept', number>>,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, number>>;
   /** Deletes some rows in the ranges. Resolves with their number, which is 0 only if none is left. */
   prune(ranges: readonly RunRange[], signal: AbortSignal): Promise<number>;
   /** Like `prune`, for the rows with this name in these lanes. */

@@ -60,8 +60,10 @@ export interface StoreEngineMemory {
   readonly bytesMax: number;
   /** What all its data takes, also that of other programs. Leave it out if the system evicts their data to make room. */
   readonly usedBytes?: number | undefined;
-  /** In place of `usedBytes`, for a system that evicts: what it cannot evict, besides the entries of the store. */
+  /** In place of `usedBytes`, for a system that evicts: what it cannot evict, besides the entries of the store. It limits only sessions. */
   readonly lastingBytes?: number | undefined;
+  /** The system would evict, but has nothing to evict now. Then `usedBytes` limits only sessions too. */
+  readonly evicts?: boolean | undefined;
 }
 
 /** Result of a write. `era` is the one in which it was written, as in `StoreEngineHead`. Only the space `locks` needs it. */

@@ -5,6 +5,7 @@ import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { partsOf, textsIn } from '../store/responses.js';
 import { APPEND, COUNT, MEMORY_SHARE_MAX, READ, REMOVE } from './scripts.js';
+import { SURPLUS } from './surplus-script.js';
 
 /** Redis does nothing else during a script, so each handles about this many members. */
 const MEMBERS_MAX = 1_000;
@@ -28,7 +29,9 @@ export class RedisRuns implements RunLog {
     read: new CachedScript(READ),
     count: new CachedScript(COUNT),
     remove: new CachedScript(REMOVE),
+    surplus: new CachedScript(SURPLUS),
   };
+  private surplusMark = '0';
 
   constructor(
     private readonly connection: RedisAccess,
@@ -66,6 +69,17 @@ export class RedisRuns implements RunLog {
         return first && invertDigits(first.place);
       }),
     );
+  }
+
+  async findSurplus(
+    groups: readonly (readonly string[])[],
+    { full, calm, kept }: Readonly<Record<'full' | 'calm' | 'kept', number>>,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, number>> {
+    const args = [full, calm, kept, this.surplusMark, ...groups.map((lanes) => lanes.join(' '))];
+    const [mark = '0', ...pairs] = textsIn(await this.run('surplus', args.map(String), signal));
+    this.surplusMark = mark;
+    return new Map(pairs.flatMap((lane, at) => (at % 2 === 0 ? [[lane, Number(pairs[at + 1])]] : [])));
   }
 
   async prune(ranges: readonly RunRange[], signal: AbortSignal): Promise<number> {

@@ -4,12 +4,12 @@
  * digits, so the latest run comes first without a command that the index of schedules does not need too.
  */
 
-/** The history leaves the rest of `maxmemory` to schedules and the store. */
+/** Beyond this share of `maxmemory`, no runs are added. The leader deletes old ones before that. */
 export const MEMORY_SHARE_MAX = 0.8;
-/** A server that evicts a cache is always full. There, a history goes on while it has fewer members than one for so many bytes. */
-const BYTES_FOR_MEMBER = 4_000;
+/** A server that evicts a cache is always full. There, a history goes on while it has fewer members than one for so many bytes, which is more than the leader leaves. */
+const BYTES_FOR_MEMBER = 1_400;
 
-const START = `
+export const START = `
 local runs = KEYS[#KEYS]
 local function findRun(name, place)
   local start = 'n' .. name .. ' ' .. place

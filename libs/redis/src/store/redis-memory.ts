@@ -103,13 +103,13 @@ export class RedisMemory {
     const usedBytes = field('used_memory') - field('mem_not_counted_for_evict');
     if (!/^maxmemory_policy:(?!noeviction)/m.test(info)) return { bytesMax, usedBytes };
     if (keyspace === '') return { bytesMax };
-    if (expiring === 0) return { bytesMax, usedBytes };
+    if (expiring === 0) return { bytesMax, usedBytes, evicts: true };
     const { keys, bytes } = this.current.bytes > this.last.bytes ? this.current : this.last;
     const otherKeys = Math.max(0, sumOf(keyspace, ':keys=') - expiring - keys);
     const serverBytes =
       UNLISTED_BYTES + field('(?:used_memory_startup|mem_clients_normal|mem_replication_backlog)');
     const lastingBytes = serverBytes + bytes + otherKeys * KEY_BYTES + Number(recordBytes) * RECORD_FACTOR;
-    return lastingBytes < usedBytes ? { bytesMax, lastingBytes } : { bytesMax, usedBytes };
+    return lastingBytes < usedBytes ? { bytesMax, lastingBytes } : { bytesMax, usedBytes, evicts: true };
   }
 
   private async continueCensus(signal: AbortSignal): Promise<void> {

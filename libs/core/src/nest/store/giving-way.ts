@@ -4,9 +4,11 @@ import type { DataKind } from '../../ports/store-provider.js';
 
 /**
  * The part of the room up to which each kind may grow. Any client of the application can add the middle ones, so they leave the rest
- * to the application's entries. Caches lose nothing that cannot be loaded again, so they give way before the warning.
+ * to the application's entries. Caches lose nothing that cannot be loaded again, so they give way before the warning. The history
+ * of runs only observes, so it goes first.
  */
-export const SHARES: Readonly<Record<DataKind | 'warning', number>> = {
+export const SHARES: Readonly<Record<DataKind | 'history' | 'warning', number>> = {
+  history: 0.7,
   cache: 0.75,
   warning: 0.8,
   throttler: 0.85,
@@ -14,6 +16,9 @@ export const SHARES: Readonly<Record<DataKind | 'warning', number>> = {
   rate: 0.95,
   entry: 1,
 };
+
+/** A history that gives way shrinks until the engine is `calm`, but keeps the part `kept` of it. */
+export const HISTORY_SHARES = { full: SHARES.history, calm: 0.6, kept: 0.1 };
 
 /** Only a running cache says which keys are its own, because an application may keep lasting data under any prefix. */
 export function kindOf(key: string, cachePrefixes: Iterable<string>): DataKind {

@@ -24,6 +24,8 @@ const ROOM_BYTES_MIN = 1_024;
 const ENGINE_BYTES = 4 / 3;
 /** A session counts for so much more until the next measurement, because an engine also keeps its date, and doubles its tables at once. */
 const SESSION_MARGIN_BYTES = 100;
+/** Caches leave room for so long after a new session has needed it, in milliseconds. */
+const YIELD_MS = 60_000;
 
 /** The entries of a cache. */
 export interface EvictableEntries {
@@ -43,6 +45,7 @@ export class StoreBudget {
   private unmeasured: { readonly since?: object; bytes: number } = { bytes: 0 };
   private cancel: Cancel | undefined;
   private hasWarned = false;
+  private cachesYieldUntil = -Infinity;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -93,13 +96,16 @@ export class StoreBudget {
   }
 
   /** The size of the store at which it takes this share of its budget, or at which this share of its engine is used. */
-  bytesAt(share: number): number {
-    return Math.max(0, Math.min(share * this.bytesMax, this.engineBytesAt(share)));
+  bytesAt(share: number, countsLasting = false): number {
+    return Math.max(0, Math.min(share * this.bytesMax, this.engineBytesAt(share, countsLasting)));
   }
 
   /** The size of the store up to which this kind may grow. Only the engine can tell whether one more entry fits into it. */
   limitOf(kind: DataKind): number {
-    return kind === 'entry' ? this.bytesMax : this.bytesAt(SHARES[kind]);
+    if (kind === 'entry') return this.bytesMax;
+    const limit = this.bytesAt(SHARES[kind], kind === 'session');
+    const yields = kind === 'cache' && this.runtime.mono() < this.cachesYieldUntil;
+    return yields ? Math.min(limit, this.bytesAt(SHARES.throttler, true)) : limit;
   }
 
   /**
@@ -110,7 +116,7 @@ export class StoreBudget {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const encoded = StoreValue.of(value, this.options.store.maxValueBytes);
     const size = storedBytes(key, encoded.byteLength);
-    if (this.bytes + size <= this.limitOf('cache')) return encoded;
+    if (this.bytes + size <= this.ampleBytes) return encoded;
     const kind = this.kindOf(key);
     const previous = this.keys.read(key);
     const growth = previous === undefined ? size : encoded.byteLength - previous.byteLength;
@@ -128,8 +134,10 @@ export class StoreBudget {
     const memory = this.access.provider?.engineMemory;
     if (memory === undefined) return;
     if (this.unmeasured.since !== memory) this.unmeasured = { since: memory, bytes: 0 };
-    if (this.bytes > this.limitOf('cache')) this.makeRoom();
-    this.refuseIf(() => this.lastingBytes + bytes > this.engineBytesAt(SHARES.session));
+    if (this.bytes + bytes > this.engineBytesAt(SHARES.session, true))
+      this.cachesYieldUntil = this.runtime.mono() + YIELD_MS;
+    if (this.bytes > this.ampleBytes) this.makeRoom();
+    this.refuseIf(() => this.lastingBytes + bytes > this.engineBytesAt(SHARES.session, true));
     // A flood reaches all nodes alike.
     this.unmeasured.bytes += (bytes + SESSION_MARGIN_BYTES) * Math.max(1, this.limits.nodeCount);
   }
@@ -152,7 +160,7 @@ export class StoreBudget {
 
   private makeRoom(): void {
     if (this.access.isReady) for (const open of this.caches.values()) open().giveWay();
-    if (!this.hasWarned && this.lastingBytes >= this.bytesAt(SHARES.warning)) this.review();
+    if (!this.hasWarned && this.lastingBytes >= this.bytesAt(SHARES.warning, true)) this.review();
   }
 
   private refuseIf(exceeds: () => boolean): void {
@@ -162,32 +170,39 @@ export class StoreBudget {
     throw new ClusterError('CLUSTER_STORE_FULL', `nothing was written: ${this.usage()}`);
   }
 
+  /** Up to this size of the store, each kind has room. */
+  private get ampleBytes(): number {
+    return this.bytesAt(SHARES.cache, true);
+  }
+
   /** The entries that no eviction frees. Below the share of caches it does not matter, and so no cache needs an index for it. */
   private get lastingBytes(): number {
     let { bytes } = this;
-    if (!this.access.isReady || bytes <= this.limitOf('cache')) return bytes;
+    if (!this.access.isReady || bytes <= this.ampleBytes) return bytes;
     const prefixes = [...this.caches.keys()];
     for (const [prefix, open] of this.caches)
       if (!prefixes.some((outer) => outer !== prefix && prefix.startsWith(outer))) bytes -= open().bytes;
     return bytes;
   }
 
-  /** Negative if other data takes more than this share. */
-  private engineBytesAt(share: number): number {
+  /** Negative if other data takes more than this share. `countsLasting`: on an engine that evicts, the lasting data of other programs counts. */
+  private engineBytesAt(share: number, countsLasting: boolean): number {
     const memory = this.access.provider?.engineMemory;
     if (memory === undefined) return Infinity;
-    const { bytesMax, usedBytes, lastingBytes, storeBytes } = memory;
+    const { bytesMax, usedBytes, lastingBytes, storeBytes, evicts = usedBytes === undefined } = memory;
     const addedBytes = this.unmeasured.since === memory ? this.unmeasured.bytes : 0;
     const measuredBytes = usedBytes === undefined ? lastingBytes : usedBytes - storeBytes * ENGINE_BYTES;
     const otherBytes =
-      measuredBytes === undefined ? this.recordBytes : Math.max(0, measuredBytes / ENGINE_BYTES + addedBytes);
+      measuredBytes === undefined || (evicts && !countsLasting)
+        ? this.recordBytes
+        : Math.max(0, measuredBytes / ENGINE_BYTES + addedBytes);
     return (share * bytesMax) / ENGINE_BYTES - otherBytes;
   }
 
   private review(): void {
     const { lastingBytes, bytesMax, limits, warnings } = this;
     limits.review();
-    this.hasWarned = lastingBytes >= this.bytesAt(this.hasWarned ? CALM_SHARE : SHARES.warning);
+    this.hasWarned = lastingBytes >= this.bytesAt(this.hasWarned ? CALM_SHARE : SHARES.warning, true);
     if (this.hasWarned) warnings.raise('CLUSTER_STORE_NEARLY_FULL', this.usage());
     else warnings.clear('CLUSTER_STORE_NEARLY_FULL');
     if (bytesMax - lastingBytes < ROOM_BYTES_MIN || limits.nodesAt('store').length > 0)
@@ -198,7 +213,7 @@ export class StoreBudget {
   private usage(): string {
     const { node, bytesMax } = this.limits.smallest;
     const { provider } = this.access;
-    if (provider?.engineMemory && this.engineBytesAt(SHARES.warning) < SHARES.warning * bytesMax)
+    if (provider?.engineMemory && this.engineBytesAt(SHARES.warning, true) < SHARES.warning * bytesMax)
       return (
         `${provider.name} is near its limit of ${provider.engineMemory.bytesMax} bytes, and the store takes about ${this.bytes} of them. ` +
         `Delete entries or other data there, or give ${provider.name} more memory`

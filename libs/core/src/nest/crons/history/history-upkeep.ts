@@ -20,7 +20,7 @@ import { listOfferedMs } from './run-search.js';
 import { RunWriters } from './run-writers.js';
 
 /** The intervals of the regular tasks, in milliseconds. The first makes no request unless something has changed. */
-const TASK_MS = { settings: 0, origin: 60_000, crashes: 2_000, prune: 60_000 };
+const TASK_MS = { settings: 0, origin: 60_000, crashes: 2_000, prune: 60_000, memory: 1_500 };
 const TICK_MS = 1_000;
 /** Longest delay of a shutdown, in milliseconds. If all nodes of a mesh stop, no leader stores their last runs. */
 const LEAVE_MS = 1_000;
@@ -95,6 +95,7 @@ export class HistoryUpkeep {
     if (this.keepsRuns && this.log.isInUse) this.runTask('origin', () => this.ensureOrigin());
     if (!this.cluster.self.leader) return;
     this.runTask('crashes', () => this.writers.removeCrashed());
+    this.runTask('memory', () => this.giveWay());
     this.runTask('prune', () => this.pruner.pruneAll(() => this.isMember && this.cluster.self.leader));
   }
 
@@ -144,6 +145,16 @@ export class HistoryUpkeep {
     );
     if (!isDeclared && !this.keeper.own.has(history.method)) return history;
     return withRename(history, isDeclared, this.clock.now());
+  }
+
+  /** The last measurement is some seconds old, so the log is asked well before the engine is full. */
+  private async giveWay(): Promise<void> {
+    const memory = this.store.provider?.engineMemory;
+    if (memory === undefined || (memory.usedBytes ?? Infinity) < memory.bytesMax / 3) return;
+    if ((await this.pruner.giveWay()) > 0)
+      this.keeper.raiseWarning(
+        'the oldest runs were deleted, because the engine needs their memory; raise maxmemory, or lower keepRunsMs',
+      );
   }
 
   private async ensureOrigin(): Promise<void> {

@@ -1,8 +1,9 @@
-/** Deletes old runs, by age and by number (H3). It follows the catalog, so it also cleans up after a method that was removed. */
+/** Deletes old runs, by age, by number and for memory (H3). It follows the catalog, so it also cleans up after a method that was removed. */
 import { Inject, Injectable } from '@nestjs/common';
 import { RUN_RESULTS } from '@nest-cluster/protocol';
 import { firstRunIdAt, RUN_TIME_DIGITS, type RunRange } from '../../../ports/run-log.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { HISTORY_SHARES } from '../../store/giving-way.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
 import { ALL_TIMES } from './cluster-run.js';
@@ -45,6 +46,30 @@ export class RunPruner {
       await this.pruneLog(history, goesOn);
       if (!this.isNeeded(history)) await this.deleteIfEmpty(method);
     }
+  }
+
+  /** Deletes the oldest runs if the engine needs their memory, the successes first (S12). Resolves with their number. */
+  async giveWay(): Promise<number> {
+    const lanes = this.catalog
+      .list()
+      .flatMap(({ method }) =>
+        RUN_RESULTS.map((result) => ({ method, result, lane: laneOf(method, result) })),
+      );
+    const groups = [true, false].map((isDone) =>
+      lanes.filter(({ result }) => (result === 'done') === isDone).map(({ lane }) => lane),
+    );
+    const surplus = await this.log.ask(async (log, signal) =>
+      log.findSurplus?.(groups, HISTORY_SHARES, signal),
+    );
+    let count = 0;
+    for (const { method, result, lane } of lanes) {
+      const before = surplus?.get(lane);
+      if (before === undefined) continue;
+      await this.catalog.change(method, (history) => history && withGap(history, before, [result]));
+      const range = { ...ALL_TIMES, lane, before: firstRunIdAt(before) };
+      count += await this.log.deleteAll((log, signal) => log.prune([range], signal));
+    }
+    return count;
   }
 
   private async pruneLog({ method, keepMs }: MethodHistory, goesOn: () => boolean): Promise<void> {
