@@ -149,7 +149,7 @@ function tokenOf(option: TokenOption, given: unknown): AccessToken {
 
 /** Ignores slashes at both ends. */
 export function cleanPath(path: string): string {
-  const clean = path.replace(/^\/+|\/+$/g, '');
+  const clean = path.replace(/^\/+|(?<!\/)\/+$/g, '');
   if (!/^[\w.~-]+(\/[\w.~-]+)*$/.test(clean))
     throw invalid(
       `path is ${JSON.stringify(path)}; it must consist of path segments with letters, digits, - . _ ~`,

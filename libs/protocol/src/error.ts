@@ -53,7 +53,7 @@ export class ClusterError extends Error {
     message: string,
     options?: { readonly cause?: unknown },
   ) {
-    super(message, options);
+    super(limitMessage(message), options);
   }
 
   /** Also true for the exception that stands for this error in an exception filter. That must extend a class of Nest. */
@@ -61,6 +61,11 @@ export class ClusterError extends Error {
     if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
     return this === ClusterError && value instanceof Error && 'isClusterError' in value;
   }
+}
+
+/** Only a repeated input makes a message so long. Its start names the call, and its end says what to do. */
+function limitMessage(message: string): string {
+  return message?.length > 8_000 ? `${message.slice(0, 150)}…${message.slice(-250)}` : message;
 }
 
 /** Throws if an assumption of the protocol is violated. Also active in production. */

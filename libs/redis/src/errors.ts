@@ -31,7 +31,7 @@ export function explained(cause: unknown): unknown {
   const [, remedy] = REMEDIES.find(([pattern]) => pattern.test(text)) ?? [];
   if (remedy === undefined) return cause;
   // The log shows each text once, and the place differs between scripts.
-  return new Error(`${text.replace(/\.? script: .*$|\.$/, '')}: ${remedy}`, { cause });
+  return new Error(`${text.replace(/\.? script: .*|\.$/, '')}: ${remedy}`, { cause });
 }
 
 /** Before the first connection. If only one side speaks TLS, the other stays silent or hangs up. */

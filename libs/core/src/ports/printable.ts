@@ -4,6 +4,7 @@
 const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}]/u;
 /** Also invisible characters, with which a name could look like another one. */
 const CONTROLS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]+/gu;
+const SHOWN_CHARS = 100;
 
 export function isPrintable(text: string): boolean {
   return !CONTROL.test(text);
@@ -23,4 +24,9 @@ export function escaped(text: string): string {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (character) =>
     character === '\n' ? '\\n' : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
+}
+
+/** The start of a value that an error repeats. */
+export function shorten(text: string): string {
+  return text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}…` : text;
 }

@@ -3,8 +3,8 @@
  * here. Each function returns undefined for a value that is invalid or ambiguous.
  */
 
-/** Spaces, and the invisible characters that come with copied text. */
-const PADDING = /^[\s\u200b\u2060]+|[\s\u200b\u2060]+$/g;
+/** Spaces, and the invisible characters that come with copied text. The look behind keeps the time linear. */
+const PADDING = /^[\s\u200b\u2060]+|(?<![\s\u200b\u2060])[\s\u200b\u2060]+$/g;
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|`([^`]*)`|[“„]([^“”]*)[”“]|‘([^‘’]*)’)$/;
 
 /** Without padding, and without the quotes that `docker --env-file` and cmd.exe leave around a value. */
@@ -41,7 +41,7 @@ const TIMES: Factors = [
   [/^(w|wks?|weeks?)$/, 604_800_000],
 ];
 
-const TIME_PART = /(\d+(?:[.,]\d+)?)\s*([a-z]+)/g;
+const TIME_PART = /(?<!\d)(\d+(?:[.,]\d+)?)\s*([a-z]+)/g;
 const SEVERAL_TIMES = /^(?:\d+(?:\.\d+)?\s*[a-z]+,?(?: and)?\s*){1,5}\d+(?:\.\d+)?\s*[a-z]+$/;
 /** ISO 8601. Some libraries write the years and months even if there are none. */
 const ISO_DURATION = /^p(?:0y)?(?:0m)?((?:\d+(?:[.,]\d+)?[wd]){0,2})(?:t((?:\d+(?:[.,]\d+)?[hms]){1,3}))?$/;

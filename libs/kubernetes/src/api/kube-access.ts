@@ -59,7 +59,7 @@ function configIn(file: string, KubeConfig: Client['KubeConfig']): KubeConfig {
   const config = new KubeConfig();
   const text = savedText(readFileSync(file));
   // The client library rejects empty files.
-  if (text.replace(/^\s*#.*/gm, '').trim() === '') return config;
+  if (text.replace(/^[ \t]*#.*/gm, '').trim() === '') return config;
   try {
     config.loadFromString(text);
   } catch (error) {
@@ -73,7 +73,7 @@ function configIn(file: string, KubeConfig: Client['KubeConfig']): KubeConfig {
 function faultOf(error: unknown): string {
   if (!isRecord(error) || typeof error['reason'] !== 'string') return messageOf(error);
   const line = isRecord(error['mark']) ? ` in line ${Number(error['mark']['line']) + 1}` : '';
-  return error['reason'].replace(/\s*["!:][^]*/, '') + line;
+  return error['reason'].replace(/["!:][^]*/, '').trimEnd() + line;
 }
 
 function firstOfEach<Entry extends { readonly name: string }>(entries: readonly Entry[]): readonly Entry[] {

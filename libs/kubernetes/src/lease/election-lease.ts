@@ -12,5 +12,5 @@ export function leaseOf(lease: string, election: string): string {
   const name = `${lease}.${election}`;
   if (LABEL.test(election) && isObjectName(name)) return name;
   const digest = createHash('sha256').update(`${lease}/${election}`).digest('hex').slice(0, 32);
-  return `${lease.slice(0, PREFIX_MAX).replace(/[.-]+$/, '')}.${digest}`;
+  return `${lease.slice(0, PREFIX_MAX).replace(/(?<![.-])[.-]+$/, '')}.${digest}`;
 }

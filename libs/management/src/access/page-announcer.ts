@@ -31,7 +31,7 @@ export class PageAnnouncer {
     const scheme = server.setSecureContext === undefined ? 'http' : 'https';
     const segments = [this.application.getGlobalPrefix(), this.management.path, 'ui'];
     const path = segments
-      .map((segment) => segment.replace(/^\/+|\/+$/g, ''))
+      .map((segment) => segment.replace(/^\/+|(?<!\/)\/+$/g, ''))
       .filter(Boolean)
       .join('/');
     const page = `${scheme}://${hostOf(address)}:${address.port}/${path}`;

@@ -63,7 +63,7 @@ export class RequestHook {
       // The wildcard of this path belongs to `diff`. Ids of partitions are short.
       if (route.url.endsWith('/partitions/:id/changes')) return;
       // In Fastify, the length of a parameter is limited, but not that of a wildcard. A wildcard has no name.
-      if (this.isOurs(route.url)) route.url = route.url.replace(/(\/:\w+)+(\/\w+)?$|\/\*\w+$/, '/*');
+      if (this.isOurs(route.url)) route.url = route.url.replace(/(\/:\w+){1,4}(\/\w+)?$|\/\*\w+$/, '/*');
     });
     instance.addHook('onRequest', (request, reply, done) => {
       const path = pathIn(request.raw);
@@ -82,7 +82,7 @@ export class RequestHook {
   /** Runs before routing, so the version prefix is unknown. The calls do not depend on versions. */
   private isOurs(given: string): boolean {
     const path = given.toLowerCase();
-    const prefix = this.application.getGlobalPrefix().replace(/^\/+|\/+$/g, '');
+    const prefix = this.application.getGlobalPrefix().replace(/^\/+|(?<!\/)\/+$/g, '');
     const bases = [`/${this.management.path}`, `/${prefix}/${this.management.path}`];
     return bases
       .map((base) => base.toLowerCase())

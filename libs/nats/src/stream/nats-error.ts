@@ -35,7 +35,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/maximum (bytes|messages) exceeded/, 'delete entries, or raise the limit of the stream'],
   [/max bytes/, 'set maxBytes (CLUSTER_NATS_MAX_BYTES) to a size that the account allows'],
   [
-    /resource limits exceeded|insufficient .*resources/,
+    /resource limits exceeded|insufficient .{0,40}resources/,
     'free storage, or raise the JetStream limits of the account or server',
   ],
   [/maximum (number of streams|consumers)/, 'raise this limit of the account'],

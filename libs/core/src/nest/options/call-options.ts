@@ -1,6 +1,7 @@
 /** Reads the options of calls, decorators and adapters in the same way as those of the module. */
 import { ClusterError } from '@nest-cluster/protocol';
 import { didYouMean } from '../../ports/nearest-name.js';
+import { shorten } from '../../ports/printable.js';
 import { flagOf, choiceOf, namesMonths, numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { TextLogger } from '../text-logger.js';
@@ -55,7 +56,7 @@ export function isUnset(value: unknown): boolean {
 
 /** The error for an option of a call. */
 export function invalidOption(name: string, value: unknown, rule: string): ClusterError {
-  const shown = typeof value === 'string' ? `the text '${value}'` : String(value);
+  const shown = typeof value === 'string' ? `the text '${shorten(value)}'` : shorten(String(value));
   return new ClusterError('CLUSTER_OPTIONS_INVALID', `${name} is ${shown}; it must be ${rule}`);
 }
 

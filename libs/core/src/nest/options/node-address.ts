@@ -64,7 +64,7 @@ export function baseOf(name: string): string | undefined {
 export function kindOfNode(name: string, declaredBase: string | undefined): string {
   const base = baseOf(name) ?? '';
   if (typeof declaredBase !== 'string') return base;
-  const [named, declared] = [base, declaredBase].map((each) => each.replace(/(-\d+)+$/, ''));
+  const [named, declared] = [base, declaredBase].map((each) => each.replace(/(?=-)(?<!-\d+)(-\d+)+$/, ''));
   return named === declared ? base : `${base}/${declaredBase}`;
 }
 

@@ -98,7 +98,9 @@ function show(value: unknown): string {
   if (typeof value === 'number') return String(value);
   const text = typeof value === 'function' ? `function ${value.name}` : (jsonOf(value) ?? typeof value);
   // A URL or an object with credentials, in the wrong setting.
-  if (/:(?!\/\/\*\*\*@).*@|\/\/(?!\*\*\*@).*@|(secret|passw|token)\w*\W*[:=]/i.test(text)) return HIDDEN;
+  const hasLogin = /:(?!\/\/\*\*\*@)|\/\/(?!\*\*\*@)/.test(text.slice(0, text.lastIndexOf('@') + 1));
+  const names = text.match(/\b\w+(?=\W*[:=])/g) ?? [];
+  if (hasLogin || names.some((name) => /secret|passw|token/i.test(name))) return HIDDEN;
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }
 

@@ -37,7 +37,8 @@ export function readPastedUrl(pasted: string): PastedUrl | undefined {
   const isRedis = scheme.startsWith('redis');
   // An `@` after the host shows that a character of the password has ended the host too early.
   const hasStrayAt =
-    /^[^?]*@|#.*@|[?&][^=&]*@/s.test(rest) || (login === '' && /^\?.*@/s.test(rest) && hosts.includes(':'));
+    /^[^?]*@|#[^#]*@|[?&][^=&?]*@/s.test(rest) ||
+    (login === '' && /^\?.*@/s.test(rest) && hosts.includes(':'));
   if (hasStrayAt || hosts + rest === '') return { rule: SHAPE_RULE };
   // A client would take these for the name of the host, and show them in its error.
   if (/[=;&]/.test(hosts)) return { rule: isRedis ? SETTINGS_RULE : SHAPE_RULE };

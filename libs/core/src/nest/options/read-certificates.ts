@@ -82,7 +82,7 @@ function pemOf(given: unknown): string {
       : '';
   return unquoted(text.replace(/\\[rn]/g, '\n'))
     .replace(
-      /[ \t]*(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,
+      /(?:(?<![ \t])[ \t]+)?(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,
       (_, begin: string, body: string, end: string) =>
         `${[begin, ...body.trim().split(/\s+/), end].join('\n')}\n`,
     )

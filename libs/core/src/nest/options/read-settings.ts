@@ -105,7 +105,7 @@ function readPrefixes(reader: OptionReader): readonly string[] {
   const setting = reader.at('store.conditional', 'CLUSTER_STORE_CONDITIONAL');
   const prefixes = reader
     .list(setting, 'a list of prefixes', () => true)
-    .map((item) => item.replace(/\*+$/, ''));
+    .map((item) => item.replace(/(?<!\*)\*+$/, ''));
   const name = `${setting.option} (${setting.variable})`;
   if (prefixes.some((prefix) => /[*|^,"']/.test(prefix)))
     reader.note(

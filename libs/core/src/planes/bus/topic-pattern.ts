@@ -32,10 +32,17 @@ export function redisGlob(pattern: string): string {
 /** Does not backtrack, as a regular expression would: the glob may come from a peer, and the topic from a user. */
 export function topicMatcher(glob: string): TopicMatcher {
   const [head = ''] = glob.split(/[*+?[\\]/, 1);
-  const steps = (glob.slice(head.length).match(/\\.|\[(?:\\.|[^\]\\])+\]|./gsu) ?? []).flatMap(stepsOf);
+  const steps = splitGlob(glob.slice(head.length)).flatMap(stepsOf);
   const isReserved = RESERVED.test(head);
   return (topic) =>
     topic.startsWith(head) && (isReserved || !RESERVED.test(topic)) && fits(steps, topic.slice(head.length));
+}
+
+/** A set without its end is plain text. It is taken as a whole first, so that the end is looked for only once. */
+function splitGlob(glob: string): string[] {
+  return [...glob.matchAll(/\\.|\[(?:\\.|[^\]\\])+(\]?)|./gsu)].flatMap(([token, end]) =>
+    end === '' ? (token.match(/\\.|./gsu) ?? []) : [token],
+  );
 }
 
 function fits(steps: readonly Step[], text: string): boolean {

@@ -36,9 +36,9 @@ function grouped(nodeOptions: string): string[][] {
  * character.
  */
 function tokens(nodeOptions: string): string[] {
-  const pattern = /(?:"(?:\\.|[^"\\])*"|[^\s"])+/gu;
+  const pattern = /(?:"(?:\\.|[^"\\])*"?|[^\s"])+/gu;
   return [...nodeOptions.matchAll(pattern)].map(([token]) =>
-    token.replaceAll(/"((?:\\.|[^"\\])*)"/gu, (_, quoted: string) => quoted.replaceAll(/\\(.)/gu, '$1')),
+    token.replaceAll(/"((?:\\.|[^"\\])*)"?/gu, (_, quoted: string) => quoted.replaceAll(/\\(.)/gu, '$1')),
   );
 }
 

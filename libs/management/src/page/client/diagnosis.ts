@@ -222,7 +222,7 @@ function subjectOf(code: string, message: string): string {
 
 /** The tasks of one outage may fail for different causes. */
 function withCauseOf(message: string, text: string): string {
-  const cause = message.replace(/^.*? in [^:]*: /, '');
+  const cause = message.replace(/^.*? in [^:]{0,100}: /, '');
   return text.includes(cause) ? text : `${text}; ${cause}`;
 }
 

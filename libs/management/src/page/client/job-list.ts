@@ -174,7 +174,7 @@ export class JobList {
       ...handlers
         .filter(({ failing }) => failing > 0)
         .map(({ name, failing }) => `${counted(failing, 'schedule')} of ${name} failed`),
-    ].map((sentence) => sentence.replace(/[\s.]*$/, '.'));
+    ].map((sentence) => sentence.replace(/(?<![\s.])[\s.]*$/, '.'));
     if (sentences.length > FINDINGS_MAX)
       sentences.splice(FINDINGS_MAX, Infinity, `${sentences.length - FINDINGS_MAX} more failed.`);
     // A job that is retried, or runs again, is not in the state `failed`.

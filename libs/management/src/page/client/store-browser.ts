@@ -155,7 +155,7 @@ export class StoreBrowser {
 }
 
 function foldersOf(key: string): string[] {
-  return key.match(/[^:/]*[:/]/g) ?? [];
+  return key.match(/[^:/]*[:/]/gy) ?? [];
 }
 
 function drawCrumbs(path: readonly string[]): void {
