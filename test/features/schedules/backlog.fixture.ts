@@ -8,8 +8,16 @@ export class BacklogStage extends JobStage {
   /** The runs that `lasting()` has completed. */
   readonly done: SeenTick[] = [];
 
-  constructor(private readonly setup: Setup) {
-    super({ backend: setup === 'a mesh' ? 'mesh' : 'engine' });
+  /** `lines` receives the warnings and errors of all nodes. */
+  constructor(
+    private readonly setup: Setup,
+    readonly lines: string[] = [],
+  ) {
+    const note = (line: unknown): void => void lines.push(String(line));
+    super({
+      backend: setup === 'a mesh' ? 'mesh' : 'engine',
+      logger: { log: () => undefined, warn: note, error: note },
+    });
   }
 
   async startWith(...decorators: MethodDecorator[]): Promise<void> {
@@ -35,6 +43,23 @@ export class BacklogStage extends JobStage {
       await Promise.race([new Promise<void>((resolve) => runtime.after(ms, resolve)), aborted(tick)]);
       this.done.push(tick);
     };
+  }
+
+  /** Each run blocks all nodes for `ms`, and then waits with its signal. The blocks of runs that begin together add up. */
+  async compute(ms: number, isOver: () => boolean): Promise<void> {
+    const upload = this.lasting(300);
+    const computing: (() => void)[] = [];
+    this.work = async (tick) => {
+      await new Promise<void>((resolve) => computing.push(resolve));
+      tick.signal.throwIfAborted();
+      await upload(tick);
+    };
+    for (const until = this.cluster.now + 300_000; !isOver() && this.cluster.now < until;) {
+      await this.cluster.advance(50);
+      const ends = computing.splice(0);
+      if (ends.length > 0) await this.cluster.skip(ends.length * ms);
+      for (const end of ends) end();
+    }
   }
 
   awaitDone(count: number, ms: number): Promise<void> {

@@ -2,6 +2,7 @@
  * Connects a run of a job with the `@WithLock()` and `@WithRateLimit()` of its own method. Each of those is a gate that the run passes
  * before the method begins (C16). A lock that the method takes itself, even by another decorated method, is none.
  */
+import type { HolderLoss } from '@nest-cluster/protocol';
 import { declarationOf, type Declaration } from './methods.js';
 
 /** What a decorator is about to wait for. */
@@ -17,10 +18,12 @@ export interface Gate {
 export interface GateControl {
   /** These options replace those of the decorator. */
   readonly limits: { readonly signal: AbortSignal; readonly waitMs?: number };
-  /** Called after the wait. If the run has to store that its wait is over, this resolves with the milliseconds that the write took. */
-  readonly confirm: () => Promise<number> | undefined;
+  /** Called after the wait. If the run has to write or read its record first, this resolves with the milliseconds that took. */
+  readonly confirm: (wasTaken?: boolean) => Promise<number> | undefined;
   /** Called after that, just before the method. It throws if the method must not begin. */
   readonly open: () => void;
+  /** Ties the run to a lock. `review` finds a loss whose timer is late. Returns the function that reports the loss. */
+  readonly hold: (review: () => void) => (error: Error, cause: HolderLoss | 'stopped') => void;
   /** Called before the decorator waits again after the method. */
   readonly close: () => void;
 }

@@ -30,7 +30,8 @@ export function wrapMethod<Provider>(
     provider: Partial<Provider>,
     args: unknown[],
     work: () => unknown,
-    pass?: PassGate,
+    pass: PassGate | undefined,
+    label: string,
   ) => Promise<unknown>,
 ): MethodDecorator {
   return (target, name, descriptor) => {
@@ -40,6 +41,7 @@ export function wrapMethod<Provider>(
         'CLUSTER_HANDLER_INVALID',
         `${decorator} is used on ${String(name)}, which is not a method of an instance`,
       );
+    const label = `${target.constructor.name}.${String(name)}()`;
     const wrapper = function (this: object, ...args: unknown[]): Promise<unknown> {
       const injected = (peekProperty(this, property) ??
         applications.get(this)?.get(provider, { strict: false })) as Partial<Provider> | undefined;
@@ -48,7 +50,13 @@ export function wrapMethod<Provider>(
           'CLUSTER_NOT_STARTED',
           `${String(name)}() needs ${needs}, and Nest did not create its instance. Make it a provider, and call it in onApplicationBootstrap() or later. In a unit test, bind it to ${fake} of @nest-cluster/testing`,
         );
-      return around(injected, args, () => Reflect.apply(method, this, args), findGatePass(wrapper, args[0]));
+      return around(
+        injected,
+        args,
+        () => Reflect.apply(method, this, args),
+        findGatePass(wrapper, args[0]),
+        label,
+      );
     };
     copyIdentity(method, wrapper);
     declareMethod(target, name, wrapper).marks.set(HAS_GATE, true);

@@ -9,7 +9,7 @@ export type CronGuarantee = 'atLeastOnce' | 'atMostOnce';
 export type CronResult = 'done' | 'failed' | 'interrupted';
 /**
  * `notStarted`: the node did not begin the run that it had claimed. `moved`: it interrupted the run to hand it over. `postponed`: the run
- * ended while it waited for the lock, permit or rate limit of its method.
+ * ended while it waited for the lock, permit or rate limit of its method, or the method has asked for a later time.
  */
 export type RunResult = CronResult | 'notStarted' | 'moved' | 'postponed';
 
@@ -87,13 +87,15 @@ export interface CronRun {
   readonly owner: string | null;
   /** When the node claimed the run. */
   readonly startedAt: number;
-  /** Number of attempts that a shutdown or a handover has interrupted. They do not count for the limit. */
+  /** Number of attempts that a shutdown, a handover or a late lease has interrupted. They do not count for the limit. */
   readonly moves?: number;
   /** When the next attempt is due, after one that threw or was postponed. */
   readonly retryAt?: number;
   /** Since when this attempt has waited for the lock, permit or rate limit of its method. */
   readonly postponedAt?: number;
-  /** Number of those waits that have ended beyond a threshold which does not apply. */
+  /** The method itself has postponed this attempt until then. */
+  readonly postponedTo?: number;
+  /** Number of its waits for a lock or a limit that have ended beyond a threshold which does not apply. */
   readonly lateWaits?: number;
   /** The schedule of the run was cancelled, and a new one has taken the name. */
   readonly isCancelled?: boolean;
@@ -103,6 +105,8 @@ export interface CronRun {
   readonly isStillDue?: boolean;
   /** Number of attempts during which its node went down. */
   readonly crashes?: number;
+  /** Number of attempts that were aborted because the event loop of their node was blocked. */
+  readonly blocks?: number;
   /** The `threshold` of its repetitions counts from this time; null if it does not apply. Default: `scheduledAt`. */
   readonly lateFrom?: number | null;
   /** This owner has begun to shut down. If it leaves before the run has ended, that is a move. */
@@ -240,8 +244,12 @@ export interface RunEnd {
   readonly stack?: string | undefined;
   /** The error says that another attempt is useless. */
   readonly isFinal?: boolean | undefined;
-  /** When a lock, a permit or a rate limit refused the postponed run, and how long after its end it asks again. */
-  readonly refusal?: { readonly at: number; readonly delayMs: number } | undefined;
+  /** When a lock, a limit or the method itself (`isOwn`) refused the postponed run, and how long after its end it is due again. */
+  readonly refusal?: { readonly at: number; readonly delayMs: number; readonly isOwn?: boolean } | undefined;
+  /** The error says that a retry is useless for so many milliseconds. */
+  readonly retryAfterMs?: number | undefined;
+  /** The run was aborted because the event loop was blocked. */
+  readonly wasBlocked?: boolean | undefined;
   /** When the run ended, in milliseconds since 1970. */
   readonly endedAt: number;
   /** The `id` of the schedule whose data the run received. */
@@ -269,7 +277,7 @@ export interface JobChange {
   readonly claim?: CronRun;
   /** Ticks that do not run. */
   readonly missed?: Missed;
-  /** The claimed run may have crashed its nodes. For so many milliseconds, no other such run may begin beside it. */
+  /** The claimed run may have crashed or blocked its nodes. For so many milliseconds, no other such run may begin beside it. */
   readonly aloneMs?: number;
   /** That run waits at most so many milliseconds to be alone. Then it begins beside the others. */
   readonly patienceMs?: number;

@@ -34,6 +34,7 @@ import type {
   JobDecision,
   JobPlan,
   RunEnd,
+  RunResult,
   ScheduleDefinition,
 } from './cron-record.js';
 import { hasWaitNote } from './imposed-waits.js';
@@ -60,8 +61,9 @@ const BACKOFF_MAX_MS = 3_600_000;
 const CRASHES = 2;
 /** Bounds of the time for which such a run is alone, in milliseconds. */
 const ALONE_MS = { min: 60_000, max: 600_000 };
-/** The longest wait to be alone after one crash and after several, in milliseconds. */
-const PATIENCE_MS = { one: 6_000, several: 60_000 };
+/** The longest wait to be alone after one crash or block, in milliseconds. */
+export const SHORT_PATIENCE_MS = 6_000;
+const PATIENCE_MS = [SHORT_PATIENCE_MS, 60_000];
 
 /** How many runs a record keeps, and how much of their errors. There may be thousands of schedules. */
 const KEPT = {
@@ -146,16 +148,24 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   const result = end.result === 'interrupted' && isLeaving(run) ? 'moved' : end.result;
   if (result === 'done' && plan?.schedule === null && !run.isReplaced) return null;
   if (run.doneBy && result !== 'done') return completeTick(record, run, run.doneBy, plan);
-  if (result === 'postponed') return { ...record, run: postponeRun(run, end, plan) };
+  // A schedule that has replaced this one must not wait for its delay.
+  if (result === 'postponed')
+    return { ...record, run: postponeRun(run, isWithdrawn(record, run) ? { endedAt } : end, plan) };
   if (result === 'notStarted') return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
-  const { postponedAt: _over, ...begun } = run;
-  const left = { ...begun, owner: null };
+  const { postponedAt: _since, postponedTo: _until, ...begun } = run;
+  const left = { ...begun, owner: null, ...(end.wasBlocked && { blocks: (run.blocks ?? 0) + 1 }) };
   const noted = withPastRun(record, run, result, error, endedAt, end.stack);
   if (result === 'interrupted') return { ...noted, run: left };
   if (result === 'moved') return { ...noted, run: withMove(left, endedAt) };
   if (result === 'done' || end.isFinal || plan === undefined || !repeatsFailure(plan, record, endedAt))
     return withResult(noted, run, result, error, endedAt);
-  return { ...noted, run: withBackoff(plan, left, endedAt) };
+  const retry = withBackoff(plan, left, endedAt);
+  const retryAt = endedAt + Math.min(end.retryAfterMs ?? 0, BACKOFF_MAX_MS);
+  const waitsLonger =
+    retryAt > retry.retryAt &&
+    retryAt < (retry.lateFrom ?? run.scheduledAt) + (plan.lateMs ?? Infinity) &&
+    retryAt < (plan.schedule?.next(record.upTo) ?? record.nextAt ?? Infinity);
+  return { ...noted, run: waitsLonger ? { ...retry, retryAt } : retry };
 }
 
 /** Whether the current run of the record gets another attempt if it throws at this time. */
@@ -164,6 +174,15 @@ export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): 
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
   const next = withBackoff(plan, run, now);
   return hasRetry(plan, run) && !isTooLate(plan, next, next.retryAt);
+}
+
+/** Whether the current run of the record gets another attempt if it ends like this. */
+export function repeatsRun(plan: JobPlan, record: CronRecord, result: RunResult, now: number): boolean {
+  const { run, isCancelled } = record;
+  if (result === 'failed') return repeatsFailure(plan, record, now);
+  if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
+  const left = result === 'moved' ? withMove(run, now) : run;
+  return !isLastAttempt(plan, left) && !isTooLate(plan, left, now);
 }
 
 /** Another call has replaced the schedule of this run by one that lacks its tick. */
@@ -360,7 +379,7 @@ function postponeRun(
   // Its node stops or has lost the job, so it is late only from now on, like any run that moves.
   if (refusal === undefined) return lateAfter(left, endedAt);
   const { postponedAt = run.startedAt, lateWaits = 0 } = run;
-  const next = { ...left, postponedAt };
+  const next = { ...left, postponedAt, ...(refusal.isOwn && { postponedTo: left.retryAt }) };
   if (plan === undefined) return next;
   const mayBeDropped = left.attempt === 0 && plan.schedule !== null && !run.isManual;
   const retryAt =
@@ -446,13 +465,17 @@ function decideRetry(
 /**
  * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, run one at a time (C15).
  * One that lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit,
- * except for the last attempt after several crashes: one more would fail a healthy run for good.
+ * except for the last attempt after several crashes: one more would fail a healthy run for good. Each block lengthens the wait likewise (C18).
  */
 function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
-  if (decision.type === 'wait' || decision.claim?.crashes === undefined) return decision;
-  const [isRepeated, isAtStake] = [decision.claim.crashes >= CRASHES, isLastAttempt(plan, decision.claim)];
-  if (!isRepeated && !isAtStake) return decision;
-  const patienceMs = isRepeated && isAtStake ? Infinity : PATIENCE_MS[isRepeated ? 'several' : 'one'];
+  if (decision.type === 'wait' || decision.claim === undefined) return decision;
+  const { crashes = 0, blocks = 0 } = decision.claim;
+  const doubts = Math.max(
+    crashes && (crashes >= CRASHES ? 2 : 0) + Number(isLastAttempt(plan, decision.claim)),
+    before.retryAt === undefined ? blocks : 0,
+  );
+  if (doubts === 0) return decision;
+  const patienceMs = PATIENCE_MS[doubts - 1] ?? Infinity;
   const ms = 2 * (decision.claim.startedAt - before.startedAt);
   return { ...decision, aloneMs: Math.min(Math.max(ms, ALONE_MS.min), ALONE_MS.max), patienceMs };
 }

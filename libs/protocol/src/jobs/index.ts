@@ -15,6 +15,8 @@ export {
   emptyRecord,
   givenUpAt,
   repeatsFailure,
+  repeatsRun,
+  SHORT_PATIENCE_MS,
   failuresOf,
   hasPlan,
   historyOf,

@@ -18,7 +18,8 @@ export function dueAtOf({ run, askedAt, isPaused, nextAt }: CronRecord): number 
 
 /** Since when the due work of a record has waited. It cannot have waited before it was recorded, or before the last run had ended. */
 export function waitingSinceOf(record: CronRecord): number {
-  return Math.max(dueAtOf(record), record.upTo, record.history?.[0]?.endedAt ?? 0);
+  const resumedAt = Math.min(record.run?.postponedTo ?? 0, record.run?.startedAt ?? 0);
+  return Math.max(dueAtOf(record), record.upTo, record.history?.[0]?.endedAt ?? 0, resumedAt);
 }
 
 /** Until this time, `decide()` only waits. It is 0 for a manual run, and for a record that needs a write or a look at its owner. */
@@ -35,8 +36,8 @@ export function isUrgent({ run, askedAt }: CronRecord): boolean {
   return askedAt !== null || (run !== null && (run.retryAt === undefined || isUnbegunRequest(run)));
 }
 
-export function isUnbegunRequest({ isManual, attempt }: CronRun): boolean {
-  return isManual && attempt === 0;
+export function isUnbegunRequest({ isManual, attempt, postponedTo }: CronRun): boolean {
+  return isManual && attempt === 0 && postponedTo === undefined;
 }
 
 /** Notes ticks that will not run. The node that runs the record reports them. */

@@ -30,8 +30,10 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
   readonly backlogSince?: () => number | undefined;
   /** Where the node keeps a run that must be alone. Default: no run waits for it. */
   readonly quarantine?: {
-    enter(name: string, ms: number, patienceMs: number): boolean;
+    enter(name: string, ms: number, patienceMs: number, wasBlocked: boolean): boolean;
     leave(name: string): void;
+    /** Whether only manual and interrupted runs may begin now. */
+    holdsBacklog?(): boolean;
   };
   /** For how many milliseconds the decision about a record is left to other nodes; `Infinity` if it needs none. Default 0. */
   readonly deferMs?: ((name: string) => number) | undefined;
@@ -116,6 +118,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   private get canActivate(): boolean {
+    if (this.urgent.size === 0 && this.config.quarantine?.holdsBacklog?.()) return false;
     return this.ready.size > 0 && this.hasSlot;
   }
 
@@ -260,10 +263,17 @@ class Scheduler implements SchedulerMachine {
   }
 
   /** A run stays in quarantine until its result is recorded, because the next one may crash the node at once. */
-  private admit(name: string, { aloneMs, patienceMs = Infinity }: JobChange, waitedMs: number): boolean {
+  private admit(
+    name: string,
+    { aloneMs, patienceMs = Infinity, claim }: JobChange,
+    waitedMs: number,
+  ): boolean {
     const { quarantine } = this.config;
     quarantine?.leave(name);
-    return aloneMs === undefined || (quarantine?.enter(name, aloneMs, patienceMs - waitedMs) ?? true);
+    return (
+      aloneMs === undefined ||
+      (quarantine?.enter(name, aloneMs, patienceMs - waitedMs, claim?.blocks !== undefined) ?? true)
+    );
   }
 
   private drive(name: string, job: JobMachine, input: JobInput): void {

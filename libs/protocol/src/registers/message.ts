@@ -61,7 +61,13 @@ export type RegisterOperation =
 /** The result of an operation. `version`: the state in which the leader executed it. */
 export type RegisterOutcome =
   /** The register after the operation; undefined if it is absent, and after `renew`: the caller knows it. */
-  | { readonly type: 'done'; readonly register: Register | undefined; readonly version: number }
+  | {
+      readonly type: 'done';
+      readonly register: Register | undefined;
+      readonly version: number;
+      /** On an engine, the granted lock was taken at some time during the call. It is never sent. */
+      readonly wasTaken?: true;
+    }
   /** The condition was false. Nothing was written. */
   | { readonly type: 'conflict'; readonly register: Register | undefined; readonly version: number }
   /** Nothing was written: there is no leader, or it cannot take the operation. */

@@ -14,6 +14,8 @@ import {
 import { MachineDriver } from '../../planes/index.js';
 import type { Decisions } from './decisions.js';
 
+export type LeaseLoss = HolderLoss | 'stopped';
+
 const RENEWALS = 3;
 
 const LOSSES: Readonly<Record<HolderLoss, string>> = {
@@ -29,6 +31,8 @@ export class HeldLease {
   readonly ended: Promise<void>;
   /** The value of its register. */
   readonly value: string;
+  /** The register had another holder at some time before the grant, as far as this node has seen. */
+  wasTaken: boolean;
   private readonly holder: Holder;
   private readonly driver: MachineDriver<HolderInput, HolderEffect>;
   private grant!: (token: number | undefined) => void;
@@ -43,10 +47,11 @@ export class HeldLease {
   constructor(
     { key, value, ttlMs, waitMs }: Omit<HolderPlan, 'renewals' | 'isPrivate'>,
     private readonly decisions: Decisions,
-    private readonly lost?: (why: string) => void,
+    private readonly lost?: (why: string, cause: LeaseLoss) => void,
   ) {
     decisions.check(true);
     this.value = value;
+    this.wasTaken = decisions.registers.peek(key) !== undefined;
     this.acquired = new Promise((resolve, reject) => {
       this.grant = resolve;
       this.deny = reject;
@@ -83,6 +88,7 @@ export class HeldLease {
   /** The registers have answered the last call. */
   settle(outcome: RegisterOutcome): void {
     this.attempted();
+    if ('wasTaken' in outcome) this.wasTaken = true;
     this.feed({ type: 'answered', outcome });
   }
 
@@ -90,7 +96,7 @@ export class HeldLease {
   stop(error: Error): void {
     this.end();
     this.deny(error);
-    this.lost?.(error.message);
+    this.lost?.(error.message, 'stopped');
   }
 
   failed(error: Error): void {
@@ -109,7 +115,7 @@ export class HeldLease {
           ? this.grant(undefined)
           : this.deny(this.decisions.errorOf(effect.outcome, this.timeoutMs));
       case 'lost':
-        return this.lost?.(LOSSES[effect.reason]);
+        return this.lost?.(LOSSES[effect.reason], effect.reason);
       case 'ended':
         return this.end();
     }

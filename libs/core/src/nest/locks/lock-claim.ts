@@ -11,7 +11,7 @@ import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { StoreValue } from '../../planes/index.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Decisions } from '../coordination/decisions.js';
-import { HeldLease } from '../coordination/held-lease.js';
+import { HeldLease, type LeaseLoss } from '../coordination/held-lease.js';
 import { leaseSignal } from '../lease-signal.js';
 import type { LockHandovers } from './lock-handovers.js';
 import { nameOf, slotKeyOf } from './lock-names.js';
@@ -30,6 +30,10 @@ export class LockClaim {
   work: Promise<unknown> | undefined;
   /** Called when the holder has nothing more to finish: the lock is released or lost, or the shutdown has interrupted it. */
   finished: (() => void) | undefined;
+  /** Called when the lock is lost while it is held. It costs less than the signal. */
+  onLost: ((error: ClusterError, cause: LeaseLoss) => void) | undefined;
+  /** The call has waited for another holder. */
+  hasWaited = false;
   /** Names of its registers. */
   names: readonly string[];
   leases = NO_LEASES;
@@ -60,10 +64,7 @@ export class LockClaim {
   get signal(): AbortSignal {
     if (this.controller === undefined) {
       this.controller = new AbortController();
-      leaseSignal(this.controller, () => {
-        if (this.state === 'holding' && !this.isHeld)
-          for (const lease of this.leases) lease.feed({ type: 'tick' });
-      });
+      leaseSignal(this.controller, () => this.reviewLeases());
       if (this.reason !== undefined) this.abort(this.reason.code, this.reason.why);
     }
     return this.controller.signal;
@@ -97,6 +98,12 @@ export class LockClaim {
       for (const lease of this.leases) lease.feed({ type: 'release', keepMs: 0 });
       this.leases = NO_LEASES;
     }
+  }
+
+  /** Timers are late after a pause of the process, so this looks at the clock (L9). */
+  reviewLeases(): void {
+    if (this.state === 'holding' && !this.isHeld)
+      for (const lease of this.leases) lease.feed({ type: 'tick' });
   }
 
   /** Ends a wait with this error, and frees the keys that it has. */
@@ -140,10 +147,11 @@ export class LockClaim {
     for (const [at, key] of keys.entries()) {
       const waitMs = Math.max(0, until - decisions.runtime.mono());
       const plan = { key: this.names[at] as string, value, ttlMs, waitMs };
-      const lease = new HeldLease(plan, decisions, (why) => this.lose(key, why));
+      const lease = new HeldLease(plan, decisions, (why, cause) => this.lose(key, why, cause));
       this.leases = this.leases.concat(lease);
       const revision = await decisions.turn.spend(lease.acquired);
       if (this.state !== 'waiting' || revision === undefined) return key;
+      this.hasWaited ||= lease.wasTaken;
       token = Math.max(token, revision);
     }
     return token;
@@ -157,8 +165,8 @@ export class LockClaim {
       if (this.state !== 'waiting') throw this.cancelledBy;
       // With a shared value, the withdrawal of a failed try would release a later grant of the same slot.
       const plan = { key: name, value: this.createValue(holder), ttlMs, waitMs };
-      const lease = new HeldLease(plan, decisions, (why) => {
-        if (this.leases[0]?.value === plan.value) this.lose(key, why);
+      const lease = new HeldLease(plan, decisions, (why, cause) => {
+        if (this.leases[0]?.value === plan.value) this.lose(key, why, cause);
       });
       searched.add(lease);
       void lease.ended.then(() => searched.delete(lease));
@@ -169,6 +177,7 @@ export class LockClaim {
     if (permit === undefined) return key;
     void permit.lease.ended.then(() => this.lines.openLine(key, request.permits).requestSurvey(true));
     for (const lease of searched) if (lease !== permit.lease) lease.cancel(undefined);
+    this.hasWaited ||= search.ticket !== undefined;
     this.slot = permit.slot;
     this.names = [nameOf(slotKeyOf(key, permit.slot))];
     this.leases = NO_LEASES.concat(permit.lease);
@@ -219,12 +228,14 @@ export class LockClaim {
   }
 
   /** The other keys stay locked until the work has stopped, and releases them. */
-  private lose(key: string, why: string): void {
+  private lose(key: string, why: string, cause: LeaseLoss): void {
     if (this.state !== 'holding') return;
     this.state = 'lost';
     this.lost();
     this.finished?.();
-    this.abort('CLUSTER_LOCK_LOST', `the lock on ${key} was lost: ${why}`);
+    const message = `the lock on ${key} was lost: ${why}`;
+    this.onLost?.(new ClusterError('CLUSTER_LOCK_LOST', message), cause);
+    this.abort('CLUSTER_LOCK_LOST', message);
   }
 
   private abort(code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED', why: string): void {

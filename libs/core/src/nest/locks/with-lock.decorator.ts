@@ -1,8 +1,10 @@
 /**
  * `@WithLock()`: a method that runs while its node holds a lock.
  */
-import { applyLimits } from '../method-gate.js';
+import { applyLimits, type GateControl } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
+import { TextLogger } from '../text-logger.js';
+import { Lock } from './lock.js';
 import { ClusterLocks, type LockOptions } from './cluster-locks.js';
 import { LOCK_OPTIONS, requestOf } from './lock-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
@@ -26,28 +28,53 @@ export function WithLock<Args extends never[]>(
 ): MethodDecorator {
   // Wrong permits stop the start. Programs of earlier releases may have other wrong options on a method that they never call.
   if (options?.permits !== undefined) requestOf(typeof key === 'function' ? 'any' : key, options);
-  return wrapMethod(USE, (locks, args, work, pass) => {
+  return wrapMethod(USE, (locks, args, work, pass, label) => {
     const chosen = typeof key === 'function' ? key(...(args as Args)) : key;
     if (!(locks instanceof ClusterLocks)) return runWithMock(locks, chosen, work, options);
-    if (pass === undefined) return locks.run(chosen, work, options);
-    return pass({ options, hasOwnKey: typeof key === 'function' }, ({ limits, confirm, open, close }) => {
-      const begin = async (lock: { readonly signal: AbortSignal }): Promise<unknown> => {
-        if (await confirm()) lock.signal.throwIfAborted();
-        open();
-        try {
-          return await work();
-        } finally {
-          close();
-        }
+    if (pass === undefined) {
+      const watched = (lock: Lock): unknown => {
+        watchLoss(lock, label);
+        return work();
       };
-      return locks.run(chosen, begin, applyLimits(options ?? {}, LOCK_OPTIONS, limits));
-    });
+      return locks.run(chosen, watched, options);
+    }
+    return pass(
+      { options, hasOwnKey: typeof key === 'function' },
+      ({ limits, confirm, open, hold, close }) => {
+        const begin = async (lock: Lock): Promise<unknown> => {
+          if ((await confirm(Lock.claimOf(lock)?.hasWaited)) !== undefined) lock.signal.throwIfAborted();
+          open();
+          watchLoss(lock, label, hold);
+          try {
+            return await work();
+          } finally {
+            close();
+          }
+        };
+        return locks.run(chosen, begin, applyLimits(options ?? {}, LOCK_OPTIONS, limits));
+      },
+    );
   });
 }
 
 /** For objects that Nest did not instantiate, for example in a unit test. */
 export function bindLocks(instance: object, locks: ClusterLocks): void {
   Object.assign(instance, { [USE.property]: locks });
+}
+
+/** A decorated method cannot reach the signal of its lock. */
+function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void {
+  const claim = Lock.claimOf(lock);
+  if (claim === undefined) return;
+  const abortRun = hold?.(() => claim.reviewLeases());
+  claim.onLost = (error, cause) => {
+    const then = abortRun
+      ? 'The signal of its run is aborted'
+      : 'It goes on without the lock; locks.run() would give it a signal';
+    const advice = cause === 'limit' ? '. Raise holdMaxMs if the work needs longer' : '';
+    new TextLogger('ClusterLocks').warn(`during ${label}, ${error.message}. ${then}${advice}`);
+    abortRun?.(error, cause);
+  };
 }
 
 /** An automatic mock calls no callback. The method runs all the same, unless the mock rejects. */

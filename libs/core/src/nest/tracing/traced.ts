@@ -87,6 +87,7 @@ function registered(): Registry | undefined {
 
 function runIn<Result>(span: Span, work: () => Result): Result {
   const failed = (error: unknown): void => {
+    if (asError(error).name === 'PostponeError') return span.end();
     span.setAttribute('error.type', codeOf(error) ?? asError(error).name);
     // Messages may contain keys and values.
     span.setStatus({ code: ERROR });

@@ -84,6 +84,8 @@ export class KeyLock {
   private lastId = 0;
   /** `entry` is current for the calls up to this id. */
   private seenId = 0;
+  /** The calls up to this id have found the lock taken. */
+  private takenId = 0;
   private mustRead = false;
   /** Another node waits for what this one does next. */
   private isWoken = false;
@@ -338,6 +340,7 @@ export class KeyLock {
     roundTripMs: number,
   ): void {
     const { context } = this;
+    if (revision !== undefined) this.takenId = this.lastId;
     context.known = latest ?? context.known;
     this.mustRead ||= revision !== undefined || this.entry !== undefined || latest === undefined;
     const isNext = this.entry?.content.queue[0]?.[0] === context.self;
@@ -352,7 +355,7 @@ export class KeyLock {
     sent: Instant,
     { revision, era }: Omit<Versioned<LockRecord>, 'content'>,
   ): void {
-    const { context, hold, key } = this;
+    const { context, hold, key, takenId } = this;
     const before = this.entry?.content.owner;
     this.conflicts = 0;
     this.tickets.dropGuests(guests);
@@ -378,7 +381,8 @@ export class KeyLock {
     if (register && grant && grant.era === era && this.waiters.has(grant.waiter.id)) {
       this.claimed = undefined;
       this.hold = { register, since: sent };
-      this.settleCall(grant.waiter.id, outcomeOf('done', register));
+      const wasTaken = grant.waiter.id <= takenId;
+      this.settleCall(grant.waiter.id, { ...outcomeOf('done', register), ...(wasTaken && { wasTaken }) });
     }
     const next = record.owner ? undefined : record.queue[0]?.[0];
     if (next !== undefined && next !== context.self) context.effects.push({ type: 'wake', node: next, key });
@@ -387,6 +391,7 @@ export class KeyLock {
   private observeEntry(entry: Versioned<LockRecord> | undefined): void {
     const { gate, now, effects } = this.context;
     this.entry = entry;
+    if (entry) this.takenId = this.lastId;
     this.blocker = entry && observeBlocker(entry.content, this.blocker, now);
     this.pollAt = now.mono + POLL_MS;
     if (entry) gate.observeEra(entry.era, now);

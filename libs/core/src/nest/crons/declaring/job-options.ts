@@ -374,7 +374,7 @@ function readSeries(
 }
 
 /** `calendar`: the field that can express months. */
-function readSpan(name: string, value: unknown, min: number, calendar: string): number {
+export function readSpan(name: string, value: unknown, min: number, calendar: string): number {
   if (namesMonths(value))
     throw invalidOption(
       name,

@@ -112,6 +112,7 @@ export class CronJob {
       quarantine: parts.quarantine && {
         enter: (...entry) => this.takeQuarantine(...entry),
         leave: (key) => parts.quarantine.leave(key),
+        holdsBacklog: () => !method.timing && parts.quarantine.holdsBacklog(method.key),
       },
       names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
       register: (key) => records.peek(key),
@@ -267,8 +268,8 @@ export class CronJob {
       records.index?.passOn(key, delayMs);
   }
 
-  private takeQuarantine(key: string, ms: number, patienceMs: number): boolean {
-    const hasEntered = this.parts.quarantine.enter(key, ms, patienceMs);
+  private takeQuarantine(key: string, ms: number, patienceMs: number, wasBlocked: boolean): boolean {
+    const hasEntered = this.parts.quarantine.enter(key, ms, patienceMs, wasBlocked);
     const now = this.parts.clock.now();
     if (hasEntered) this.waiting.endWait(key);
     else this.waiting.noteWait(key, now, now);

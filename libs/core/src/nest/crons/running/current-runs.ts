@@ -3,20 +3,24 @@ import {
   ClusterError,
   definitionOfRun,
   describeAttempt,
-  repeatsFailure,
+  repeatsRun,
   type CronRecord,
   type EndedRun,
   type JobInput,
   type JobPlan,
   type RunEnd,
+  type RunResult,
 } from '@nest-cluster/protocol';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
-import { planReturn, type Refusal } from './refusals.js';
+import { findWaitStart, planReturn, type Refusal } from './refusals.js';
 import { GatedClaim } from './gated-claim.js';
 import { HAS_GATE } from '../../method-gate.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
+import { messageOf } from '../../../ports/unknown-value.js';
+import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
+import { PostponeError } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { MethodHealth } from '../placing/method-health.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
@@ -42,6 +46,8 @@ const ABORT_REASONS = {
 };
 /** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
 const BLOCKED_MS = 5_000;
+/** A method that keeps asking for a time in the past must not keep the engine busy. In milliseconds. */
+const POSTPONED_MIN_MS = 100;
 
 export class CurrentRuns {
   readonly all = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
@@ -88,11 +94,13 @@ export class CurrentRuns {
       ? new GatedClaim(this.method, this.parts, this.job.waiting, effect)
       : undefined;
     const run = new JobRun(this.parts.runtime, gated);
+    this.parts.quarantine?.loop.beginRun();
     const ended = inCleanContext(() => this.work(run, effect));
     this.all.set(key, { run, ended });
-    const outcome = await ended;
+    const outcome = this.readPostponement(await ended);
+    this.parts.quarantine?.loop.endRun();
     const call = run.measureCall();
-    const refusal = outcome.refusal && (await this.restAfter(outcome.refusal, run, effect));
+    const refusal = outcome.refusal ? await this.restAfter(outcome.refusal, run, effect) : outcome.wish;
     run.stopWatch?.();
     gated?.endWait();
     this.noteAwake(this.parts.runtime.mono());
@@ -108,7 +116,19 @@ export class CurrentRuns {
     if (result === 'failed' && !isFinal)
       this.job.health?.noteFailure(`${key} ${effect.run.scheduledAt}`, call?.durationMs ?? 0);
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
-    const end = { result, isFinal, call, refusal, ...summarizeError(error, result === 'failed') };
+    const wasBlocked = run.wasBlocked && (result === 'moved' || result === 'interrupted');
+    if (wasBlocked) this.parts.quarantine.holdBacklog(key);
+    if (wasBlocked || outcome.ignored) this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome));
+    const retryAfterMs = error instanceof RateLimitError ? error.retryAfterMs : undefined;
+    const end = {
+      result,
+      isFinal,
+      call,
+      refusal,
+      wasBlocked,
+      retryAfterMs,
+      ...summarizeError(error, result === 'failed'),
+    };
     this.job.stepRecord(key, { type: 'ended', ...end });
     this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
   }
@@ -125,7 +145,7 @@ export class CurrentRuns {
   ): Promise<RunEnd['refusal']> {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
-    this.job.waiting.noteWait(key, claim.postponedAt ?? claim.startedAt, clock.now() + delayMs);
+    this.job.waiting.noteWait(key, findWaitStart(claim), clock.now() + delayMs);
     if (run.hasReturned && !this.hasCaughtRefusal)
       this.listener.advise?.(
         `a decorator of ${this.method.label} has caught the refusal of its lock or rate limit, and the run is repeated all the same. If that decorator does the work in another way, set waitMs on @WithLock() or @WithRateLimit()`,
@@ -136,14 +156,45 @@ export class CurrentRuns {
     return { at, delayMs };
   }
 
-  private reportFailure({ name: key, run, record }: Effect<'run'>, error: unknown, isFinal: boolean): void {
-    const { records, runtime } = this.parts;
-    const known = records.readable(key);
+  private readPostponement(outcome: RunOutcome): RunOutcome & { readonly wish?: RunEnd['refusal'] } {
+    const { error } = outcome;
+    if (!(error instanceof PostponeError)) return outcome;
+    if (this.method.rules.guarantee === 'atMostOnce') {
+      const message = `${this.method.label} has thrown PostponeError, but with guarantee: 'atMostOnce' no tick begins twice. Make a new schedule instead, or remove that option`;
+      return {
+        result: 'failed',
+        error: new ClusterError('CLUSTER_HANDLER_INVALID', message, { cause: error }),
+      };
+    }
+    const at = this.parts.clock.now();
+    const ms = typeof error.until === 'number' ? error.until : error.until.getTime() - at;
+    return { result: 'postponed', wish: { at, delayMs: Math.max(ms, POSTPONED_MIN_MS), isOwn: true } };
+  }
+
+  private warnOfAbort(effect: Effect<'run'>, { result, ignored }: RunOutcome): void {
+    const job = this.nameRecord(effect.name);
+    if (result === 'interrupted')
+      this.listener.advise?.(
+        `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS)`,
+      );
+    else if (result === 'done' && ignored && this.isRepeated(effect, ignored.result))
+      this.listener.advise?.(
+        `the job ${job} has returned after its signal was aborted (${messageOf(ignored.error)}), so its tick counts as done. If it stops early, it must throw to be repeated: call signal.throwIfAborted()`,
+      );
+  }
+
+  private isRepeated({ name: key, run, record }: Effect<'run'>, result: RunResult): boolean {
+    const known = this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const current = known?.run?.startedAt === run.startedAt ? known : record;
     const plan = this.job.planOf(current, key);
-    const isRepeated =
-      !isFinal && plan !== undefined && repeatsFailure(plan, current, this.parts.clock.now());
+    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now());
+  }
+
+  private reportFailure(effect: Effect<'run'>, error: unknown, isFinal: boolean): void {
+    const { name: key, run, record } = effect;
+    const { runtime } = this.parts;
+    const isRepeated = !isFinal && this.isRepeated(effect, 'failed');
     const data = dataOf({ definition: definitionOfRun(record) });
     this.listener.threw(
       new CronFailedEvent(

@@ -7,13 +7,15 @@ import {
   isMovedAhead,
   isSameClaim,
   withWaitNote,
+  type CronRecord,
   type JobRegister,
   type SchedulerEffect,
 } from '@nest-cluster/protocol';
 import type { Cancel } from '../../../ports/runtime.js';
 import type { Gate } from '../../method-gate.js';
+import { pauseKeyOf } from '../storing/keys-and-encoding.js';
 import type { JobMethod, JobParts } from './job-parts.js';
-import { planLongWait } from './refusals.js';
+import { findWaitStart, planLongWait } from './refusals.js';
 import type { WaitingRuns } from './waiting-runs.js';
 
 /** A shorter wait is not noted, in milliseconds. It may be just the request for a lock that is free. */
@@ -26,6 +28,8 @@ export class GatedClaim {
   private timer: Cancel | undefined;
   /** Resolves with the register that has the note, or with undefined if the write has failed. */
   private note: Promise<JobRegister | undefined> | undefined;
+  /** What `confirmClaim` has just learned. */
+  private current: { readonly record: CronRecord; readonly isHandlerPaused: boolean | undefined } | undefined;
   private isFirstGate = true;
   /** `run()` lets a retry begin during a pause. */
   private readonly ignoresPause: boolean;
@@ -55,29 +59,44 @@ export class GatedClaim {
     const waitMs = planLongWait(gate, run, method.rules);
     if (waitMs === undefined) return undefined;
     waiting.long.add(key);
-    waiting.noteWait(key, run.postponedAt ?? run.startedAt, run.startedAt + waitMs);
+    waiting.noteWait(key, findWaitStart(run), run.startedAt + waitMs);
     return waitMs;
   }
 
-  /** Resolves with false if another node may still find the note, so that the method must not begin. Undefined if there is no note. */
-  removeNote(): Promise<boolean> | undefined {
-    const { note } = this;
-    if (this.waiting.long.has(this.claimed.name)) this.waiting.endWait(this.claimed.name);
+  /**
+   * Removes the note. The holder of a lock that `wasTaken` may have changed the record just before its release, so that is read too.
+   * Resolves with false if the method must not begin. Undefined if no request is needed.
+   */
+  confirmClaim(wasTaken: boolean): Promise<boolean> | undefined {
+    const { note, method } = this;
+    const { records } = this.parts;
+    const { name: key, run } = this.claimed;
+    if (this.waiting.long.has(key)) this.waiting.endWait(key);
     this.endWait();
-    this.note = undefined;
-    return note?.then(
-      async (noted) => noted !== undefined && (await this.writeNote(false, noted)) !== undefined,
+    this.note = this.current = undefined;
+    if (!note && !wasTaken) return undefined;
+    return Promise.all([
+      note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.readCurrent(key),
+      wasTaken && !method.timing ? records.readCurrent(pauseKeyOf(method.key)) : undefined,
+    ]).then(
+      ([register, pause]) => {
+        this.current = register && { record: register.record, isHandlerPaused: pause?.record.isPaused };
+        return isSameClaim(register?.record.run, run);
+      },
+      () => false,
     );
   }
 
-  /** How the run ends if a call has paused its work since the claim, or has moved it to a later time. Otherwise undefined. */
+  /** How the run ends if a call has cancelled or paused its work since the claim, or has moved it to a later time. Otherwise undefined. */
   findWithdrawal(): 'notStarted' | 'postponed' | undefined {
     const { name: key, run, record } = this.claimed;
-    const copy = this.parts.records.readable(key);
+    const copy = this.current?.record ?? this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const known = copy && isSameClaim(copy.run, run) ? copy : record;
+    if (known.isCancelled || known.run?.isCancelled) return 'postponed';
     if (run.isManual || known.askedAt !== null) return undefined;
-    const isPaused = !this.ignoresPause && (known.isPaused || this.isHandlerPaused);
+    const isPaused =
+      !this.ignoresPause && (known.isPaused || (this.current?.isHandlerPaused ?? this.isHandlerPaused));
     if (!isPaused && !isMovedAhead(record, known, this.parts.clock.now())) return undefined;
     // A first attempt becomes a due tick again, to which `missed` and `threshold` apply. A later one becomes a retry that waits.
     return run.attempt === 1 ? 'notStarted' : 'postponed';

@@ -33,6 +33,7 @@ export interface JobParts extends OwnerParts {
     | 'pauseOf'
     | 'peek'
     | 'readable'
+    | 'readCurrent'
     | 'write'
     | 'change'
     | 'receiveWrites'

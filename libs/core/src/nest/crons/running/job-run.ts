@@ -1,10 +1,13 @@
 /** One call of a job's method: its signal, its timeout, and what its end means. The first cause of an abort decides. */
+import { getEventListeners } from 'node:events';
 import { ClusterError, type MethodCall, type RunResult } from '@nest-cluster/protocol';
 import { pause, TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
+import { isAbortOf } from '../../application-call.js';
 import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
-import type { Gate, GateWait } from '../../method-gate.js';
+import type { Gate, GateControl, GateWait } from '../../method-gate.js';
+import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
 
@@ -13,10 +16,14 @@ export interface RunOutcome {
   readonly error?: unknown;
   /** Why the run is postponed, unless it was aborted. */
   readonly refusal?: Refusal;
+  /** The method has seen this abort, and has returned all the same. */
+  readonly ignored?: RunOutcome | undefined;
 }
 
 /** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
 const GRACE_MS = 1_000;
+/** What a throw means after the loss of a lock (C19). */
+const LOSS_RESULTS = { limit: 'failed', gone: 'failed', late: 'interrupted', stopped: 'moved' } as const;
 
 export class JobRun {
   /**
@@ -27,6 +34,8 @@ export class JobRun {
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
   isCancelled = false;
+  /** The run was aborted because the event loop was blocked. */
+  wasBlocked = false;
   /** The method has returned, and not thrown. */
   hasReturned = false;
   readonly claimedAt: number;
@@ -34,6 +43,10 @@ export class JobRun {
   private calledAt: number | undefined;
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;
+  /** A lost lock aborts the signal, but any other abort decides the result. */
+  private lockLoss: RunOutcome | undefined;
+  private lockReviews: (() => void)[] | undefined;
+  private hasSeenAbort = false;
   private isAbandoned = false;
   /** A decorator of the method waits, or has refused the run. */
   private isAtGate = false;
@@ -69,7 +82,7 @@ export class JobRun {
   abort(result: Exclude<RunResult, 'done'>, error: unknown): void {
     if (this.aborted !== undefined) return;
     this.aborted = { result, error };
-    inCleanContext(() => this.controller.abort(error));
+    this.abortSignal(error);
     this.rejectWait?.(error);
     this.stopWatch?.();
   }
@@ -104,15 +117,21 @@ export class JobRun {
     timeoutMs: number,
     abortIfLost: () => void,
   ): Promise<RunOutcome> {
+    const review = (): void => {
+      abortIfLost();
+      this.lockReviews?.forEach((reviewLock) => reviewLock());
+      this.hasSeenAbort = (this.aborted ?? this.lockLoss) !== undefined;
+    };
     const call = async (): Promise<RunOutcome> => {
       try {
-        await method(new LeasedWork(token, this.controller, abortIfLost));
+        await method(new LeasedWork(token, this.controller, review));
         this.hasReturned = true;
+        const ignored = this.hasSeenAbort ? (this.aborted ?? this.lockLoss) : undefined;
         // Another decorator may have caught the error of the gate.
-        return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done' };
+        return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done', ignored };
       } catch (error) {
         abortIfLost();
-        return this.findPostponement() ?? this.aborted ?? { result: 'failed', error };
+        return this.findPostponement() ?? this.aborted ?? this.judgeError(error);
       } finally {
         this.ownsSchedule &&= this.aborted !== undefined;
       }
@@ -138,7 +157,7 @@ export class JobRun {
       if (result)
         this.abort(
           result,
-          new ClusterError('CLUSTER_STOPPED', 'the work was paused or moved to a later time'),
+          new ClusterError('CLUSTER_STOPPED', 'the work was cancelled, paused or moved to a later time'),
         );
       signal.throwIfAborted();
       isOpen = true;
@@ -147,8 +166,15 @@ export class JobRun {
     };
     // The release of a lock waits out an outage, and must not turn a success into a timeout.
     const close = (): void => void (this.waitingSince ??= this.runtime.mono());
+    const hold: GateControl['hold'] = (review) => {
+      (this.lockReviews ??= []).push(review);
+      return (error, cause) => {
+        this.lockLoss ??= { result: LOSS_RESULTS[cause], error };
+        this.abortSignal(error);
+      };
+    };
     try {
-      return await wait({ limits, confirm: () => this.confirmClaim(), open, close });
+      return await wait({ limits, confirm: (wasTaken) => this.confirmClaim(wasTaken), open, hold, close });
     } catch (error) {
       if (!isOpen) this.refusal = { gate, error };
       throw error;
@@ -157,13 +183,26 @@ export class JobRun {
     }
   }
 
-  private confirmClaim(): Promise<number> | undefined {
+  private abortSignal(error: unknown): void {
+    this.hasSeenAbort ||= getEventListeners(this.controller.signal, 'abort').length > 0;
+    inCleanContext(() => this.controller.abort(error));
+  }
+
+  /** An error of the method's own may say what is to follow, and tells more than the loss of a lock that fails the run anyway. */
+  private judgeError(error: unknown): RunOutcome {
+    const { lockLoss, controller } = this;
+    const isOwn =
+      lockLoss?.result === 'failed' ? !isAbortOf(controller.signal, error) : isUnrecoverable(error);
+    return lockLoss && !isOwn ? lockLoss : { result: 'failed', error };
+  }
+
+  private confirmClaim(wasTaken = false): Promise<number> | undefined {
     const since = this.runtime.mono();
-    return this.gated?.removeNote()?.then((isRemoved) => {
-      if (!isRemoved)
+    return this.gated?.confirmClaim(wasTaken)?.then((isConfirmed) => {
+      if (!isConfirmed)
         this.abort(
           'postponed',
-          new ClusterError('CLUSTER_STOPPED', 'the beginning of the run could not be stored'),
+          new ClusterError('CLUSTER_STOPPED', 'the claim of the run could not be confirmed'),
         );
       return this.runtime.mono() - since;
     });
@@ -175,7 +214,7 @@ export class JobRun {
   }
 
   private findPostponement(): RunOutcome | undefined {
-    const { refusal, aborted } = this;
+    const { refusal, aborted = this.lockLoss } = this;
     if (refusal === undefined || aborted?.result === 'failed') return undefined;
     if (aborted) return { result: aborted.result === 'notStarted' ? 'notStarted' : 'postponed' };
     return postponesRun(refusal) ? { result: 'postponed', refusal } : undefined;

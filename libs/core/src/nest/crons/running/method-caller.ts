@@ -32,7 +32,7 @@ export class MethodCaller {
 
   constructor(
     private readonly method: JobMethod,
-    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock'>,
+    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock' | 'quarantine'>,
     private readonly owners: RunOwners,
     private readonly findPlacement: () => Placement,
   ) {}
@@ -60,7 +60,8 @@ export class MethodCaller {
           const abortIfLost = (): void => {
             if (!lease.aborted) return;
             const stepsDown = !leadership.isSuspended && leadership.holds(token);
-            run.abort(stepsDown ? 'moved' : 'interrupted', lease.reason);
+            if (stepsDown) run.abort('moved', lease.reason);
+            else this.abortLate(run, effect, lease.reason);
           };
           run.stopWatch = watchLease(lease, abortIfLost);
           return perform(token, abortIfLost);
@@ -70,12 +71,25 @@ export class MethodCaller {
       return { result: 'notStarted' };
     const abortIfLost = (): void => {
       if (!this.owners.reachesQuorum())
-        run.abort('interrupted', new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'));
+        this.abortLate(
+          run,
+          effect,
+          new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'),
+        );
     };
     run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
     if (this.method.runsOnAny) return perform(0, abortIfLost);
     this.standInRuns++;
     return perform(0, abortIfLost).finally(() => this.standInRuns--);
+  }
+
+  /** A late lease uses no attempt, unless the run has blocked its node again while it was alone (C18). */
+  private abortLate(run: JobRun, { name: key, run: claim }: RunEffect, error: unknown): void {
+    if (run.isAborted) return;
+    if (this.method.rules.guarantee === 'atMostOnce') return run.abort('interrupted', error);
+    const { quarantine } = this.parts;
+    run.wasBlocked = quarantine?.loop.wasBlocked;
+    run.abort(run.wasBlocked && claim.blocks && quarantine.isAlone(key) ? 'interrupted' : 'moved', error);
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {

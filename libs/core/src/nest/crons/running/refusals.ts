@@ -33,6 +33,11 @@ const DELAY_MS = { first: 60_000, max: 3_600_000 };
 /** The decorators wait so long by default, in milliseconds. */
 const WAIT_MS = 30_000;
 
+/** Since when the run has waited at its gates. The time that its method has asked for does not count. */
+export function findWaitStart({ startedAt, postponedAt = startedAt, postponedTo }: CronRun): number {
+  return postponedTo === undefined ? postponedAt : Math.min(postponedTo, startedAt);
+}
+
 /** With `waitMs`, the application has asked for a failure. A shutdown ends the wait before that time. */
 export function postponesRun({ gate, error }: Refusal): boolean {
   const code = codeOf(error);
@@ -45,14 +50,14 @@ export function postponesRun({ gate, error }: Refusal): boolean {
  */
 export function planReturn(
   { gate, error }: Refusal,
-  { isManual, startedAt, postponedAt = startedAt }: CronRun,
+  run: CronRun,
   random: () => number,
 ): { readonly restMs: number; readonly delayMs: number } {
   if (!(error instanceof RateLimitError))
     return { restMs: codeOf(error) === 'CLUSTER_LOCK_TAKEN' ? 0 : REST_MS.min, delayMs: 0 };
   const freeInMs = Math.max(error.retryAfterMs - LEAD_MS, REST_MS.min);
-  if (!gate.hasOwnKey || isManual) return { restMs: Math.min(freeInMs, REST_MS.max), delayMs: 0 };
-  const waitedMs = Math.min(Math.max(0, startedAt - postponedAt), DELAY_MS.max);
+  if (!gate.hasOwnKey || run.isManual) return { restMs: Math.min(freeInMs, REST_MS.max), delayMs: 0 };
+  const waitedMs = Math.min(Math.max(0, run.startedAt - findWaitStart(run)), DELAY_MS.max);
   const longestMs = Math.max(waitedMs, DELAY_MS.first);
   return { restMs: 0, delayMs: Math.ceil(Math.min(freeInMs + (random() * waitedMs) / 2, longestMs)) };
 }
@@ -63,12 +68,12 @@ export function planReturn(
  */
 export function planLongWait(
   { options, isRateLimit, hasOwnKey }: Gate,
-  { startedAt, postponedAt = startedAt }: CronRun,
+  run: CronRun,
   { lateMs, missed }: Pick<JobPlan, 'lateMs' | 'missed'>,
 ): number | undefined {
   if (options?.waitMs !== undefined || lateMs !== undefined || missed === 'skip') return undefined;
   // Such a run rests in its slot and asks often, which also lets it notice a raised limit.
   if (isRateLimit && !hasOwnKey) return undefined;
-  const waitedMs = Math.min(Math.floor(startedAt - postponedAt), DELAY_MS.max);
+  const waitedMs = Math.min(Math.floor(run.startedAt - findWaitStart(run)), DELAY_MS.max);
   return waitedMs > WAIT_MS ? waitedMs : undefined;
 }

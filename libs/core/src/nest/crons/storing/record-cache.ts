@@ -277,7 +277,7 @@ export class RecordCache {
     return new HashedRecords(engine, learn);
   }
 
-  private async readCurrent(key: string, store = this.store): Promise<JobRegister | undefined> {
+  async readCurrent(key: string, store = this.store): Promise<JobRegister | undefined> {
     const read = store.read(key);
     this.reads.set(key, read);
     try {

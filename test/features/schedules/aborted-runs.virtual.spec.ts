@@ -1,0 +1,229 @@
+/** A run that obeys its signal is safe, and gets its work done (C18, C19). */
+import {
+  ClusterCrons,
+  ClusterLocks,
+  OnClusterSchedule,
+  UnrecoverableError,
+  WithLock,
+  WithRateLimit,
+  ClusterRateLimiter,
+} from '@nest-cluster/core';
+import { bindLocks } from '@nest-cluster/core/internal';
+import { aborted, type SeenTick } from '../jobs/jobs.fixture.js';
+import { BacklogStage } from './backlog.fixture.js';
+
+let stage: BacklogStage;
+const schedules = () => stage.call((crons) => crons.listSchedules());
+const logged = (text: string) => stage.lines.filter((line) => line.includes(text));
+const sleep = (ms: number) =>
+  new Promise<void>((wake) => stage.cluster.nodes[0]!.cluster.runtime.after(ms, wake));
+const otherNode = () =>
+  stage.cluster.nodes.find(({ name }) => name !== (stage.ticks[0]?.node ?? stage.leader.name))!;
+
+async function begin(work: (tick: SeenTick) => unknown, count = 1): Promise<void> {
+  stage.work = work;
+  await stage.add(count);
+  await stage.until(() => stage.ticks.length === count);
+}
+
+afterEach(() => stage.cluster.close());
+
+describe.each([
+  ['the index', ''],
+  ['an engine', ' (long)'],
+] as const)('an outage of %s%s', (setup, _mark) => {
+  it.each([
+    [{ attempts: 1 }, 5_000, 5],
+    [{ attempts: 1 }, 30_000, 5],
+    [{ attempts: 1, runOn: 'any' }, 8_000, 5],
+    [{ attempts: 1, runOn: 'any' }, 30_000, 5],
+    [{ guarantee: 'atMostOnce' }, 8_000, 0],
+  ] as const)('with %j for %d ms leaves %d of 5 runs done', async (options, ms, done) => {
+    stage = new BacklogStage(setup);
+    await stage.startWith(
+      OnClusterSchedule('mail', options),
+      WithLock(({ id }: SeenTick) => id),
+    );
+    await begin(stage.lasting(15_000), 5);
+    stage.cluster.engine.isAvailable = false;
+    await stage.cluster.advance(ms);
+    stage.cluster.engine.isAvailable = true;
+    await stage.cluster.advance(50_000);
+    expect([stage.done.length, stage.ticks.length]).toEqual([done, 5 + done]);
+  });
+});
+
+describe.each([
+  ['the index', ''],
+  ['an engine', ' (long)'],
+  ['a mesh', ' (long)'],
+] as const)('with %s%s', (setup, _mark) => {
+  beforeEach(() => void (stage = new BacklogStage(setup)));
+
+  it('a backlog that computes succeeds with one attempt, in two runs each', async () => {
+    stage.nodes = ['shop@a'];
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
+    await stage.add(40, { delay: 1_000 });
+    await stage.compute(700, () => stage.done.length === 40);
+    expect(stage.done).toHaveLength(40);
+    expect(stage.ticks.length).toBeLessThanOrEqual(80);
+  });
+
+  it('a run that blocks its node while alone uses its attempts, and the log names the settings', async () => {
+    stage.nodes = ['shop@a'];
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 2 }));
+    await stage.add(1, { delay: 1_000 });
+    await stage.compute(7_000, () => logged('is given up').length > 0);
+    expect([stage.ticks.length, logged('CLUSTER_LEASE_MS').length]).toEqual([3, 2]);
+  });
+
+  it('one pause keeps runs that only wait apart for the short wait, and no longer', async () => {
+    stage.nodes = ['shop@a'];
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
+    await begin(aborted, 8);
+    await stage.add(2, { delay: 3_000 }, 'later');
+    await stage.cluster.skip(7_000);
+    await stage.until(() => stage.ticks.length === 18);
+    expect(stage.ticks[17]!.at - stage.ticks[8]!.at).toBeLessThanOrEqual(7_100);
+  });
+
+  it.each([{}, { permits: 2 }])(
+    'a run that outlasts holdMaxMs with %j is aborted, and has failed',
+    async (options) => {
+      await stage.startWith(
+        OnClusterSchedule('mail', { attempts: 1 }),
+        WithLock('api', { holdMaxMs: 3_000, ...options }),
+      );
+      await begin(aborted);
+      await stage.cluster.advance(3_100);
+      expect(await schedules()).toMatchObject([
+        { last: { result: 'failed', error: expect.stringContaining('holdMaxMs') } },
+      ]);
+      expect(logged('during Jobs.run(), the lock on api was lost')).toHaveLength(1);
+    },
+  );
+
+  it('a run whose lock an operator releases has failed', async () => {
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }), WithLock('api'));
+    await begin(aborted);
+    const locks = otherNode().get(ClusterLocks);
+    await stage.cluster.finish(locks.listAll().then(([lock]) => locks.forceRelease('api', lock!.token)));
+    await stage.cluster.advance(1_000);
+    expect(await schedules()).toMatchObject([{ last: { result: 'failed' } }]);
+  });
+
+  it('a run whose lock is not renewed is interrupted', async () => {
+    await stage.startWith(
+      OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }),
+      WithLock('api', { ttlMs: 1_000 }),
+    );
+    await begin(aborted);
+    await stage.cluster.skip(1_000);
+    await stage.cluster.advance(3_000);
+    expect(await schedules()).toMatchObject([{ last: { result: 'interrupted' } }]);
+  });
+
+  it('after the loss of a lock, a return stays done and a final error stays final', async () => {
+    await stage.startWith(
+      OnClusterSchedule('mail'),
+      WithLock(({ id }: SeenTick) => id, { holdMaxMs: 1_000 }),
+    );
+    await begin(
+      ({ name }) =>
+        sleep(2_000).then(() => name === 'n1' && Promise.reject(new UnrecoverableError('declined'))),
+      2,
+    );
+    await stage.cluster.advance(6_000);
+    expect(await schedules()).toMatchObject([{ name: 'n1', last: { error: 'declined' } }]);
+    expect([stage.ticks.length, logged('has returned')]).toEqual([2, []]);
+  });
+
+  it('a shutdown after the loss of a lock stays a move', async () => {
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }), WithLock('api', { holdMaxMs: 1_000 }));
+    await begin(({ signal, attempt }) => attempt === 1 && sleep(9_000).then(() => signal.throwIfAborted()));
+    await stage.cluster.advance(2_000);
+    await stage.leader.stop();
+    await stage.cluster.advance(10_000);
+    expect([stage.ticks.length, await schedules()]).toEqual([2, []]);
+  });
+
+  describe.each([{}, { permits: 2 }])('a run that waits for a lock with %j', (options) => {
+    it.each([
+      ['cancel()', (crons: ClusterCrons) => crons.cancel('mail', 'n0')],
+      ['pause()', (crons: ClusterCrons) => crons.pause('mail', 'n0')],
+      ['pauseHandler()', (crons: ClusterCrons) => crons.pauseHandler('mail')],
+      ['a new time', (crons: ClusterCrons) => crons.schedule('mail', { name: 'n0', delay: '1h' })],
+    ])('does not begin after %s under that lock', async (_what, change) => {
+      await stage.startWith(OnClusterSchedule('mail'), WithLock('api', options));
+      const node = otherNode();
+      const take = () => stage.cluster.finish(node.get(ClusterLocks).acquire('api', options));
+      const lock = await take();
+      if (options.permits) await take();
+      await stage.add(1);
+      await stage.cluster.advance(150);
+      await stage.cluster.finish(change(node.get(ClusterCrons)).then(() => lock!.release()));
+      await stage.cluster.advance(4_000);
+      expect(stage.ticks).toEqual([]);
+    });
+  });
+});
+
+describe('the log', () => {
+  beforeEach(() => void (stage = new BacklogStage('the index')));
+  const looks = ({ signal }: SeenTick) => sleep(8_000).then(() => signal.aborted);
+  const listens = (tick: SeenTick) => aborted(tick).catch(() => undefined);
+
+  it.each([
+    ['looks at its signal', {}, looks, 1],
+    ['catches its abort', {}, listens, 1],
+    ['looks only before the abort', {}, ({ signal }: SeenTick) => signal.aborted || sleep(8_000), 0],
+    ['runs at most once', { guarantee: 'atMostOnce' }, listens, 0],
+  ] as const)('of a shutdown judges a method that %s and returns', async (_what, options, work, lines) => {
+    await stage.startWith(OnClusterSchedule('mail', options));
+    await begin(work);
+    await stage.leader.stop();
+    await stage.cluster.advance(3_000);
+    expect([logged('mail/n0 has returned').length, stage.ticks.length]).toEqual([lines, 1]);
+  });
+
+  it('says nothing of a cancelled run that returns', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await begin(listens);
+    await stage.call((crons) => crons.cancel('mail', 'n0'));
+    await stage.cluster.advance(3_000);
+    expect([stage.ticks[0]?.signal.aborted, logged('has returned')]).toEqual([true, []]);
+  });
+
+  it('names the lost lock of a service', async () => {
+    class Ledger {
+      @WithLock('ledger', { holdMaxMs: 1_000 })
+      book(ms: number) {
+        return sleep(ms);
+      }
+    }
+    await stage.startWith();
+    const ledger = new Ledger();
+    bindLocks(ledger, stage.leader.get(ClusterLocks));
+    for (const ms of [500, 2_000]) await stage.cluster.finish(ledger.book(ms));
+    expect(logged('Ledger.book()')).toEqual([expect.stringContaining('Raise holdMaxMs')]);
+  });
+
+  it('names waitMs once if a decorator catches the refusal of a limit', async () => {
+    const fallback: MethodDecorator = (_target, _name, descriptor) => {
+      const method = descriptor.value as (tick: SeenTick) => Promise<void>;
+      const value = function (this: object, tick: SeenTick) {
+        return method.call(this, tick).catch(() => undefined);
+      };
+      Object.assign(descriptor, { value });
+    };
+    await stage.startWith(
+      OnClusterSchedule('mail'),
+      fallback,
+      WithRateLimit('api', { limit: 1, intervalMs: 1_000 }),
+    );
+    await stage.cluster.finish(stage.leader.get(ClusterRateLimiter).pause('api', '1h'));
+    await stage.add(3);
+    await stage.cluster.advance(2_000);
+    expect(logged('set waitMs')).toHaveLength(1);
+  });
+});
