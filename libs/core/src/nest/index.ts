@@ -54,7 +54,13 @@ export type {
   ScheduleCallOptions,
   ScheduleTransactionOptions,
 } from './crons/declaring/job-options.js';
-export type { CronProblem, CronStatus, ScheduleHandlerStatus } from './crons/reporting/job-status.js';
+export type {
+  CronProblem,
+  CronState,
+  CronStatus,
+  ScheduleHandlerStatus,
+  ScheduleStatus,
+} from './crons/reporting/job-status.js';
 export {
   ClusterCron,
   OnCronEnded,

@@ -1,6 +1,7 @@
 /** Scheduled jobs. The cluster records what an operator asks for, and the node of the job does it. */
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
+import { findCronState } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { nameOf, oneOf } from '../http/input.js';
@@ -92,22 +93,6 @@ export function actionOf(request: HttpRequest): (typeof ACTIONS)[number] {
   return ACTIONS.find((known) => pathOf(request).replace(/\/$/, '').endsWith(`/${known}`)) ?? 'run';
 }
 
-export function stateOf({
-  problem,
-  isDisabled,
-  isPaused,
-  running,
-  failures,
-}: CronStatus): CronResponse['state'] {
-  if (problem === 'blocked') return 'blocked';
-  if (running?.owner) return 'running';
-  if (isDisabled) return 'disabled';
-  // Only the pause of its handler leaves a schedule `failing`, and the operator still has to repeat it.
-  if (isPaused && (running || problem !== 'failing')) return 'paused';
-  if (running) return 'retrying';
-  return failures > 0 || problem === 'failing' ? 'failed' : 'scheduled';
-}
-
 export function responseOf(status: CronStatus, request: HttpRequest): CronResponse {
   const {
     id: name,
@@ -145,7 +130,7 @@ export function responseOf(status: CronStatus, request: HttpRequest): CronRespon
     missed,
     running: run,
     last,
-    state: stateOf(status),
+    state: findCronState(status),
     // A stack names files of the server, which are not for the read-only token.
     history: maySeeValues(request) ? history : history.map(({ stack: _stack, ...run }) => run),
     failures,

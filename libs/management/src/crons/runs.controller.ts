@@ -5,7 +5,7 @@ import { RUN_RESULTS, RunSearch } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { oneOf, parameter, wholeNumber } from '../http/input.js';
+import { flagOf, oneOf, parameter, wholeNumber } from '../http/input.js';
 import { badRequest } from '../http/problem.js';
 import { maySeeValues } from '../http/request-access.js';
 import { KEYS_PER_PAGE_MAX, RUN_CURSOR, RUN_PERIODS } from '../limits.js';
@@ -19,6 +19,8 @@ export interface RunsResponse extends RunCoverage {
   readonly runs: readonly ClusterRun[];
   /** Cursor of the next page; null on the last one. */
   readonly cursor: string | null;
+  /** How far back `search` or `givenUp` has looked, if it stopped before the page was full. The cursor goes on from there. */
+  readonly searchedSince?: number;
 }
 
 /** Response to `GET /cluster/runs/counts`. */
@@ -56,6 +58,8 @@ export class RunsController {
     const { runs, next, ...coverage } = await this.crons.listRuns({
       handler: parameter(request, 'handler'),
       name: parameter(request, 'name'),
+      search: parameter(request, 'search'),
+      givenUp: flagOf(request, 'givenUp'),
       result: oneOf(request, 'result', RUN_RESULTS),
       since: readTime(request, 'since'),
       until: readTime(request, 'until'),

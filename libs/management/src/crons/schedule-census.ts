@@ -1,8 +1,8 @@
 /** Counts the schedules in each state. No index knows these states, so the work has a bound, however many pages are open. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ClusterCrons } from '@nest-cluster/core';
-import type { Runtime } from '@nest-cluster/core/internal';
-import { stateOf, type CronResponse } from './crons.controller.js';
+import { findCronState, type Runtime } from '@nest-cluster/core/internal';
+import type { CronResponse } from './crons.controller.js';
 import { SCANNED_AT_ONCE, SCANNED_MAX } from './schedule-search.js';
 
 /** Response to `GET /cluster/schedules/counts`. */
@@ -56,7 +56,7 @@ export class ScheduleCensus {
         const page = await this.crons.listSchedules({ handler, after, limit: SCANNED_AT_ONCE });
         for (const status of page) {
           if (counted++ === SCANNED_MAX) return { total: Math.max(total, counted), states, isPartial: true };
-          states[stateOf(status)]++;
+          states[findCronState(status)]++;
         }
         after = page[SCANNED_AT_ONCE - 1]?.id;
         await nextTurn();

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus, type ScheduleHandlerStatus } from '@nest-cluster/core';
-import { JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { findCronState, JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { flagOf, nameOf, oneOf, pageOf, parameter } from '../http/input.js';
@@ -13,7 +13,7 @@ import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-opti
 import { Operation } from '../openapi/operation.js';
 import { scheduleOperations } from '../openapi/operations.js';
 import { encodeCursor } from '../paging/key-page.js';
-import { actionOf, responseOf, stateOf, type CronResponse } from './crons.controller.js';
+import { actionOf, responseOf, type CronResponse } from './crons.controller.js';
 import { ScheduleCensus } from './schedule-census.js';
 import { findSchedules, type FoundSchedules, type ScheduleSearch } from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
@@ -116,7 +116,7 @@ function searchOf(request: HttpRequest): ScheduleSearch {
   const state = oneOf(request, 'state', JOB_STATES);
   const search = parameter(request, 'search')?.toLowerCase() ?? '';
   const matches = (each: CronStatus): boolean =>
-    each.id.toLowerCase().includes(search) && (!state || stateOf(each) === state);
+    each.id.toLowerCase().includes(search) && (!state || findCronState(each) === state);
   return {
     ...pageOf(request),
     handler: parameter(request, 'handler'),

@@ -3,7 +3,20 @@ import { RUN_RESULTS } from '@nest-cluster/core/internal';
 import { KEY_CHARS_MAX, RUN_CURSOR, RUN_PERIODS } from '../limits.js';
 import type { Operations } from './operation.js';
 import { page } from './page-parameters.js';
-import { bounded, byDefault, choice, decimal, formed, list, object, orNull, text, whole } from './schema.js';
+import {
+  bounded,
+  byDefault,
+  choice,
+  decimal,
+  flag,
+  formed,
+  list,
+  object,
+  orNull,
+  text,
+  whole,
+  withOptional,
+} from './schema.js';
 
 const TIME = /^([1-9]\d{11,13}|2\d{3}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d))$/;
 const name = bounded(KEY_CHARS_MAX, 'the whole name of a schedule or a job');
@@ -11,20 +24,26 @@ const coverage = {
   keptSince: orNull(whole('no matching run since this time is missing; null without a history')),
   notKept: list(text('a job or handler that some node runs without keepRunsMs')),
 };
-const run = object({
-  handler: orNull(text('null for a job')),
-  name: text(),
-  result: choice(...RUN_RESULTS),
-  scheduledAt: decimal('milliseconds since 1970'),
-  startedAt: whole('milliseconds since 1970'),
-  durationMs: orNull(whole('null after a crash, or if nothing ran')),
-  node: orNull(text()),
-  attempt: whole('0 if nothing ran'),
-  missed: whole('number of missed ticks'),
-  error: orNull(text()),
-  stack: orNull(text('null for the read-only token')),
-  traceId: orNull(text()),
-});
+const run = withOptional(
+  object({
+    handler: orNull(text('null for a job')),
+    name: text(),
+    result: choice(...RUN_RESULTS),
+    scheduledAt: decimal('milliseconds since 1970'),
+    startedAt: whole('milliseconds since 1970'),
+    durationMs: orNull(whole('null after a crash, or if nothing ran')),
+    node: orNull(text()),
+    attempt: whole('0 if nothing ran'),
+    missed: whole('number of missed ticks'),
+    error: orNull(text()),
+    stack: orNull(text('null for the read-only token')),
+    traceId: orNull(text()),
+  }),
+  {
+    isGivenUp: flag('its tick gets no further attempt, and has not succeeded; missing if that is unknown'),
+    waitedMs: whole('the wait for its lock, permit or rate limit; missing if that is unknown'),
+  },
+);
 const step = object(Object.fromEntries(['at', ...RUN_RESULTS].map((field) => [field, whole()])));
 
 export const runOperations: Operations<'list' | 'count' | 'delete'> = {
@@ -33,6 +52,8 @@ export const runOperations: Operations<'list' | 'count' | 'delete'> = {
     query: {
       handler: bounded(KEY_CHARS_MAX, 'only those of this handler or job'),
       name,
+      search: text('a part of the name, or of handler/name'),
+      givenUp: flag('only the last row of each tick that was given up'),
       result: choice(...RUN_RESULTS),
       since: formed(TIME, text('the earliest start: milliseconds since 1970, or ISO 8601 with an offset')),
       until: formed(TIME, text('only those with an earlier start')),
@@ -41,7 +62,14 @@ export const runOperations: Operations<'list' | 'count' | 'delete'> = {
     },
     answer: {
       description: 'a page of runs',
-      schema: object({ runs: list(run), cursor: orNull(text('cursor of the next page')), ...coverage }),
+      schema: withOptional(
+        object({ runs: list(run), cursor: orNull(text('cursor of the next page')), ...coverage }),
+        {
+          searchedSince: whole(
+            'how far back search or givenUp has looked, if it stopped before the page was full',
+          ),
+        },
+      ),
     },
     errors: [503],
   },

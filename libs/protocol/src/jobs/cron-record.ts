@@ -69,6 +69,8 @@ export interface ScheduleDefinition {
   readonly data: string;
   /** The call had `if: 'absent'`, so it must not replace another schedule. */
   readonly keepsFirst?: boolean;
+  /** The span that made the schedule, as a W3C `traceparent`. No decision depends on it. */
+  readonly trace?: string;
 }
 
 /** A run that has begun, or is about to. Times are wall clock times in milliseconds since 1970. */
@@ -99,6 +101,8 @@ export interface CronRun {
   readonly lateWaits?: number;
   /** The schedule of the run was cancelled, and a new one has taken the name. */
   readonly isCancelled?: boolean;
+  /** The run was cancelled and the history of its name deleted, so it gets no row there. */
+  readonly isErased?: boolean;
   /** The schedule was replaced during the run. The run is then not repeated, unless it has replaced the schedule itself. */
   readonly isReplaced?: boolean;
   /** The new schedule has this tick too, so the run is repeated all the same. */
@@ -262,6 +266,8 @@ export interface RunEnd {
 export interface MethodCall {
   /** How long the call took, in milliseconds. */
   readonly durationMs: number;
+  /** How long it waited for its lock, permit or rate limit, in milliseconds. */
+  readonly waitedMs?: number;
   /** The id of the trace; null without tracing. */
   readonly traceId: string | null;
   /** The method was asked to stop, because its schedule was cancelled. */

@@ -1,5 +1,6 @@
 /** What a write of a record adds to the history of runs. Nothing here takes part in a decision. */
-import type { CronRecord, CronRun, JobChange, RunEnd, RunResult } from './cron-record.js';
+import type { CronRecord, CronRun, JobChange, JobPlan, RunEnd, RunResult } from './cron-record.js';
+import { isLastAttempt, isWithdrawn } from './decide.js';
 import { hasWaitNote } from './imposed-waits.js';
 
 /** What can become of work. */
@@ -29,6 +30,10 @@ export interface EndedRun {
   readonly stack: string | null;
   /** The id of its trace in OpenTelemetry. */
   readonly traceId: string | null;
+  /** Its tick has ended here without a success or a cancellation, and gets no further attempt. Missing if that is unknown, as in rows of 0.5. */
+  readonly isGivenUp?: boolean;
+  /** How long the attempt waited for the lock, permit or rate limit of its method, in milliseconds. Missing if that is unknown. */
+  readonly waitedMs?: number;
 }
 
 /** The other results are no attempts. */
@@ -45,38 +50,110 @@ export function describeAttempt(end: Omit<RunEnd, 'endedAt'>, isCancelled = fals
   const result = ATTEMPT_RESULTS[end.result];
   if (result === undefined || call === undefined) return undefined;
   const { durationMs, traceId } = call;
+  const refusedAt = run.postponedTo === undefined ? run.postponedAt : undefined;
+  const waitedMs = Math.round((call.waitedMs ?? 0) + Math.max(0, run.startedAt - (refusedAt ?? Infinity)));
   const claimed = describeClaim(run, isCancelled || call.isCancelled ? 'cancelled' : result);
-  return Object.assign(claimed, { durationMs, error, stack, traceId });
+  return Object.assign(claimed, { durationMs, error, stack, traceId, waitedMs });
 }
 
-/** The runs that end when a node writes its result into this record. */
-export function runsOfEnd(record: CronRecord | undefined, end: RunEnd): readonly EndedRun[] {
+/** The runs that end when a node writes its result into this record. `next`: the result of `ended()`. */
+export function runsOfEnd(
+  record: CronRecord | undefined,
+  end: RunEnd,
+  next: CronRecord | null | undefined,
+  plan: JobPlan | undefined,
+): readonly EndedRun[] {
   const isCancelled = record !== undefined && hasCancelledRun(record) && isSameClaim(record.run, end.run);
   const attempt = describeAttempt(end, isCancelled);
-  if (attempt) return [attempt];
+  if (attempt)
+    return [
+      next === null
+        ? Object.assign(attempt, { isGivenUp: false })
+        : withTickEnd(attempt, next ?? record, plan),
+    ];
   return isCancelled ? [describeUnbegun('cancelled', end.run.scheduledAt, end.endedAt)] : [];
 }
 
 /** The runs that end with a decision about this record. */
-export function runsOfDecision(before: CronRecord | undefined, change: JobChange): readonly EndedRun[] {
+export function runsOfDecision(
+  before: CronRecord | undefined,
+  change: JobChange,
+  plan: JobPlan | undefined,
+): readonly EndedRun[] {
   const { missed, record } = change;
   const runs: EndedRun[] = [];
+  const open = before?.run;
+  const isGivenUp = Boolean(
+    before &&
+    open?.attempt &&
+    record?.run === null &&
+    (change.interrupted ?? missed) &&
+    !hasCancelledRun(before),
+  );
   if (
     before?.run?.owner &&
     !isSameClaim(record?.run, before.run) &&
     (hasCancelledRun(before) || !hasWaitNote(before.run))
   )
-    runs.push(describeClaim(before.run, hasCancelledRun(before) ? 'cancelled' : 'interrupted'));
+    runs.push({
+      ...describeClaim(before.run, hasCancelledRun(before) ? 'cancelled' : 'interrupted'),
+      isGivenUp,
+    });
+  // The row of the last attempt has promised another one, for which it is now too late.
+  else if (before && open && isGivenUp && !missed && !isPastLastAttempt(before, open, plan))
+    runs.push({
+      ...describeUnbegun('interrupted', open.scheduledAt, record?.last?.endedAt ?? open.startedAt),
+      isGivenUp,
+    });
   // A repeated report has the same times, so it adds nothing.
-  if (missed) runs.push({ ...describeUnbegun('missed', missed.since, missed.since), missed: missed.count });
+  if (missed)
+    runs.push({ ...describeUnbegun('missed', missed.since, missed.since), missed: missed.count, isGivenUp });
   return runs;
 }
 
 /** The runs that end when a call deletes this record. */
 export function runsOfDeletion({ run, nextAt, definition }: CronRecord, now: number): readonly EndedRun[] {
   if (definition === undefined) return [];
-  if (run?.owner) return [describeClaim(run, 'cancelled')];
+  if (run?.owner) return run.isErased ? [] : [describeClaim(run, 'cancelled')];
   return [describeUnbegun('cancelled', run?.scheduledAt ?? nextAt ?? definition.at ?? now, now)];
+}
+
+/** Adds whether the tick was given up with this attempt, if the record still has the attempt. */
+export function withTickEnd(ended: EndedRun, record: CronRecord | undefined, plan?: JobPlan): EndedRun {
+  if (ended.isGivenUp !== undefined || record === undefined) return ended;
+  const { history = [], run } = record;
+  const { scheduledAt, startedAt, attempt } = ended;
+  const ofTick = history.filter((past) => past.scheduledAt === scheduledAt);
+  const at = ofTick.findIndex(
+    (past) => past.attempt === attempt && Math.floor(past.startedAt ?? 0) === startedAt,
+  );
+  if (at < 0) return ended;
+  const hasGoneOn =
+    (ofTick[at - 1]?.attempt ?? 0) > attempt ||
+    (at === 0 && run === null && record.last?.scheduledAt === scheduledAt && record.last.result === 'done');
+  const goesOn =
+    run?.scheduledAt === scheduledAt &&
+    (run.attempt > attempt || (run.owner === null && !isPastLastAttempt(record, run, plan)));
+  return { ...ended, isGivenUp: !hasGoneOn && !goesOn };
+}
+
+/** Whether the next decision gives up this run, which its node has left. */
+function isPastLastAttempt(record: CronRecord, run: CronRun, plan: JobPlan | undefined): boolean {
+  return (
+    run.retryAt === undefined &&
+    (isWithdrawn(record, run) || (plan !== undefined && isLastAttempt(plan, run)))
+  );
+}
+
+/** The record whose cancelled run will get no row. Undefined if it has no such run. */
+export function withErasedRun(record: CronRecord | undefined): CronRecord | undefined {
+  if (!record?.run?.owner || !hasCancelledRun(record)) return undefined;
+  return { ...record, run: { ...record.run, isErased: true } };
+}
+
+/** Those of the runs that the history gets from a change of this record. */
+export function omitErased(record: CronRecord | undefined, runs: readonly EndedRun[]): readonly EndedRun[] {
+  return record?.run?.isErased ? runs.filter(({ result }) => result !== 'cancelled') : runs;
 }
 
 /** An attempt of which only the claim is known. */
@@ -95,6 +172,7 @@ export function describeClaim(
     error: null,
     stack: null,
     traceId: null,
+    isGivenUp: result === 'failed' || result === 'interrupted' ? undefined : false,
   };
 }
 

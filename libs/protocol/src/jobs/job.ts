@@ -14,7 +14,7 @@
  * or else in `idle`. A decision that gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
-import { runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
+import { omitErased, runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
 import {
   decide,
   ended,
@@ -172,7 +172,7 @@ class Job implements JobMachine {
   private propose(change: JobChange, register: JobRegister | undefined, owner: string): State {
     const { record, missed, interrupted, claim } = change;
     const lost = missed ? { missed } : interrupted && !claim && { interrupted };
-    const runs = runsOfDecision(register?.record, change);
+    const runs = runsOfDecision(register?.record, change, change.interrupted && this.planOf(register));
     this.write(
       record && lost ? { ...record, report: { ...lost, owner, at: this.now.wall } } : record,
       register,
@@ -240,8 +240,9 @@ class Job implements JobMachine {
 
   /** Writes the result of the run. Another node may have recorded the run as interrupted by then. */
   private recordResult(end: RunEnd, register: JobRegister | undefined): State {
-    const record = register && ended(register.record, end, this.planOf(register));
-    const runs = runsOfEnd(register?.record, end);
+    const plan = register && this.planOf(register);
+    const record = register && ended(register.record, end, plan);
+    const runs = runsOfEnd(register?.record, end, record, plan);
     if (record === undefined && runs.length > 0) this.effects.push({ type: 'outdated', runs });
     if (register === undefined || record === undefined) return this.decideNext(register);
     this.write(record, register, true, runs);
@@ -262,7 +263,13 @@ class Job implements JobMachine {
     isResult: boolean,
     runs: readonly EndedRun[] = [],
   ): void {
-    this.effects.push({ type: 'write', record, revision: register?.revision, isResult, runs });
+    this.effects.push({
+      type: 'write',
+      record,
+      revision: register?.revision,
+      isResult,
+      runs: omitErased(register?.record, runs),
+    });
   }
 }
 

@@ -12,6 +12,7 @@ import {
   type ScheduleCallOptions,
   type ScheduleHandlerStatus,
   type ScheduleQuery,
+  type ScheduleStatus,
   type ScheduleTransactionOptions,
 } from '@nest-cluster/core';
 import {
@@ -68,10 +69,17 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
   readonly paused = new Set<string>();
   readonly #made = new Map<string, Made>();
 
-  get schedules(): CronStatus[] {
-    return Array.from(this.#made.values(), (made) => {
+  get schedules(): ScheduleStatus[] {
+    return Array.from(this.#made.values(), (made): ScheduleStatus => {
       const isPaused = this.paused.has(made.id) || this.paused.has(`${made.handler}/*`);
-      return { ...NEVER_RUN, ...made, data: made.data?.copy(), isPaused, next: isPaused ? null : made.next };
+      return {
+        ...NEVER_RUN,
+        ...made,
+        data: made.data?.copy(),
+        isPaused,
+        state: isPaused ? 'paused' : 'scheduled',
+        next: isPaused ? null : made.next,
+      };
     }).sort((one, other) => (one.id < other.id ? -1 : 1));
   }
 
@@ -165,6 +173,11 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
 
   async listSchedules(query: ScheduleQuery = {}): Promise<CronStatus[]> {
     return this.list(query);
+  }
+
+  async getSchedule(handler: string, name: string): Promise<ScheduleStatus | undefined> {
+    checkNames(handler, name);
+    return this.schedules.find(({ id }) => id === `${handler}/${name}`);
   }
 
   handlers(): ScheduleHandlerStatus[] {

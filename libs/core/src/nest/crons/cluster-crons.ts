@@ -22,18 +22,32 @@ import { BulkCalls } from './bulk-calls.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
   type ScheduleTransactionOptions,
+  checkNames,
   whole,
   type ClusterSchedule,
   type ScheduleCallOptions,
 } from './declaring/job-options.js';
 import type { HandlerOf, JobOrSchedule, ScheduleOf } from './declaring/typed-schedules.js';
 import { readRunQuery, type RunPage, type RunQuery } from './history/cluster-run.js';
+import { RunEraser } from './history/run-eraser.js';
 import { RunSearch } from './history/run-search.js';
 import { JobPlacement } from './placing/job-placement.js';
 import { RecordCache } from './storing/record-cache.js';
-import { JobStatus, type CronStatus, type ScheduleHandlerStatus } from './reporting/job-status.js';
+import {
+  JobStatus,
+  type CronStatus,
+  type ScheduleHandlerStatus,
+  type ScheduleStatus,
+} from './reporting/job-status.js';
 import { LeaderCrons } from './reporting/leader-crons.js';
-import { type Change, idOf, keyOf, methodKeyOf, handlerKeyOf } from './storing/keys-and-encoding.js';
+import {
+  type Change,
+  idOf,
+  keyOf,
+  methodKeyOf,
+  handlerKeyOf,
+  scheduleKeyOf,
+} from './storing/keys-and-encoding.js';
 import { readFormerInstants } from './timing/recurrence.js';
 import { LocalNode } from '../node/local-node.js';
 
@@ -90,6 +104,7 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(RUNTIME) runtime: Runtime,
     @Inject(RunSearch) private readonly history: RunSearch,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
+    @Inject(RunEraser) private readonly eraser: RunEraser,
   ) {
     this.turn = new TurnBudget(runtime);
     this.writer = new CallWriter(
@@ -127,12 +142,21 @@ export class ClusterCrons<Schedules = unknown> {
     return this.turn.run(async () => this.status.listSchedules(...readQuery('crons.listSchedules()', query)));
   }
 
+  /** One schedule with its `state`. Undefined if there is none, as after its only tick has succeeded. */
+  getSchedule(handler: HandlerOf<Schedules>, name: string): Promise<ScheduleStatus | undefined> {
+    return this.turn.run(async () => {
+      checkNames(handler, name);
+      const key = scheduleKeyOf(handler, name);
+      return this.writer.repeatAtStart(key, () => this.status.readSchedule(key));
+    });
+  }
+
   /** A page of the past runs of the jobs and handlers with `keepRunsMs`. A missing run proves nothing before its `keptSince`. */
   listRuns(query: RunQuery = {}): Promise<RunPage> {
     return this.turn.run(async () => this.history.listRuns(readRunQuery(query)));
   }
 
-  /** Deletes the past runs of a job or a schedule from the history. Resolves with their number. */
+  /** Deletes the past runs of a job or a schedule from the history, and resolves with their number. A cancelled run that is still ending gets no row. */
   deleteRuns(...names: JobOrSchedule<Schedules>): Promise<number>;
   deleteRuns(name: string, schedule?: string): Promise<number> {
     return this.turn.run(async () => {
@@ -141,7 +165,7 @@ export class ClusterCrons<Schedules = unknown> {
           'CLUSTER_KEY_INVALID',
           `${name} is a handler; pass the name of its schedule, too`,
         );
-      return this.history.deleteRuns(recordKeyOf(name, schedule));
+      return this.eraser.deleteRuns(recordKeyOf(name, schedule));
     });
   }
 

@@ -17,6 +17,7 @@ import { RunLogAccess } from './history/run-log-access.js';
 import { RunKeeper } from './history/run-keeper.js';
 import { RunWriters } from './history/run-writers.js';
 import { RunSearch } from './history/run-search.js';
+import { RunEraser } from './history/run-eraser.js';
 import { RunPruner } from './history/run-pruner.js';
 import { HistoryUpkeep } from './history/history-upkeep.js';
 import { WaitRecorder } from './reporting/wait-recorder.js';
@@ -40,6 +41,7 @@ export const CRONS: Feature = {
     { provide: RUN_HISTORY, useExisting: RunKeeper },
     RunWriters,
     RunSearch,
+    RunEraser,
     RunPruner,
     HistoryUpkeep,
   ],

@@ -70,6 +70,22 @@ export function readMs(name: string, value: unknown): number {
   return ms ?? NaN;
 }
 
+/** People think of a history in days and months. Returns a line for the log if the value looks like that, and means less. */
+export function explainShortHistory(name: string, value: unknown): string | undefined {
+  const ms = numberOf(value) ?? 0;
+  if (ms > 0 && ms < 60_000)
+    return `${name} has no unit, so it is read as milliseconds; write 30d for 30 days`;
+  return namesMonths(value)
+    ? `${name} has the unit M, which is read as minutes; write m for minutes, or 30d for a month`
+    : undefined;
+}
+
+/** Logs that line once. `readMs` does so for months. */
+export function noteShortHistory(name: string, value: unknown): void {
+  const line = explainShortHistory(name, value);
+  if (line && !namesMonths(value) && isNew(line)) logger.warn(line);
+}
+
 /** Throws unless the option is a duration within these bounds. */
 export function checkedMs(name: string, value: unknown, min: number, max: number): number {
   const ms = readMs(name, value);

@@ -22,6 +22,7 @@ import type {
   StoreLimits,
   StrategySource,
 } from './cluster-options.js';
+import { explainShortHistory } from './call-options.js';
 import { DEFAULTS } from './defaults.js';
 import { defaultClusterName, defaultNodeName, everyAddress, isName, NAME_RULE } from './node-address.js';
 import { describeProblems, type OptionReader } from './option-reader.js';
@@ -175,12 +176,7 @@ export function readOptions(
     name: reader.text(reader.at('name', 'CLUSTER_NODE_NAME'), NAME_RULE, isName, undefined),
     role,
     holdWork: reader.flag(reader.at('holdWork', 'CLUSTER_HOLD_WORK'), false),
-    keepRunsMs: reader.integer(
-      reader.at('keepRunsMs', 'CLUSTER_KEEP_RUNS_MS'),
-      0,
-      Number.MAX_SAFE_INTEGER,
-      0,
-    ),
+    keepRunsMs: readKeepRunsMs(reader),
     singleHost,
     isSingleHostKnown:
       singleHost && reader.given(reader.at('singleHost', 'CLUSTER_SINGLE_HOST')) !== undefined,
@@ -369,4 +365,15 @@ function readWaitForQuorum(reader: OptionReader, role: ResolvedOptions['role']):
     accept,
     role === 'client' ? DEFAULTS.clientWaitMs : DEFAULTS.waitForQuorum,
   );
+}
+
+function readKeepRunsMs(reader: OptionReader): number {
+  const setting = reader.at('keepRunsMs', 'CLUSTER_KEEP_RUNS_MS');
+  const line = explainShortHistory('keepRunsMs (CLUSTER_KEEP_RUNS_MS)', reader.given(setting));
+  if (line) reader.note(line);
+  const accept = (value: unknown): number | undefined => {
+    const ms = numberOf(value, 'milliseconds') ?? -1;
+    return ms >= 0 && Number.isSafeInteger(ms) ? ms : undefined;
+  };
+  return reader.read(setting, 'a whole number of milliseconds, or a fixed time such as 30d', accept, 0);
 }

@@ -9,7 +9,7 @@ import {
 } from '@nest-cluster/protocol';
 import { checkKey } from '../../../planes/index.js';
 import { choiceOf, flagOf, namesMonths, numberOf, unquoted } from '../../../ports/typed-value.js';
-import { invalidOption, isUnset, noteUnknown, readMs } from '../../options/call-options.js';
+import { invalidOption, isUnset, noteShortHistory, noteUnknown, readMs } from '../../options/call-options.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
@@ -412,6 +412,7 @@ function runSettingsOf(
   const isDisabled = isUnset(options.disabled) ? false : flagOf(options.disabled);
   if (isDisabled === undefined)
     throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
+  noteShortHistory(`keepRunsMs of ${whose}`, options.keepRunsMs);
   return {
     rules,
     isDisabled,

@@ -2,7 +2,7 @@
 import { RUN_RESULTS, STORE_DEFAULTS, type EndedRun, type EndedRunResult } from '@nest-cluster/protocol';
 import { checkKey } from '../../../planes/index.js';
 import { firstRunIdAt } from '../../../ports/run-log.js';
-import { invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
+import { flagOption, invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
 import { choice, instantOf, whole } from '../declaring/job-options.js';
 
 /** A row of the history: an attempt that has ended, or work that was cancelled or missed. */
@@ -19,6 +19,10 @@ export interface RunQuery {
   readonly handler?: string | undefined;
   /** The whole name of a schedule, or of a job. */
   readonly name?: string | undefined;
+  /** A part of the name, or of `handler/name`, in upper or lower case. See `searchedSince`. */
+  readonly search?: string | undefined;
+  /** Only the last row of each tick that was given up, whatever its result. See `searchedSince`. */
+  readonly givenUp?: boolean | undefined;
   /** What became of the runs. */
   readonly result?: EndedRunResult | undefined;
   /** The earliest `startedAt`: a `Date`, milliseconds since 1970, or an ISO string with an offset. */
@@ -45,6 +49,8 @@ export interface RunPage extends RunCoverage {
   readonly runs: readonly ClusterRun[];
   /** Pass it as `after` for the next page. Null on the last one. */
   readonly next: string | null;
+  /** `search` and `givenUp` look at about 10,000 runs for a page. If that did not fill it, this is how far back they got, and `next` goes on. */
+  readonly searchedSince?: number;
 }
 
 /**
@@ -74,6 +80,8 @@ declare module '../../events/cluster-event.js' {
 export interface RunFilter {
   readonly handler: string | undefined;
   readonly name: string | undefined;
+  readonly search: string;
+  readonly givenUp: boolean;
   readonly results: readonly EndedRunResult[];
   readonly from: string;
   readonly before: string;
@@ -89,17 +97,33 @@ const CALL = 'crons.listRuns()';
 export function readRunQuery(query: RunQuery): RunFilter {
   if (typeof query !== 'object' || query === null)
     throw invalidOption(`the query of ${CALL}`, query, 'an object such as { handler, name }');
-  noteUnknown(CALL, query, ['handler', 'name', 'result', 'since', 'until', 'after', 'limit']);
+  noteUnknown(CALL, query, [
+    'handler',
+    'name',
+    'search',
+    'givenUp',
+    'result',
+    'since',
+    'until',
+    'after',
+    'limit',
+  ]);
   const { result, after } = query;
   const [handler, name] = [query.handler ?? undefined, query.name ?? undefined];
   for (const key of [handler, name]) if (key !== undefined) checkKey(key, STORE_DEFAULTS.keyBytesMax);
   if (after && !RUN_CURSOR.test(after))
     throw invalidOption(`after of ${CALL}`, after, 'the next of the page before');
+  const search = query.search ?? '';
+  if (typeof search !== 'string') throw invalidOption(`search of ${CALL}`, search, 'a part of a name');
+  const givenUp = flagOption(`givenUp of ${CALL}`, query.givenUp, false);
+  const results = isUnset(result) ? RUN_RESULTS : [choice(`result of ${CALL}`, result, RUN_RESULTS)];
   const until = readTime('until', query.until) ?? ALL_TIMES.before;
   return {
     handler,
     name,
-    results: isUnset(result) ? RUN_RESULTS : [choice(`result of ${CALL}`, result, RUN_RESULTS)],
+    search: search.toLowerCase(),
+    givenUp,
+    results: results.filter((each) => !givenUp || (each !== 'done' && each !== 'cancelled')),
     from: readTime('since', query.since) ?? ALL_TIMES.from,
     before: after && after < until ? after : until,
     limit: whole(`limit of ${CALL}`, query.limit, 1, 1_000) ?? 100,

@@ -1,4 +1,5 @@
 /** What all nodes know about the history of one job or handler. It includes the recent runs that no `RunLog` has taken. */
+import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { RUN_RESULTS, type EndedRunResult } from '@nest-cluster/protocol';
 import type { ClusterRun } from './cluster-run.js';
@@ -16,6 +17,8 @@ export interface MethodHistory {
   readonly renamedUntil?: number;
   /** Earlier runs may be missing, whatever their age. */
   readonly since: ByResult<number>;
+  /** The hashes of the names that were deleted last. Their earlier runs may still be on their way from another node. */
+  readonly erased?: readonly (readonly [name: string, before: number])[];
   /** Compressed lines, because the errors of a method repeat. */
   readonly recent: ByResult<Uint8Array>;
 }
@@ -23,6 +26,7 @@ export interface MethodHistory {
 /** Each result has limits of its own, so successes push out no failures. Each change sends all these bytes to each node. */
 const RECENT_MAX = 100;
 const BYTES_MAX = { done: 8_192, failed: 24_576, interrupted: 4_096, cancelled: 4_096, missed: 4_096 };
+const ERASED_MAX = 200;
 const INFLATED_BYTES_MAX = 2 * 1_024 * 1_024;
 
 export function createHistory(method: string, keepMs: number, since: number): MethodHistory {
@@ -70,7 +74,32 @@ export function listRecent(
 }
 
 export function withRuns(history: MethodHistory, runs: readonly ClusterRun[]): MethodHistory {
-  return runs.length === 0 ? history : replaceRecent(history, [...listRecent(history), ...runs]);
+  const added = runs.filter((run) => !isErased(history, run));
+  return added.length === 0 ? history : replaceRecent(history, [...listRecent(history), ...added]);
+}
+
+export function withErasure(history: MethodHistory, name: string, before: number): MethodHistory {
+  return {
+    ...history,
+    erased: [[hashName(name), before] as const, ...(history.erased ?? [])].slice(0, ERASED_MAX),
+  };
+}
+
+export function isErased(history: MethodHistory | undefined, { name, startedAt }: ClusterRun): boolean {
+  const hashed = history?.erased && hashName(name);
+  return history?.erased?.some(([each, before]) => each === hashed && startedAt < before) ?? false;
+}
+
+/** The history without the runs and the erasures that are older than its `keepMs`. */
+export function withoutExpired(history: MethodHistory, now: number): MethodHistory {
+  const oldest = now - history.keepMs;
+  const erased = history.erased?.filter(([, before]) => before >= oldest);
+  const next = withoutRuns(history, ({ startedAt }) => startedAt < oldest);
+  return erased?.length === history.erased?.length ? next : { ...next, erased };
+}
+
+function hashName(name: string): string {
+  return hash('sha1', name, 'base64url').slice(0, 8);
 }
 
 export function withoutRuns(history: MethodHistory, matches: (run: ClusterRun) => boolean): MethodHistory {

@@ -58,6 +58,11 @@ export class RunCatalog {
     await this.store.read(WRITERS_KEY);
   }
 
+  /** Like `find`, but asks the store. */
+  async read(method: string): Promise<MethodHistory | undefined> {
+    return readHistory(await this.store.read(keyOfHistory(method)));
+  }
+
   change(method: string, change: Change<MethodHistory>): Promise<void> {
     return this.changeEntry(keyOfHistory(method), readHistory, change);
   }

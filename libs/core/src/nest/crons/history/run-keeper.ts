@@ -3,8 +3,8 @@
  * it: the write of its indexed schedule, the log of the engine, or the recent runs in the catalog.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { runsOfDeletion, type CronRecord, type EndedRun } from '@nest-cluster/protocol';
-import type { RunRow } from '../../../ports/run-log.js';
+import { RUN_RESULTS, runsOfDeletion, type CronRecord, type EndedRun } from '@nest-cluster/protocol';
+import { firstRunIdAt, type RunRow } from '../../../ports/run-log.js';
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
@@ -13,13 +13,13 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { Written } from '../storing/record-store.js';
-import { methodKeyOf } from '../storing/keys-and-encoding.js';
+import { isScheduleKey, methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { RunHistory } from '../storing/run-history.js';
 import type { ClusterRun } from './cluster-run.js';
-import { createHistory, withGap, withRuns, type MethodHistory } from './method-history.js';
+import { createHistory, isErased, withGap, withRuns, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunLogAccess } from './run-log-access.js';
-import { mergeRuns, methodOfRun, nameRun, rowOfRun } from './run-rows.js';
+import { isPartialReport, laneOf, mergeRuns, methodOfRun, nameRun, rowOfRun } from './run-rows.js';
 
 /** Least time between two writes of waiting runs, in milliseconds. */
 const FLUSH_MS = 1_000;
@@ -127,8 +127,12 @@ export class RunKeeper implements RunHistory {
       this.nextFlush = undefined;
       if (!this.hasWaiting) return;
       this.flushedAt = this.runtime.mono();
-      await this.appendWaiting();
-      await Promise.all(Array.from(this.waiting, ([method, waiting]) => this.storeRecent(method, waiting)));
+      const isAppended = await this.appendWaiting();
+      await Promise.all(
+        Array.from(this.waiting, ([method, waiting]) =>
+          this.storeRecent(method, waiting, isAppended ? [] : [...waiting.runs]),
+        ),
+      );
       if (this.hasWaiting) this.scheduleFlush();
     });
     return this.nextFlush;
@@ -189,22 +193,42 @@ export class RunKeeper implements RunHistory {
     );
   }
 
-  private async appendWaiting(): Promise<void> {
-    const findNext = (): ClusterRun[] | undefined =>
-      [...this.waiting.values()].find(({ runs }) => runs.length > 0)?.runs;
+  /** Resolves with true if the log has taken the runs. Those that end meanwhile wait, or this would never end on a slow engine. */
+  private async appendWaiting(): Promise<boolean> {
+    if (!this.log.isInUse) return false;
+    const all = [...this.waiting.values()].flatMap(({ runs }) => runs);
     try {
-      for (let runs = findNext(); runs && this.log.isInUse; runs = findNext()) {
-        const batch = runs.slice(0, BATCH_MAX);
-        await this.log.append(mergeRuns(batch).map(([, run]) => rowOfRun(run)));
-        runs.splice(0, batch.length);
+      for (let at = 0; at < all.length; at += BATCH_MAX) {
+        const batch = all.slice(at, at + BATCH_MAX);
+        const rows = await this.prepareRows(batch);
+        if (rows.length > 0) await this.log.append(rows);
+        for (const run of batch) this.waiting.get(methodOfRun(run))?.runs.shift();
       }
+      return true;
     } catch (error) {
       this.raiseWarning(`all work goes on, but only its latest runs are kept, because ${messageOf(error)}`);
+      return false;
     }
   }
 
-  private async storeRecent(method: string, waiting: Waiting): Promise<void> {
-    const [runs, gapBefore] = [[...waiting.runs], waiting.gapBefore];
+  /** A report may come late, after another node has reported the attempt, or has deleted its name. */
+  private async prepareRows(batch: readonly ClusterRun[]): Promise<RunRow[]> {
+    let runs = batch;
+    for (const method of new Set(batch.map(methodOfRun).filter(isScheduleKey))) {
+      const history = await this.catalog.read(method);
+      runs = runs.filter((run) => methodOfRun(run) !== method || !isErased(history, run));
+    }
+    const stored: ClusterRun[] = [];
+    for (const run of runs.filter(isPartialReport)) {
+      const lanes = RUN_RESULTS.map((result) => laneOf(methodOfRun(run), result));
+      const [from, before] = [firstRunIdAt(run.startedAt), firstRunIdAt(run.startedAt + 1)];
+      stored.push(...(await this.log.readRuns({ lanes, name: run.name, from, before, limit: BATCH_MAX })));
+    }
+    return mergeRuns([...stored, ...runs]).map(([, run]) => rowOfRun(run));
+  }
+
+  private async storeRecent(method: string, waiting: Waiting, runs: readonly ClusterRun[]): Promise<void> {
+    const { gapBefore } = waiting;
     try {
       await this.changeHistory(method, (history) => withGap(withRuns(history, runs), gapBefore));
     } catch (error) {

@@ -2,13 +2,14 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { answerWithin } from '../../../ports/abort.js';
-import { RUN_ID_CHARS, type RunLog, type RunRow } from '../../../ports/run-log.js';
+import { RUN_ID_CHARS, type RunLog, type RunPageQuery, type RunRow } from '../../../ports/run-log.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { LocalNode } from '../../node/local-node.js';
 import { RUNTIME } from '../../tokens.js';
 import { IndexedSchedules } from '../storing/indexed/indexed-schedules.js';
-import { ALL_TIMES } from './cluster-run.js';
+import { ALL_TIMES, type ClusterRun } from './cluster-run.js';
+import { decodeRun, encodeName } from './run-rows.js';
 
 type Request<Answer> = (log: RunLog, signal: AbortSignal) => Promise<Answer>;
 
@@ -44,6 +45,13 @@ export class RunLogAccess {
         cause,
       });
     }
+  }
+
+  /** The `name` of the query is not encoded. */
+  async readRuns({ name, lanes, from, before, limit }: RunPageQuery): Promise<ClusterRun[]> {
+    const query = { name: name && encodeName(name), lanes, from, before, limit };
+    const rows = lanes.length > 0 ? await this.ask((log, signal) => log.page(query, signal)) : [];
+    return (rows ?? []).map((bytes) => decodeRun(Buffer.from(bytes).toString()));
   }
 
   /** A fail-over may lose these rows and nothing else, so a witness follows them (H2). */

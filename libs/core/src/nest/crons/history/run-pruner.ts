@@ -7,7 +7,7 @@ import { HISTORY_SHARES } from '../../store/giving-way.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
 import { ALL_TIMES } from './cluster-run.js';
-import { listRecent, withGap, withoutRuns, type MethodHistory } from './method-history.js';
+import { listRecent, withGap, withoutExpired, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunLogAccess } from './run-log-access.js';
 import { laneOf } from './run-rows.js';
@@ -35,11 +35,7 @@ export class RunPruner {
     for (const method of this.cutAt.keys()) if (catalog.find(method) === undefined) this.cutAt.delete(method);
     // The recent runs come first, because they must also go while the log fails.
     for (const { method } of catalog.list())
-      await catalog.change(
-        method,
-        (history) =>
-          history && withoutRuns(history, ({ startedAt }) => startedAt < clock.now() - history.keepMs),
-      );
+      await catalog.change(method, (history) => history && withoutExpired(history, clock.now()));
     for (const { method } of catalog.list()) {
       const history = catalog.find(method);
       if (history === undefined || !goesOn()) continue;

@@ -5,6 +5,8 @@ import { firstRunIdAt, type RunRow } from '../../../ports/run-log.js';
 import { handlerKeyOf, idOf, isScheduleKey, keyOf, methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { ClusterRun } from './cluster-run.js';
 
+/** Nodes of 0.5 write rows without these, and remove them from the recent runs. */
+const OPTIONAL: readonly (keyof ClusterRun)[] = ['isGivenUp', 'waitedMs'];
 const FIELDS = [
   'handler',
   'name',
@@ -18,6 +20,7 @@ const FIELDS = [
   'error',
   'stack',
   'traceId',
+  ...OPTIONAL,
 ] as const satisfies readonly (keyof ClusterRun)[];
 
 /** `key`: that of the record. */
@@ -79,7 +82,10 @@ export function encodeRun(run: ClusterRun): string {
 
 export function decodeRun(text: string): ClusterRun {
   const values = JSON.parse(text) as readonly unknown[];
-  return Object.fromEntries(FIELDS.map((field, at) => [field, values[at]])) as unknown as ClusterRun;
+  const entries = FIELDS.map((field, at) => [field, values[at] ?? null] as const);
+  return Object.fromEntries(
+    entries.filter(([field, value]) => value !== null || !OPTIONAL.includes(field)),
+  ) as unknown as ClusterRun;
 }
 
 /** One report of each attempt with its id, the latest first. */
@@ -87,9 +93,25 @@ export function mergeRuns(runs: Iterable<ClusterRun>): (readonly [id: string, ru
   const byId = new Map<string, ClusterRun>();
   for (const run of runs) {
     const id = idOfRun(run);
-    if (isMeasured(run) || !byId.has(id)) byId.set(id, run);
+    const known = byId.get(id);
+    if (known === undefined) byId.set(id, run);
+    else byId.set(id, isMeasured(run) ? joinReports(run, known) : joinReports(known, run));
   }
   return [...byId].sort(([one], [other]) => (one < other ? 1 : -1));
+}
+
+/** A node that was cut off knows how its method ended, but not what became of the tick meanwhile. */
+function joinReports(better: ClusterRun, other: ClusterRun): ClusterRun {
+  if (better.result === 'done') return better;
+  if (other.result === 'cancelled') return { ...better, result: 'cancelled', isGivenUp: false };
+  return better.isGivenUp === undefined && other.isGivenUp !== undefined
+    ? { ...better, isGivenUp: other.isGivenUp }
+    : better;
+}
+
+/** Whether this report and a stored one of the same attempt may each know something that the other does not. */
+export function isPartialReport(run: ClusterRun): boolean {
+  return isMeasured(run) ? run.isGivenUp === undefined : run.isGivenUp === true;
 }
 
 /** The node that ran an attempt corrects another one that has given it up. */

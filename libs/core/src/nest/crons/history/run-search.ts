@@ -1,18 +1,21 @@
 /** Answers questions about past runs from the log of the engine and the catalog, and says since when an answer is complete (H2). */
 import { Inject, Injectable } from '@nestjs/common';
-import { isEnabled, RUN_RESULTS, type EndedRunResult } from '@nest-cluster/protocol';
+import { ClusterError, isEnabled, RUN_RESULTS, type EndedRunResult } from '@nest-cluster/protocol';
 import { firstRunIdAt } from '../../../ports/run-log.js';
+import type { Runtime } from '../../../ports/runtime.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { StoreAccess } from '../../store/store-access.js';
+import { RUNTIME } from '../../tokens.js';
+import { within } from '../../with-timeout.js';
 import { JobPlacement } from '../placing/job-placement.js';
-import { idOf, isScheduleKey, methodKeyOf } from '../storing/keys-and-encoding.js';
-import type { RunCoverage, RunFilter, RunPage } from './cluster-run.js';
-import { listRecent, withGap, withoutRuns, type MethodHistory } from './method-history.js';
+import { idOf, isScheduleKey, keyOf } from '../storing/keys-and-encoding.js';
+import type { ClusterRun, RunCoverage, RunFilter, RunPage } from './cluster-run.js';
+import { listRecent, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunKeeper } from './run-keeper.js';
 import { RunLogAccess } from './run-log-access.js';
-import { decodeRun, encodeName, laneOf, mergeRuns } from './run-rows.js';
+import { idOfRun, laneOf, mergeRuns } from './run-rows.js';
 import { RunWriters } from './run-writers.js';
 
 /** The numbers of runs with each result that began in one step of time. */
@@ -27,6 +30,12 @@ export interface RunCounts extends RunCoverage {
 
 type Scope = Pick<RunFilter, 'handler' | 'name' | 'results'>;
 
+const DEADLINE_MS = 25_000;
+/** A condition that no index knows reads so many runs at once, and ends after so many runs or milliseconds. */
+const SCAN = { step: 500, runs: 10_000, ms: 5_000 };
+/** So many runs of one name, or of some lanes, are cheap to read. */
+const FEW = { ofName: 100, ofLanes: 2_000 };
+
 @Injectable()
 export class RunSearch {
   constructor(
@@ -38,29 +47,95 @@ export class RunSearch {
     @Inject(StoreAccess) private readonly store: StoreAccess,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
-  async listRuns(filter: RunFilter): Promise<RunPage> {
-    const { name, results, from, before, limit } = filter;
+  listRuns(filter: RunFilter): Promise<RunPage> {
+    return this.limitTime(this.readPage(filter));
+  }
+
+  countRuns(handler: string | undefined, stepMs: number, length: number): Promise<RunCounts> {
+    return this.limitTime(this.readCounts(handler, stepMs, length));
+  }
+
+  private limitTime<Answer>(search: Promise<Answer>): Promise<Answer> {
+    const message = `the history of runs did not answer within ${DEADLINE_MS} ms; check the engine, or ask for one handler and a shorter time`;
+    return within(
+      DEADLINE_MS,
+      search,
+      () => new ClusterError('CLUSTER_STORE_UNAVAILABLE', message),
+      this.runtime,
+    );
+  }
+
+  private async readPage(filter: RunFilter): Promise<RunPage> {
+    const { search, givenUp, limit } = filter;
     await this.catchUp();
-    const histories = this.selectHistories(filter);
-    const lanes = histories.flatMap(({ method }) => results.map((result) => laneOf(method, result)));
-    const query = { lanes, name: name && encodeName(name), from, before, limit: limit + 1 };
-    const rows = lanes.length > 0 ? await this.log.ask((log, signal) => log.page(query, signal)) : [];
-    const found = mergeRuns([
-      ...(rows ?? []).map((bytes) => decodeRun(Buffer.from(bytes).toString())),
-      ...histories
-        .flatMap((history) => listRecent(history, results))
-        .filter((run) => name === undefined || run.name === name),
-    ]).filter(([id]) => id >= from && id < before);
+    const step = search || givenUp ? SCAN.step : limit + 1;
+    const until = this.runtime.mono() + SCAN.ms;
+    const found: ClusterRun[] = [];
+    let [last, unknown]: (ClusterRun | undefined)[] = [];
+    for (let count = 0; count < SCAN.runs && this.runtime.mono() < until; count += step) {
+      const runs = await this.readLatest({
+        ...filter,
+        before: last ? idOfRun(last) : filter.before,
+        limit: step,
+      });
+      const named = runs.filter(({ handler, name }) =>
+        (handler === null ? name : `${handler}/${name}`).toLowerCase().includes(search),
+      );
+      found.push(...named.filter(({ isGivenUp }) => isGivenUp || !givenUp));
+      unknown ??= named.find(({ isGivenUp }) => isGivenUp === undefined);
+      last = runs[step - 1];
+      // `keptSince` depends on the latest row without a flag, which may lie beyond this page.
+      if (last === undefined || (found.length > limit && (!givenUp || unknown))) break;
+    }
+    const end = found.length > limit ? found[limit - 1] : last;
+    const { keptSince, notKept } = await this.findCoverage(filter);
+    const doubtful = givenUp ? (unknown ?? last) : undefined;
     return {
-      runs: found.slice(0, limit).map(([, run]) => run),
-      next: (found.length > limit && found[limit - 1]?.[0]) || null,
-      ...(await this.findCoverage(filter)),
+      runs: found.slice(0, limit),
+      next: end ? idOfRun(end) : null,
+      ...(last && found.length <= limit && { searchedSince: last.startedAt + 1 }),
+      keptSince: doubtful && keptSince !== null ? Math.max(keptSince, doubtful.startedAt + 1) : keptSince,
+      notKept,
     };
   }
 
-  async countRuns(handler: string | undefined, stepMs: number, length: number): Promise<RunCounts> {
+  private async readLatest(filter: RunFilter): Promise<ClusterRun[]> {
+    const { name, results, from, before, limit } = filter;
+    const histories = this.selectHistories(filter);
+    const logged = await this.readLog(
+      histories.map(({ method }) => method),
+      filter,
+    );
+    return mergeRuns([...logged, ...histories.flatMap((history) => listRecent(history, results))])
+      .flatMap(([id, run]) => (id >= from && id < before && (name ?? run.name) === run.name ? [run] : []))
+      .slice(0, limit);
+  }
+
+  /** The log finds rows by name or by lane. Under a name, all its successes lie between its failures, so that way comes last for those. */
+  private async readLog(methods: readonly string[], filter: RunFilter): Promise<ClusterRun[]> {
+    const { name, results } = filter;
+    const read = (keys: readonly string[], changes: Partial<RunFilter> = {}): Promise<ClusterRun[]> => {
+      const lanes = keys.flatMap((key) => (changes.results ?? results).map((result) => laneOf(key, result)));
+      return this.log.readRuns({ ...filter, ...changes, lanes });
+    };
+    if (name === undefined || results.includes('done')) return read(methods);
+    const handlers = methods.filter(isScheduleKey);
+    if (this.catalog.find(keyOf(name)) === undefined) {
+      const ofName = await read(handlers, { results: RUN_RESULTS, limit: FEW.ofName });
+      if (ofName.length < FEW.ofName) return ofName.filter(({ result }) => results.includes(result));
+    }
+    const ofJob = await read(
+      methods.filter((method) => !isScheduleKey(method)),
+      { name: undefined },
+    );
+    const ofLanes = await read(handlers, { name: undefined, limit: FEW.ofLanes });
+    return [...ofJob, ...(ofLanes.length < FEW.ofLanes ? ofLanes : await read(handlers))];
+  }
+
+  private async readCounts(handler: string | undefined, stepMs: number, length: number): Promise<RunCounts> {
     await this.catchUp();
     const scope = { handler, name: undefined, results: RUN_RESULTS };
     const first = (Math.floor(this.clock.now() / stepMs) + 1 - length) * stepMs;
@@ -89,28 +164,7 @@ export class RunSearch {
     return { stepMs, steps, ...(await this.findCoverage(scope)) };
   }
 
-  /** `key`: that of a record. Resolves with the number of runs. */
-  async deleteRuns(key: string): Promise<number> {
-    this.decisions.check(true, true);
-    await this.catchUp();
-    const method = methodKeyOf(key);
-    const name = key === method ? idOf(key) : key.slice(method.length + 1);
-    let count = 0;
-    await this.catalog.change(method, (history) => {
-      if (history === undefined) return undefined;
-      count = listRecent(history).filter((run) => run.name === name).length;
-      return withGap(
-        withoutRuns(history, (run) => run.name === name),
-        key === method ? this.clock.now() : 0,
-      );
-    });
-    const lanes = RUN_RESULTS.map((result) => laneOf(method, result));
-    return (
-      count + (await this.log.deleteAll((log, signal) => log.deleteName(encodeName(name), lanes, signal)))
-    );
-  }
-
-  private async catchUp(): Promise<void> {
+  async catchUp(): Promise<void> {
     const { store, catalog, keeper } = this;
     if (!store.isReady) await store.defer(async () => undefined);
     await Promise.all([keeper.flush(), catalog.checkContact()]);

@@ -3,7 +3,7 @@
  * shuts down with nothing waiting. So the list also tells of a crash of all nodes.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { describeClaim, historyOf, isUp } from '@nest-cluster/protocol';
+import { describeClaim, historyOf, isUp, withTickEnd } from '@nest-cluster/protocol';
 import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { OWN_CLUSTER } from '../../tokens.js';
@@ -44,6 +44,8 @@ export class RunWriters {
 
   async leaveList(): Promise<void> {
     await this.keeper.flush();
+    // Further runs may have ended during that write.
+    await this.keeper.flush();
     if (this.keeper.hasStoredAll) await this.catalog.setWriter(this.cluster.self.incarnation, false);
   }
 
@@ -77,7 +79,9 @@ export class RunWriters {
     if (past.some(({ startedAt }) => (startedAt ?? 0) < renamedUntil)) return now;
     for (const { startedAt, attempt, result, error, ...run } of past)
       if (startedAt !== null && attempt !== null && startedAt >= Math.max(since[result] ?? 0, now - keepMs))
-        this.keeper.keepRuns(method, [{ ...describeClaim({ ...run, startedAt, attempt }, result), error }]);
+        this.keeper.keepRuns(method, [
+          withTickEnd({ ...describeClaim({ ...run, startedAt, attempt }, result), error }, record),
+        ]);
     const oldest = past[RECORDED_MAX - 1];
     return oldest && oldest.endedAt > (past[0]?.endedAt ?? now) - NOTICE_MS ? oldest.endedAt : 0;
   }

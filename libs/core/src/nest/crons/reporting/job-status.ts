@@ -24,6 +24,7 @@ import {
   isScheduleKey,
   methodKeyOf,
   handlerKeyOf,
+  UnreadableRecord,
 } from '../storing/keys-and-encoding.js';
 import { isFailing } from '../storing/schedule-counts.js';
 
@@ -33,6 +34,12 @@ import { isFailing } from '../storing/schedule-counts.js';
  */
 export type CronProblem = 'failing' | 'blocked' | 'delayed';
 
+/**
+ * `scheduled`: it waits for its tick, or for its turn. `retrying`: it waits for another attempt, or was postponed by its lock or rate
+ * limit. `failed`: its last run has failed. `blocked`: no node runs it.
+ */
+export type CronState = 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
+
 /** A job or a schedule, as this node knows it. Times are milliseconds since 1970. */
 export interface CronStatus {
   /** The name of a job, or `handler/name` for a schedule. */
@@ -41,6 +48,8 @@ export interface CronStatus {
   readonly name: string;
   /** The handler of a schedule; null for a job. */
   readonly handler: string | null;
+  /** Its state, as the dashboard shows it. Only a mock may lack it. */
+  readonly state?: CronState;
   /** The cron expression or interval, with its dates; empty for a schedule with `at`. */
   readonly expression: string;
   /** Time zone of the expression. */
@@ -73,6 +82,12 @@ export interface CronStatus {
   readonly succeededAt: number | null;
   /** Number of missed ticks since its record began. */
   readonly missed: number;
+}
+
+/** What `getSchedule()` finds. */
+export interface ScheduleStatus extends CronStatus {
+  /** Its state, as the dashboard shows it. */
+  readonly state: CronState;
 }
 
 /** The schedules of one handler. */
@@ -180,6 +195,17 @@ export class JobStatus {
     return page;
   }
 
+  /** Asks the store, because the copy of this node may lack a schedule that another node has just made. */
+  async readSchedule(key: string): Promise<ScheduleStatus | undefined> {
+    try {
+      const current = await this.records.readCurrent(key);
+      return current && this.describe(key, current.record);
+    } catch (error) {
+      if (error instanceof UnreadableRecord) return this.describe(key, undefined);
+      throw error;
+    }
+  }
+
   /** The due schedules that have waited longest for their start. */
   async listDue(handler: string | undefined, limit: number): Promise<CronStatus[]> {
     const { index } = this.records;
@@ -213,7 +239,7 @@ export class JobStatus {
     );
   }
 
-  private describe(key: string, record: CronRecord | undefined): CronStatus {
+  private describe(key: string, record: CronRecord | undefined): ScheduleStatus {
     const method = methodKeyOf(key);
     const own = this.local.all.get(method)?.method;
     const offers = this.placement.offersOf(method);
@@ -230,7 +256,7 @@ export class JobStatus {
     // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
     const isSwitchedOff = isDisabled && (record === undefined || (record.disabledAt ?? -Infinity) >= upTo);
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
-    return {
+    return withState({
       id: idOf(key),
       name: key === method ? idOf(key) : key.slice(method.length + 1),
       handler: key === method ? null : idOf(method),
@@ -251,7 +277,7 @@ export class JobStatus {
         isSwitchedOff && key === method ? null : this.problemOf(key, record, nodes.length > 0, waitingSince),
       succeededAt,
       missed,
-    };
+    });
   }
 
   private problemOf(
@@ -329,6 +355,20 @@ export class JobStatus {
       .flatMap(({ state, node }): string[] => (state === 'disabled' ? [] : [node.name]))
       .sort();
   }
+}
+
+export function withState(status: CronStatus): ScheduleStatus {
+  return Object.assign(status, { state: findCronState(status) });
+}
+
+export function findCronState({ problem, isDisabled, isPaused, running, failures }: CronStatus): CronState {
+  if (problem === 'blocked') return 'blocked';
+  if (running?.owner) return 'running';
+  if (isDisabled) return 'disabled';
+  // Only the pause of its handler leaves a schedule `failing`, and the operator still has to repeat it.
+  if (isPaused && (running || problem !== 'failing')) return 'paused';
+  if (running) return 'retrying';
+  return failures > 0 || problem === 'failing' ? 'failed' : 'scheduled';
 }
 
 function readable(stored: StoredRecord): CronRecord | undefined {

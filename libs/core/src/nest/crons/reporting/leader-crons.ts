@@ -11,7 +11,7 @@ import { classNameOf, methodsOf, prototypeOf } from '../../methods.js';
 import { isLeaderOnly, watchCalls } from '../../leadership/leader-only.rules.js';
 import { RUNTIME, OWN_EVENTS } from '../../tokens.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
-import type { CronStatus } from './job-status.js';
+import { withState, type CronStatus } from './job-status.js';
 import { FAILURES } from '../storing/schedule-counts.js';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 
@@ -82,7 +82,7 @@ export class LeaderCrons {
         .slice(0, RUNS_MAX);
       const success = history.find(({ result }) => result === 'done');
       const failures = success ? history.indexOf(success) : history.length;
-      return {
+      return withState({
         id: name,
         name,
         handler: null,
@@ -102,7 +102,7 @@ export class LeaderCrons {
         problem: failures >= FAILURES ? 'failing' : null,
         succeededAt: success?.endedAt ?? null,
         missed: 0,
-      };
+      });
     });
   }
 

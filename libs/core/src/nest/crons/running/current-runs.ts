@@ -129,8 +129,16 @@ export class CurrentRuns {
       retryAfterMs,
       ...summarizeError(error, result === 'failed'),
     };
+    let attempt = describeAttempt({ run: effect.run, ...end });
+    if (attempt && attempt.isGivenUp === undefined)
+      this.job.runGuarded(key, () => {
+        attempt &&= {
+          ...attempt,
+          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result),
+        };
+      });
     this.job.stepRecord(key, { type: 'ended', ...end });
-    this.reportEnd(key, describeAttempt({ run: effect.run, ...end }));
+    this.reportEnd(key, attempt);
   }
 
   private reportEnd(key: string, run: EndedRun | undefined): void {

@@ -54,6 +54,8 @@ export class JobRun {
   /** The monotonic time at which the current wait at a gate began, and the duration of the earlier ones. */
   private waitingSince: number | undefined;
   private waitedMs = 0;
+  /** The time before the gates opened. Unlike `waitedMs`, it includes waits with a `waitMs`, and not the release of a lock. */
+  private gatesMs = 0;
   private rejectWait: ((error: unknown) => void) | undefined;
 
   constructor(
@@ -76,7 +78,12 @@ export class JobRun {
   measureCall(): MethodCall | undefined {
     const { calledAt, traceId, isCancelled } = this;
     if (calledAt === undefined) return undefined;
-    return { durationMs: Math.round(this.runtime.mono() - calledAt - this.waitedMs), traceId, isCancelled };
+    return {
+      durationMs: Math.round(this.runtime.mono() - calledAt - this.waitedMs),
+      waitedMs: this.gatesMs,
+      traceId,
+      isCancelled,
+    };
   }
 
   abort(result: Exclude<RunResult, 'done'>, error: unknown): void {
@@ -144,6 +151,7 @@ export class JobRun {
   async passGate(gate: Gate, wait: GateWait, signal: AbortSignal): Promise<unknown> {
     const { signal: given, waitMs } = gate.options ?? {};
     let isOpen = false;
+    const since = this.runtime.mono();
     this.isAtGate = true;
     this.refusal = undefined;
     if (waitMs === undefined) this.waitingSince = this.runtime.mono();
@@ -161,6 +169,7 @@ export class JobRun {
         );
       signal.throwIfAborted();
       isOpen = true;
+      this.gatesMs += this.runtime.mono() - since;
       this.isAtGate = false;
       this.endWait();
     };
@@ -179,6 +188,7 @@ export class JobRun {
       if (!isOpen) this.refusal = { gate, error };
       throw error;
     } finally {
+      if (!isOpen) this.gatesMs += this.runtime.mono() - since;
       this.endWait();
     }
   }
