@@ -1,6 +1,6 @@
 /** Jobs as people write them: one blocks the event loop for a minute, and one outlasts a deploy. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { ClusterCron, ClusterCrons, ClusterStore, type ClusterTick } from '@nest-cluster/core';
+import { ClusterCron, ClusterCrons, ClusterStore, type ClusterTick, PostponeError } from '@nest-cluster/core';
 import { Controller, Param, Post } from '@nestjs/common';
 import { note } from './journal.js';
 
@@ -28,6 +28,12 @@ export class Exports {
     note('spreadsheetBegan', { attempt });
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000);
     note('spreadsheet');
+  }
+
+  @ClusterCron(LEAP_DAY, { name: 'upload', attempts: 1 })
+  uploadArchive({ attempt }: ClusterTick): void {
+    if (!this.store.has('archive-is-complete')) throw new PostponeError('1s');
+    note('upload', { attempt });
   }
 
   @ClusterCron(LEAP_DAY, { name: 'archive', attempts: 1 })

@@ -31,19 +31,25 @@ export function* findExceededRates(journal: Journal): Findings {
       yield { fault: 'a call passes a paused rate limit', evidence: call };
 }
 
-/** A decorator does not tell its method that the lock is lost, so only runs without a fault are compared. */
+/** A former release does not tell a run that its lock is lost, so its runs are compared only without a fault. */
 export function* findUnguardedRuns(journal: Journal): Findings {
   const { guards } = journal.story.setup;
   let open: Run[] = [];
   for (const run of listRuns(journal).filter(({ job }) => job === 'timer')) {
     open = open.filter(
       ({ at, overAt, pid }) =>
-        Math.min(overAt, journal.findStop(pid)) > run.at && isSteady(journal, at, run.at),
+        overAt > run.at &&
+        (!journal.isFormer(pid) || (journal.findStop(pid) > run.at && isSteady(journal, at, run.at))),
     );
-    if (guards.includes('permits') && open.length >= PERMITS)
-      yield { fault: 'runs exceed their permits', evidence: run };
-    if (guards.includes('lock') && open.some(({ data }) => Number(data) % 3 === Number(run.data) % 3))
-      yield { fault: 'two runs have one lock', evidence: run };
+    const rivals = open.filter(({ data }) => Number(data) % 3 === Number(run.data) % 3);
+    for (const [guard, fault, holders, max] of [
+      ['permits', 'runs exceed their permits', open, PERMITS],
+      ['lock', 'two runs have one lock', rivals, 1],
+    ] as const) {
+      const awake = holders.filter(({ pid }) => !journal.isWaking(pid, run.at));
+      if (guards.includes(guard) && holders.length >= max)
+        yield { fault, evidence: run, excuse: awake.length < max ? 'blockedHolder' : undefined };
+    }
     open.push(run);
   }
 }

@@ -1,4 +1,4 @@
-/** Mutants of the rules C10 to C17. Each replaces one method, and its scenario must then find a violation. */
+/** Mutants of the rules C10 to C19. Each replaces one method, and its scenario must then find a violation. */
 import {
   createJob,
   type CronRecord,
@@ -7,7 +7,7 @@ import {
   type RunEnd,
 } from '@nest-cluster/protocol';
 import { ModulesContainer } from '@nestjs/core';
-import { ClusterCron } from '@nest-cluster/core';
+import { ClusterCron, type Lock } from '@nest-cluster/core';
 import { JobStage } from './jobs.fixture.js';
 import type { SCENARIOS } from './scenarios.fixture.js';
 
@@ -63,6 +63,11 @@ function replace(type: string, name: string, mutated: (call: Call) => unknown): 
 
 /** Placement chooses no heir while it knows of a node of version 0.2. */
 const ignoreHandovers = replace('JobPlacement', 'findOldNode', () => 'old');
+
+/** The decorator then learns neither of a wait nor of a loss. */
+const hideClaims = replace('ClusterLocks', 'run', ({ args: [key, work, options], original }) =>
+  original(key, ({ signal }: Lock) => (work as (lock: object) => unknown)({ signal }), options),
+);
 
 export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
   {
@@ -137,6 +142,31 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     apply: replace('Quarantine', 'enter', () => true),
   },
   {
+    fault: 'a late lease uses an attempt',
+    scenario: 'a pause of the process during several runs',
+    apply: replace('Job', 'step', ({ args: [input, now], original }) =>
+      original(
+        (input as RunEnd).result === 'moved' ? { ...(input as RunEnd), result: 'interrupted' } : input,
+        now,
+      ),
+    ),
+  },
+  {
+    fault: 'no block of the event loop is noticed',
+    scenario: 'a pause of the process during several runs',
+    apply: replace('LoopWatch', 'beginRun', () => undefined),
+  },
+  {
+    fault: 'a lost lock does not reach its run',
+    scenario: 'runs that outlast their lock',
+    apply: hideClaims,
+  },
+  {
+    fault: 'a run trusts its copy of the record after a wait for its lock',
+    scenario: 'a cancellation by the holder of the lock',
+    apply: hideClaims,
+  },
+  {
     fault: 'a refusal by a rate limit costs an attempt',
     scenario: 'a backlog under a rate limit',
     apply: replace('Job', 'step', ({ args: [input, now], original }) =>
@@ -152,8 +182,8 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     apply: replace('CronJob', 'measureDelay', () => 0),
   },
   {
-    fault: 'the wait for a place makes a tick late',
-    scenario: 'schedules that wait for a place',
+    fault: 'the wait for a slot makes a tick late',
+    scenario: 'schedules that wait for a slot',
     apply: replace('Job', 'decideNext', ({ self, args, original }) => {
       Reflect.set(self, 'waitedSince', undefined);
       return original(...args);

@@ -1,11 +1,14 @@
 /**
- * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C17). They run whole applications
+ * Scenarios for the rules of jobs that depend on offers, warnings and the engine's connections (C10 to C19). They run whole applications
  * in virtual time. A seed chooses their orders and durations, and each one checks what the application has seen.
  */
 import {
   ClusterCron,
+  ClusterCrons,
+  ClusterLocks,
   LeaderOnly,
   OnClusterSchedule,
+  WithLock,
   WithRateLimit,
   type ClusterCronOptions,
 } from '@nest-cluster/core';
@@ -334,7 +337,7 @@ export const SCENARIOS = {
       );
     },
   },
-  'schedules that wait for a place': {
+  'schedules that wait for a slot': {
     rule: 'C12',
     async run({ stage, draw, check }) {
       let finish = (): void => undefined;
@@ -423,6 +426,58 @@ export const SCENARIOS = {
       check(stage.warnings('CLUSTER_JOB_DELAYED').length === 0, 'the warning comes too early');
       await stage.cluster.advance(10_000);
       check(stage.warnings('CLUSTER_JOB_DELAYED').length === 1, 'there is no warning');
+    },
+  },
+  'a pause of the process during several runs': {
+    rule: 'C18',
+    async run({ stage, draw, check }) {
+      stage.nodes = ['shop@a'];
+      stage.work = aborted;
+      await stage.start(() => [[OnClusterSchedule('job', { attempts: 1 })]]);
+      for (const name of ['x', 'y']) await stage.call((crons) => crons.schedule('job', { name, delay: 0 }));
+      await stage.until(() => stage.ticks.length === 2);
+      await stage.cluster.skip(draw(6_000, 9_000));
+      await stage.cluster.advance(20_000);
+      const [first, second] = stage.ticks.slice(2);
+      check(second !== undefined, 'the pause has used an attempt');
+      check((second?.at ?? Infinity) - (first?.at ?? 0) > 5_000, 'the runs are repeated together');
+    },
+  },
+  'runs that outlast their lock': {
+    rule: 'C19',
+    async run({ stage, draw, check }) {
+      stage.work = (tick) => {
+        check(
+          stage.ticks.slice(0, -1).every(({ signal }) => signal.aborted),
+          'a run goes on beside the next holder',
+        );
+        return aborted(tick);
+      };
+      await stage.start(() => [
+        [OnClusterSchedule('job', { runOn: 'any' }), WithLock('api', { holdMaxMs: draw(1_000, 3_000) })],
+      ]);
+      for (const name of ['x', 'y']) await stage.call((crons) => crons.schedule('job', { name, delay: 0 }));
+      await stage.until(() => stage.ticks.length >= 2);
+    },
+  },
+  'a cancellation by the holder of the lock': {
+    rule: 'C19',
+    onlyEngine: true,
+    async run({ stage, draw, check }) {
+      await stage.start(() => [[OnClusterSchedule('job'), WithLock('api')]], { schedules: 'indexed' });
+      await stage.cluster.advance(3_000);
+      const node = stage.cluster.nodes.find(({ isLeader }) => !isLeader) as TestNode;
+      const lock = await stage.cluster.finish(node.get(ClusterLocks).acquire('api'));
+      await stage.call((crons) => crons.schedule('job', { name: 'x', delay: 0 }));
+      await stage.cluster.advance(draw(100, 3_000));
+      await stage.cluster.finish(
+        node
+          .get(ClusterCrons)
+          .cancel('job', 'x')
+          .then(() => lock?.release()),
+      );
+      await stage.cluster.advance(3_000);
+      check(stage.ticks.length === 0, 'the cancelled run has begun');
     },
   },
   'a deploy beside a run on the leader': deployBesideRun(job(RARELY)),

@@ -29,10 +29,12 @@ describePostgres('the jobs of the shop', () => {
     );
 
     await shop.nextReplica().request('POST', '/exports/archive');
+    await shop.nextReplica().request('POST', '/exports/upload');
     await noted('archiveBegan');
     for (const old of shop.serving.slice()) await replace(old);
     await shop.nextReplica().request('POST', '/exports/finish');
     await noted('archive');
+    expect(await noted('upload')).toMatchObject({ attempt: 1 });
     expect(shop.readNotes('spreadsheetBegan')).toMatchObject([{ by: leader.name, attempt: 1 }]);
     expect(shop.readNotes('archiveBegan').map(({ attempt }) => attempt)).toEqual([1, 2]);
   }, 590_000);

@@ -17,12 +17,9 @@ function throwFirst(count: number, make: () => Error): void {
   stage.work = () => stage.ticks.length <= count && Promise.reject(make());
 }
 
-it.each([undefined, 'soon', -1, NaN, '1M', Date.now(), new Date(NaN)])(
-  'a PostponeError refuses %s',
-  (until) => {
-    expect(() => new PostponeError(until as number)).toThrow(/of a PostponeError/);
-  },
-);
+it.each([undefined, 'soon', -1, NaN, '1M', 1.8e12, new Date(NaN)])('a PostponeError refuses %s', (until) => {
+  expect(() => new PostponeError(until as number)).toThrow(/of a PostponeError/);
+});
 
 describe.each([
   ['the index', ''],
@@ -91,7 +88,7 @@ describe.each([
   });
 
   it.each([new PostponeError('1h'), new RateLimitError('api', 600_000)])(
-    'run() ends the wait after %s',
+    'run() ends the wait after $name',
     async (error) => {
       await stage.startWith(OnClusterSchedule('mail'));
       throwFirst(1, () => error);
