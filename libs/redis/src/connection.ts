@@ -10,9 +10,9 @@ import {
   untilAborted,
   type Cancel,
 } from '@nest-cluster/core/engine';
-import type { CachedScript } from './cached-script.js';
 import type { OpenClient, OwnClient } from './clients.js';
 import { explained, explainedAtFirst, isLost } from './errors.js';
+import { ScriptCalls } from './script-calls.js';
 
 /** Maximum time for connecting, in milliseconds. The clients only limit the time until the socket is open. */
 const CONNECT_MS = 5_000;
@@ -20,7 +20,7 @@ const CONNECT_MS = 5_000;
 const RECONNECT_MS = 100;
 
 /** What one part of a node needs. It has no `close` if other parts use the same connection. */
-export type RedisAccess = Pick<RedisConnection, 'run' | 'listen'> & { close?(): void };
+export type RedisAccess = Pick<RedisConnection, 'run' | 'runLast' | 'listen'> & { close?(): void };
 
 export class RedisConnection {
   private requests: Session | undefined;
@@ -39,7 +39,7 @@ export class RedisConnection {
 
   /** Runs a Lua script. Rejects if the connection is lost, or if the signal aborts. */
   async run(
-    script: string | CachedScript,
+    script: string,
     keys: readonly string[],
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,
@@ -56,16 +56,9 @@ export class RedisConnection {
     }
     const session = this.requests;
     try {
-      if (typeof script === 'string')
-        return await session.use((client) => client.eval(script, keys, args), signal);
-      const { hash, text } = script;
-      try {
-        if (hash !== undefined)
-          return await session.use((client) => client.evalSha(hash, keys, args), signal);
-      } catch (error) {
-        if (!script.needsText(error)) throw error;
-      }
-      return await session.use((client) => client.eval(text, keys, args), signal);
+      return await session.scripts.run(script, (command, sent) =>
+        session.use((client) => client[command](sent, keys, args), signal),
+      );
     } catch (cause) {
       const error = this.hasConnected ? explained(cause) : explainedAtFirst(cause);
       const end = (): void => {
@@ -76,6 +69,12 @@ export class RedisConnection {
       else if (!signal.aborted && isLost(error)) end();
       throw error;
     }
+  }
+
+  /** Like `run`, for a release or a departure. It overtakes no earlier call, even if Redis has forgotten the script of that. */
+  async runLast(...[script, keys, args, signal]: Parameters<RedisConnection['run']>): Promise<unknown> {
+    if (this.requests?.isUsable) await untilAborted(this.requests.scripts.allSent, signal);
+    return this.run(script, keys, args, signal);
   }
 
   /**
@@ -127,6 +126,7 @@ export class RedisConnection {
 
 /** One client, until its first failure. */
 class Session {
+  readonly scripts = new ScriptCalls();
   /** Connecting may take longer than a request. */
   isConnected = false;
   /** Reason why the session has ended. */

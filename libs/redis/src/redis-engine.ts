@@ -1,6 +1,5 @@
 /** A whole cluster in Redis. A node has one connection for requests, and one for subscriptions. */
 import type { ClusterEngine, EngineConnection, PubSub, WithDurations } from '@nest-cluster/core';
-import { CachedScript } from './cached-script.js';
 import { openerFor } from './clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
@@ -40,6 +39,7 @@ async function connectCluster(
   const connection = new RedisConnection(open, GRACE_MS);
   const shared: RedisAccess = {
     run: connection.run.bind(connection),
+    runLast: connection.runLast.bind(connection),
     listen: connection.listen.bind(connection),
   };
   const store = keyOf(prefix, cluster, 'store');
@@ -61,13 +61,12 @@ async function connectCluster(
 }
 
 function redisPubSub(connection: RedisAccess, prefix: string): PubSub {
-  const script = new CachedScript(PUBLISH);
   return {
     textMax: TEXT_MAX,
     listen: (channel, heard, signal, began) => connection.listen(prefix + channel, heard, signal, began),
     async publish(packets, signal) {
       const lines = packets.map(({ channel, text }) => `${channel} ${text}`).join('\n');
-      await connection.run(script, [prefix], [prefix, lines], signal);
+      await connection.run(PUBLISH, [prefix], [prefix, lines], signal);
     },
     mayHaveListener: async (channel, signal) =>
       Number(await connection.run(COUNT_LISTENERS, [prefix], [prefix + channel], signal)) > 0,

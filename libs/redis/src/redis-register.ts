@@ -74,7 +74,12 @@ export class RedisRegister implements LeaseRegister {
   async write(change: LeaseChange, signal: AbortSignal): Promise<LeaseRecord | 'conflict'> {
     const text = leaseToText(change);
     const args = [change.era ?? '', change.base?.version ?? '', text, this.key];
-    const written = await this.connection.run(WRITE, [this.key], args, signal);
+    const written = await this.connection[change.holder === null ? 'runLast' : 'run'](
+      WRITE,
+      [this.key],
+      args,
+      signal,
+    );
     if (!Array.isArray(written)) return 'conflict';
     // A leader does not read.
     this.learned({ hasReplicas: flagOf(String(written[0])), eviction: undefined });

@@ -54,7 +54,7 @@ export class RedisRegistry implements ContactRegistry {
   }
 
   async delete(id: string, signal: AbortSignal): Promise<void> {
-    await this.connection.run(DELETE, [this.key], [id], signal);
+    await this.connection.runLast(DELETE, [this.key], [id], signal);
   }
 
   watch(changed: () => void, signal: AbortSignal): Promise<void> {

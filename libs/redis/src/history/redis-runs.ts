@@ -1,7 +1,6 @@
 /** The history of runs of one cluster in Redis. */
 import type { RunLog, RunPageQuery, RunRange, RunRow, ScheduleWrite } from '@nest-cluster/core';
 import { RUN_ID_CHARS } from '@nest-cluster/core/engine';
-import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { partsOf, textsIn } from '../store/responses.js';
 import { APPEND, COUNT, MEMORY_SHARE_MAX, READ, REMOVE } from './scripts.js';
@@ -25,11 +24,11 @@ interface Member {
 export class RedisRuns implements RunLog {
   readonly rowsMax = 100_000;
   private readonly scripts = {
-    append: new CachedScript(APPEND),
-    read: new CachedScript(READ),
-    count: new CachedScript(COUNT),
-    remove: new CachedScript(REMOVE),
-    surplus: new CachedScript(SURPLUS),
+    append: APPEND,
+    read: READ,
+    count: COUNT,
+    remove: REMOVE,
+    surplus: SURPLUS,
   };
   private surplusMark = '0';
 

@@ -2,7 +2,6 @@
 import { randomInt } from 'node:crypto';
 import type { EngineRecord, EngineRecordKeys, EngineRecords, EngineRecordWrite } from '@nest-cluster/core';
 import { answerWithin, CombinedRequests, orAborted, WriteBatches } from '@nest-cluster/core/engine';
-import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { partsOf, textsIn } from '../store/responses.js';
 import { sweepRecords } from './record-sweep.js';
@@ -19,7 +18,6 @@ const PERIOD_MS_MIN = 1_024;
 type Result = Awaited<ReturnType<EngineRecords['write']>>;
 
 export class RedisRecords implements EngineRecords {
-  private readonly scripts = { read: new CachedScript(READ), write: new CachedScript(WRITE) };
   private readonly reads = new CombinedRequests((keys: readonly string[]) => this.readAll(keys), READS_MAX);
   private readonly writes = new WriteBatches<Result, EngineRecordWrite>((writes, signal) =>
     this.writeAll(writes, signal),
@@ -65,7 +63,7 @@ export class RedisRecords implements EngineRecords {
   }
 
   private async readAll(keys: readonly string[]): Promise<ReadonlyMap<string, EngineRecord | undefined>> {
-    const parts = partsOf(await this.runInTime(this.scripts.read, keys, []));
+    const parts = partsOf(await this.runInTime(READ, keys, []));
     return new Map(keys.map((key, at) => [key, recordOf(parts[2 * at], Number(String(parts[2 * at + 1])))]));
   }
 
@@ -76,22 +74,18 @@ export class RedisRecords implements EngineRecords {
       Buffer.concat([Buffer.from(`${first + at} ${periodOf(ttlMs)} ${RECORD_BYTES + bytes.length} `), bytes]),
     ]);
     const keys = writes.map(({ key }) => key);
-    const letters = String(await this.run(this.scripts.write, keys, args, signal));
+    const letters = String(await this.run(WRITE, keys, args, signal));
     return Array.from(letters, (letter, at) =>
       letter === 'w' ? first + at : letter === 'f' ? 'full' : 'conflict',
     );
   }
 
-  private runInTime(
-    script: string | CachedScript,
-    records: readonly string[],
-    args: readonly string[],
-  ): Promise<unknown> {
+  private runInTime(script: string, records: readonly string[], args: readonly string[]): Promise<unknown> {
     return answerWithin(READ_MS, 'Redis', (signal) => this.run(script, records, args, signal));
   }
 
   private run(
-    script: string | CachedScript,
+    script: string,
     records: readonly string[],
     args: readonly (string | Uint8Array)[],
     signal: AbortSignal,

@@ -10,7 +10,6 @@ import type {
   SchedulesWritten,
   ScheduleWrite,
 } from '@nest-cluster/core';
-import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { packRuns, RedisRuns } from '../history/redis-runs.js';
 import { partsOf, textsIn } from '../store/responses.js';
@@ -24,14 +23,14 @@ export class RedisSchedules implements ScheduleIndex {
   readonly runs: RedisRuns;
   private readonly keys: readonly string[];
   private readonly scripts = {
-    write: new CachedScript(WRITE),
-    adopt: new CachedScript(ADOPT),
-    read: new CachedScript(READ),
-    due: new CachedScript(DUE),
-    reserve: new CachedScript(RESERVE),
-    countDue: new CachedScript(COUNT_DUE),
-    page: new CachedScript(PAGE),
-    counts: new CachedScript(COUNTS),
+    write: WRITE,
+    adopt: ADOPT,
+    read: READ,
+    due: DUE,
+    reserve: RESERVE,
+    countDue: COUNT_DUE,
+    page: PAGE,
+    counts: COUNTS,
   };
 
   /** `name` begins the keys of the schedules, and `store` is the key of the entries. */

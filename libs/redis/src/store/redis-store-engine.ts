@@ -22,7 +22,6 @@ import {
   WriteBatches,
   TextLogger,
 } from '@nest-cluster/core/engine';
-import { CachedScript } from '../cached-script.js';
 import type { RedisAccess } from '../connection.js';
 import { RedisMemory } from './redis-memory.js';
 import { changesIn, entriesIn, entryFrom, packed, partsOf, revisionFrom, textsIn } from './responses.js';
@@ -75,12 +74,10 @@ export class RedisStoreEngine implements EngineSpace {
   private readonly essentials = new WriteBatches((writes, signal) =>
     this.execute(writes, signal, this.forcing),
   );
-  private readonly forcing = new CachedScript(scriptsOf('members').write);
+  private readonly forcing = scriptsOf('members').write;
   /** Writes keep their order, because a batch waits for the one before, and each write names the revision that it replaces. */
-  private readonly writing: CachedScript;
-  private readonly reading: CachedScript;
-  private readonly readingMany = new CachedScript(READ_MANY);
-  private readonly paging = new CachedScript(CHANGES);
+  private readonly writing: string;
+  private readonly reading: string;
   private readonly meter = new RedisMemory((script, args, signal) => this.run(script, args, signal));
   /** Marks notifications of this node. */
   private readonly writer = randomUUID();
@@ -110,8 +107,8 @@ export class RedisStoreEngine implements EngineSpace {
     storeName?: string,
   ) {
     const { write, read } = scriptsOf(space);
-    this.writing = new CachedScript(write);
-    this.reading = new CachedScript(read);
+    this.writing = write;
+    this.reading = read;
     this.keys = [name, `${name}:changes`, ...(storeName === undefined ? [] : [storeName])];
   }
 
@@ -208,7 +205,7 @@ export class RedisStoreEngine implements EngineSpace {
   }
 
   async readMany(keys: readonly string[], signal: AbortSignal): Promise<readonly StoreEngineEntry[]> {
-    const values = partsOf(await this.run(this.readingMany, keys, signal));
+    const values = partsOf(await this.run(READ_MANY, keys, signal));
     return keys.flatMap((key, at) => (String(values[at]) === '' ? [] : (entryFrom(key, values[at]) ?? [])));
   }
 
@@ -237,11 +234,7 @@ export class RedisStoreEngine implements EngineSpace {
     this.connection.close?.();
   }
 
-  private run(
-    script: string | CachedScript,
-    args: readonly (string | Uint8Array)[],
-    signal: AbortSignal,
-  ): Promise<unknown> {
+  private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
     return this.connection.run(script, this.keys, args, signal);
   }
 
@@ -308,7 +301,7 @@ export class RedisStoreEngine implements EngineSpace {
     signal: AbortSignal,
   ): Promise<ChangePage | undefined> {
     const length = within(PAGE_BYTES, this.bytesMax / MEMORY_PER.pageByte);
-    const response = await this.run(this.paging, [String(after), String(length)], signal);
+    const response = await this.run(CHANGES, [String(after), String(length)], signal);
     const [era, latest, last] = textsIn(response, 3);
     if (era !== listedEra || latest === undefined) return undefined;
     return { changes: changesIn(response, 3), last: revisionFrom(last), latest: revisionFrom(latest) };
