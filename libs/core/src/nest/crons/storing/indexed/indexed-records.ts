@@ -75,6 +75,7 @@ export class IndexedRecords implements RecordStore {
         const [write, register] = this.prepare(key, record, revision);
         const outcome = await call.write(write, record?.definition?.keepsFirst === true);
         if (outcome !== 'done') return { type: 'conflict', register: storedOf(outcome) };
+        if (write.row) call.announce(write.id, write.row);
         // Only the transaction itself may store the runs, because it may be rolled back.
         return {
           type: 'done',

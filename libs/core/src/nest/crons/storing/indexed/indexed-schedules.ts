@@ -16,6 +16,7 @@ import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../../tokens
 import { ClusterWarnings } from '../../../warnings/warnings.js';
 import type { RecordListener, RecordStore } from '../record-store.js';
 import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../keys-and-encoding.js';
+import { COMMIT_MS } from './arrivals.js';
 import { CallOrder } from './call-order.js';
 import { IndexCounts } from './index-counts.js';
 import { BATCH_MAX, IndexRequests } from './index-requests.js';
@@ -144,6 +145,10 @@ export class IndexedSchedules {
       requests,
       order,
       turns,
+      announce: (id, { state, dueAt, revision }) => {
+        if (state === 'waiting' && dueAt <= now() + COMMIT_MS)
+          wakeUps.wakeForCommit(id.slice(0, id.indexOf('/')), revision);
+      },
       awaitIndex: (keys) => switching.awaitIndex(keys),
       storeIn: (call) => records.withMoves(indexed.storeIn(call)),
     });
@@ -361,7 +366,7 @@ export class IndexedSchedules {
     const handler = id.slice(0, id.indexOf('/'));
     if (row?.state === 'running') return wakeUps.wakeAll(handler);
     if (row === null || row.dueAt > this.clock.now() + HORIZON_MS || window.isOnlyRunner(handler)) return;
-    if (window.revisionOf(id) === undefined) wakeUps.wakeNext(handler);
+    if (window.revisionOf(id) === undefined) wakeUps.wakeNext(handler, row.revision);
     else wakeUps.noteOwnWork(handler);
   }
 

@@ -21,6 +21,8 @@ export class TransactionCall {
     readonly access: ScheduleTransaction,
     private readonly turns: RunnerTurns,
     private readonly nextRevision: () => number,
+    /** Gets each row that the transaction has written. */
+    readonly announce: (id: string, row: ScheduleRow) => void,
   ) {}
 
   async write(write: ScheduleWrite, keepsFirst: boolean): Promise<Outcome> {
@@ -47,6 +49,7 @@ export class TransactionCall {
     }
     if (rows.size === 0) return items;
     const found = await access.createMany(rows, keepsFirst ? 'keepWaiting' : 'change');
+    for (const [id, row] of rows) if (!found.has(id)) this.announce(id, row);
     if (found.size === 0 && rows.size === items.length) return [];
     const replacements = new Map<string, ScheduleRow>();
     const rest = items.filter(({ key, change }) => {
@@ -59,6 +62,7 @@ export class TransactionCall {
       return keepsFirst && (next !== undefined || Boolean(record.run?.owner));
     });
     if (replacements.size > 0) await access.replaceMany(replacements);
+    for (const [id, row] of replacements) this.announce(id, row);
     return rest;
   }
 

@@ -29,6 +29,7 @@ export interface CallParts {
   readonly requests: IndexRequests;
   readonly order: CallOrder;
   readonly turns: RunnerTurns;
+  readonly announce: TransactionCall['announce'];
   /** Resolves when the index stores these schedules; undefined if it does already. */
   readonly awaitIndex: (keys: readonly string[]) => Promise<void> | undefined;
   readonly storeIn: (call: TransactionCall) => RecordStore;
@@ -92,13 +93,13 @@ export class TransactionCalls {
   }
 
   private stepOf(own: Pending): TransactionStep {
-    const { requests, turns, awaitIndex, storeIn } = this.parts;
+    const { requests, turns, awaitIndex, storeIn, announce } = this.parts;
     return async (keys, act) => {
       // A first request in the tick of the call saves the one for `bind`.
       const wait = awaitIndex(keys);
       if (wait) await wait;
       requests.settings.checkWriter();
-      const call = new TransactionCall(own.access, turns, () => requests.nextRevision());
+      const call = new TransactionCall(own.access, turns, () => requests.nextRevision(), announce);
       return this.awaitInTime(own, act(storeIn(call), call));
     };
   }

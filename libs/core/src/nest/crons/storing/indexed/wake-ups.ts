@@ -6,15 +6,19 @@ import type { Runtime } from '../../../../ports/runtime.js';
 import type { ClusterBus } from '../../../bus/cluster-bus.js';
 import type { Cluster } from '../../../cluster.js';
 import { RESERVED_MS } from './window/reservations.js';
+import { Arrivals, REVISIONS_MAX } from './arrivals.js';
 import type { ScheduleWindow } from './window/schedule-window.js';
 
 const TOPIC = 'nest-cluster:schedules';
 /** The body of such a message is the name of the sender, and the ids of at most `RETRIES_MAX` schedules. */
 const RETRIES_TOPIC = 'nest-cluster:retries';
 const RETRIES_MAX = 100;
-/** This mark follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. */
+/**
+ * This mark follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. It may be
+ * followed by whether some schedules are committed, and by their revisions. Other roles may listen, so no name or data goes with it.
+ */
 const ONLY_YOU = '/';
-/** Time for which the causes of messages are gathered, in milliseconds. */
+/** Time for which the causes of messages are gathered after a message, in milliseconds. */
 const GATHER_MS = 10;
 
 export interface WakeUpParts {
@@ -27,14 +31,25 @@ export interface WakeUpParts {
   readonly listRunners: (handler: string) => readonly string[];
 }
 
+interface Causes {
+  /** The number of runners to wake. */
+  count: number;
+  /** The revision of the last written schedule. */
+  written?: number | undefined;
+  /** The latest revisions that open transactions have written. */
+  readonly uncommitted: number[];
+}
+
 export class WakeUps {
-  /** The number of runners to wake, by handler. */
-  private readonly wanted = new Map<string, number>();
+  private readonly wanted = new Map<string, Causes>();
+  private readonly arrivals: Arrivals;
+  private sentAt = -Infinity;
   /** The runner that has last got work, for the handlers that have had runners. */
   private readonly last = new Map<string, string>();
   private readonly retries = new Map<string, number>();
 
   constructor(private readonly parts: WakeUpParts) {
+    this.arrivals = new Arrivals(parts, (handler) => this.wakeAll(handler));
     parts.window.passOn = (handler) => {
       this.noteOwnWork(handler);
       this.wakeNext(handler);
@@ -48,7 +63,7 @@ export class WakeUps {
     });
     this.parts.bus.handle(TOPIC, ({ body }) => {
       if (!Array.isArray(body)) return;
-      if (body[1] === ONLY_YOU) this.offer(String(body[0]));
+      if (body[1] === ONLY_YOU) this.offer(String(body[0]), body.slice(3).map(Number), body[2] === true);
       else for (const handler of body) this.parts.window.wake(String(handler));
     });
   }
@@ -58,8 +73,14 @@ export class WakeUps {
     this.last.set(handler, this.parts.cluster.self.name);
   }
 
-  wakeNext(handler: string): void {
-    this.gather(handler, 1);
+  wakeNext(handler: string, revision?: number): void {
+    this.gather(handler, 1).written = revision;
+  }
+
+  /** One runner looks out for the commit, and passes on the other runners' parts of a batch. */
+  wakeForCommit(handler: string, revision: number): void {
+    const { uncommitted } = this.gather(handler, 0);
+    if (uncommitted.push(revision) > REVISIONS_MAX) uncommitted.shift();
   }
 
   wakeAll(handler: string): void {
@@ -84,20 +105,32 @@ export class WakeUps {
     if (ids.length > 0) bus.publishGathered(RETRIES_TOPIC, [cluster.self.name, ...ids]);
   }
 
-  private gather(handler: string, count: number): void {
-    if (this.wanted.size === 0) this.parts.runtime.background(GATHER_MS, () => this.sendAll());
-    this.wanted.set(handler, (this.wanted.get(handler) ?? 0) + count);
+  private gather(handler: string, count: number): Causes {
+    const { runtime } = this.parts;
+    if (this.wanted.size === 0) {
+      const waitMs = this.sentAt + GATHER_MS - runtime.mono();
+      if (waitMs > 0) runtime.background(waitMs, () => this.sendAll());
+      else runtime.soon(() => this.sendAll());
+    }
+    const causes = this.wanted.get(handler) ?? { count: 0, uncommitted: [] };
+    causes.count += count;
+    this.wanted.set(handler, causes);
+    return causes;
   }
 
   private sendAll(): void {
-    const { bus, cluster, window, hasLeft, listRunners } = this.parts;
+    const { bus, cluster, window, hasLeft, listRunners, runtime } = this.parts;
+    this.sentAt = runtime.mono();
     const wanted = [...this.wanted];
     this.wanted.clear();
     if (hasLeft() || !cluster.isMember) return;
     const forAll: string[] = [];
-    for (const [handler, count] of wanted) {
+    for (const [handler, { count, written, uncommitted }] of wanted) {
       const runners = listRunners(handler);
-      if (count <= runners.length) for (let sent = 0; sent < count; sent++) this.sendToNext(handler, runners);
+      if (uncommitted.length > 0 && runners.length > 0) this.sendToNext(handler, runners, uncommitted, false);
+      const lone = count === 1 && written !== undefined ? [written] : [];
+      if (count <= runners.length)
+        for (let sent = 0; sent < count; sent++) this.sendToNext(handler, runners, lone, true);
       else {
         forAll.push(handler);
         if (!window.isOnlyRunner(handler)) window.offer(handler);
@@ -106,17 +139,23 @@ export class WakeUps {
     if (forAll.length > 0) bus.publishGathered(TOPIC, forAll);
   }
 
-  private sendToNext(handler: string, runners: readonly string[]): void {
+  private sendToNext(
+    handler: string,
+    runners: readonly string[],
+    revisions: readonly number[],
+    isCommitted: boolean,
+  ): void {
     const { bus, cluster } = this.parts;
     const last = this.last.get(handler) ?? cluster.self.name;
     const next = runners.find((name) => name > last) ?? runners[0] ?? last;
     this.last.set(handler, next);
-    if (next === cluster.self.name) this.offer(handler);
-    else bus.send(next, TOPIC, [handler, ONLY_YOU]);
+    if (next === cluster.self.name) this.offer(handler, revisions, isCommitted);
+    else bus.send(next, TOPIC, [handler, ONLY_YOU, isCommitted, ...revisions]);
   }
 
   /** No node knows which of the others has a free slot. */
-  private offer(handler: string): void {
+  private offer(handler: string, revisions: readonly number[], isCommitted: boolean): void {
+    if (revisions.length > 0 && this.arrivals.expect(handler, revisions, isCommitted)) return;
     if (!this.parts.window.offer(handler)) this.wakeAll(handler);
   }
 }

@@ -25,6 +25,7 @@ export async function countUnreserved(
   now: number,
   countDue: (queries: readonly DueQuery[]) => Promise<readonly number[] | undefined>,
 ): Promise<readonly number[]> {
+  if (queries.length === 0) return [];
   const range = reservationAt(now);
   const counts = await countDue(
     queries.flatMap((query) =>

@@ -6,6 +6,7 @@ import { awaitsRetry, isUp } from '@nest-cluster/protocol';
 import type { Cancel } from '../../../../../ports/runtime.js';
 import {
   UNMOVED_REVISION,
+  type IndexedSchedule,
   type ScheduleRow,
   type ScheduleWrite,
 } from '../../../../../ports/schedule-index.js';
@@ -42,6 +43,11 @@ interface Handler {
 export class ScheduleWindow {
   /** Called when a read has left schedules of this handler for another runner. */
   passOn: (handler: string) => void = () => undefined;
+  /** Called with the waiting schedules that a read has brought. */
+  noteRows: (handler: string, rows: readonly IndexedSchedule[], areReserved: boolean) => void = () =>
+    undefined;
+  /** What the next read expects of each handler that has a cause to ask: one new schedule, or any number. */
+  private expected = new Map<string, 'one' | 'some'>();
   private readonly handlers = new Map<string, Handler>();
   /** The handlers that take part in the next read. */
   private readonly asking = new Set<Handler>();
@@ -68,6 +74,11 @@ export class ScheduleWindow {
     return this.holdings.backlogSince;
   }
 
+  /** The time until a message may cause the next read, in milliseconds. */
+  get restMs(): number {
+    return Math.max(0, this.restsUntil - this.holdings.mono());
+  }
+
   /** Includes the handler in the reads, because this node has become one of its runners. */
   follow(name: string, demand: () => Demand): void {
     const handler =
@@ -92,6 +103,7 @@ export class ScheduleWindow {
     if (this.handlers.size === 0) return Promise.resolve();
     for (const handler of this.handlers.values()) {
       handler.checksRuns = true;
+      if (this.asking.has(handler)) this.expected.set(handler.held.handler, 'some');
       this.asking.add(handler);
     }
     return this.readInTurn();
@@ -108,10 +120,22 @@ export class ScheduleWindow {
   /** A schedule of this handler is due soon, and no other runner knows of it. False if another one could begin it sooner. */
   offer(name: string): boolean {
     const handler = this.handlers.get(name);
-    const demand = handler?.demand();
-    if (!handler || !demand?.isRunner || (demand.freeSlots === 0 && demand.share.count > 1)) return false;
+    if (!handler || !this.mayBegin(name)) return false;
     this.readSoon(handler, 0);
     return true;
+  }
+
+  /** False if another runner could begin a schedule of this handler sooner. */
+  mayBegin(name: string): boolean {
+    const demand = this.handlers.get(name)?.demand();
+    return demand?.isRunner === true && (demand.freeSlots > 0 || demand.share.count === 1);
+  }
+
+  /** Resolves after a read, even if it fails. `isLone`: only one schedule is new, so there is no batch to count. */
+  async readNow(name: string, isLone: boolean): Promise<void> {
+    const handler = this.handlers.get(name);
+    if (handler) this.readQuietly(handler, isLone);
+    await this.next?.catch(() => undefined);
   }
 
   /** Forgets a schedule that waits. Returns false if this node holds no such one. */
@@ -156,14 +180,16 @@ export class ScheduleWindow {
     if (handler.timer) return;
     const { runtime } = this.requests.settings;
     const turnMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
-    handler.timer = runtime.background(Math.max(0, this.restsUntil - runtime.mono()) + turnMs, () => {
+    handler.timer = runtime.background(this.restMs + turnMs, () => {
       handler.timer = undefined;
       this.readQuietly(handler);
     });
   }
 
   /** Ignores a failure, because the regular read reports it. */
-  private readQuietly(handler: Handler): void {
+  private readQuietly(handler: Handler, isLone = false): void {
+    const name = handler.held.handler;
+    this.expected.set(name, isLone && !this.asking.has(handler) ? 'one' : 'some');
     this.asking.add(handler);
     if (this.next === undefined) this.readInTurn().catch(() => undefined);
   }
@@ -171,8 +197,12 @@ export class ScheduleWindow {
   private readInTurn(): Promise<void> {
     return (this.next ??= this.requests.inTurn(async () => {
       this.next = undefined;
+      const { expected } = this;
+      this.expected = new Map();
       const gathered = this.gatherQuestions();
-      const questions = gathered.some(({ narrow }) => narrow) ? await this.narrowAll(gathered) : gathered;
+      const questions = gathered.some(({ narrow }) => narrow)
+        ? await this.narrowAll(gathered, expected)
+        : gathered;
       for (const reserves of [false, true]) {
         const alike = questions.filter((question) => question.reserves === reserves);
         if (alike.length > 0) await this.read(alike, reserves);
@@ -198,17 +228,31 @@ export class ScheduleWindow {
     });
   }
 
-  private async narrowAll(questions: readonly Question[]): Promise<readonly Question[]> {
+  /** Returns the questions that are left. It counts only where work is expected or found, so an idle node makes one request. */
+  private async narrowAll(
+    questions: readonly Question[],
+    expected: ScheduleWindow['expected'],
+  ): Promise<readonly Question[]> {
     const { requests, holdings } = this;
     if (!requests.index.reserve || !requests.index.countDue) return questions;
-    const open = questions.filter(({ narrow }) => narrow);
+    const select = (cause?: 'one' | 'some'): Question[] =>
+      questions.filter(({ narrow, query }) => narrow && expected.get(query.handler) === cause);
+    const open = select('some');
+    const peeks = select().map((question): Question => ({
+      query: { ...question.query, limit: 1, includesHeld: true },
+      reserves: false,
+      take: (rows) => void (rows.length > 0 ? open.push(question) : question.narrow?.(0)),
+    }));
+    const plain = peeks.length > 0 ? questions.filter(({ reserves }) => !reserves) : [];
+    if (peeks.length > 0) await this.read([...plain, ...peeks], false);
     const counts = await countUnreserved(
       open.map(({ query }) => query),
       holdings.now(),
       (queries) => requests.ask(async (index, signal) => index.countDue?.(queries, signal)),
     );
     return [
-      ...questions.filter(({ narrow }) => !narrow),
+      ...questions.filter((question) => !question.narrow && !plain.includes(question)),
+      ...select('one').flatMap(({ narrow }) => narrow?.(1) ?? []),
       ...open.flatMap(({ narrow }, at) => narrow?.(counts[at] ?? Infinity) ?? []),
     ];
   }
@@ -237,6 +281,8 @@ export class ScheduleWindow {
         : index.due(queries, signal),
     );
     for (const [at, { take }] of questions.entries()) take(answers[at] ?? []);
+    for (const [at, { handler, state, includesHeld }] of queries.entries())
+      if (state === 'waiting' && !includesHeld) this.noteRows(handler, answers[at] ?? [], reserves);
     this.restsUntil =
       mono() + REST_MS.read + answers.reduce((sum, { length }) => sum + length, 0) * REST_MS.row;
   }
