@@ -1,7 +1,7 @@
 /** `wrap` of cache-manager loads a missing value once on each node. This one loads it once in the cluster. */
 import { createHash } from 'node:crypto';
 import { ClusterLeadership, ClusterLocks, type ClusterStore, type Lock } from '@nest-cluster/core';
-import { messageOf, TextLogger, isRecord, runtimeOf } from '@nest-cluster/core/internal';
+import { messageOf, TextLogger, isRecord, runtimeOf, TransientMap } from '@nest-cluster/core/internal';
 import { Deletions } from './deletions.js';
 import { ClusterKeyv } from './cluster-keyv.js';
 import { entryKeyOf } from './entry-key.js';
@@ -25,7 +25,7 @@ const LATE_MS = 2_000;
 /** Loads the missing values of a cache whose store is a `ClusterKeyv`. Create one for each cache, and keep it. */
 export class ClusterCacheLoader {
   private readonly logger = new TextLogger('ClusterKeyv');
-  private readonly loads = new Map<string, Promise<unknown>>();
+  private readonly loads = new TransientMap<string, Promise<unknown>>();
   private miss: Promise<unknown> | undefined;
   private hasWarned = false;
 

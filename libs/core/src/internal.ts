@@ -122,7 +122,7 @@ export {
   RESOLVED_OPTIONS,
   RUNTIME,
 } from './nest/tokens.js';
-export { Fifo } from '@nest-cluster/protocol';
+export { Fifo, TransientMap, TransientSet } from '@nest-cluster/protocol';
 
 export { waitForOpen } from './nest/node/open-work.js';
 // A node that talks only to an engine.

@@ -12,6 +12,7 @@ import {
   TextLogger,
   topicMatcher,
   waitForOpen,
+  TransientSet,
 } from '@nest-cluster/core/internal';
 import { finalize, type Observable } from 'rxjs';
 import { streamedAnswer, wholeAnswer } from './answers.js';
@@ -61,7 +62,7 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
   private readonly log = new TextLogger('ClusterServer');
   /** The longest pattern is first. */
   private routes: readonly Route[] = [];
-  private readonly accepted = new Set<Promise<unknown>>();
+  private readonly accepted = new TransientSet<Promise<unknown>>();
 
   constructor(
     @Inject(ClusterBus) private readonly bus: ClusterBus<PatternTopics>,

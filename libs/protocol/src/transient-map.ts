@@ -26,6 +26,21 @@ export class TransientMap<Key, Value extends object> {
     return this.map.get(key);
   }
 
+  /** Whether the key has an entry. */
+  has(key: Key): boolean {
+    return this.map.has(key);
+  }
+
+  /** A copy of the keys. */
+  keys(): Key[] {
+    return [...this.map.keys()];
+  }
+
+  /** A copy of the values. */
+  values(): Value[] {
+    return [...this.map.values()];
+  }
+
   /** Adds or replaces an entry. */
   set(key: Key, value: Value): void {
     if (--this.setsLeft <= 0 && this.map.size <= MOVED_MAX) {
@@ -46,5 +61,30 @@ export class TransientMap<Key, Value extends object> {
       const value = this.map.get(key);
       if (value !== undefined) yield [key, value];
     }
+  }
+}
+
+/** A set of objects that live for a short time. */
+export class TransientSet<Value extends object> {
+  private readonly map = new TransientMap<Value, Value>();
+
+  /** Number of members. */
+  get size(): number {
+    return this.map.size;
+  }
+
+  /** Adds a member. */
+  add(value: Value): void {
+    this.map.set(value, value);
+  }
+
+  /** Removes a member, if it is one. */
+  delete(value: Value): void {
+    this.map.delete(value);
+  }
+
+  /** The members at the time of the call. */
+  [Symbol.iterator](): Iterator<Value> {
+    return this.map.values().values();
   }
 }

@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable, type OnModuleInit, type WebSocketAdapter } from '@nestjs/common';
 import { ApplicationConfig, ModulesContainer } from '@nestjs/core';
+import { TransientSet } from '@nest-cluster/protocol';
 import { defer, finalize, isObservable, tap, type Observable } from 'rxjs';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { isObject, isPromiseLike } from '../../ports/unknown-value.js';
@@ -29,7 +30,7 @@ const INIT_MS = 3_000;
 
 @Injectable()
 export class OpenHandlers implements OnModuleInit {
-  private readonly open = new Set<Work>();
+  private readonly open = new TransientSet<Work>();
   private reminder: Cancel | undefined;
   private streamsUntil = Infinity;
 

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { Inject, Injectable, type OnModuleInit, type BeforeApplicationShutdown } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
+import { TransientSet } from '@nest-cluster/protocol';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { LocalNode } from '../node/local-node.js';
@@ -22,7 +23,7 @@ interface Fastify {
 
 @Injectable()
 export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
-  private readonly open = new Set<ServerResponse>();
+  private readonly open = new TransientSet<ServerResponse>();
   /** The end of `shutdownTimeoutMs` on the monotonic clock. */
   private deadline = Infinity;
   private sweeping: Cancel | undefined;
@@ -100,7 +101,7 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
     if (this.node.shutdown.hasBegun) this.closeAfter(response);
     // A pipelined response emits nothing if its connection closes before its turn.
     const owner = response.socket === null ? response.req : response;
-    owner.once('close', () => this.open.delete(response));
+    owner.on('close', () => this.open.delete(response));
   }
 }
 

@@ -2,7 +2,7 @@
  * One term of this node as leader, and the work that runs in it. Each piece of work has its own signal, so a
  * long term does not accumulate listeners. The lease is released only after all work has ended (L4, L9).
  */
-import { ClusterError } from '@nest-cluster/protocol';
+import { ClusterError, TransientMap } from '@nest-cluster/protocol';
 import { LeasedWork, leaseSignal } from '../lease-signal.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 
@@ -25,7 +25,7 @@ export class LeaderTerm {
   private controller = new AbortController();
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
-  private readonly running = new Map<LeaderWork, AbortController>();
+  private readonly running = new TransientMap<LeaderWork, AbortController>();
   /** The running handlers of the start of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */

@@ -3,7 +3,7 @@
  * other nodes are faster repeatedly, the nodes take turns.
  */
 import { AsyncResource } from 'node:async_hooks';
-import { ClusterError, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
+import { ClusterError, REGISTER_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
 import type { StoreValue } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry } from '../../ports/store-provider.js';
@@ -47,7 +47,7 @@ interface Applied {
 
 export class Updates {
   /** Updates that wait for the current write to their key. */
-  private readonly waiting = new Map<string, Update[]>();
+  private readonly waiting = new TransientMap<string, Update[]>();
   /** Number of updates that took effect in the write of another one. */
   shared = 0;
   private pending = 0;

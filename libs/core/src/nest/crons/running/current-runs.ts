@@ -1,5 +1,6 @@
 /** The runs of one method on this node, from the stored claim to the report of the end. */
 import {
+  TransientMap,
   ClusterError,
   definitionOfRun,
   describeAttempt,
@@ -50,7 +51,7 @@ const BLOCKED_MS = 5_000;
 const POSTPONED_MIN_MS = 100;
 
 export class CurrentRuns {
-  readonly all = new Map<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
+  readonly all = new TransientMap<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
   /** Runs on this node by their result, and ticks that this node found missed. */
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
   /** Monotonic time at which the event loop was last seen to turn. */
