@@ -21,7 +21,7 @@ import { HealthController } from './health.js';
 import { Imports } from './imports.js';
 import { Invoices } from './invoices.js';
 import { setting } from './journal.js';
-import { OrderHandlers, OrdersController } from './orders.js';
+import { OrderHandlers, Shipments, OrdersController } from './orders.js';
 import { Reports } from './reports.js';
 import { Seats, SeatsController, SeatsResolver } from './seats.js';
 import { Shipping } from './shipping.js';
@@ -62,6 +62,7 @@ import { Shipping } from './shipping.js';
     CounterWorker,
     Invoices,
     OrderHandlers,
+    Shipments,
     Reports,
     Seats,
     SeatsResolver,

@@ -12,7 +12,16 @@ import {
   type ClusterMessage,
   type ClusterTick,
 } from '@nest-cluster/core';
-import { Controller, Injectable, Param, Post, Query, UnprocessableEntityException } from '@nestjs/common';
+import {
+  Controller,
+  Inject,
+  Injectable,
+  Param,
+  Post,
+  Query,
+  UnprocessableEntityException,
+} from '@nestjs/common';
+import { REQUEST } from '@nestjs/core';
 import { SentryTraced } from '@sentry/nestjs';
 import { Audits, Orders } from './database.js';
 import { note, REPLICA } from './journal.js';
@@ -66,13 +75,23 @@ export class OrderHandlers {
     note('reminded', { id });
   }
 
-  @OnClusterSchedule('ship')
-  shipOrder({ name: id }: ClusterTick): void {
-    note('shipped', { id });
-  }
-
   @OnNodeUp()
   greetNode(): void {
     note('nodeUp');
+  }
+}
+
+/** Nest makes this class anew for each run. */
+@Injectable()
+export class Shipments {
+  constructor(
+    @Inject(REQUEST) private readonly tick: ClusterTick,
+    private readonly crons: ClusterCrons,
+  ) {}
+
+  @OnClusterSchedule('ship')
+  async shipOrder(): Promise<void> {
+    const { name: id } = this.tick;
+    if ((await this.crons.getSchedule('ship', id))?.state === 'running') note('shipped', { id });
   }
 }

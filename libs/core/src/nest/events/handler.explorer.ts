@@ -1,13 +1,14 @@
 /**
  * Finds decorated methods once the application is built. Connects handlers to the events, or to the feature
  * that has registered their kind. Modules that are loaded later are explored on load. N4: a
- * handler must be a method of a singleton. All handlers on request-scoped or transient classes are rejected
- * in one error.
+ * handler must be a method of a singleton, unless it is a job or runs schedules. All others on request-scoped or
+ * transient classes are rejected in one error.
  */
 import { types } from 'node:util';
 import { Inject, Injectable } from '@nestjs/common';
 import { DiscoveryService, LazyModuleLoader, ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
+import type { Abortable } from '../application-call.js';
 import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterEvents } from './cluster-events.js';
 import type { Delivery } from './delivery.js';
@@ -25,6 +26,7 @@ import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
 import { watchFactory, watchLazyModules, type InstanceWrapper } from './late-providers.js';
+import { explainScope, findResolver } from './scoped-classes.js';
 
 /** A decorated method, and its object. */
 export interface HandlerTarget {
@@ -89,7 +91,7 @@ const ENDS_WITH_MODULE: ReadonlySet<string> = new Set([
 export class HandlerExplorer implements HandlerInstances {
   private readonly logger = new TextLogger('ClusterEvents');
   private readonly seen = new WeakSet<object>();
-  /** Prototypes of instances that were already reported as unusable. */
+  /** Prototypes of instances that were already reported as unusable, or that are made for each run. */
   private readonly useless = new WeakSet<object>();
   /** Instances created after the start, not explored yet. */
   private readonly late = new Set<object>();
@@ -122,19 +124,20 @@ export class HandlerExplorer implements HandlerInstances {
   explore(): void {
     if (!this.isExplored) watchLazyModules(this.lazyModules, () => this.exploreLazyModules());
     this.isExplored = true;
-    const misplaced: string[] = [];
+    const misplaced = new Map<string, string>();
     const handlers: Handler[] = [];
     for (const wrapper of this.wrappers()) {
       const instance: unknown = wrapper.instance;
       if (typeof wrapper.metatype === 'function')
         for (const inspector of this.inspectors) inspector.type?.(wrapper.metatype);
-      if (!isSingleton(wrapper)) misplaced.push(...handlersOf(wrapper));
+      if (!isSingleton(wrapper)) handlers.push(...this.connectScoped(wrapper, misplaced));
       else if (isObject(instance)) handlers.push(...this.connect(instance, wrapper.host));
     }
-    if (misplaced.length > 0) {
+    if (misplaced.size > 0) {
       throw new ClusterError(
         'CLUSTER_HANDLER_INVALID',
-        `handlers of cluster events and messages need a singleton, but these belong to a request-scoped or transient class: ${[...new Set(misplaced)].join(', ')}. ` +
+        `handlers of cluster events and messages need a singleton, but these belong to a request-scoped or transient class: ${[...misplaced.keys()].join(', ')}. ` +
+          `${[...new Set(misplaced.values())].join('. ')}. ` +
           'Move them to a provider of the default scope that injects nothing request-scoped.',
       );
     }
@@ -238,6 +241,41 @@ export class HandlerExplorer implements HandlerInstances {
     });
   }
 
+  /** Each run gets an instance of its own. Adds the methods for which that is impossible to `misplaced`, with the reason. */
+  private connectScoped(wrapper: InstanceWrapper, misplaced: Map<string, string>): Handler[] {
+    const prototype: unknown = wrapper.metatype?.prototype;
+    if (!isObject(prototype) || this.seen.has(wrapper)) return [];
+    const handlers: Handler[] = [];
+    for (const [name, method] of methodsOf(prototype))
+      for (const subscription of subscriptionsOf(method)) {
+        const instance = Object.create(prototype) as object;
+        const label = `${classNameOf(instance)}.${String(name)}()`;
+        const resolve = 'allowsScope' in subscription && findResolver(wrapper);
+        if (!resolve || !subscription.allowsScope) {
+          misplaced.set(
+            label,
+            (resolve ? `The options of ${label} need the instance, but ` : '') + explainScope(wrapper),
+          );
+          continue;
+        }
+        const handle = async (tick: Partial<Abortable>): Promise<unknown> => {
+          const own = await resolve(tick);
+          // A slow factory may have outlasted the right to this run.
+          tick.signal?.throwIfAborted();
+          if (typeof Reflect.get(own, name) === 'function') return call(own, name, tick);
+          throw new ClusterError(
+            'CLUSTER_HANDLER_INVALID',
+            `${label} is hidden by a property of its instance; rename one of them`,
+          );
+        };
+        handlers.push({ owner: wrapper.host, target: { instance, method }, label, subscription, handle });
+        this.hasHandlers = true;
+        this.seen.add(wrapper);
+        this.useless.add(prototype);
+      }
+    return handlers;
+  }
+
   private checkVisible(instance: object, name: PropertyKey, method: object, label: string): void {
     const isHidden = typeof peekProperty(instance, name) !== 'function';
     if (isHidden && types.isProxy(instance)) {
@@ -296,13 +334,6 @@ function subjectOf(event: ClusterEvent): string | undefined {
   if ('job' in event) return event.job;
   // Messages that were lost under the topic `*` may have had any topic, so each handler must learn of them.
   return 'topic' in event && event.topic !== '*' ? event.topic : undefined;
-}
-
-function handlersOf(wrapper: InstanceWrapper): string[] {
-  const prototype: unknown = wrapper.metatype?.prototype;
-  return methodsOf(prototype).flatMap(([name, method]) =>
-    subscriptionsOf(method).length > 0 ? [`${wrapper.name}.${String(name)}()`] : [],
-  );
 }
 
 function isSingleton(wrapper: InstanceWrapper): boolean {

@@ -13,6 +13,8 @@ import {
 export interface CronSubscription {
   readonly type: 'cron';
   readonly settingsOf: (instance: object) => JobSettings;
+  /** Its options need no instance, so each run can have its own. */
+  readonly allowsScope: boolean;
 }
 
 declare module '../../events/handler.decorators.js' {
@@ -42,7 +44,11 @@ export function ClusterCron<Instance>(
   return (target, key, descriptor) => {
     const settingsOf = (instance: object): JobSettings =>
       read(instance, `${classNameOf(instance)}.${String(key)}`);
-    handles({ type: 'cron', settingsOf })(target, key, descriptor);
+    handles({ type: 'cron', settingsOf, allowsScope: ![expression, options].some(needsInstance) })(
+      target,
+      key,
+      descriptor,
+    );
   };
 }
 
@@ -65,11 +71,16 @@ export function OnClusterSchedule(
     checkHandler(handler);
     return handles({
       type: 'cron',
+      allowsScope: !needsInstance(options),
       settingsOf: (instance) => handlerSettingsOf(handler, options(instance) ?? {}),
     });
   }
   const settings = handlerSettingsOf(handler, options ?? {});
-  return handles({ type: 'cron', settingsOf: () => settings });
+  return handles({ type: 'cron', settingsOf: () => settings, allowsScope: true });
+}
+
+function needsInstance(setting: unknown): boolean {
+  return typeof setting === 'function' && setting.length > 0;
 }
 
 /**
