@@ -58,6 +58,7 @@ const NEEDS = {
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
   'test/features/history/history-rollback': ['the git history', 'tar'],
+  'test/features/tracing/': ['a package registry'],
   'test/hosts/': ['root', 'ip', 'nft'],
   'test/hosts/epmd': ['epmd'],
   'test/integration/dns': ['nsd'],

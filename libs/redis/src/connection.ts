@@ -6,8 +6,10 @@ import {
   answerWithin,
   BACKGROUND_RUNTIME,
   monotonicMs,
+  outsideTrace,
   pause,
   untilAborted,
+  withoutNewTrace,
   type Cancel,
 } from '@nest-cluster/core/engine';
 import type { OpenClient, OwnClient } from './clients.js';
@@ -90,7 +92,7 @@ export class RedisConnection {
     if (this.isClosed) return;
     if (!this.subscriptions?.isUsable) this.subscriptions = this.replace(this.subscriptions);
     const session = this.subscriptions;
-    const pass = (message: string): void => void (signal.aborted || heard(message));
+    const pass = (message: string): void => void (signal.aborted || outsideTrace(() => heard(message)));
     const subscribe = async (): Promise<void> => {
       const stop = await session.useInTime((client) => client.subscribe(channel, pass));
       if (!signal.aborted) began?.();
@@ -141,7 +143,7 @@ class Session {
     open: OpenClient,
     readonly attempt: number,
   ) {
-    this.client = open((error) => this.end(error), attempt);
+    this.client = withoutNewTrace(() => open((error) => this.end(error), attempt));
     this.cancelDeadline = BACKGROUND_RUNTIME.after(CONNECT_MS, () =>
       this.end(new Error(`Redis did not accept a connection within ${CONNECT_MS} ms`)),
     );
@@ -168,7 +170,7 @@ class Session {
     try {
       if (!this.isConnected) await Promise.race([answer, this.client.connected]);
       this.isConnected = true;
-      const response = act(this.client);
+      const response = withoutNewTrace(() => act(this.client));
       response.then(this.countAnswer, this.countAnswer);
       response.then(resolve, reject);
       return await answer;

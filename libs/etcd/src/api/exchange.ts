@@ -1,6 +1,6 @@
 /** One request to the JSON gateway of etcd. A response has one message, or one per line. */
 import { StringDecoder } from 'node:string_decoder';
-import { BACKGROUND_RUNTIME, isRecord } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, isRecord, withoutNewTrace } from '@nest-cluster/core/engine';
 import { EtcdError, refusalError, silenceError } from './etcd-error.js';
 
 /** Sends a request, as `fetch` does. Must support `signal`. */
@@ -47,17 +47,19 @@ export async function* exchange(request: Exchange): AsyncGenerator<Message, void
   if (signal.aborted) abort();
   let isRead = false;
   try {
-    const response = await fetch(endpoint.replace(/\/$/, '') + path, {
-      method: 'POST',
-      headers: {
-        // Without it, etcd takes the certificate of its own gateway for the user, and asks for no token.
-        Accept: 'application/json',
-        'Content-Type': 'application/json',
-        ...(token !== undefined && { Authorization: token }),
-      },
-      body: JSON.stringify(body),
-      signal: closing.signal,
-    });
+    const response = await withoutNewTrace(() =>
+      fetch(endpoint.replace(/\/$/, '') + path, {
+        method: 'POST',
+        headers: {
+          // Without it, etcd takes the certificate of its own gateway for the user, and asks for no token.
+          Accept: 'application/json',
+          'Content-Type': 'application/json',
+          ...(token !== undefined && { Authorization: token }),
+        },
+        body: JSON.stringify(body),
+        signal: closing.signal,
+      }),
+    );
     if (response.status !== 200)
       throw refusalError(endpoint, response.status, await startOf(response.body ?? []));
     for await (const line of linesOf(response.body ?? [])) {

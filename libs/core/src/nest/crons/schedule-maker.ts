@@ -3,6 +3,7 @@ import { ClusterError, scheduledRecord, type CronRecord, renewedRecord } from '@
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { TextLogger } from '../text-logger.js';
+import { describeSpan } from '../tracing/traced.js';
 import type { CallWriter } from './call-writer.js';
 import type { BulkCall, ScheduleChange } from './bulk-calls.js';
 import {
@@ -86,7 +87,14 @@ export class ScheduleMaker {
     const times = timesOf(handler, schedule, calledAt);
     const { timing, at, after } = times;
     const data = encodeData(schedule);
-    const definition = { id: this.runtime.id(), at, data, ...(keepsFirst && { keepsFirst }) };
+    const trace = describeSpan();
+    const definition = {
+      id: this.runtime.id(),
+      at,
+      data,
+      ...(keepsFirst && { keepsFirst }),
+      ...(trace && { trace }),
+    };
     const key = scheduleKeyOf(handler, schedule.name);
     const calling = this.writer.callingRun(key);
     let isKept = false;

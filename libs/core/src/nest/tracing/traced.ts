@@ -5,14 +5,19 @@
  */
 import type {
   ContextManager,
+  Link,
   Span,
   TextMapGetter,
   TextMapPropagator,
   TracerProvider,
 } from '@opentelemetry/api';
+import { inCleanContext } from '../../ports/clean-context.js';
 import { asError, codeOf, isPromiseLike } from '../../ports/unknown-value.js';
 
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
+/** The keys under which a context has its span, and the order to make none. */
+const SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
+const SUPPRESSION = Symbol.for('OpenTelemetry SDK Context Key SUPPRESS_TRACING');
 
 interface Registry {
   readonly trace?: TracerProvider;
@@ -40,6 +45,8 @@ export interface SpanOptions {
   readonly attributes?: Readonly<Record<string, string | number>>;
   /** `traceparent` of the parent. If it is empty or invalid, the span has no parent. Default: the current span is the parent. */
   readonly parent?: string;
+  /** What `describeSpan()` has returned for a span that led to this one. */
+  readonly link?: string | undefined;
 }
 
 /** False without a registered SDK. Frequent calls ask it before they create the options of a span. */
@@ -50,7 +57,7 @@ export function isTracing(): boolean {
 /** Runs the work in a span, which ends when the work or its promise has ended. Returns and throws what the work does. */
 export function traced<Result>(
   name: string,
-  { kind = 'internal', attributes = {}, parent }: SpanOptions,
+  { kind = 'internal', attributes = {}, parent, link }: SpanOptions,
   work: () => Result,
 ): Result {
   const registry = registered();
@@ -60,7 +67,12 @@ export function traced<Result>(
   const context = parent && current && propagation ? propagation.extract(current, parent, GETTER) : current;
   // Work that a timer or a socket starts may run in the context of an earlier span. An invalid parent does not change the context.
   const root = parent !== undefined && context === current;
-  const options = { kind: KINDS[kind], attributes, root };
+  const options = {
+    kind: KINDS[kind],
+    attributes,
+    root,
+    ...(link && VALID.test(link) && { links: [readLink(link)] }),
+  };
   const run = (span: Span): Result => runIn(span, work);
   const tracer = trace.getTracer('@nest-cluster/core');
   return context === undefined
@@ -79,6 +91,35 @@ export function traceparent(): string {
     },
   });
   return text;
+}
+
+/** Like `traceparent()`, but it needs no propagator of that format. Undefined without a span. */
+export function describeSpan(): string | undefined {
+  const ids = findSpan()?.spanContext();
+  if (ids === undefined || !/[^0]/.test(ids.traceId)) return undefined;
+  return `00-${ids.traceId}-${ids.spanId}-0${ids.traceFlags & 1}`;
+}
+
+/** Makes a call of a driver. Its instrumentation may add spans to a trace that is being recorded, but begins no trace. */
+export function withoutNewTrace<Result>(call: () => Result): Result {
+  const contexts = registered()?.context;
+  if (contexts === undefined || findSpan()?.isRecording()) return call();
+  return contexts.with(contexts.active().setValue(SUPPRESSION, true), call);
+}
+
+/** Handles a notification of a driver. Its socket keeps the context of the call that has opened it, with a span or without tracing. */
+export function outsideTrace(handle: () => void): void {
+  if (isTracing()) inCleanContext(handle);
+  else handle();
+}
+
+function findSpan(): Span | undefined {
+  return registered()?.context?.active().getValue(SPAN) as Span | undefined;
+}
+
+function readLink(text: string): Link {
+  const [, traceId = '', spanId = '', flags = ''] = text.split('-');
+  return { context: { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true } };
 }
 
 function registered(): Registry | undefined {

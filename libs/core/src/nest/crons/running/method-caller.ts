@@ -1,11 +1,17 @@
 /** Calls the method for a claimed run, under the lease or as a stand-in, and aborts the run when that right ends. */
-import { ClusterError, type CronRun, type Placement, type SchedulerEffect } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  definitionOfRun,
+  type CronRun,
+  type Placement,
+  type SchedulerEffect,
+} from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
 import { currentWork, runWork } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { watchGates } from '../../method-gate.js';
-import { isTracing, traced, traceparent } from '../../tracing/traced.js';
+import { describeSpan, isTracing, traced } from '../../tracing/traced.js';
 import type { JobMethod, JobParts } from './job-parts.js';
 import type { JobRun, RunOutcome } from './job-run.js';
 import { watchLease } from './lease-watch.js';
@@ -102,8 +108,8 @@ export class MethodCaller {
     if (!isTracing()) return handle();
     // The name of a schedule is data of the application.
     const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };
-    return traced(`cron ${job}`, { attributes, parent: '' }, () => {
-      work.run.traceId = traceparent().split('-')[1] ?? null;
+    return traced(`cron ${job}`, { attributes, parent: '', link: definitionOfRun(record)?.trace }, () => {
+      work.run.traceId = describeSpan()?.split('-')[1] ?? null;
       return handle();
     });
   }
