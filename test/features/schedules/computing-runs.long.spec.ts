@@ -9,6 +9,8 @@ import { until } from '../../support/until.js';
 
 const PATIENCE_MS = 150_000;
 const ADVISED_MS = '24000';
+/** A start needs the processor, so the clusters start one after another. */
+let starting: Promise<unknown> = Promise.resolve();
 
 /** The processes mostly sleep, so the tests run side by side, each with its own scope. */
 function check(name: string, test: (scope: Scope) => Promise<void>): void {
@@ -24,12 +26,17 @@ function check(name: string, test: (scope: Scope) => Promise<void>): void {
 
 async function start(scope: Scope, length: number, url: string | undefined, env = {}) {
   const names = Array.from({ length }, (_, at) => `worker${at}@127.0.0.1`);
-  const nodes = await forkNodes('computing-node.mjs', names, {
-    ...(url && { CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' }),
-    ...env,
+  const started = starting.then(async () => {
+    const nodes = await forkNodes('computing-node.mjs', names, {
+      ...(url && { CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' }),
+      ...env,
+    });
+    for (const node of nodes) scope.defer(() => node.end());
+    await green(nodes);
+    return nodes;
   });
-  for (const node of nodes) scope.defer(() => node.end());
-  await green(nodes);
+  starting = started.catch(() => undefined);
+  const nodes = await started;
   const count = async (what: string) =>
     (await Promise.all(nodes.map((node) => node.ask<number>('count', what)))).reduce(
       (sum, each) => sum + each,
@@ -52,7 +59,6 @@ function checkBackend(startServer: (scope: Scope) => Promise<string | undefined>
       const { make, reach, count } = await start(scope, size, await startServer(scope));
       await make(20, { slices: 1 });
       await reach('done', 20);
-      process.stderr.write(`RUNS ${Object.keys(advice)} ${size} ${await count('runs')}\n`);
       expect(await count('runs')).toBeLessThanOrEqual(50);
     });
 
