@@ -39,6 +39,10 @@ async function useTables(engine: EngineConnection, name: string): Promise<void> 
   await index.read([id, 'h/missing'], signal);
   await index.due(queries, signal);
   await index.countDue!(queries, signal);
+  await index.listGroups!(
+    { handler: 'h', after: 10, until: 2e12, width: 10_000, offset: 0, limit: 5 },
+    signal,
+  );
   await index.reserve!(queries, { after: 1, dueAt: 2, until: 3 }, signal);
   await index.write([{ id, expected: 1, row: { ...row, state: 'running' } }], signal);
   await index.counts(5, signal);

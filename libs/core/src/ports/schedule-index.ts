@@ -66,6 +66,8 @@ export interface DueQuery {
   readonly handler: string;
   /** Their state. */
   readonly state: ScheduleState;
+  /** Only a greater `dueAt`. An index without `listGroups` may ignore it. Default: no such bound. */
+  readonly after?: number;
   /** The greatest `dueAt`. */
   readonly until: number;
   /** Maximum number of schedules. */
@@ -74,6 +76,22 @@ export interface DueQuery {
   readonly known?: ReadonlyMap<string, number>;
   /** The answer also includes the schedules that a transaction holds. */
   readonly includesHeld?: boolean;
+}
+
+/** Asks for groups of waiting schedules. Those with the same `Math.floor((dueAt - offset) / width)` are one group. */
+export interface DueGroupQuery {
+  /** The first part of their ids. */
+  readonly handler: string;
+  /** Only schedules with a greater `dueAt`. It is at least `offset`. */
+  readonly after: number;
+  /** The greatest `dueAt`. */
+  readonly until: number;
+  /** The number of values of `dueAt` in a group. */
+  readonly width: number;
+  /** The first value of the first group. */
+  readonly offset: number;
+  /** Maximum number of groups. */
+  readonly limit: number;
 }
 
 /** A range of `dueAt` that marks schedules as reserved. */
@@ -179,6 +197,12 @@ export interface ScheduleIndex {
   ): Promise<readonly (readonly IndexedSchedule[])[]>;
   /** Optional. Counts what `due` finds with `includesHeld`. A count may stop at the `limit`. Without it, a backlog is counted up to 100. */
   countDue?(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly number[]>;
+  /**
+   * Optional, together with `reserve` and `DueQuery.after`. Returns the smallest `dueAt` of each group, in ascending order, without reading
+   * the rest of a group. `write` must then accept a row with the revision that it expects. Without it, the keys of `concurrencyKey` take
+   * turns only among the first due schedules.
+   */
+  listGroups?(query: DueGroupQuery, signal: AbortSignal): Promise<readonly number[]>;
   /** Returns a page of schedules. */
   page(query: SchedulePageQuery, signal: AbortSignal): Promise<readonly IndexedSchedule[]>;
   /** Counts for each handler that has schedules. Except for `running`, a count may stop at `max`, which can be `Infinity`. */

@@ -1,5 +1,6 @@
 /** The indexed schedules of a cluster as rows. */
 import type {
+  DueGroupQuery,
   DueQuery,
   IndexedSchedule,
   ScheduleCounts,
@@ -114,6 +115,18 @@ export class ScheduleTable implements ScheduleIndex {
     return counts;
   }
 
+  async listGroups({
+    handler,
+    after,
+    until,
+    width,
+    offset,
+    limit,
+  }: DueGroupQuery): Promise<readonly number[]> {
+    const values = [encodedText(handler), ...[after, until, width, offset, limit].map(String)];
+    return (await this.query(this.sql.listGroups, values)).map(([dueAt]) => Number(dueAt));
+  }
+
   async page({ after, before, onlyFailing, limit }: SchedulePageQuery): Promise<readonly IndexedSchedule[]> {
     const values = [
       encodedText(after),
@@ -216,6 +229,7 @@ function valuesOfQueries(queries: readonly DueQuery[]): readonly string[] {
     listOf(queries.map(({ limit }) => limit)),
     String(Math.max(0, ...queries.map(({ limit }) => limit))),
     listOf(queries.map(({ state, includesHeld }) => Number(state !== 'running' && !includesHeld))),
+    listOf(queries.map(({ after = -1 }) => after)),
   ];
 }
 

@@ -91,13 +91,16 @@ export function statements(table: string, entries: string, more = '') {
   const ofHandler = `cluster = $1::text and id >= handler || ${SLASH} and id < handler || ${ZERO}`;
   const firstHandler = (from: string): string =>
     `(select ${handlerOf('id')} from ${table} where cluster = $1::text and id >= ${from} order by id limit 1)`;
-  /** `$2` to `$5` and `$7` are lists with an item for each query. */
-  const asked = `unnest(${['$2', '$3', '$4', '$5', '$7'].map(list).join(', ')}) with ordinality as asked (handler, state, until, most, skips, place)`;
-  const isAsked = `queue = ${queueOf('state', `decode(handler, 'base64')`)} and due <= until::bigint`;
+  /** `$2` to `$5`, `$7` and `$8` are lists with an item for each query. */
+  const asked = `unnest(${['$2', '$3', '$4', '$5', '$7', '$8'].map(list).join(', ')}) with ordinality as asked (handler, state, until, most, skips, above, place)`;
+  const isAsked = `queue = ${queueOf('state', `decode(handler, 'base64')`)} and due > above::bigint and due <= until::bigint`;
   /** `$6` is the greatest limit. Without it, the planner expects so many rows of a large table that it compiles the statement. */
   const earliest = (condition: string, lock: string): string =>
     `(select * from (select ctid as address, id, revision, bytes, due from ${table} where ${condition} and ${isAsked}
       order by due limit most::bigint ${lock}) as earliest limit $6::text::bigint)`;
+  const firstDueFrom = (least: string): string =>
+    `(select due from ${table} where queue = ${queueOf(`'waiting'`, `decode($2::text, 'base64')`)}
+      and due >= ${least} and due <= (select $4::text::bigint) order by due limit 1)`;
   const page = (condition: string): string =>
     answer(
       `${FOUND} from ${primary} left join (select * from ${table}
@@ -130,23 +133,28 @@ export function statements(table: string, entries: string, more = '') {
     // The limit makes the planner look up each id by itself.
     read: answer(`${foundAs(`decode(wanted, 'base64')`)} from ${primary} left join unnest(${list('$2')}) as wanted on true
       left join lateral (select * from ${table} where cluster = $1::text and id = decode(wanted, 'base64') limit 1) as found on true`),
-    // The locks only serve to skip those of others. `$8` has the place of the query, the revision and the id of each known row.
+    // The locks only serve to skip those of others. `$9` has the place of the query, the revision and the id of each known row.
     due: answer(
       `encode(id, 'base64') as id, revision::text as revision,
-        case when convert_to(place || ' ' || revision || ' ', 'UTF8') || id in (select decode(known, 'base64') from unnest(${list('$8')}) as known)
+        case when convert_to(place || ' ' || revision || ' ', 'UTF8') || id in (select decode(known, 'base64') from unnest(${list('$9')}) as known)
           then '' else encode(bytes, 'base64') end as bytes,
         place::text as place, ${NO_DURABILITY} from ${primary} left join ${asked} on true
       left join lateral (${earliest(`skips = '0'`, '')} union all ${earliest(`skips = '1'`, 'for update skip locked')}) as found on true`,
       'order by found.due',
     ),
-    // Two ranges of the index leave out the reserved rows between `$8` and `$9` without reading them.
+    // Two ranges of the index leave out the reserved rows between `$9` and `$10` without reading them.
     reserve: `with found as materialized (select place, free.* from ${asked}, lateral (select * from (
-          ${earliest('due <= $8::text::bigint', 'for update skip locked')} union all ${earliest('due > $9::text::bigint', 'for update skip locked')}
+          ${earliest('due <= $9::text::bigint', 'for update skip locked')} union all ${earliest('due > $10::text::bigint', 'for update skip locked')}
         ) as ranges limit most::bigint) as free),
-      moved as (update ${table} set due = $10::text::bigint where ctid = any(array(select address from found where due > 0)))
+      moved as (update ${table} set due = $11::text::bigint where ctid = any(array(select address from found where due > 0)))
       select '' as server, ${FOUND}, place::text as place, ${NO_DURABILITY} from found order by found.due`,
     countDue: `select ${count(isAsked, 'due', 'least(most::bigint, $6::text::bigint)')} as due, place::text as place
       from ${asked} limit (select null::bigint)`,
+    // `$3` to `$7` are the two bounds, the width, the offset and the limit. Each step jumps to the next group in the index.
+    listGroups: `with recursive firsts (head, place) as (select ${firstDueFrom('(select $3::text::bigint + 1)')}, 1
+        union all select ${firstDueFrom('head - (head - $6::text::bigint) % $5::text::bigint + $5::text::bigint')}, place + 1
+        from firsts where head is not null and place < $7::text::bigint)
+      select head::text as due from firsts where head is not null order by place`,
     page: page(''),
     failingPage: page('and failing'),
     // The planner must expect few handlers. Otherwise it compiles the statement, which takes far longer than to run it.

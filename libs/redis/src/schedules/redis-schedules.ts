@@ -1,5 +1,6 @@
 /** The indexed schedules of one cluster in Redis. */
 import type {
+  DueGroupQuery,
   DueQuery,
   IndexedSchedule,
   ScheduleCounts,
@@ -13,7 +14,18 @@ import type {
 import type { RedisAccess } from '../connection.js';
 import { packRuns, RedisRuns } from '../history/redis-runs.js';
 import { partsOf, textsIn } from '../store/responses.js';
-import { ADOPT, COUNT_DUE, COUNTS, DUE, KEY_NAMES, PAGE, READ, RESERVE, WRITE } from './scripts.js';
+import {
+  ADOPT,
+  COUNT_DUE,
+  COUNTS,
+  DUE,
+  KEY_NAMES,
+  LIST_GROUPS,
+  PAGE,
+  READ,
+  RESERVE,
+  WRITE,
+} from './scripts.js';
 
 const HEADER = /^(\d{1,16}) [a-z] \d{16} \d /;
 const HEADER_BYTES_MAX = 38;
@@ -29,6 +41,7 @@ export class RedisSchedules implements ScheduleIndex {
     due: DUE,
     reserve: RESERVE,
     countDue: COUNT_DUE,
+    listGroups: LIST_GROUPS,
     page: PAGE,
     counts: COUNTS,
   };
@@ -89,6 +102,11 @@ export class RedisSchedules implements ScheduleIndex {
     return textsIn(await this.run('countDue', queries.flatMap(argumentsOf), signal)).map(Number);
   }
 
+  async listGroups(query: DueGroupQuery, signal: AbortSignal): Promise<readonly number[]> {
+    const args = [String(query.width), String(query.offset), ...argumentsOf({ ...query, state: 'waiting' })];
+    return textsIn(await this.run('listGroups', args, signal)).map(Number);
+  }
+
   async page(query: SchedulePageQuery, signal: AbortSignal): Promise<readonly IndexedSchedule[]> {
     const { after, before, onlyFailing, limit } = query;
     const args = [
@@ -123,8 +141,8 @@ export class RedisSchedules implements ScheduleIndex {
   }
 }
 
-function argumentsOf({ handler, state, until, limit }: DueQuery): readonly string[] {
-  return [`${handler}/`, state.charAt(0), padded(until), String(limit)];
+function argumentsOf({ handler, state, after = -1, until, limit }: DueQuery): readonly string[] {
+  return [`${handler}/`, state.charAt(0), padded(until), String(limit), padded(after + 1)];
 }
 
 function padded(time: number): string {

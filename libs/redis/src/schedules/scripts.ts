@@ -133,13 +133,13 @@ for _, id in ipairs(ARGV) do
 end
 return found`;
 
-/** From `ARGV[first]` on, each query has the handler with its slash, the state, the due time and the limit. */
+/** From `ARGV[first]` on, each query has the handler with its slash, the state, the greatest due time, the limit and the least due time. */
 const QUERIES = `
 local function answerAll(first, answer)
   local answers = {}
-  for at = first, #ARGV, 4 do
+  for at = first, #ARGV, 5 do
     local queue = ARGV[at] .. ARGV[at + 1]
-    answers[#answers + 1] = answer(ARGV[at], queue, '(' .. queue .. ARGV[at + 2] .. '\\255', ARGV[at + 3], #answers)
+    answers[#answers + 1] = answer(ARGV[at], queue, '(' .. queue .. ARGV[at + 2] .. '\\255', ARGV[at + 3], ARGV[at + 4], #answers)
   end
   return answers
 end
@@ -152,9 +152,9 @@ end
 export const DUE = `${START}${ON_PRIMARY}${QUERIES}
 local known = {}
 for at = 2, ARGV[1] + 1 do known[ARGV[at]] = true end
-return answerAll(ARGV[1] + 2, function (handler, queue, last, limit, index)
+return answerAll(ARGV[1] + 2, function (handler, queue, last, limit, least, index)
   local found, place = {}, index .. ' '
-  for _, member in ipairs(redis.call('ZRANGEBYLEX', queues, '[' .. queue, last, 'LIMIT', '0', limit)) do
+  for _, member in ipairs(redis.call('ZRANGEBYLEX', queues, '[' .. queue .. least, last, 'LIMIT', '0', limit)) do
     local id = handler .. string.sub(member, #queue + 17)
     local header, revision = string.match(add(found, id) or '', '^((%d+ )%a %d+ %d )')
     if header and known[place .. revision .. id] then found[#found] = header end
@@ -164,7 +164,7 @@ end)`;
 
 /** `ARGV`: the two ends of the reserved range, the new due time, and the queries. The result has a list for each. */
 export const RESERVE = `${START}${ON_PRIMARY}${MAY_WRITE}${QUERIES}
-return answerAll(4, function (handler, queue, last, limit)
+return answerAll(4, function (handler, queue, last, limit, least)
   local found = {}
   local function take(from, to)
     for _, member in ipairs(redis.call('ZRANGEBYLEX', queues, from, to, 'LIMIT', '0', limit - #found / 2)) do
@@ -179,14 +179,28 @@ return answerAll(4, function (handler, queue, last, limit)
     end
   end
   local endsBefore = tonumber(string.sub(last, -17, -2)) < tonumber(ARGV[1])
-  take('[' .. queue, endsBefore and last or '(' .. queue .. ARGV[1] .. '\\255')
-  take('(' .. queue .. ARGV[2] .. '\\255', last)
+  take('[' .. queue .. least, endsBefore and last or '(' .. queue .. ARGV[1] .. '\\255')
+  take(tonumber(least) > tonumber(ARGV[2]) and '[' .. queue .. least or '(' .. queue .. ARGV[2] .. '\\255', last)
   return found
 end)`;
 
 /** `ARGV`: the queries. */
 export const COUNT_DUE = `${START}${ON_PRIMARY}${QUERIES}
-return answerAll(1, function (_, queue, last) return tostring(redis.call('ZLEXCOUNT', queues, '[' .. queue, last)) end)`;
+return answerAll(1, function (_, queue, last, _, least) return tostring(redis.call('ZLEXCOUNT', queues, '[' .. queue .. least, last)) end)`;
+
+/** `ARGV`: the width and the offset of the groups, and one query. The result has the first due time of each group. */
+export const LIST_GROUPS = `${START}${ON_PRIMARY}${QUERIES}
+return answerAll(3, function (_, queue, last, limit, least)
+  local firsts = {}
+  while #firsts < tonumber(limit) do
+    local member = redis.call('ZRANGEBYLEX', queues, '[' .. queue .. least, last, 'LIMIT', '0', '1')[1]
+    if not member then break end
+    local due = string.sub(member, #queue + 1, #queue + 16)
+    firsts[#firsts + 1] = due
+    least = string.format('%016.0f', due - (due - ARGV[2]) % ARGV[1] + ARGV[1])
+  end
+  return firsts
+end)[1]`;
 
 /** `ARGV`: `1` for only the failing ones, the two ends of the range, and the limit. */
 export const PAGE = `${START}${ON_PRIMARY}

@@ -200,6 +200,35 @@ export function scheduleIndexConformance(
       deepEqual(await index.countDue([{ ...query, handler: 'b' }, query], signal), [0, 2]);
     });
 
+    test('finds the first schedule of each group, and those after a time, if it has groups', async () => {
+      if (index.listGroups === undefined) return;
+      const base = 900_000_000_000;
+      await write(
+        ...[2, 3, 12, 13, 14, 47, 60].map((at) => creation(`a/${at}`, { dueAt: base + at })),
+        creation('a/first', { dueAt: 0 }),
+        creation('a/r', { state: 'running', dueAt: base + 25 }),
+        creation('b/other', { dueAt: base + 35 }),
+      );
+      const groups = { handler: 'a', after: base, until: base + 47, width: 10, offset: 3, limit: 9 };
+      const list = async (change: object): Promise<readonly number[] | undefined> =>
+        (await index.listGroups?.({ ...groups, ...change }, signal))?.map((at) => at - base);
+      deepEqual(await list({}), [2, 3, 13, 47]);
+      deepEqual(await list({ after: base + 3, limit: 2 }), [12, 13]);
+      deepEqual(await list({ handler: 'c' }), []);
+      deepEqual(await write({ id: 'a/60', expected: 7, row: rowOf(7, { dueAt: base + 30 }) }), [true]);
+      deepEqual(await list({ after: base + 14 }), [30, 47]);
+      const queries = [2, 13].map(
+        (at) =>
+          ({ handler: 'a', state: 'waiting', after: base + at, until: base + at + 10, limit: 9 }) as const,
+      );
+      const expected = [['a/3', 'a/12'], ['a/14']];
+      deepEqual((await index.due(queries, signal)).map(idsOf), expected);
+      deepEqual(
+        (await index.reserve?.(queries, { after: 10, dueAt: 15, until: 19 }, signal))?.map(idsOf),
+        expected,
+      );
+    });
+
     test('lists and counts them', async () => {
       await write(
         creation('a/😀', { dueAt: 5 }),

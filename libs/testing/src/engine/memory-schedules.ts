@@ -40,11 +40,14 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       ? { id, revision: UNMOVED_REVISION, bytes: Buffer.of() }
       : undefined;
   const findDue = (
-    { handler, state, until, limit, includesHeld }: DueQuery,
+    { handler, state, after = -1, until, limit, includesHeld }: DueQuery,
     isFree: (dueAt: number) => boolean = () => true,
   ): (readonly [string, ScheduleRow])[] =>
     [...rows()]
-      .filter(([id, row]) => row.state === state && row.dueAt <= until && id.startsWith(`${handler}/`))
+      .filter(
+        ([id, row]) =>
+          row.state === state && row.dueAt > after && row.dueAt <= until && id.startsWith(`${handler}/`),
+      )
       .filter(([id, { dueAt }]) => isFree(dueAt) && (includesHeld || state === 'running' || !isHeld(id)))
       .sort(([, one], [, other]) => one.dueAt - other.dueAt)
       .slice(0, limit);
@@ -92,6 +95,14 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       request('list', 'counts', signal, () =>
         queries.map((query) => findDue({ ...query, includesHeld: true }).length),
       ),
+    listGroups: ({ width, offset, limit, ...range }, signal) =>
+      request('list', 'due', signal, () => {
+        const groupOf = (dueAt = -Infinity): number => Math.floor((dueAt - offset) / width);
+        return findDue({ ...range, state: 'waiting', limit: Infinity, includesHeld: true })
+          .map(([, { dueAt }]) => dueAt)
+          .filter((dueAt, at, all) => groupOf(dueAt) !== groupOf(all[at - 1]))
+          .slice(0, limit);
+      }),
     page: ({ after, before, onlyFailing, limit }, signal) =>
       request('list', 'page', signal, () => {
         const [from, to] = [Buffer.from(after), before === undefined ? Buffer.of(255) : Buffer.from(before)];
