@@ -7,6 +7,7 @@ import {
   ClusterTick,
   LEADER,
   LeaderOnly,
+  OnClusterSchedule,
   WithLock,
   WithRateLimit,
   type ClusterBus,
@@ -14,6 +15,7 @@ import {
   type ClusterModuleAsyncOptions,
   type ClusterOptions,
   type ClusterSchedule,
+  type ClusterScheduleOptions,
   type ClusterStore,
   type LockOptions,
   type RateLimitOptions,
@@ -139,4 +141,20 @@ export function readOptions(
   source: ClusterModuleAsyncOptions,
 ): (number | undefined)[] {
   return [lock.ttlMs, rate.intervalMs, set.ttl, cluster.shutdownTimeoutMs, source.useFactory.length];
+}
+
+export function declareKeys(shared: ClusterScheduleOptions): void {
+  OnSchedule('remind-of-cart', shared);
+  OnSchedule('remind-of-cart', { concurrencyKey: ({ data }) => data.cart.toFixed() });
+  OnSchedule('remind-of-cart', () => ({ concurrencyKey: ({ data }) => data.cart.toFixed() }));
+  // @ts-expect-error The data has no tenant.
+  OnSchedule('remind-of-cart', { concurrencyKey: ({ data }) => String(data.tenant) });
+  // @ts-expect-error The key is no text.
+  OnSchedule('remind-of-cart', { concurrencyKey: ({ data }) => data.cart });
+  OnClusterSchedule('export', { concurrencyKey: ({ name }) => name });
+  OnClusterSchedule('export', { concurrencyKey: ({ data }: ClusterTick<string>) => data });
+  OnClusterSchedule<{ cap: number }>('export', ({ cap }) => ({
+    concurrencyKey: ({ data }: { data: string }) => data,
+    concurrencyPerKey: cap,
+  }));
 }

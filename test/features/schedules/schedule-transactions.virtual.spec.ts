@@ -1,4 +1,5 @@
 /** Transactions that keep a schedule (Q14), and the first calls of a new cluster (Q12), with whole applications on an engine in memory. */
+import { once } from 'node:events';
 import { Logger, type INestApplicationContext, type Provider } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Pool } from 'pg';
@@ -8,6 +9,7 @@ import {
   ClusterModule,
   OnClusterSchedule,
   type ClusterOptions,
+  type ClusterTick,
 } from '@nest-cluster/core';
 import { seededRandom } from '@nest-cluster/protocol';
 import {
@@ -33,6 +35,11 @@ class Handler {
   run(): unknown {
     return work();
   }
+
+  @OnClusterSchedule('keyed', { concurrencyKey: ({ name }) => name.charAt(0), concurrencyPerKey: 1 })
+  runKeyed({ name, signal }: ClusterTick): unknown {
+    return name === 'index' ? work() : once(signal, 'abort');
+  }
 }
 
 afterEach(() => jest.restoreAllMocks());
@@ -40,12 +47,17 @@ afterEach(() => jest.restoreAllMocks());
 describe("transactions with if: 'absent' (Q14)", () => {
   let cluster: ClusterTestingModule;
   let runs: number;
+  let handler: string;
   const cronsAt = (index: number): ClusterCrons => cluster.nodes[index % 2]!.get(ClusterCrons);
   const keep = (index: number, transaction?: object, inMs = 0): Promise<boolean> =>
-    cronsAt(index).schedule('sync', { name: 'index', at: cluster.now + inMs }, { if: 'absent', transaction });
+    cronsAt(index).schedule(
+      handler,
+      { name: 'index', at: cluster.now + inMs },
+      { if: 'absent', transaction },
+    );
 
   beforeEach(async () => {
-    [runs, work] = [0, () => runs++];
+    [runs, work, handler] = [0, () => runs++, 'sync'];
     cluster = await ClusterTestingModule.start({
       seed: 1,
       nodes: 2,
@@ -78,6 +90,18 @@ describe("transactions with if: 'absent' (Q14)", () => {
   }
 
   it('let the schedule run between their commits', async () => expect(await overlap()).toEqual([]));
+
+  it('let it run beside the backlog of another key (Q15)', async () => {
+    handler = 'keyed';
+    await cluster.finish(
+      cronsAt(0).scheduleMany(
+        handler,
+        ['a1', 'a2', 'a3'].map((name) => ({ name, delay: 0 })),
+      ),
+    );
+    await cluster.advance(2_000);
+    expect(await overlap()).toEqual([]);
+  });
 
   it('fail if no call stands back', async () => {
     jest

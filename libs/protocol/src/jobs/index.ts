@@ -5,8 +5,16 @@ export { joinWaits } from './imposed-waits.js';
 export * from './intervals.js';
 export * from './runner-health.js';
 export { createJob } from './job.js';
+export * from './key-turns.js';
 export * from './machine.js';
-export { dropTicks, MISSED_COUNT_MAX, reviewAtOf, ticksBetween, waitingSinceOf } from './pending-ticks.js';
+export {
+  dropTicks,
+  isUrgent,
+  MISSED_COUNT_MAX,
+  reviewAtOf,
+  ticksBetween,
+  waitingSinceOf,
+} from './pending-ticks.js';
 export * from './placement.js';
 export * from './schedule-changes.js';
 export * from './scheduler.js';

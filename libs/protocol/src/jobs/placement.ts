@@ -33,6 +33,10 @@ export interface JobOffer {
   readonly isSpread?: boolean | undefined;
   /** The option of a handler, for operators. */
   readonly concurrency?: number | undefined;
+  /** The handler has the option `concurrencyKey`. */
+  readonly hasKeys?: boolean | undefined;
+  /** Recent runs have waited for a lock or rate limit whose key depends on their schedule. */
+  readonly waitsForKey?: boolean | undefined;
   /** For how many milliseconds the node keeps the runs of the method. */
   readonly keepRunsMs?: number | undefined;
   /** How the runs of a method with `runOn: 'any'` go on this node. Unset while no node fails. */

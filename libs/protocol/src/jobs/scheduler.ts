@@ -13,6 +13,7 @@ import { addTo, restore, takeEarliest } from '../heap.js';
 import type { Instant } from '../instant.js';
 import type { CronRecord, JobChange, JobPlan } from './decide.js';
 import { createJob } from './job.js';
+import type { KeyTurns } from './key-turns.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
 import { isUrgent } from './pending-ticks.js';
 
@@ -24,6 +25,8 @@ export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isU
   readonly slotsMax?: (() => number) | undefined;
   /** Whether this record goes before a backlog, as manual and interrupted runs do. Default false. */
   readonly goesFirst?: ((record: CronRecord) => boolean) | undefined;
+  /** Chooses among the records that wait for a slot. Default: the oldest goes first. */
+  readonly turns?: KeyTurns | undefined;
   /** Whether a run gives up its slot while its result is recorded. Default false. */
   readonly freesSlotEarly?: () => boolean;
   /** If the record that changes now has waited for a slot outside of this node: since when, as a wall clock time. */
@@ -70,6 +73,8 @@ export interface SchedulerMachine {
   readonly isIdle: boolean;
   /** The number of slots that no record has or waits for. */
   readonly freeSlots: number;
+  /** The number of slots that no record has. */
+  readonly openSlots: number;
 }
 
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
@@ -110,7 +115,11 @@ class Scheduler implements SchedulerMachine {
   }
 
   get freeSlots(): number {
-    return Math.max(0, this.slots - this.active.size + this.recording.size - this.ready.size);
+    return Math.max(0, this.openSlots - this.ready.size + (this.config.turns?.countBlocked() ?? 0));
+  }
+
+  get openSlots(): number {
+    return this.slots - this.active.size + this.recording.size;
   }
 
   private get slots(): number {
@@ -118,12 +127,11 @@ class Scheduler implements SchedulerMachine {
   }
 
   private get canActivate(): boolean {
-    if (this.urgent.size === 0 && this.config.quarantine?.holdsBacklog?.()) return false;
-    return this.ready.size > 0 && this.hasSlot;
+    return this.ready.size > 0 && this.hasSlot && !this.listInTurn().next().done;
   }
 
   private get hasSlot(): boolean {
-    return this.active.size - this.recording.size < this.slots;
+    return this.openSlots > 0;
   }
 
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
@@ -131,6 +139,7 @@ class Scheduler implements SchedulerMachine {
     if (now.wall < this.now.wall - POLL_MS || input.type === 'replanned') this.leads = false;
     this.now = now;
     this.effects = [];
+    this.config.turns?.passTime(now.mono);
     if (input.type === 'changed' || input.type === 'replanned') this.pollAt = 0;
     else if (input.type === 'tick') this.tick();
     else if (input.type === 'job') this.pass(input.name, input.input);
@@ -153,9 +162,18 @@ class Scheduler implements SchedulerMachine {
     if (this.ready.size === 0) this.checkLead();
     // A record that is always due must not keep its slot while others wait.
     this.mayClaim = this.leads && this.ready.size === 0 && (this.hasSlot || !this.recording.has(name));
+    this.mayClaim &&= this.keepsKey(name, input);
     this.drive(name, job, input);
     // A cancellation may have overtaken the answer to the claim.
     if (this.outdated.has(name)) this.wake(name);
+  }
+
+  /** A call may have given the schedule another key, whose slots may all be taken. */
+  private keepsKey(name: string, input: JobInput): boolean {
+    const { turns } = this.config;
+    if (turns === undefined || input.type !== 'answered') return turns === undefined;
+    const register = 'register' in input.outcome ? input.outcome.register : undefined;
+    return register === undefined || turns.hasSlotFor(name, register.record);
   }
 
   private wake(name: string, mayDefer = true): void {
@@ -169,8 +187,7 @@ class Scheduler implements SchedulerMachine {
   }
 
   private enqueue(name: string, deferMs: number): void {
-    if (deferMs === Infinity)
-      for (const names of [this.ready, this.urgent, this.suspects]) names.delete(name);
+    if (deferMs === Infinity) this.endWait(name);
     else if (deferMs === 0 || this.ready.has(name))
       this.markReady(name, this.ready.get(name) ?? this.config.backlogSince?.() ?? this.now.wall);
     else {
@@ -184,6 +201,12 @@ class Scheduler implements SchedulerMachine {
     this.urgent.delete(name);
     const record = this.readRecord(name);
     if (record && (isUrgent(record) || this.config.goesFirst?.(record))) this.urgent.add(name);
+    this.config.turns?.addWaiting(name, record, since);
+  }
+
+  private endWait(name: string): void {
+    for (const names of [this.ready, this.urgent, this.suspects]) names.delete(name);
+    this.config.turns?.removeWaiting(name);
   }
 
   private readRecord(name: string): CronRecord | undefined {
@@ -222,7 +245,7 @@ class Scheduler implements SchedulerMachine {
     if (this.pollAt <= mono) {
       this.pollAt = mono + POLL_MS;
       for (const name of this.polled) this.wake(name);
-      if (this.leads && !this.hasSlot) this.checkOwners();
+      if (this.leads && (!this.hasSlot || this.config.turns)) this.checkOwners();
     }
     for (let [due] = this.heap; due !== undefined && due.at <= wall; [due] = this.heap) {
       takeEarliest(this.heap);
@@ -231,11 +254,21 @@ class Scheduler implements SchedulerMachine {
     for (const [name, job] of this.active)
       if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
     let activations = 0;
-    for (const names of [this.urgent, this.ready])
-      for (const name of names.keys()) {
-        if (!this.canActivate || activations++ === ACTIVATIONS_MAX) return;
-        this.activate(name);
-      }
+    for (const name of this.hasSlot ? this.listInTurn() : []) {
+      if (!this.hasSlot || activations++ === ACTIVATIONS_MAX) return;
+      this.activate(name);
+    }
+  }
+
+  /** The ready names that may take a slot. Each is chosen when the one before it has taken its own. */
+  private *listInTurn(): Generator<string> {
+    const { turns, quarantine } = this.config;
+    for (const name of this.urgent) if (turns?.mayBegin(name) ?? true) yield name;
+    for (const oldest = this.ready.keys(); !quarantine?.holdsBacklog?.();) {
+      const name = turns ? turns.findNext() : oldest.next().value;
+      if (name === undefined) return;
+      yield name;
+    }
   }
 
   private activate(name: string): void {
@@ -243,7 +276,8 @@ class Scheduler implements SchedulerMachine {
       since: this.now.mono,
       waitedSince: this.ready.get(name) ?? this.now.wall,
     };
-    for (const names of [this.ready, this.urgent, this.suspects]) names.delete(name);
+    this.config.turns?.takeSlot(name);
+    this.endWait(name);
     const { plan, self, isUp, delayMs, register } = this.config;
     const job = createJob({
       plan: (record) => plan(record, name),
@@ -289,6 +323,7 @@ class Scheduler implements SchedulerMachine {
     }
     if (!job.isIdle && job.nextDeadline() < Infinity) this.retrying.add(job);
     else this.retrying.delete(job);
+    if (job.isIdle || this.recording.has(name)) this.config.turns?.freeSlot(name, this.active.has(name));
     if (!job.isIdle) return void this.active.set(name, job);
     this.active.delete(name);
     this.config.quarantine?.leave(name);

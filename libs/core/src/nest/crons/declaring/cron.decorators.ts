@@ -61,6 +61,12 @@ export function OnClusterSchedule<Instance>(
   handler: string,
   options?: ClusterScheduleOptions | ((instance: Instance) => ClusterScheduleOptions),
 ): MethodDecorator;
+/** Runs the schedules of this handler, with a `concurrencyKey` whose parameter is annotated as `{ data: Data }`. */
+export function OnClusterSchedule<Instance>(
+  handler: string,
+  // oxlint-disable-next-line typescript/unified-signatures -- A union would leave a parameter without an annotation untyped.
+  options?: ClusterScheduleOptions<never> | ((instance: Instance) => ClusterScheduleOptions<never>),
+): MethodDecorator;
 /** Runs the schedules of this handler, with fixed options. */
 export function OnClusterSchedule(handler: string, options?: ClusterScheduleOptions): MethodDecorator;
 export function OnClusterSchedule(

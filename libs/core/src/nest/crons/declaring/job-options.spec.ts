@@ -61,6 +61,15 @@ it('a handler has no slash, which separates it from the names of its schedules',
   expect(() => handlerSettingsOf('a/b', {})).toThrow('slash');
 });
 
+it.each<[object, RegExp]>([
+  [{ concurrencyKey: 'tenant' }, /concurrencyKey of the handler mail.*a function/],
+  [{ concurrencyPerKey: 2 }, /concurrencyKey of the handler mail.*concurrencyPerKey needs/],
+  [{ concurrencyKey: String, concurrencyPerKey: 0 }, /concurrencyPerKey.*a whole number/],
+  [{ concurrencyKey: String, concurrencyPerKey: 1.5 }, /concurrencyPerKey.*a whole number/],
+])('a handler with %p is refused', (options, reason) => {
+  expect(() => handlerSettingsOf('mail', options)).toThrow(reason);
+});
+
 it('retries stands for attempts', () => {
   expect(didYouMean('retries', ['missed', 'attempts'])).toBe('; did you mean attempts?');
 });

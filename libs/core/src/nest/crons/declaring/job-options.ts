@@ -82,11 +82,18 @@ export interface ClusterCronOptions extends ClusterRunOptions {
 }
 
 /** Options of `@OnClusterSchedule()`. */
-export interface ClusterScheduleOptions extends ClusterRunOptions {
+export interface ClusterScheduleOptions<Data = unknown> extends ClusterRunOptions {
   /** `leader` (default): one node runs all schedules of the handler. `any`: each node that has the handler runs some of them. */
   readonly runOn?: 'leader' | 'any';
   /** A node runs at most this many schedules of the handler at the same time. It may be up to 1,000. Default 10. */
   readonly concurrency?: number;
+  /**
+   * Names the key of a schedule, as in `({ data }) => data.tenant`. Keys with due schedules take turns, so none waits behind the backlog
+   * of another. It may be called several times for a schedule. Default: the earliest schedule goes first.
+   */
+  concurrencyKey?(this: void, schedule: { readonly name: string; readonly data: Data }): string;
+  /** A node runs at most this many schedules of one `concurrencyKey` at the same time. Default: `concurrency`. */
+  readonly concurrencyPerKey?: number;
   /**
    * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until new schedules
    * need its memory.
@@ -157,6 +164,8 @@ export interface JobSettings {
   readonly timing: Timing | undefined;
   readonly rules: Omit<JobPlan, keyof Timing>;
   readonly concurrency: number;
+  readonly concurrencyKey?: ClusterScheduleOptions['concurrencyKey'] | undefined;
+  readonly concurrencyPerKey?: number | undefined;
   readonly timeoutMs: number;
   readonly initialDelayMs: number;
   /** Undefined: the option of the module applies. */
@@ -247,7 +256,22 @@ export function jobSettingsOf(
 export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
   checkHandler(handler);
   const whose = `the handler ${handler}`;
-  noteUnknown(whose, options, [...RUN_OPTIONS, 'concurrency', 'keepFailedMs', 'runOn']);
+  noteUnknown(whose, options, [
+    ...RUN_OPTIONS,
+    'concurrency',
+    'concurrencyKey',
+    'concurrencyPerKey',
+    'keepFailedMs',
+    'runOn',
+  ]);
+  const concurrencyKey = options.concurrencyKey ?? undefined;
+  const concurrencyPerKey = whole(`concurrencyPerKey of ${whose}`, options.concurrencyPerKey, 1, 1_000);
+  if (typeof concurrencyKey !== 'function' && (concurrencyKey ?? concurrencyPerKey) !== undefined)
+    throw invalidOption(
+      `concurrencyKey of ${whose}`,
+      concurrencyKey,
+      `a function such as ({ data }) => data.tenant${concurrencyPerKey ? ', which concurrencyPerKey needs' : ''}`,
+    );
   const run = runSettingsOf(whose, options, BACKOFF_MS);
   return {
     ...run,
@@ -255,6 +279,8 @@ export function handlerSettingsOf(handler: string, options: ClusterScheduleOptio
     key: handlerKeyOf(handler),
     timing: undefined,
     concurrency: whole(`concurrency of ${whose}`, options.concurrency, 1, 1_000) ?? 10,
+    concurrencyKey,
+    concurrencyPerKey,
     initialDelayMs: 0,
     isNamed: true,
     formerKeys: [],

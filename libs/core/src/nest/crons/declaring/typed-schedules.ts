@@ -28,7 +28,9 @@ export type JobOrSchedule<Schedules> =
 /** Checks the handler and the parameter of its method: `const OnSchedule: ScheduleDecorator<Schedules> = OnClusterSchedule`. */
 export type ScheduleDecorator<Schedules> = <Handler extends keyof Schedules & string, Instance>(
   handler: Handler,
-  options?: ClusterScheduleOptions | ((instance: Instance) => ClusterScheduleOptions),
+  options?:
+    | ClusterScheduleOptions<Schedules[Handler]>
+    | ((instance: Instance) => ClusterScheduleOptions<Schedules[Handler]>),
 ) => DecoratorFor<(tick: ClusterTick<Schedules[Handler]>) => unknown>;
 
 type NameAndData<Data> = undefined extends Data

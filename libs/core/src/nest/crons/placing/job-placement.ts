@@ -57,6 +57,7 @@ export class JobPlacement {
       deleted: (entry) => this.updateOffers(entry, undefined),
     });
     records.index.listRunners = (method) => this.listRunners(method);
+    records.index.hasKeys = (method) => this.offersOf(method).some(({ hasKeys }) => hasKeys);
   }
 
   /** Calls `changed` when an offer changes. Its argument is undefined if the change concerns all methods. */

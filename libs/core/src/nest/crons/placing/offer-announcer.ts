@@ -15,7 +15,7 @@ export class OfferAnnouncer {
     private readonly method: JobSettings & Pick<JobOffer, 'label' | 'source'>,
     private readonly placement: Pick<JobPlacement, 'offer'>,
     private readonly health: MethodHealth | undefined,
-    private readonly findWaits: (now: number) => Pick<JobOffer, 'waitingSince' | 'awaitedMs'>,
+    private readonly findWaits: (now: number) => Pick<JobOffer, 'waitingSince' | 'waitsForKey' | 'awaitedMs'>,
   ) {}
 
   /** Returns true if the health or a wait has changed, so that the offer must be announced again. */
@@ -47,6 +47,7 @@ export class OfferAnnouncer {
       ...(isOpen && this.trouble),
       ...(source && { source }),
       ...(!timing && { concurrency }),
+      ...(this.method.concurrencyKey && { hasKeys: true }),
       ...(keepRunsMs ? { keepRunsMs } : {}),
       ...(this.method.runsOnAny && !timing && { isSpread: true }),
       ...(this.method.listsFormerNames && { formerKeys }),

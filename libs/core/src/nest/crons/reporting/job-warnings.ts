@@ -80,9 +80,7 @@ export class JobWarnings {
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
         delayed.push(
-          this.status.findAnnouncedWait(handlerKeyOf(name)) < Infinity
-            ? `schedules of the handler ${name} have been due for minutes, ${ANNOUNCED_WAIT}`
-            : `schedules of the handler ${name} have been due for minutes, behind other runs. Raise concurrency, or set timeoutMs if it can hang. If none runs, end the transactions that hold them`,
+          `schedules of the handler ${name} have been due for minutes, ${this.explainDelay(handlerKeyOf(name))}`,
         );
       const old = isPaused ? this.placement.findOldNode(handlerKeyOf(name)) : undefined;
       if (old !== undefined)
@@ -99,6 +97,16 @@ export class JobWarnings {
     this.report('CLUSTER_JOB_DELAYED', delayed, 'no job waits long any more');
     this.report('CLUSTER_JOB_NAME_SHARED', shared, 'all jobs have names of their own');
     this.blocked = blocked;
+  }
+
+  private explainDelay(method: string): string {
+    const offers = this.placement.offersOf(method);
+    const hasKeys = offers.some((offer) => offer.hasKeys);
+    const waitsForKey = offers.some((offer) => offer.waitsForKey);
+    if (waitsForKey && !hasKeys)
+      return `${ANNOUNCED_WAIT}. Set concurrencyKey and concurrencyPerKey, so that the backlog of one key does not hold up the others`;
+    if (waitsForKey || this.status.findAnnouncedWait(method) < Infinity) return ANNOUNCED_WAIT;
+    return `behind other runs. Raise concurrency${hasKeys ? ' or concurrencyPerKey' : ''}, or set timeoutMs if it can hang. If none runs, end the transactions that hold them`;
   }
 
   private nameFailed(handler: string, count: number): string {

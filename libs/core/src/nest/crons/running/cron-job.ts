@@ -15,6 +15,7 @@ import {
   type JobInput,
   type JobOutcome,
   type JobPlan,
+  type KeyTurns,
   type Placement,
   type PlacementRequest,
   type SchedulerEffect,
@@ -31,6 +32,7 @@ import type { Effect, JobListener, JobMethod, JobParts } from './job-parts.js';
 import { MethodCaller } from './method-caller.js';
 import { handlerKeyOf, idOf } from '../storing/keys-and-encoding.js';
 import { readFormerInstants, readInstants } from '../timing/recurrence.js';
+import { createKeyTurns } from './concurrency-keys.js';
 import { CurrentRuns } from './current-runs.js';
 import { RunOwners } from './run-owners.js';
 import { RunTokens } from './run-tokens.js';
@@ -62,6 +64,7 @@ export class CronJob {
   /** Only a method with `runOn: 'any'` tracks its health. */
   private readonly health: MethodHealth | undefined;
   private readonly waiting = new WaitingRuns();
+  private readonly turns: KeyTurns | undefined;
   private readonly announcer: OfferAnnouncer;
   private reportedAt = -Infinity;
 
@@ -76,6 +79,7 @@ export class CronJob {
       gone: () => this.wakeScheduler(),
     });
     this.caller = new MethodCaller(method, parts, this.owners, () => this.findPlacement());
+    this.turns = createKeyTurns(method);
     this.share = new HandlerShare(records, () => parts.clock.now());
     const health = (this.health = method.runsOnAny
       ? new MethodHealth(
@@ -92,6 +96,7 @@ export class CronJob {
       caller: this.caller,
       health,
       waiting: this.waiting,
+      turns: this.turns,
       mayBegin: (effect) =>
         this.takesRuns && effect.run.owner === this.self.owner && !this.isOvertaken(effect),
       planOf: (record, key) => this.planOf(record, key),
@@ -101,12 +106,14 @@ export class CronJob {
     });
     this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) => ({
       waitingSince: this.waiting.findEarliest(now),
+      waitsForKey: now < this.waiting.keyedUntil || undefined,
       awaitedMs: this.owners.awaitsBlocks
         ? this.owners.shareWaits(parts.placement.offersOf(method.key))
         : undefined,
     }));
     this.machine = createScheduler({
       concurrency: method.concurrency,
+      turns: this.turns,
       slotsMax: health && !method.timing ? () => health.countSlots() : undefined,
       goesFirst: health && (({ run }) => run !== null && health.doubtsNode(run.node)),
       quarantine: parts.quarantine && {
@@ -324,6 +331,11 @@ export class CronJob {
         takesRetry: (record) => this.health?.measureDelay(record) === 0,
         keepFailedMs: rules.keepFailedMs,
         freeSlots: this.machine.freeSlots,
+        openSlots: this.machine.openSlots,
+        keys: this.turns && {
+          turns: this.turns,
+          readRegister: (name) => records.readable(name) && records.peek(name),
+        },
         share: this.share.current,
       }));
     }

@@ -11,6 +11,7 @@ import {
   type JobPlan,
   type RunEnd,
   type RunResult,
+  type KeyTurns,
 } from '@nest-cluster/protocol';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
@@ -33,6 +34,7 @@ interface OwningJob {
   readonly caller: MethodCaller;
   readonly health: MethodHealth | undefined;
   readonly waiting: WaitingRuns;
+  readonly turns: KeyTurns | undefined;
   mayBegin(effect: Effect<'run'>): boolean;
   planOf(record: CronRecord, key: string): JobPlan | undefined;
   stepRecord(key: string, input: JobInput): void;
@@ -161,6 +163,8 @@ export class CurrentRuns {
       );
     this.hasCaughtRefusal ||= run.hasReturned;
     const at = clock.now();
+    if (refusal.gate.hasOwnKey) this.job.waiting.noteKeyedWait(at + delayMs);
+    this.job.turns?.restKeyOf(key, delayMs, runtime.mono());
     await run.rest(restMs);
     return { at, delayMs };
   }

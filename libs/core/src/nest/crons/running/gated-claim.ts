@@ -23,6 +23,8 @@ const NOTE_MS = 250;
 /** For so many milliseconds after a longer wait, the runs of its method note theirs at once. */
 const CONTENDED_MS = 5_000;
 const CONFLICTS_MAX = 10;
+/** A shorter wait at a gate may be only the way to the engine, in milliseconds. */
+const KEYED_WAIT_MS = 100;
 
 export class GatedClaim {
   private timer: Cancel | undefined;
@@ -31,6 +33,7 @@ export class GatedClaim {
   /** What `confirmClaim` has just learned. */
   private current: { readonly record: CronRecord; readonly isHandlerPaused: boolean | undefined } | undefined;
   private isFirstGate = true;
+  private keyedSince = Infinity;
   /** `run()` lets a retry begin during a pause. */
   private readonly ignoresPause: boolean;
 
@@ -52,6 +55,7 @@ export class GatedClaim {
     const { method, waiting, isFirstGate } = this;
     const { name: key, run } = this.claimed;
     this.isFirstGate = false;
+    if (gate.hasOwnKey) this.keyedSince = this.parts.clock.now();
     if (isLastAttempt(method.rules, run)) this.planNote();
     // At a later gate the run may hold a lock. Where the keys differ, half of the slots stay open to the other keys.
     if (!isFirstGate || (gate.hasOwnKey && 2 * (waiting.long.size + 1) > method.concurrency))
@@ -103,6 +107,9 @@ export class GatedClaim {
   }
 
   endWait(): void {
+    const now = this.parts.clock.now();
+    if (now > this.keyedSince + KEYED_WAIT_MS) this.waiting.noteKeyedWait(now);
+    this.keyedSince = Infinity;
     this.timer?.();
     this.timer = undefined;
     this.waiting.long.delete(this.claimed.name);

@@ -10,6 +10,8 @@ export class WaitingRuns {
   readonly long = new Set<string>();
   /** Until this monotonic time, new runs are expected to wait, because a recent one had to. */
   contendedUntil = -Infinity;
+  /** Until this time, runs count as waiting for a lock or limit whose key depends on their schedule. */
+  keyedUntil = -Infinity;
   private readonly waits = new Map<string, { readonly since: number; readonly until: number }>();
 
   /** The note ends soon after `dueAt`, because another node may begin the tick. */
@@ -17,6 +19,10 @@ export class WaitingRuns {
     const known = this.waits.get(key);
     if (known || this.waits.size < SAMPLES_MAX)
       this.waits.set(key, { since: Math.min(since, known?.since ?? since), until: dueAt + WAITING_MS });
+  }
+
+  noteKeyedWait(endsAt: number): void {
+    this.keyedUntil = Math.max(this.keyedUntil, endsAt + WAITING_MS);
   }
 
   endWait(key: string): void {

@@ -3,6 +3,7 @@ import { waitingSinceOf } from '@nest-cluster/protocol';
 import type { DueQuery, IndexedSchedule, ScheduleCounts } from '../../../../ports/schedule-index.js';
 import type { HandlerCounts } from '../schedule-counts.js';
 import type { IndexRequests } from './index-requests.js';
+import { queryOldest } from './keys/bays.js';
 import { NEVER, readableOf } from './rows.js';
 
 /** A count may stop here, because other statements wait behind it. */
@@ -32,6 +33,8 @@ export class IndexBacklog {
   /** Monotonic time from which known backlogs are counted again. */
   private countAt = 0;
 
+  constructor(private readonly parksRows: (handler: string) => boolean) {}
+
   describe(handler: string): Pick<HandlerCounts, 'due' | 'dueAt'> {
     const rows = this.seen.get(handler) ?? [];
     const due = Math.max(0, (this.counted.get(handler) ?? 0) - rows.filter(({ isIdle }) => isIdle).length);
@@ -53,7 +56,10 @@ export class IndexBacklog {
     const busy = all
       .filter(({ running }) => running > 0)
       .map(({ handler }): DueQuery => ({ handler, state: 'running', limit: READ_MAX, ...shared }));
-    await this.readWaits(requests, [...late, ...busy]);
+    const oldest: DueQuery[] = [];
+    for (const query of late)
+      if (this.parksRows(query.handler)) oldest.push(...(await queryOldest(requests, query)));
+    await this.readWaits(requests, [...late, ...oldest, ...busy]);
     await this.count(requests, late);
   }
 
@@ -65,7 +71,7 @@ export class IndexBacklog {
     }));
     const answers = asked.length > 0 ? await requests.ask((index, signal) => index.due(queries, signal)) : [];
     this.seen = new Map();
-    for (const [at, { handler, state, until }] of queries.entries()) {
+    for (const [at, { handler, state, after, until }] of queries.entries()) {
       const rows = (answers[at] ?? []).map((row): Seen => {
         const { id, revision } = row;
         const known = before.get(handler)?.find((each) => each.id === id && each.revision === revision);
@@ -74,7 +80,7 @@ export class IndexBacklog {
           id,
           revision,
           since,
-          isIdle: state === 'waiting' && since > until,
+          isIdle: state === 'waiting' && after === undefined && since > until,
           isKnown: known !== undefined,
         };
       });

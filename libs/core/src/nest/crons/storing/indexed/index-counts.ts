@@ -32,12 +32,14 @@ export class IndexCounts {
   private full: readonly ScheduleCounts[] = [];
   private fullAt = 0;
   private quickAt = 0;
-  private readonly backlog = new IndexBacklog();
+  private readonly backlog: IndexBacklog;
 
   constructor(
     entries: EphemeralEntries,
     private readonly counter: () => string | undefined,
+    parksRows: (handler: string) => boolean,
   ) {
+    this.backlog = new IndexBacklog(parksRows);
     this.space = entries.space('counts', {
       written: (entry) => this.learn(entry),
       deleted: ({ node, key }) => {

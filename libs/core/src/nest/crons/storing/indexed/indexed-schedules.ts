@@ -23,6 +23,7 @@ import { BATCH_MAX, IndexRequests } from './index-requests.js';
 import { IndexRollout } from './index-rollout.js';
 import { IndexSwitch, OPTION } from './index-switch.js';
 import { IndexedRecords } from './indexed-records.js';
+import { canPark } from './keys/bays.js';
 import { storedOf } from './rows.js';
 import { RunnerTurns } from './runner-turns.js';
 import { SwitchedRecords } from './switched-records.js';
@@ -57,6 +58,8 @@ export class IndexedSchedules {
   readonly counts: IndexCounts;
   /** The sorted names of the nodes that run this method now. The placement sets it. */
   listRunners: (method: string) => readonly string[] = () => [];
+  /** Whether a node has `concurrencyKey` on this method. The placement sets it. */
+  hasKeys: (method: string) => boolean = () => false;
   private readonly order: CallOrder;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
@@ -75,7 +78,11 @@ export class IndexedSchedules {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    this.counts = new IndexCounts(entries, () => this.findCounter());
+    this.counts = new IndexCounts(
+      entries,
+      () => this.findCounter(),
+      (handler) => this.parksRows(handler),
+    );
     this.order = new CallOrder(options.store, runtime);
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
@@ -137,10 +144,15 @@ export class IndexedSchedules {
     const switched = (): void => this.noteSwitch(window, wakeUps);
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
     const switching = new IndexSwitch({ engine, requests, records, rollout, cluster, options, hasLeft });
-    const turns = new RunnerTurns(requests, now, (handler) => {
-      window.wake(handler);
-      wakeUps.wakeAll(handler);
-    });
+    const turns = new RunnerTurns(
+      requests,
+      now,
+      (handler) => this.parksRows(handler),
+      (handler) => {
+        window.wake(handler);
+        wakeUps.wakeAll(handler);
+      },
+    );
     const transactions = new TransactionCalls({
       requests,
       order,
@@ -161,6 +173,12 @@ export class IndexedSchedules {
   follow(method: string, demand: () => Demand): void {
     this.opened?.window.follow(idOf(method), demand);
     if (this.isActive) this.opened?.window.wake(idOf(method));
+    if (this.isChosen && demand().keys && !this.opened?.requests.index.listGroups)
+      this.warnings.raise(
+        'CLUSTER_OPTION_UNUSED',
+        `concurrencyKey lets only the first due schedules take turns, because the index in ${this.backend} lacks listGroups(); update its adapter`,
+        { about: 'concurrencyKey' },
+      );
   }
 
   /** Moves a schedule that this node cannot run to a later time. The scheduler asks again if the write fails. */
@@ -255,6 +273,11 @@ export class IndexedSchedules {
       members.find(({ leader }) => leader) ??
       members.sort((one, other) => one.startedAt - other.startedAt || (one.name < other.name ? -1 : 1))[0]
     )?.incarnation;
+  }
+
+  private parksRows(handler: string): boolean {
+    const index = this.opened?.requests.index;
+    return index !== undefined && canPark(index, this.clock.now()) && this.hasKeys(handlerKeyOf(handler));
   }
 
   private get backend(): string {

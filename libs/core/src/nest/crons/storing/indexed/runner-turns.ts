@@ -9,6 +9,7 @@ import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { holdsWithin, within } from '../../../with-timeout.js';
 import { decoded } from '../keys-and-encoding.js';
 import type { IndexRequests } from './index-requests.js';
+import { BAYS_END } from './keys/bays.js';
 import { storedOf } from './rows.js';
 
 /** Turns begin so long after the due time, and then at the multiples of `every`. In milliseconds. */
@@ -39,6 +40,7 @@ export class RunnerTurns {
   constructor(
     private readonly requests: IndexRequests,
     private readonly now: () => number,
+    private readonly parksRows: (handler: string) => boolean,
     private readonly wake: (handler: string) => void,
   ) {}
 
@@ -97,7 +99,9 @@ export class RunnerTurns {
     const inTime = <Answer>(answer: Promise<Answer>): Promise<Answer> =>
       within(ANSWER_MS, answer, () => new Error('no answer'), requests.settings.runtime);
     const handler = kept.id.slice(0, kept.id.indexOf('/'));
-    const query = { handler, state: 'waiting', until: Math.ceil(kept.dueAt), limit: 1 } as const;
+    // The backlog of another key does not keep the runner from this schedule.
+    const unparked = this.parksRows(handler) && { after: BAYS_END };
+    const query = { handler, state: 'waiting', ...unparked, until: Math.ceil(kept.dueAt), limit: 1 } as const;
     for (let freeSince = Infinity; this.now() < kept.turnUntil;) {
       const record = decoded(storedOf(await inTime(requests.read(kept.id))))?.record;
       if (record === undefined) return;

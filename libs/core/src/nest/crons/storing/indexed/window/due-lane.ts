@@ -18,7 +18,9 @@ export class DueLane {
   /** The last read, if this node's own writes may add to its answer. */
   private covered: { readonly until: number; readonly limit: number } | undefined;
   /** Since when the index may have had more than this node has taken. */
-  private fullSince: number | undefined;
+  fullSince: number | undefined;
+  /** Since when rows have waited for their key in the index. */
+  parkedSince: number | undefined;
   /** The number of rows at which more are read. */
   private refillAt = 0;
   private reserves = false;
@@ -44,6 +46,13 @@ export class DueLane {
     return this.reserves || this.fullSince !== undefined;
   }
 
+  /** Since when the rows that enter now may have waited for a slot. */
+  get backlogSince(): number | undefined {
+    return this.parkedSince === undefined
+      ? this.fullSince
+      : Math.min(this.parkedSince, this.fullSince ?? Infinity);
+  }
+
   private get size(): number {
     return this.held[this.state].size;
   }
@@ -56,6 +65,7 @@ export class DueLane {
   /** A time in which this node could not run anything was no wait for a slot. */
   restart(): void {
     this.fullSince &&= this.held.all.now();
+    this.parkedSince &&= this.held.all.now();
   }
 
   /** Whether a schedule that this node has written enters without a read. It must not overtake those in the index. */
@@ -153,7 +163,7 @@ export class DueLane {
   private enter(rows: readonly IndexedSchedule[], freeSlots: number, hasMore: boolean, now: number): void {
     const { all } = this.held;
     let entered = 0;
-    all.backlogSince = this.fullSince;
+    all.backlogSince = this.backlogSince;
     for (const row of rows) {
       if (entered >= freeSlots && row.bytes.length > all.freeBytes) break;
       this.held.put(this.state, row);

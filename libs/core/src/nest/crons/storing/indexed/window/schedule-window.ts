@@ -14,6 +14,8 @@ import type { Cluster } from '../../../../cluster.js';
 import type { RecordListener } from '../../record-store.js';
 import { RECORD_BYTES_MAX } from '../../keys-and-encoding.js';
 import type { IndexRequests, WriteOutcome } from '../index-requests.js';
+import { readUnparked } from '../keys/bays.js';
+import { ParkedRows } from '../keys/parked-rows.js';
 import { readableOf } from '../rows.js';
 import { HORIZON_MS, type Demand, type Question } from './demand.js';
 import { DueLane } from './due-lane.js';
@@ -35,6 +37,8 @@ interface Handler {
   readonly waiting: DueLane;
   readonly givenUp: DueLane;
   readonly running: RunningLane;
+  /** Only a handler with `concurrencyKey` parks rows. */
+  parked?: ParkedRows;
   /** The next read includes the claimed schedules. */
   checksRuns: boolean;
   timer: Cancel | undefined;
@@ -85,6 +89,14 @@ export class ScheduleWindow {
       this.handlers.get(name) ??
       createHandler(new HeldRows(name, this.holdings), demand, () => this.passOn(name));
     this.handlers.set(name, handler);
+    const { keys } = demand();
+    const readAgain = (isNewBay: boolean): void => {
+      this.readQuietly(handler);
+      if (isNewBay) for (let others = demand().share.count - 1; others > 0; others--) this.passOn(name);
+    };
+    const { held, waiting: lane } = handler;
+    if (keys)
+      handler.parked ??= new ParkedRows({ ...keys, held, lane, requests: this.requests, demand, readAgain });
     handler.waiting.restart();
     handler.running.doubt('others');
   }
@@ -199,20 +211,26 @@ export class ScheduleWindow {
       this.next = undefined;
       const { expected } = this;
       this.expected = new Map();
-      const gathered = this.gatherQuestions();
+      const handlers = [...this.asking];
+      this.asking.clear();
+      const keyed = handlers.flatMap(({ parked }) => (parked?.isInUse ? [parked] : []));
+      for (const parked of keyed) await parked.prepareRead();
+      const gathered = this.gatherQuestions(handlers);
       const questions = gathered.some(({ narrow }) => narrow)
         ? await this.narrowAll(gathered, expected)
         : gathered;
-      for (const reserves of [false, true]) {
-        const alike = questions.filter((question) => question.reserves === reserves);
-        if (alike.length > 0) await this.read(alike, reserves);
-      }
+      for (const reserves of [false, true])
+        for (const skipsParked of [undefined, true]) {
+          const alike = questions.filter(
+            (each) => each.reserves === reserves && each.skipsParked === skipsParked,
+          );
+          if (alike.length > 0) await this.read(alike, reserves);
+        }
+      for (const parked of keyed) await parked.finishRead();
     }));
   }
 
-  private gatherQuestions(): readonly Question[] {
-    const handlers = [...this.asking];
-    this.asking.clear();
+  private gatherQuestions(handlers: readonly Handler[]): readonly Question[] {
     if (handlers.some(({ checksRuns }) => checksRuns)) this.updateOwners();
     // The size of a row is known only after the read.
     const allowance = Math.ceil(this.holdings.freeBytes / RECORD_BYTES_MAX / handlers.length);
@@ -221,7 +239,7 @@ export class ScheduleWindow {
       const demand = handler.demand();
       handler.checksRuns = false;
       return [
-        waiting.ask(demand, allowance),
+        (handler.parked ?? waiting).ask(demand, allowance),
         givenUp.ask(demand, allowance),
         checksRuns ? running.ask(demand, this.owners) : undefined,
       ].filter((question) => question !== undefined);
@@ -275,11 +293,12 @@ export class ScheduleWindow {
   private async read(questions: readonly Question[], reserves: boolean): Promise<void> {
     const { mono, now } = this.holdings;
     const queries = questions.map(({ query }) => query);
-    const answers = await this.requests.ask((index, signal) =>
-      reserves && index.reserve
+    const answers = await this.requests.ask((index, signal) => {
+      if (questions[0]?.skipsParked) return readUnparked(index, queries, reserves, now(), signal);
+      return reserves && index.reserve
         ? index.reserve(queries, reservationAt(now()), signal)
-        : index.due(queries, signal),
-    );
+        : index.due(queries, signal);
+    });
     for (const [at, { take }] of questions.entries()) take(answers[at] ?? []);
     for (const [at, { handler, state, includesHeld }] of queries.entries())
       if (state === 'waiting' && !includesHeld) this.noteRows(handler, answers[at] ?? [], reserves);
@@ -290,7 +309,8 @@ export class ScheduleWindow {
   private takeOutcome(write: ScheduleWrite, outcome: WriteOutcome): void {
     const { id, row } = write;
     const handler = this.findHandler(id);
-    if (handler === undefined) return;
+    // A write that keeps the revision has only parked the row.
+    if (handler === undefined || row?.revision === write.expected) return;
     const { held, waiting, givenUp } = handler;
     const state = held.find(id)?.state;
     if (outcome.type === 'done') {
@@ -305,7 +325,8 @@ export class ScheduleWindow {
       held.remove(id);
       this.readSoon(handler);
     }
-    if (state && (waiting.isLow || givenUp.isLow)) this.readQuietly(handler);
+    const freesKey = handler.parked?.hasRows && row?.state !== 'running';
+    if (state && (waiting.isLow || givenUp.isLow || freesKey)) this.readQuietly(handler);
   }
 
   private admits(handler: Handler, { state, dueAt }: ScheduleRow): boolean {
@@ -318,14 +339,19 @@ export class ScheduleWindow {
     { stored }: Extract<WriteOutcome, { readonly type: 'done' }>,
   ): void {
     const isNew = expected === undefined && row?.state === 'waiting';
-    if (row && (this.admits(handler, row) || (isNew && handler.waiting.keeps(row.dueAt, handler.demand()))))
+    const mayOvertake = row?.state === 'waiting' && handler.parked?.hasRows;
+    if (
+      row &&
+      !mayOvertake &&
+      (this.admits(handler, row) || (isNew && handler.waiting.keeps(row.dueAt, handler.demand())))
+    )
       return handler.held.put(row.state, { id, revision: row.revision, bytes: row.bytes }, stored);
     handler.held.remove(id);
     // The call offers it to one of the runners.
     if (isNew && handler.demand().share.count > 1) return;
     if (
       row?.state === 'waiting' &&
-      handler.waiting.needsWake &&
+      (handler.waiting.needsWake || mayOvertake) &&
       row.dueAt <= this.holdings.now() + HORIZON_MS
     )
       this.readSoon(handler);

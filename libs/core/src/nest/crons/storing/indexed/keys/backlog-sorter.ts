@@ -1,0 +1,106 @@
+/**
+ * Parks the backlogs of keys, so that the schedules behind them come into view. It reserves nothing, so it also works while its node is
+ * full. A key with one due schedule costs no write.
+ */
+import type { JobRegister, KeyTurns } from '@nest-cluster/protocol';
+import type { DueQuery } from '../../../../../ports/schedule-index.js';
+import { handlerKeyOf } from '../../keys-and-encoding.js';
+import type { IndexRequests } from '../index-requests.js';
+import { readableOf, rowOf } from '../rows.js';
+import type { HeldRows } from '../window/held-rows.js';
+import { bayOf, BAYS_END, queryBay, sortTimeIn } from './bays.js';
+
+/** The rows of one look. It grows by `factor` while it finds rows to park. */
+const PAGE = { min: 16, max: 512, factor: 8 };
+/** The time after a look that has found little, in milliseconds. It ends before the next regular read. */
+const REST_MS = 900;
+/** A second schedule of a key is noticed among so many other keys. */
+const SEEN_MAX = 4_096;
+
+export class BacklogSorter {
+  /** A bay with rows of other keys, as after a deploy that has changed the key function. */
+  mixedBay: number | undefined;
+  /** The ids whose writes are under way. */
+  private readonly parking = new Set<string>();
+  /** The last id of each bay in the present backlog. */
+  private readonly seen = new Map<number, string>();
+  private pageSize = PAGE.min;
+  private lookAt = 0;
+
+  /** `parked` is called for each row that has reached its bay. */
+  constructor(
+    private readonly held: HeldRows,
+    private readonly requests: IndexRequests,
+    private readonly turns: KeyTurns,
+    private readonly parked: (bay: number) => void,
+  ) {}
+
+  /** The record stays the same, and so does its revision, so that no claim or call conflicts. */
+  parkRow(id: string, { record, revision }: JobRegister, bay: number, value?: string): void {
+    const now = this.held.all.now();
+    const row = rowOf(record, revision, value);
+    if (row.state !== 'waiting' || this.parking.has(id)) return;
+    this.parking.add(id);
+    // After a failure the row is read again. Reads and claims report an engine that fails.
+    void this.requests
+      .write({
+        id,
+        expected: revision,
+        row: { ...row, dueAt: sortTimeIn(bay, Math.min(row.dueAt, now), now) },
+      })
+      .catch(() => undefined)
+      .then((outcome) => {
+        this.parking.delete(id);
+        if (outcome?.type === 'done') this.parked(bay);
+      });
+  }
+
+  /** Returns true if the backlog has had another schedule of this bay. */
+  noteRow(id: string, bay: number): boolean {
+    const last = this.seen.get(bay) ?? id;
+    if (this.seen.size >= SEEN_MAX) this.seen.clear();
+    this.seen.set(bay, id);
+    return last !== id;
+  }
+
+  /** `hasBacklog`: there may be unparked rows that are for this node to sort. `bays`: those that are known to have rows. */
+  async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>): Promise<void> {
+    const { held, mixedBay, pageSize } = this;
+    const [mono, now] = [held.all.mono(), Math.floor(held.all.now())];
+    if (!hasBacklog) this.seen.clear();
+    if (mono < this.lookAt || this.parking.size >= PAGE.max / 2 || (!hasBacklog && mixedBay === undefined))
+      return;
+    this.lookAt = mono + REST_MS;
+    this.mixedBay = undefined;
+    // This has a slow pace, because nodes with different key functions undo each other's work.
+    if (mixedBay !== undefined)
+      await this.parkRows(queryBay(held.handler, mixedBay, PAGE.max, now), (_id, bay) => bay !== mixedBay);
+    if (!hasBacklog) return;
+    const known = held.listRevisions('waiting');
+    const count = await this.parkRows(
+      {
+        handler: held.handler,
+        state: 'waiting',
+        after: BAYS_END,
+        until: now,
+        limit: pageSize + known.size,
+        known,
+      },
+      (id, bay) => this.noteRow(id, bay) || bays.has(bay),
+    );
+    this.pageSize = Math.min(Math.max(count * PAGE.factor, PAGE.min), PAGE.max);
+    if (count * PAGE.factor >= pageSize) this.lookAt = 0;
+  }
+
+  private async parkRows(query: DueQuery, mustWait: (id: string, bay: number) => boolean): Promise<number> {
+    const [rows = []] = await this.requests.ask((index, signal) => index.due([query], signal));
+    const before = this.parking.size;
+    for (const row of rows) {
+      if (query.known?.has(row.id)) continue;
+      const { record, revision, value } = readableOf(row);
+      const bay = bayOf(this.turns.keyOf(handlerKeyOf(row.id), record));
+      if (record && mustWait(row.id, bay)) this.parkRow(row.id, { record, revision }, bay, value);
+    }
+    return this.parking.size - before;
+  }
+}
