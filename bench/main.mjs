@@ -15,6 +15,7 @@ import { benchHistory } from './jobs/history.mjs';
 import { benchOrders } from './jobs/orders.mjs';
 import { benchBulk, benchLone, benchRuns } from './jobs/queues.mjs';
 import { benchStored } from './jobs/stored.mjs';
+import { benchKeys, benchTenants } from './jobs/tenants.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
 import { hasSection, writeSection } from './page.mjs';
@@ -32,6 +33,8 @@ const BENCHES = {
   repeat: benchRepeat,
   spread: benchSpread,
   crowd: benchCrowd,
+  tenants: benchTenants,
+  keys: benchKeys,
   orders: benchOrders,
   stored: benchStored,
   distant: benchDistant,
@@ -59,7 +62,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of runs, lone, bulk, ticks, repeat, timers, spread, crowd, stored, requests, distant, application and calls;
+  --only <pattern>   only these rows of runs, lone, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock

@@ -22,10 +22,13 @@ const scheduler = await open({
   },
 });
 
-async function addBatches({ count, dueAt, batch }, client) {
+async function addBatches({ count, dueAt, batch, tenant }, client) {
   for (let first = 0; first < count; first += batch)
     await scheduler.addBatch(
-      Array.from({ length: batch }, (_, at) => timerOf(dueAt, first + at)),
+      Array.from({ length: batch }, (_, at) => ({
+        ...timerOf(dueAt, first + at),
+        ...(tenant && { tenant }),
+      })),
       client,
     );
 }
@@ -44,6 +47,8 @@ serve({
   addTimers: ({ count, dueAt, lanes = 64 }) =>
     callLoad((at) => scheduler.addTimer(timerOf(dueAt, at)), { count, lanes }),
   addBatches,
+  addForTenant: async (tenant) =>
+    void (await scheduler.addTimer({ name: tenant, dueAt: Date.now(), tenant })),
   /** Resolves with the most memory that the process has had, in megabytes. */
   async commitBatches(load) {
     const client = await connect();

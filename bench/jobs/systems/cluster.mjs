@@ -7,15 +7,17 @@ import {
   ClusterModule,
   ClusterStore,
   OnClusterSchedule,
+  WithRateLimit,
 } from '@nest-cluster/core';
 
 /** One node runs all timers of a handler, so it gets as many places as the three workers of BullMQ have together. */
 const CONCURRENCY = 30;
 
 const scheduleOf = (data) => ({ name: data.name, at: data.dueAt, data });
+const tenantOf = ({ data }) => data.tenant ?? data.name;
 
 export async function open({ hasTicks, isWorker, noteRun, concurrency = CONCURRENCY }) {
-  const runOn = process.env.BENCH_RUN_ON;
+  const { BENCH_RUN_ON: runOn, BENCH_PER_KEY: perKey, BENCH_RATE: rate } = process.env;
   class Jobs {
     run({ data, scheduledAt }) {
       return noteRun(data ?? { dueAt: scheduledAt });
@@ -23,8 +25,18 @@ export async function open({ hasTicks, isWorker, noteRun, concurrency = CONCURRE
   }
   const decorate = hasTicks
     ? ClusterCron('* * * * * *', { runOn })
-    : OnClusterSchedule('timers', { concurrency, ...(runOn && { runOn }) });
-  decorate(Jobs.prototype, 'run', Object.getOwnPropertyDescriptor(Jobs.prototype, 'run'));
+    : OnClusterSchedule('timers', {
+        concurrency,
+        ...(runOn && { runOn }),
+        ...(perKey && { concurrencyKey: tenantOf, concurrencyPerKey: Number(perKey) }),
+      });
+  const limits = rate ? [WithRateLimit(tenantOf, { limit: Number(rate), intervalMs: 1_000 })] : [];
+  const plain = Object.getOwnPropertyDescriptor(Jobs.prototype, 'run');
+  Object.defineProperty(
+    Jobs.prototype,
+    'run',
+    Reflect.decorate([decorate, ...limits], Jobs.prototype, 'run', plain),
+  );
   const root = {
     module: class App {},
     imports: [ClusterModule.forRoot()],

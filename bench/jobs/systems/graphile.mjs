@@ -19,10 +19,15 @@ export async function open({ url, isWorker, noteRun, concurrency = 10 }) {
     });
   const utils = await makeWorkerUtils(shared);
   return {
-    addTimer: (data) => utils.addJob('timers', data, { runAt: new Date(data.dueAt) }),
+    addTimer: (data) => utils.addJob('timers', data, { runAt: new Date(data.dueAt), queueName: data.tenant }),
     addBatch: (all) =>
       utils.addJobs(
-        all.map((data) => ({ identifier: 'timers', payload: data, runAt: new Date(data.dueAt) })),
+        all.map((data) => ({
+          identifier: 'timers',
+          payload: data,
+          queueName: data.tenant,
+          runAt: new Date(data.dueAt),
+        })),
       ),
   };
 }
