@@ -68,6 +68,7 @@ const NEEDS = {
   'test/features/sessions/evicting-redis': ['redis-server'],
   'test/integration/engines/redis': ['redis-server'],
   'test/integration/epmd': ['erl', 'epmd'],
+  'test/features/alerts/stories': ['promtool'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
   'test/long/compose': ['root', 'ip', 'curl', 'a package registry'],
   'test/long/released-stories': ['the git history', 'tar'],

@@ -117,11 +117,15 @@ tests:
     alert_rule_test:
       - { eval_time: 2m, alertname: ClusterLeadersDisagree, exp_alerts: *disagree }
 
-  - name: nodes that leave and return often
+  - name: a node before 0.6 that restarts often
     interval: 30s
     input_series:
       - series: 'cluster_size{job="app", instance="a"}'
         values: '3 2 3 2 3 2 3 2 3 2 3x10'
+      - series: 'process_start_time_seconds{job="app", instance="a"}'
+        values: '0 0 60 60 120 120 180 180 240 240 300x10'
+      - series: 'process_start_time_seconds{job="no cluster", instance="b"}'
+        values: '0+30x20'
     alert_rule_test:
       - { eval_time: 2m, alertname: ClusterFlapping, exp_alerts: [] }
       - eval_time: 6m
@@ -131,7 +135,7 @@ tests:
             exp_annotations:
               summary: nodes of app leave and return often
               description: >-
-                A node saw the number of nodes change 10 times in ten minutes. Look for restarts and bad links.
+                Nodes have failed or restarted 5 times. Look for crashes, bad links, and shutdown hooks that are off.
 
   - name: a partition, and the conflicts after it
     interval: 15s

@@ -1,5 +1,6 @@
 # Alert rules for the metrics of @nest-cluster/prometheus. All nodes of one cluster are expected under one `job`.
 # Checked and tested by: promtool check rules nest-cluster.rules.yml; promtool test rules nest-cluster.rules.test.yml
+# The annotation `runbook` is a path in the repository of nest-cluster.
 groups:
   - name: nest-cluster
     rules:
@@ -55,12 +56,19 @@ groups:
             the management page.
 
       - alert: ClusterFlapping
-        expr: max by (job) (changes(cluster_size[10m])) > 6
+        # Nodes that leave do not count, and those that fail together count once. The restarts of one target show a loop that no
+        # other node outlives. Nodes before 0.6 have only the start time among the default metrics of prom-client.
+        expr: >-
+          max by (job) (
+            changes(cluster_node_failures_total[30m]) - resets(cluster_node_failures_total[30m]) > 3
+            or changes(cluster_start_timestamp_seconds[10m]) > 3
+            or (changes(process_start_time_seconds[10m]) > 3 and on (job, instance) count_over_time(cluster_size[10m]))
+          )
         labels:
           severity: warning
         annotations:
           summary: 'nodes of {{ $labels.job }} leave and return often'
-          description: 'A node saw the number of nodes change {{ $value }} times in ten minutes. Look for restarts and bad links.'
+          description: 'Nodes have failed or restarted {{ $value }} times. Look for crashes, bad links, and shutdown hooks that are off.'
 
       - alert: ClusterPartitioned
         expr: max by (job) (increase(cluster_store_partitions_total[10m])) > 0
@@ -142,7 +150,17 @@ groups:
           description: 'Linked members stay connected. New members may not be found. The log contains the error.'
 
       - alert: ClusterJobFailing
-        expr: max by (job, name) (cluster_cron_failing) > 0
+        # A handler, whose name ends with /*, keeps its failed schedules, so only those count that are new or will run again. Nodes
+        # before 0.6 cannot tell them apart, so there a run must have failed in about the last hour.
+        expr: >-
+          max by (job, name) (cluster_cron_failing{name!~".*/[*]"}) > 0
+          or max by (job, name) (cluster_cron_still_failing_schedules) > 0
+          or (max by (job, name) (cluster_cron_failing) > 0 and max by (job, name) (cluster_cron_given_up) > 0)
+          or max by (job, name) (cluster_cron_failing) > max by (job, name) (max_over_time(cluster_cron_failing[5m] offset 10m))
+          or (
+            max by (job, name) (cluster_cron_failing unless cluster_cron_still_failing_schedules) > 0
+            and sum by (job, name) (increase(cluster_cron_runs_total{result="failed"}[70m])) > 0
+          )
         for: 2m
         labels:
           severity: warning
@@ -167,3 +185,96 @@ groups:
         annotations:
           summary: 'the job {{ $labels.name }} cannot run'
           description: 'No node has it, or there is no leader. Cancel it if it was removed.'
+
+      - alert: ClusterTickGivenUp
+        expr: max by (job, name) (max_over_time(cluster_cron_given_up[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'a tick of {{ $labels.name }} was given up'
+          description: 'Its work is not done, and no attempt follows. Read its error on the dashboard, and run it again.'
+          runbook: docs/guides/retries.md
+
+      - alert: ClusterReplicaBroken
+        expr: cluster_cron_fails_alone > 0 and ignoring (result) increase(cluster_cron_runs_total{result="failed"}[15m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.name }} keeps failing on {{ $labels.instance }}'
+          description: 'The runs succeed on other nodes. Read the log of this one, or replace it.'
+          runbook: docs/reference/jobs.md#if-one-replica-is-broken
+
+      - alert: ClusterDataLost
+        expr: max by (job, code) (cluster_warning{code=~"CLUSTER_STORE_INCOMPLETE|CLUSTER_DECISIONS_LOST"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.job }} may have lost data: {{ $labels.code }}'
+          description: 'The warning in the log says what is missing. Write it again, or restore a backup.'
+          runbook: docs/reference/errors.md#warnings-with-a-code
+
+      - alert: ClusterDataInDoubt
+        expr: >-
+          max by (job, code) (
+            cluster_warning{code=~"CLUSTER_STORE_UNVERIFIED|CLUSTER_DISK_DAMAGED|CLUSTER_DATA_LEFT_BEHIND"}
+            or cluster_warning{code=~"CLUSTER_RESOLVER_FAILED|CLUSTER_ENGINE_SPLIT"}
+          ) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'check the data of {{ $labels.job }}: {{ $labels.code }}'
+          description: 'The warning in the log and in GET /cluster has the cause and the remedy.'
+          runbook: docs/reference/errors.md#warnings-with-a-code
+
+      - alert: ClusterHistoryIncomplete
+        expr: max by (job, code) (cluster_warning{code="CLUSTER_HISTORY_INCOMPLETE"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the history of {{ $labels.job }} may lack runs'
+          description: 'This stops no work. The warning in the log has the cause.'
+          runbook: docs/reference/errors.md#warnings-with-a-code
+
+      - alert: ClusterEngineFails
+        expr: max by (job, code) (cluster_warning{code="CLUSTER_ENGINE_FAILED"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'nodes of {{ $labels.job }} cannot use their engine'
+          description: 'Their writes, locks, messages and jobs stop. Their log has the cause.'
+          runbook: docs/runbooks/engine-outage.md
+
+      - alert: ClusterWorkStopped
+        expr: >-
+          max by (job, code) (
+            cluster_warning{code=~"CLUSTER_MAJORITY_LOST|CLUSTER_DECISIONS_BLOCKED|CLUSTER_PARTITION_WAITS"}
+            or cluster_warning{code=~"CLUSTER_CALLS_FAILING|CLUSTER_DATA_PORT_UNREACHABLE|CLUSTER_MESH_RUNS"}
+            or cluster_warning{code=~"CLUSTER_STORE_FAILED|CLUSTER_STORE_FULL|CLUSTER_DISK_FAILED|CLUSTER_DISK_REFUSED"}
+          ) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'work in {{ $labels.job }} has stopped: {{ $labels.code }}'
+          description: 'The warning in the log and in GET /cluster has the cause and the remedy.'
+          runbook: docs/reference/errors.md#warnings-with-a-code
+
+      - alert: ClusterWorkWaits
+        # Where a job can be named, ClusterJobBlocked or ClusterJobDelayed fires instead.
+        expr: >-
+          max by (job, code) (
+            cluster_warning{code=~"CLUSTER_FOUNDING_WAITS|CLUSTER_NAME_TAKEN|CLUSTER_OTHER_VERSION"}
+            or cluster_warning{code=~"CLUSTER_WORK_HELD|CLUSTER_IMPORT_UNFINISHED|CLUSTER_LIMIT_REACHED"}
+            or cluster_warning{code=~"CLUSTER_STORE_LAGS|CLUSTER_CLOCKS_DIFFER|CLUSTER_JOB_NAME_SHARED"}
+            or (cluster_warning{code="CLUSTER_JOB_BLOCKED"} unless on (job) cluster_cron_blocked > 0)
+            or (cluster_warning{code="CLUSTER_JOB_DELAYED"} unless on (job) cluster_cron_waiting_seconds > 300)
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'some work in {{ $labels.job }} may wait: {{ $labels.code }}'
+          description: 'The warning in the log and in GET /cluster has the cause and the remedy.'
+          runbook: docs/reference/errors.md#warnings-with-a-code

@@ -106,7 +106,7 @@ describe('the metrics of three nodes', () => {
 
 describe('the alert rules', () => {
   it('are valid, and fire exactly when they should', () => {
-    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 18 rules found');
+    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 26 rules found');
     expect(promtool(['check', 'config', 'prometheus.yml'])).toContain('valid prometheus config');
     expect(promtool(['test', 'rules', 'nest-cluster.rules.test.yml'])).toContain('SUCCESS');
   });

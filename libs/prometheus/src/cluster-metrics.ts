@@ -12,9 +12,17 @@ import {
   type ClusterEvents,
 } from '@nest-cluster/core';
 import { Registry } from 'prom-client';
-import { OWN_EVENTS, RESOLVED_OPTIONS, type ResolvedOptions } from '@nest-cluster/core/internal';
+import {
+  JobStatus,
+  OWN_EVENTS,
+  RESOLVED_OPTIONS,
+  RUNTIME,
+  type ResolvedOptions,
+  type Runtime,
+} from '@nest-cluster/core/internal';
 import { busMetrics } from './bus-metrics.js';
 import { cronMetrics } from './cron-metrics.js';
+import { failureMetrics } from './failure-metrics.js';
 import { linkMetrics } from './link-metrics.js';
 import { lockMetrics } from './lock-metrics.js';
 import { Meters } from './meters.js';
@@ -41,6 +49,8 @@ export class ClusterMetrics implements OnApplicationShutdown {
     @Inject(Readings) readings: Readings,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(JobStatus) status: JobStatus,
+    @Inject(RUNTIME) runtime: Runtime,
   ) {
     const isTaken = registry.getSingleMetric('cluster_size') !== undefined;
     // The nodes of a test share their modules, and so the registry. It shows the first of them.
@@ -53,13 +63,14 @@ export class ClusterMetrics implements OnApplicationShutdown {
     }
     this.meters = new Meters(isTaken ? new Registry() : registry);
     const { meters } = this;
-    nodeMetrics(meters, { cluster, leadership, tally, readings });
+    nodeMetrics(meters, { cluster, leadership, tally, readings, startedAt: runtime.wall() });
     storeMetrics(meters, { store, tally, readings });
     busMetrics(meters, readings);
     lockMetrics(meters, readings);
     rateLimitMetrics(meters, readings);
     sessionMetrics(meters, store);
-    cronMetrics(meters, readings);
+    cronMetrics(meters, readings, runtime);
+    failureMetrics(meters, { cluster, events, status, readings, runtime });
     runMetrics(meters, events);
     linkMetrics(meters, { discovery, readings });
   }

@@ -1,4 +1,5 @@
 /** Metrics of the scheduled jobs. Alert on a job whose last success is too old. */
+import type { Runtime } from '@nest-cluster/core/internal';
 import type { Meters } from './meters.js';
 import type { Readings } from './readings.js';
 
@@ -6,7 +7,7 @@ import type { Readings } from './readings.js';
 const DELAY_BUCKETS = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 60, 600, 3_600];
 const RESULTS = ['done', 'failed', 'interrupted'] as const;
 
-export function cronMetrics(meters: Meters, readings: Readings): void {
+export function cronMetrics(meters: Meters, readings: Readings, runtime: Runtime): void {
   meters.counter({
     name: 'cluster_cron_runs_total',
     help: 'Runs of scheduled jobs on this node.',
@@ -47,7 +48,7 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
     read: async () => {
       const { cronStatus, handlers } = await readings.now();
       const secondsOf = (since: number | null): number =>
-        since === null ? 0 : Math.max(0, Date.now() - since) / 1_000;
+        since === null ? 0 : Math.max(0, runtime.wall() - since) / 1_000;
       return [
         ...cronStatus.map(({ name, waitingSince }) => [{ name }, secondsOf(waitingSince)] as const),
         ...handlers.map(
@@ -106,6 +107,7 @@ export function cronMetrics(meters: Meters, readings: Readings): void {
   meters.gauge({
     name: 'cluster_cron_last_success_timestamp_seconds',
     help: 'When the last successful run of a scheduled job ended on any node; 0 before that.',
+    lasts: true,
     labelNames: ['name'],
     read: async () =>
       (await readings.now()).cronStatus.map(

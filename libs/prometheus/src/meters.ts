@@ -21,7 +21,15 @@ export class Meters {
 
   constructor(private readonly registry: Registry) {}
 
-  gauge({ name, help, labelNames = [], read }: Description<MeterValue>): void {
+  /** A series that `read` no longer returns falls to 0, unless it `lasts`. An alert would otherwise outlive its cause. */
+  gauge({
+    name,
+    help,
+    labelNames = [],
+    read,
+    lasts,
+  }: Description<MeterValue> & { readonly lasts?: true }): void {
+    let previous: ReturnType<typeof entriesOf> = [];
     this.names.push(name);
     const gauge: Gauge = new Gauge({
       name,
@@ -29,7 +37,10 @@ export class Meters {
       labelNames: [...labelNames],
       registers: [this.registry],
       collect: async () => {
-        for (const [labels, value] of entriesOf(await read())) gauge.set(labels, value);
+        const entries = entriesOf(await read());
+        if (!lasts) for (const [labels] of previous) gauge.set(labels, 0);
+        for (const [labels, value] of entries) gauge.set(labels, value);
+        previous = entries;
       },
     });
   }

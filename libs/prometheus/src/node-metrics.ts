@@ -10,9 +10,13 @@ export interface NodeSources {
   readonly leadership: ClusterLeadership;
   readonly tally: EventTally;
   readonly readings: Readings;
+  readonly startedAt: number;
 }
 
-export function nodeMetrics(meters: Meters, { cluster, leadership, tally, readings }: NodeSources): void {
+export function nodeMetrics(
+  meters: Meters,
+  { cluster, leadership, tally, readings, startedAt }: NodeSources,
+): void {
   meters.gauge({
     name: 'cluster_expected_size',
     help: 'Expected nodes: the voters, size, or the last stable view.',
@@ -39,6 +43,22 @@ export function nodeMetrics(meters: Meters, { cluster, leadership, tally, readin
     name: 'cluster_decisions_lost',
     help: 'Whether a loss of conditional writes, locks or job records was reported in the last hour: 1 or 0.',
     read: () => Number(cluster.warnings.some(({ code }) => code === 'CLUSTER_DECISIONS_LOST')),
+  });
+  meters.gauge({
+    name: 'cluster_warning',
+    help: '1 while this node has a warning with this code.',
+    labelNames: ['code'],
+    read: () => cluster.warnings.map(({ code }) => [{ code }, 1] as const),
+  });
+  meters.counter({
+    name: 'cluster_node_failures_total',
+    help: 'Other nodes that this node saw go down without a shutdown.',
+    read: () => tally.nodeFailures,
+  });
+  meters.gauge({
+    name: 'cluster_start_timestamp_seconds',
+    help: 'When the application of this node started.',
+    read: () => startedAt / 1_000,
   });
   meters.gauge({
     name: 'cluster_green',

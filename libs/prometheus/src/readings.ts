@@ -141,6 +141,7 @@ function orNothing<Counters>(read: () => Counters): Counters | undefined {
 @Injectable()
 export class EventTally implements OnApplicationShutdown {
   elections = 0;
+  nodeFailures = 0;
   partitions = 0;
   storeConnections = 0;
   storeDisconnections = 0;
@@ -150,6 +151,11 @@ export class EventTally implements OnApplicationShutdown {
     const label = 'the cluster metrics';
     this.ends = [
       events.subscribe('leaderChanged', (event) => this.leaderChanged(event), label),
+      events.subscribe(
+        'nodeDown',
+        ({ reason }) => void (this.nodeFailures += Number(reason === 'failed')),
+        label,
+      ),
       events.subscribe('partitionDetected', () => void this.partitions++, label),
       events.subscribe('storeConnected', () => void this.storeConnections++, label),
       events.subscribe('storeDisconnected', () => void this.storeDisconnections++, label),

@@ -125,9 +125,13 @@ export class ClusterWarnings {
    * because it may contain names that an unauthenticated sender chose.
    */
   raise(code: WarningCode, text: string, scope?: WarningScope): void {
-    const message = printable(text, MESSAGE_BYTES_MAX);
-    if (this.hold(code, message, scope)) this.logger.warn(`${message} (${code})`);
+    if (this.hold(code, printable(text, MESSAGE_BYTES_MAX), scope)) this.logWarning(code, text);
     for (const raised of this.listeners) raised(code);
+  }
+
+  logWarning(code: WarningCode, text: string): void {
+    const message = printable(text, MESSAGE_BYTES_MAX);
+    this.logger.warn(`${message} (${code})`);
   }
 
   /**

@@ -147,7 +147,7 @@ export class JobStatus {
       .filter(isScheduleKey)
       .map((method) => {
         const nodes = this.nodesOf(method);
-        const { dueAt: earliest, ...counts } = this.records.countsOf(method, now);
+        const { dueAt: earliest, stillFailing: _internal, ...counts } = this.records.countsOf(method, now);
         const isPaused = this.records.pauseOf(method)?.until === Infinity;
         const announced = counts.schedules > 0 ? this.findAnnouncedWait(method) : Infinity;
         const waitingSince = this.sinceDue(method, Math.min(earliest, announced));
@@ -225,6 +225,21 @@ export class JobStatus {
       .filter(({ waitingSince, running }) => waitingSince !== null && !running?.owner)
       .sort((one, other) => Number(one.waitingSince) - Number(other.waitingSince))
       .slice(0, limit);
+  }
+
+  countStillFailing(method: string): number {
+    return this.records.countsOf(method).stillFailing ?? 0;
+  }
+
+  /** The names of the nodes on which the runs of a method keep failing, although they succeed on others. */
+  listBrokenNodes(method: string): string[] {
+    const offers = this.placement.offersOf(method);
+    const isOutdone = (name: string): boolean =>
+      offers.some(({ health, rescued }) => health === 'succeeds' && (rescued?.includes(name) ?? true));
+    const names = offers.flatMap(({ health, node }): string[] =>
+      health === 'failsAlone' ? [node.name] : [],
+    );
+    return names.filter(isOutdone).sort();
   }
 
   isOffered(method: string): boolean {

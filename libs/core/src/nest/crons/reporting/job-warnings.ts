@@ -10,7 +10,8 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ScheduleSamples } from './schedule-samples.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
-import { ClusterWarnings, type WarningCode } from '../../warnings/warnings.js';
+import { GatheredWarning, type Problem } from '../../warnings/gathered-warning.js';
+import { ClusterWarnings } from '../../warnings/warnings.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { DELAYED_MS, JobStatus, type CronStatus, type ScheduleHandlerStatus } from './job-status.js';
 import { handlerKeyOf, idOf, keyOf } from '../storing/keys-and-encoding.js';
@@ -27,6 +28,7 @@ export class JobWarnings {
   private blocked: readonly string[] = [];
   private readonly failed: ScheduleSamples;
   private readonly first: ScheduleSamples;
+  private readonly gathered: Record<'failing' | 'blocked' | 'delayed' | 'shared', GatheredWarning>;
   private isAhead = false;
 
   constructor(
@@ -40,14 +42,23 @@ export class JobWarnings {
   ) {
     this.failed = new ScheduleSamples(status, runtime, true);
     this.first = new ScheduleSamples(status, runtime, false);
+    this.gathered = {
+      failing: new GatheredWarning(warnings, runtime, 'CLUSTER_JOB_FAILING', 'no job keeps failing any more'),
+      blocked: new GatheredWarning(warnings, runtime, 'CLUSTER_JOB_BLOCKED', 'all jobs can run again'),
+      delayed: new GatheredWarning(warnings, runtime, 'CLUSTER_JOB_DELAYED', 'no job waits long any more'),
+      shared: new GatheredWarning(
+        warnings,
+        runtime,
+        'CLUSTER_JOB_NAME_SHARED',
+        'all jobs have names of their own',
+      ),
+    };
   }
 
   updateWarnings(): void {
     // The warning about maintenance mode says why all work waits.
     if (this.options.holdWork) return;
-    const failing = [...this.placement.methods()].flatMap((key) =>
-      describeBrokenNodes(key, this.placement.offersOf(key)),
-    );
+    const failing = [...this.placement.methods()].flatMap((key) => this.describeBrokenNodes(key));
     const blocked: string[] = [];
     const delayed: string[] = [];
     const shared: string[] = [];
@@ -59,7 +70,10 @@ export class JobWarnings {
     for (const job of jobs) {
       const { name, problem, history, running, waitingSince } = job;
       if (problem === 'failing')
-        failing.push(`the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`);
+        failing.push({
+          about: keyOf(name),
+          text: `the job ${name} keeps failing: ${history[0]?.error ?? 'its node went down'}`,
+        });
       if (problem === 'blocked') blocked.push(`the job ${name} cannot run: ${this.explainBlock(job)}`);
       else if (isDelayed(waitingSince) && this.status.findAnnouncedWait(keyOf(name)) < Infinity)
         delayed.push(`the job ${name} has been due for minutes, ${ANNOUNCED_WAIT}`);
@@ -75,7 +89,11 @@ export class JobWarnings {
     }
     for (const { name, nodes, failing: count, isBlocked, isPaused, waitingSince } of handlers) {
       if (count > 0)
-        failing.push(`${count} of the schedules of ${name} failed${this.nameFailed(name, count)}`);
+        failing.push({
+          about: handlerKeyOf(name),
+          count,
+          text: `${count} of the schedules of ${name} failed${this.nameFailed(name, count)}`,
+        });
       const line = `the schedules of the handler ${name} wait: ${causeOf(nodes)}`;
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
@@ -88,14 +106,10 @@ export class JobWarnings {
           `the pause of the handler ${name} does not stop ${old}; update nest-cluster on that node`,
         );
     }
-    this.report('CLUSTER_JOB_FAILING', failing, 'no job keeps failing any more');
-    this.report(
-      'CLUSTER_JOB_BLOCKED',
-      blocked.filter((line) => this.blocked.includes(line)),
-      'all jobs can run again',
-    );
-    this.report('CLUSTER_JOB_DELAYED', delayed, 'no job waits long any more');
-    this.report('CLUSTER_JOB_NAME_SHARED', shared, 'all jobs have names of their own');
+    this.gathered.failing.reportProblems(failing);
+    this.gathered.blocked.reportProblems(blocked.filter((line) => this.blocked.includes(line)));
+    this.gathered.delayed.reportProblems(delayed);
+    this.gathered.shared.reportProblems(shared);
     this.blocked = blocked;
   }
 
@@ -147,23 +161,11 @@ export class JobWarnings {
     return other === undefined || nodes.length === 0 ? causeOf(nodes) : explainPredecessor(other);
   }
 
-  private report(code: WarningCode, lines: readonly string[], endMessage: string): void {
-    if (lines.length === 0) return this.warnings.clear(code, undefined, endMessage);
-    const more = lines.length > NAMED_MAX ? `; and ${lines.length - NAMED_MAX} more` : '';
-    this.warnings.raise(code, lines.slice(0, NAMED_MAX).join('; ') + more);
+  private describeBrokenNodes(key: string): Problem[] {
+    const names = this.status.listBrokenNodes(key);
+    const text = `the runs of ${idOf(key)} keep failing on ${names.slice(0, NAMED_MAX).join(', ')}, but succeed on other nodes. Read the log there, or replace that node`;
+    return names.length > 0 ? [{ about: text, text }] : [];
   }
-}
-
-function describeBrokenNodes(key: string, offers: readonly NodeOffer[]): string[] {
-  const isOutdone = (name: string): boolean =>
-    offers.some(({ health, rescued }) => health === 'succeeds' && (rescued?.includes(name) ?? true));
-  const names = offers.flatMap(({ health, node }): string[] => (health === 'failsAlone' ? [node.name] : []));
-  const broken = names.filter(isOutdone).sort().slice(0, NAMED_MAX).join(', ');
-  return broken
-    ? [
-        `the runs of ${idOf(key)} keep failing on ${broken}, but succeed on other nodes. Read the log there, or replace that node`,
-      ]
-    : [];
 }
 
 function causeOf(nodes: readonly string[]): string {

@@ -2,6 +2,7 @@
 import {
   addTo,
   failuresOf,
+  givenUpAt,
   restore,
   takeEarliest,
   waitingSinceOf,
@@ -12,6 +13,8 @@ export interface HandlerCounts {
   readonly schedules: number;
   readonly running: number;
   readonly failing: number;
+  /** Those of them that were not given up. A node before version 0.6 does not share it. */
+  readonly stillFailing?: number | undefined;
   /** The number of schedules that are due and do not run. */
   readonly due: number;
   /** When the earliest tick that has not begun is or was due; `Infinity` if there is none. */
@@ -26,6 +29,7 @@ const OBSOLETE_MIN = 64;
 export class ScheduleCounts {
   private readonly running = new Set<string>();
   private readonly failing = new Set<string>();
+  private readonly stillFailing = new Set<string>();
   private readonly due = new Map<string, number>();
   /** Entries that differ from `due` are obsolete. */
   private heap: { readonly at: number; readonly key: string }[] = [];
@@ -42,6 +46,7 @@ export class ScheduleCounts {
       due: waiting,
       running: running.size,
       failing: failing.size,
+      stillFailing: this.stillFailing.size,
       dueAt: heap[0]?.at ?? Infinity,
     };
   }
@@ -54,6 +59,7 @@ export class ScheduleCounts {
     this.due.set(key, at);
     if (record?.run?.owner) this.running.add(key);
     if (record === undefined || isFailing(record)) this.failing.add(key);
+    if (this.failing.has(key) && (record && givenUpAt(record)) === undefined) this.stillFailing.add(key);
     if (at === before || !(at < Infinity)) return;
     addTo(this.heap, { at, key });
     if (this.heap.length <= 2 * this.due.size + OBSOLETE_MIN) return;
@@ -65,6 +71,7 @@ export class ScheduleCounts {
     this.due.delete(key);
     this.running.delete(key);
     this.failing.delete(key);
+    this.stillFailing.delete(key);
   }
 }
 

@@ -19,6 +19,8 @@ const FULL_MS = { min: 10_000, row: 0.1, max: 600_000 };
 const GIVEN_UP_MAX = 10_000;
 /** A node that has not written its witness for this time has ended, in milliseconds. */
 const WITNESS_MS = 86_400_000;
+/** After a long outage, running nodes get this time to write their witnesses. They would take a deleted one for a loss. */
+const RENEWAL_MS = 30_000;
 /** The entry which says that a node has shared all its numbers. */
 const COMPLETE = '';
 
@@ -33,6 +35,7 @@ export class IndexCounts {
   private fullAt = 0;
   private quickAt = 0;
   private readonly backlog: IndexBacklog;
+  private expiredSince = Infinity;
 
   constructor(
     entries: EphemeralEntries,
@@ -84,16 +87,36 @@ export class IndexCounts {
       const [schedules, failing] = (['schedules', 'failing'] as const).map((name) =>
         counts[name] === QUICK_MAX ? Math.max(QUICK_MAX, full?.[name] ?? 0) : counts[name],
       );
+      const uncut = counts.failing === QUICK_MAX ? (full ?? counts) : counts;
+      const stillFailing = Math.max(0, uncut.failing - uncut.givenUp);
       const { due, dueAt } = this.backlog.describe(handler);
       // The numbers have different ages, and only a total that was not cut is current.
       const most = isCut(counts) ? Infinity : counts.schedules - running;
       return [
         handler,
-        [schedules, running, failing, dueAt < Infinity ? dueAt : null, Math.min(due, most)],
+        [schedules, running, failing, dueAt < Infinity ? dueAt : null, Math.min(due, most), stillFailing],
       ] as const;
     });
     this.share(new Map<string, unknown>([...numbers, [COMPLETE, true]]));
-    for (const counts of all) await trim(requests, counts);
+    for (const counts of all)
+      await (counts.handler === WITNESSES ? this.trimWitnesses(requests, counts) : trim(requests, counts));
+  }
+
+  private async trimWitnesses(
+    requests: IndexRequests,
+    { firstDueAt = NEVER }: ScheduleCounts,
+  ): Promise<void> {
+    const now = requests.settings.runtime.wall();
+    const since = firstDueAt <= now - WITNESS_MS ? Math.min(this.expiredSince, now) : Infinity;
+    this.expiredSince = since;
+    if (now < since + RENEWAL_MS) return;
+    this.expiredSince = Infinity;
+    await deleteFirst(requests, {
+      handler: WITNESSES,
+      state: 'waiting',
+      until: since - WITNESS_MS,
+      limit: BATCH_MAX,
+    });
   }
 
   /** Removes the counts that this node has shared, because another node counts now. */
@@ -112,21 +135,20 @@ export class IndexCounts {
 
   private learn({ node, key, value }: SeenEntry): void {
     const content = value.peek();
-    const [schedules = 0, running = 0, failing = 0, dueAt = Infinity, due = 0] = Array.isArray(content)
+    const [schedules = 0, running = 0, failing = 0, dueAt = Infinity, due = 0, stillFailing] = Array.isArray(
+      content,
+    )
       ? content.map((each: unknown) => (typeof each === 'number' ? each : undefined))
       : [];
     const counts = this.shared.get(node.incarnation) ?? new Map<string, HandlerCounts>();
-    this.shared.set(node.incarnation, counts.set(key, { schedules, running, failing, dueAt, due }));
+    this.shared.set(
+      node.incarnation,
+      counts.set(key, { schedules, running, failing, dueAt, due, stillFailing }),
+    );
   }
 }
 
-async function trim(
-  requests: IndexRequests,
-  { handler, givenUp, firstDueAt = NEVER }: ScheduleCounts,
-): Promise<void> {
-  const ended = requests.settings.runtime.wall() - WITNESS_MS;
-  if (handler === WITNESSES && firstDueAt <= ended)
-    await deleteFirst(requests, { handler, state: 'waiting', until: ended, limit: BATCH_MAX });
+async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCounts): Promise<void> {
   let deleted = 0;
   for (let left = givenUp - GIVEN_UP_MAX; left > 0; left -= BATCH_MAX)
     deleted += await deleteFirst(requests, {
