@@ -181,6 +181,8 @@ export interface CronRecord {
   readonly createdAt?: number;
   /** Due ticks that a change has dropped. The node that runs the record reports them. */
   readonly unreported?: Missed;
+  /** Ticks that a pause has dropped, and that no runner has logged yet. */
+  readonly pausedTicks?: Missed;
   /** What the last decision reports. Its node removes this after the report, so that a crash or a lost answer cannot swallow it. */
   readonly report?: Pick<JobChange, 'missed' | 'interrupted'> & {
     readonly owner: string;
@@ -283,6 +285,8 @@ export interface JobChange {
   readonly claim?: CronRun;
   /** Ticks that do not run. */
   readonly missed?: Missed;
+  /** Ticks that a pause has dropped. Only the log and the history get them. */
+  readonly pausedTicks?: Missed;
   /** The claimed run may have crashed or blocked its nodes. For so many milliseconds, no other such run may begin beside it. */
   readonly aloneMs?: number;
   /** That run waits at most so many milliseconds to be alone. Then it begins beside the others. */

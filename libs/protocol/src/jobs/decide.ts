@@ -44,6 +44,7 @@ import {
   dueAtOf,
   isUnbegunRequest,
   MISSED_COUNT_MAX,
+  notePausedTicks,
   reportTicks,
   ticksBetween,
   withDueTicks,
@@ -124,9 +125,17 @@ export function decide(
     return withQuarantine(plan, run, decideRetry(plan, record, left, now, by, reachedAt));
   }
   if (askedAt === null && isPaused) return wait(Infinity);
+  if (record.pausedTicks && plan.schedule === null) {
+    const { pausedTicks, ...rest } = record;
+    return { type: 'write', record: rest, pausedTicks };
+  }
   if (plan.schedule === null) return decideOnlyTick(plan, record, now, by);
-  if (askedAt === null)
-    return decideNextTick(plan, plan.schedule, afterPause(plan, record), now, by, reachedAt);
+  if (askedAt === null) {
+    const { pausedTicks, ...resumed } = afterPause(plan, record);
+    const next = decideNextTick(plan, plan.schedule, resumed, now, by, reachedAt);
+    if (pausedTicks === undefined) return next;
+    return next.type === 'write' ? { ...next, pausedTicks } : { type: 'write', record: resumed, pausedTicks };
+  }
   return claimTick(
     { ...record, askedAt: null },
     { scheduledAt: askedAt, isManual: true, missed: 0, attempt: 0 },
@@ -339,10 +348,11 @@ function withNewPlan(
 /** Ticks during the pause of a handler do not run later. One that was waiting before it still does. */
 function afterPause({ pause, schedule }: JobPlan, record: CronRecord): CronRecord {
   if (pause === undefined || record.upTo >= pause.until) return record;
-  let { upTo } = record;
+  let next = record;
   for (const { since, until } of [...(pause.earlier ?? []), pause])
-    if (upTo < until && (schedule?.next(upTo) ?? 0) > since) upTo = until;
-  return upTo === record.upTo ? record : { ...record, upTo };
+    if (schedule && next.upTo < until && schedule.next(next.upTo) > since)
+      next = notePausedTicks({ ...next, upTo: until }, ticksBetween(schedule, next.upTo, until));
+  return next;
 }
 
 /** A pause holds back other repetitions. A run that crashes its node would otherwise crash one leader after the other. */

@@ -80,7 +80,7 @@ export function runsOfDecision(
   change: JobChange,
   plan: JobPlan | undefined,
 ): readonly EndedRun[] {
-  const { missed, record } = change;
+  const { missed, record, pausedTicks: paused } = change;
   const runs: EndedRun[] = [];
   const open = before?.run;
   const isGivenUp = Boolean(
@@ -108,6 +108,7 @@ export function runsOfDecision(
   // A repeated report has the same times, so it adds nothing.
   if (missed)
     runs.push({ ...describeUnbegun('missed', missed.since, missed.since), missed: missed.count, isGivenUp });
+  if (paused) runs.push({ ...describeUnbegun('missed', paused.since, paused.since), missed: paused.count });
   return runs;
 }
 

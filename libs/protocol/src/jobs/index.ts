@@ -10,6 +10,7 @@ export * from './machine.js';
 export {
   dropTicks,
   isUrgent,
+  addTicks,
   MISSED_COUNT_MAX,
   reviewAtOf,
   ticksBetween,

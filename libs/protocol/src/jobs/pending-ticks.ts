@@ -41,11 +41,21 @@ export function isUnbegunRequest({ isManual, attempt, postponedTo }: CronRun): b
 }
 
 /** Notes ticks that will not run. The node that runs the record reports them. */
-export function dropTicks(record: CronRecord, { count, since }: Missed): CronRecord {
-  if (count === 0) return record;
-  const { unreported = { count: 0, since } } = record;
-  const total = Math.min(unreported.count + count, MISSED_COUNT_MAX);
-  return { ...record, unreported: { count: total, since: Math.min(unreported.since, since) } };
+export function dropTicks(record: CronRecord, ticks: Missed): CronRecord {
+  return ticks.count === 0 ? record : { ...record, unreported: addTicks(record.unreported, ticks) };
+}
+
+/** The application has asked for a pause, so its ticks are noted apart from the missed ones, which cause events. */
+export function notePausedTicks(record: CronRecord, ticks: Missed | null | undefined): CronRecord {
+  return ticks?.count ? { ...record, pausedTicks: addTicks(record.pausedTicks, ticks) } : record;
+}
+
+export function addTicks(
+  known: Missed | undefined,
+  { count, since }: Missed,
+  max = MISSED_COUNT_MAX,
+): Missed {
+  return { count: Math.min((known?.count ?? 0) + count, max), since: Math.min(known?.since ?? since, since) };
 }
 
 /** The write with which the deciding node reports the dropped ticks. */
@@ -82,10 +92,11 @@ export function withDueTicks(
   [former, instants]: readonly [Instants | null | undefined, Instants | null],
   until: number,
 ): CronRecord {
-  if (!former || record.isPaused || record.isCancelled) return next;
+  if (!former || record.isCancelled) return next;
   const { upTo } = record;
   const { count, since } = ticksBetween(former, upTo, until);
   if (count === 0) return next;
+  if (record.isPaused) return notePausedTicks(next, { count, since });
   const last = former.last(since, until);
   if (instants === null || !hasTick(instants, last)) return dropTicks(next, { count, since });
   const skipped = ticksBetween(instants, upTo, next.upTo);

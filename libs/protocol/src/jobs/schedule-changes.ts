@@ -9,7 +9,7 @@ import {
   lateAfter,
 } from './decide.js';
 import { isSameClaim } from './ended-runs.js';
-import { dropTicks, dueAtOf, hasTick, withDueTicks } from './pending-ticks.js';
+import { dropTicks, dueAtOf, hasTick, notePausedTicks, ticksBetween, withDueTicks } from './pending-ticks.js';
 import type { Instants } from './cron-instants.js';
 
 /** The record of a handler's pause keeps so many earlier ones. */
@@ -45,7 +45,10 @@ export function scheduledRecord(
     : null;
   const next = { ...fresh, isPaused, history, token, run: current, ...(report && { report }) };
   if (isCancelled) return next;
-  const noted = record.unreported ? dropTicks(next, record.unreported) : next;
+  const noted = notePausedTicks(
+    record.unreported ? dropTicks(next, record.unreported) : next,
+    record.pausedTicks,
+  );
   // To replace a single tick is what the caller has asked for.
   if (record.definition?.at !== null) return noted;
   return withDueTicks(withOpenWork(noted, record, timing), record, [former, timing.schedule], now);
@@ -76,6 +79,13 @@ export function pausedRecord(record: CronRecord, now: number, instants?: Instant
   const paused = { ...record, isPaused: true };
   const noted = withDueTicks(paused, record, [instants, null], now);
   return noted === paused ? paused : { ...noted, upTo: now };
+}
+
+/** The record after its pause; undefined if it has none. */
+export function resumedRecord(record: CronRecord, now: number, instants?: Instants): CronRecord | undefined {
+  if (!record.isPaused) return undefined;
+  const resumed = { ...record, isPaused: false, upTo: Math.max(record.upTo, now) };
+  return notePausedTicks(resumed, instants && ticksBetween(instants, record.upTo, resumed.upTo));
 }
 
 /** The record of a handler's new pause. `former` is that of its last one, whose ticks must stay dropped. */

@@ -4,6 +4,7 @@ import {
   ClusterError,
   pausedHandlerRecord,
   pausedRecord,
+  resumedRecord,
   type CancelResult,
   type CronRecord,
 } from '@nest-cluster/protocol';
@@ -278,7 +279,9 @@ export class ClusterCrons<Schedules = unknown> {
   resume(name: string, schedule?: string): Promise<void> {
     if (schedule === undefined && this.controls.meansHandler(name))
       return this.redirectToHandler('resume', name);
-    return this.change(name, schedule, (record) => this.endPause(record));
+    return this.change(name, schedule, (record) =>
+      resumedRecord(record, this.clock.now(), readFormerInstants(record)),
+    );
   }
 
   /**
@@ -299,7 +302,7 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** Ends the pause of a handler. Schedules that were paused by their own name stay paused. */
   resumeHandler(handler: HandlerOf<Schedules>): Promise<void> {
-    return this.changePause(handler, (record) => record && this.endPause(record));
+    return this.changePause(handler, (record) => record && resumedRecord(record, this.clock.now()));
   }
 
   /** Each call is logged, because a name that is undefined by mistake changes the schedules of all users. */
@@ -308,12 +311,6 @@ export class ClusterCrons<Schedules = unknown> {
       `crons.${action}() without the name of a schedule is deprecated, and ${action}s the whole handler ${handler}; pass the name, or call crons.${action}Handler()`,
     );
     return this[`${action}Handler`](handler as HandlerOf<Schedules>);
-  }
-
-  private endPause(record: CronRecord): CronRecord | undefined {
-    return record.isPaused
-      ? { ...record, isPaused: false, upTo: Math.max(record.upTo, this.clock.now()) }
-      : undefined;
   }
 
   private changePause(handler: string, change: Change): Promise<void> {

@@ -25,6 +25,7 @@ import type { JobListener, JobMethod } from './job-parts.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
 import { idOf, methodKeyOf, pauseKeyOf } from '../storing/keys-and-encoding.js';
+import { PauseLog } from './pause-log.js';
 import { Quarantine } from './quarantine.js';
 import { BLOCK_MS } from './run-owners.js';
 
@@ -41,6 +42,7 @@ export class CronJobs {
   /** The handlers, by the key of the record of their pause. */
   private readonly byPause = new Map<string, CronJob>();
   private readonly quarantine: Quarantine;
+  private readonly pauseLog: PauseLog;
   private isStarted = false;
 
   constructor(
@@ -56,6 +58,7 @@ export class CronJobs {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
+    this.pauseLog = new PauseLog(runtime);
     this.quarantine = new Quarantine(runtime, () => this.wakeSchedulers());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
       const settings = settingsOf(instance);
@@ -134,7 +137,7 @@ export class CronJobs {
         quarantine,
         holdsWork: this.options.holdWork,
       },
-      this.listener(),
+      this.listener(idOf(key)),
     );
     this.jobs.set(key, job);
     leadership.jobs.add(job);
@@ -179,16 +182,18 @@ export class CronJobs {
   private stop(): void {
     this.isStarted = false;
     for (const job of this.jobs.values()) job.stop();
+    this.pauseLog.writeLines();
   }
 
   private wakeSchedulers(): void {
     for (const job of this.jobs.values()) job.wakeScheduler();
   }
 
-  private listener(): JobListener {
+  private listener(method: string): JobListener {
     const { events, logger } = this;
     return {
-      decided: (job, { missed, interrupted, claim }) => {
+      decided: (job, { missed, interrupted, claim, pausedTicks }) => {
+        if (pausedTicks) this.pauseLog.noteTicks(method, job, pausedTicks);
         const runs = claim !== undefined;
         if (missed !== undefined) {
           const { count, since } = missed;

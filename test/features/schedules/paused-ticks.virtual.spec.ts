@@ -1,0 +1,88 @@
+/** The ticks that a pause drops are in the log and in the history, and in no event or count. */
+import { ClusterCron, ClusterCrons, OnClusterSchedule, OnCronMissed } from '@nest-cluster/core';
+import { JobStage } from '../jobs/jobs.fixture.js';
+
+const HOUR_MS = 3_600_000;
+
+describe.each([
+  ['a mesh', 'mesh', {}],
+  ['the index', 'engine', { schedules: 'indexed' }],
+] as const)('with %s', (_setup, backend, options) => {
+  let stage: JobStage;
+  let lines: string[];
+
+  beforeEach(async () => {
+    lines = [];
+    const warn = (line: string) => line.startsWith('a pause') && lines.push(line);
+    stage = new JobStage({ backend, logger: { log: () => undefined, error: warn, warn } });
+    const methods = [
+      [OnClusterSchedule('charge', { missed: 'each' })],
+      [ClusterCron('30 * * * *', { name: 'rates' })],
+      [OnCronMissed()],
+    ];
+    await stage.start(() => methods, { ...options, keepRunsMs: 1_000 * HOUR_MS });
+    await stage.call((crons) => crons.pause('rates'));
+  });
+  afterEach(() => stage.cluster.close());
+
+  const add = (name: string, timing = {}) =>
+    stage.call((crons) => crons.schedule('charge', { name, cron: '30 * * * *', ...timing }));
+
+  async function pass(hours: number): Promise<void> {
+    await stage.cluster.skip(hours * HOUR_MS);
+    await stage.cluster.advance(15_000);
+  }
+
+  async function pauseHandler(hours: number): Promise<void> {
+    await stage.call((crons) => crons.pauseHandler('charge'));
+    await pass(hours);
+    await stage.call((crons) => crons.resumeHandler('charge'));
+  }
+
+  async function expectReport(rows: number[], ...texts: string[]): Promise<void> {
+    await stage.cluster.advance(15_000);
+    const { runs } = await stage.call((crons) => crons.listRuns({ result: 'missed' }));
+    expect(runs.map(({ missed }) => missed)).toEqual(rows);
+    expect(lines).toEqual(texts.map((text): unknown => expect.stringContaining(`dropped ${text} since`)));
+    // The listener of missed ticks would show here too.
+    expect(stage.ticks).toEqual([]);
+    const schedules = await stage.call((crons) => crons.listSchedules({}));
+    const counted = [...schedules, ...stage.crons.list(), ...stage.leader.get(ClusterCrons).counters()];
+    expect(counted.filter(({ missed }) => missed > 0)).toEqual([]);
+  }
+
+  it('gathers the schedules of a handler, with one that has ended meanwhile', async () => {
+    for (let at = 0; at < 19; at++) await add(`customer-${at}`);
+    await add('last', { endAt: stage.cluster.now + HOUR_MS });
+    await pauseHandler(1);
+    await expectReport(Array<number>(20).fill(1), '20 ticks of charge');
+  });
+
+  it('says nothing about a pause without a tick', async () => {
+    await add('a');
+    await pauseHandler(0.01);
+    await stage.call((crons) => crons.resume('rates'));
+    await expectReport([]);
+  });
+
+  it('reports the long pause of a job, although its runner stops at once', async () => {
+    await pass(200);
+    await stage.call((crons) => crons.resume('rates'));
+    await stage.cluster.advance(1_000);
+    await stage.leader.stop();
+    expect(lines).toHaveLength(1);
+    await expectReport([100], '100 or more ticks of rates');
+  });
+
+  it('counts each tick once if a schedule is paused twice, replaced, and paused with its handler', async () => {
+    await add('a');
+    for (let round = 0; round < 2; round++) {
+      await stage.call((crons) => crons.pause('charge', 'a'));
+      await pass(1);
+    }
+    await add('a', { cron: '40 * * * *' });
+    await pauseHandler(1);
+    await stage.call((crons) => crons.resume('charge', 'a'));
+    await expectReport([3], '3 ticks of charge');
+  });
+});
