@@ -229,6 +229,8 @@ groups:
 
       - alert: ClusterHistoryIncomplete
         expr: max by (job, code) (cluster_warning{code="CLUSTER_HISTORY_INCOMPLETE"}) > 0
+        # The warning stays for two minutes after a short outage, which loses no row.
+        for: 3m
         labels:
           severity: warning
         annotations:

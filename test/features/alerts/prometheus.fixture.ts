@@ -28,14 +28,15 @@ export class Scrapes {
   }
 
   /** The names of the alerts that have fired at some time, and of those that fire at the last scrape. */
-  findAlerts(): { fired: string[]; firing: string[] } {
+  findAlerts(ignored?: RegExp): { fired: string[]; firing: string[] } {
     const end = `${(this.count - 1) * SCRAPE_MS}ms`;
     const expr = `count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[${end}]))
       or count by (alertname, alertstate) (ALERTS{alertstate="firing"}) or vector(0)`;
+    const kept = [...this.series].filter(([series]) => !ignored?.test(series));
     // promtool prints a result only if it is unexpected, so none is expected.
     const output = runPromtool({
       interval: `${SCRAPE_MS}ms`,
-      input_series: Array.from(this.series, ([series, values]) => ({
+      input_series: kept.map(([series, values]) => ({
         series,
         values: Array.from(
           { length: this.count },
