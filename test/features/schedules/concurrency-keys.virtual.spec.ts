@@ -206,6 +206,20 @@ describe('parked schedules (Q15)', () => {
     expect(times).toEqual(times.toSorted((one, other) => one - other));
   });
 
+  it('stay parked when their node reads for other handlers too', async () => {
+    stage = new BacklogStage('the index');
+    const others = [[OnClusterSchedule('plain')], [OnClusterSchedule('spread', { runOn: 'any' })]];
+    await stage.start(() => [...others, [keyed({ concurrencyPerKey: 1 })]], { schedules: 'indexed' });
+    await stage.cluster.advance(3_000);
+    stage.work = stage.lasting(20_000);
+    await add('large', 50);
+    await stage.cluster.advance(3_000);
+    const writes = watchWrites();
+    await add('small', 1, { delay: 4_000 });
+    await stage.cluster.advance(4_500);
+    expect([runsOf('small').length, writes.parks]).toEqual([1, 0]);
+  });
+
   it('are found after a pause of weeks, and so are schedules for a time among the bays', async () => {
     await start('the index', 500, keyed({ concurrencyPerKey: 1 }));
     await add('large', 20);

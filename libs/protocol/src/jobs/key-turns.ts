@@ -73,14 +73,14 @@ export class KeyTurns {
   takeSlot(name: string): void {
     const key = this.waitingKeys.get(name) ?? '';
     const names = this.waiting.get(key);
-    if (names && this.waiting.delete(key)) this.waiting.set(key, names);
+    if (names && names.size > 1 && this.waiting.delete(key)) this.waiting.set(key, names);
     this.runningKeys.set(name, key);
     addCount(this.runs, key, 1);
   }
 
   /** Whether the name has a slot for the key of this record. */
   hasSlotFor(name: string, record: CronRecord): boolean {
-    return this.runningKeys.get(name) === this.keyOf(name, record);
+    return this.runningKeys.has(name) && this.runningKeys.get(name) === this.keyOf(name, record);
   }
 
   /** Does nothing if the name has no slot. `wasUsed` is false if its record only had to wait. */
@@ -124,8 +124,13 @@ export class KeyTurns {
 
   /** The names that a free slot would not help. */
   countBlocked(): number {
+    // If each key has one name, only the few that run or rest can lack room.
+    const hasQueues = this.waitingKeys.size > this.waiting.size;
     let blocked = 0;
-    for (const [key, { size }] of this.waiting) blocked += Math.max(0, size - this.countRoom(key));
+    for (const key of hasQueues
+      ? this.waiting.keys()
+      : new Set([...this.runs.keys(), ...this.restsUntil.keys()]))
+      blocked += Math.max(0, (this.waiting.get(key)?.size ?? 0) - this.countRoom(key));
     return blocked;
   }
 

@@ -127,7 +127,10 @@ class Scheduler implements SchedulerMachine {
   }
 
   private get canActivate(): boolean {
-    return this.ready.size > 0 && this.hasSlot && !this.listInTurn().next().done;
+    const { turns, quarantine } = this.config;
+    if (this.ready.size === 0 || !this.hasSlot) return false;
+    if (quarantine?.holdsBacklog?.()) return !this.listInTurn().next().done;
+    return turns === undefined || turns.findNext() !== undefined;
   }
 
   private get hasSlot(): boolean {
@@ -254,7 +257,7 @@ class Scheduler implements SchedulerMachine {
     for (const [name, job] of this.active)
       if (job.nextDeadline() <= mono) this.drive(name, job, { type: 'tick' });
     let activations = 0;
-    for (const name of this.hasSlot ? this.listInTurn() : []) {
+    for (const name of this.canActivate ? this.listInTurn() : []) {
       if (!this.hasSlot || activations++ === ACTIVATIONS_MAX) return;
       this.activate(name);
     }

@@ -2,7 +2,7 @@
  * Parks the backlogs of keys, so that the schedules behind them come into view. It reserves nothing, so it also works while its node is
  * full. A key with one due schedule costs no write.
  */
-import type { JobRegister, KeyTurns } from '@nest-cluster/protocol';
+import { hashText, type JobRegister, type KeyTurns } from '@nest-cluster/protocol';
 import type { DueQuery } from '../../../../../ports/schedule-index.js';
 import { handlerKeyOf } from '../../keys-and-encoding.js';
 import type { IndexRequests } from '../index-requests.js';
@@ -22,7 +22,7 @@ export class BacklogSorter {
   mixedBay: number | undefined;
   /** The ids whose writes are under way. */
   private readonly parking = new Set<string>();
-  /** The last id of each bay in the present backlog. */
+  /** The last record of each key in the present backlog, by the hash of the key. */
   private readonly seen = new Map<number, string>();
   private pageSize = PAGE.min;
   private lookAt = 0;
@@ -55,16 +55,17 @@ export class BacklogSorter {
       });
   }
 
-  /** Returns true if the backlog has had another schedule of this bay. */
-  noteRow(id: string, bay: number): boolean {
-    const last = this.seen.get(bay) ?? id;
+  /** Returns true if the backlog has had another schedule of this key. */
+  noteRow(name: string, key: string): boolean {
+    const hash = hashText(key) | 0;
+    const last = this.seen.get(hash) ?? name;
     if (this.seen.size >= SEEN_MAX) this.seen.clear();
-    this.seen.set(bay, id);
-    return last !== id;
+    this.seen.set(hash, name);
+    return last !== name;
   }
 
   /** `hasBacklog`: there may be unparked rows that are for this node to sort. `bays`: those that are known to have rows. */
-  async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>): Promise<void> {
+  async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>, isOnlyRunner: boolean): Promise<void> {
     const { held, mixedBay, pageSize } = this;
     const [mono, now] = [held.all.mono(), Math.floor(held.all.now())];
     if (!hasBacklog) this.seen.clear();
@@ -74,9 +75,13 @@ export class BacklogSorter {
     this.mixedBay = undefined;
     // This has a slow pace, because nodes with different key functions undo each other's work.
     if (mixedBay !== undefined)
-      await this.parkRows(queryBay(held.handler, mixedBay, PAGE.max, now), (_id, bay) => bay !== mixedBay);
+      await this.parkRows(
+        queryBay(held.handler, mixedBay, PAGE.max, now),
+        (_id, key) => bayOf(key) !== mixedBay,
+      );
     if (!hasBacklog) return;
-    const known = held.listRevisions('waiting');
+    // The only runner reserves nothing, so the page begins with the rows that it holds.
+    const known = isOnlyRunner ? held.listRevisions('waiting') : new Map<string, number>();
     const count = await this.parkRows(
       {
         handler: held.handler,
@@ -86,20 +91,20 @@ export class BacklogSorter {
         limit: pageSize + known.size,
         known,
       },
-      (id, bay) => this.noteRow(id, bay) || bays.has(bay),
+      (id, key) => this.noteRow(handlerKeyOf(id), key) || bays.has(bayOf(key)),
     );
     this.pageSize = Math.min(Math.max(count * PAGE.factor, PAGE.min), PAGE.max);
     if (count * PAGE.factor >= pageSize) this.lookAt = 0;
   }
 
-  private async parkRows(query: DueQuery, mustWait: (id: string, bay: number) => boolean): Promise<number> {
+  private async parkRows(query: DueQuery, mustWait: (id: string, key: string) => boolean): Promise<number> {
     const [rows = []] = await this.requests.ask((index, signal) => index.due([query], signal));
     const before = this.parking.size;
     for (const row of rows) {
       if (query.known?.has(row.id)) continue;
       const { record, revision, value } = readableOf(row);
-      const bay = bayOf(this.turns.keyOf(handlerKeyOf(row.id), record));
-      if (record && mustWait(row.id, bay)) this.parkRow(row.id, { record, revision }, bay, value);
+      const key = this.turns.keyOf(handlerKeyOf(row.id), record);
+      if (record && mustWait(row.id, key)) this.parkRow(row.id, { record, revision }, bayOf(key), value);
     }
     return this.parking.size - before;
   }

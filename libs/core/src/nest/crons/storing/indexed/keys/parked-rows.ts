@@ -45,7 +45,8 @@ export class ParkedRows {
 
   constructor(private readonly parts: Parts) {
     this.sorter = new BacklogSorter(parts.held, parts.requests, parts.turns, (bay) => {
-      const isNewBay = !this.bays.has(bay) && this.bays.size < LISTED_MAX;
+      // Bays that keep getting rows must not crowd out the next list.
+      const isNewBay = this.knowsAll && !this.bays.has(bay) && this.bays.size < LISTED_MAX;
       if (isNewBay) this.bays.add(bay);
       this.noteWait();
       parts.readAgain(isNewBay);
@@ -97,7 +98,11 @@ export class ParkedRows {
       await this.takeRows(freeSlots + Math.max(0, Math.floor(stock)));
     }
     // Several nodes would park the same rows.
-    await this.sorter.sortPage(share.index === 0 && lane.fullSince !== undefined, this.bays);
+    await this.sorter.sortPage(
+      share.index === 0 && lane.fullSince !== undefined,
+      this.bays,
+      share.count === 1,
+    );
   }
 
   private skipParked(question: Question | undefined): Question | undefined {
@@ -121,18 +126,20 @@ export class ParkedRows {
   /** Parks the held rows that will not begin soon. Returns the number of `fresh` rows that stay. */
   private parkSurplus(fresh: ReadonlySet<string>): number {
     const { held, turns, readRegister, demand } = this.parts;
-    const { openSlots } = demand();
+    const { openSlots, share } = demand();
     const now = held.all.now();
     let kept = 0;
     for (const [key, names] of turns.waiting) {
-      const bay = bayOf(key);
       const stock = turns.measureStock(key);
+      if (fresh.size > 0 && share.index === 0)
+        for (const name of names.keys()) this.sorter.noteRow(name, key);
+      if (names.size <= stock && !this.hasRows) continue;
+      const bay = bayOf(key);
       let room = Math.max(Math.min(turns.countRoom(key), openSlots), stock > 1 ? STOCK_SLACK * stock : stock);
       for (const [name, since] of names) {
         const id = idOf(name);
         const register = held.waiting.has(id) && readRegister(name);
         if (!register) continue;
-        if (fresh.has(id)) this.sorter.noteRow(id, bay);
         const overtakes = fresh.has(id) && this.bays.has(bay) && !isUrgent(register.record);
         if (overtakes || (reviewAtOf(register.record) <= now && room-- <= 0)) {
           this.sorter.parkRow(id, register, bay);

@@ -261,7 +261,7 @@ export class ScheduleWindow {
       reserves: false,
       take: (rows) => void (rows.length > 0 ? open.push(question) : question.narrow?.(0)),
     }));
-    const plain = peeks.length > 0 ? questions.filter(({ reserves }) => !reserves) : [];
+    const plain = peeks.length > 0 ? questions.filter((each) => !each.reserves && !each.skipsParked) : [];
     if (peeks.length > 0) await this.read([...plain, ...peeks], false);
     const counts = await countUnreserved(
       open.map(({ query }) => query),
