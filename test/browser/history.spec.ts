@@ -122,9 +122,9 @@ describePostgres('the history on the page', () => {
     expect(await page.locator('#schedule-list .opener').allInnerTexts()).toEqual(['export/2026']);
     expect(await page.locator('#schedule-handlers :is(.name, .concurrency)').allInnerTexts()).toEqual([
       'remind',
-      'concurrency 10',
+      '10',
       'export',
-      'concurrency 2',
+      '2',
     ]);
     await checkLayout(opened, 'history-late');
   });

@@ -69,7 +69,7 @@ describe('the jobs on the page', () => {
     await opened.says('#job-count', '1 of 3 shown');
     await page.locator('#schedule-list').getByRole('button', { name: 'Delete…' }).click();
     await answer(opened, 'Delete').click();
-    await opened.says('#schedule-handlers', 'seat 57 schedules');
+    await opened.says('#schedule-handlers [data-key=seat] [data-label=All]', /^57$/);
   });
 
   it('are changed many at a time, beyond the page and within the filter', async () => {
@@ -136,9 +136,15 @@ describe('the jobs on the page', () => {
     await answer(opened, 'Run').click();
     await opened.says('#selection-text', '31 of 31 started');
     await opened.says('#schedules-page', 'No schedule matches');
-    await opened.says('#schedule-handlers', /^1,200 schedules$/);
+    for (const [title, count] of Object.entries({
+      All: /^1,200$/,
+      Due: /^0$/,
+      Running: /^0$/,
+      Failing: /^0$/,
+    }))
+      await opened.says(`#schedule-handlers [data-label=${title}]`, count);
     await page.locator('#schedule-handlers').getByRole('button', { name: 'Pause' }).click();
-    await opened.says('#schedule-handlers', '1,200 schedules, paused');
+    await opened.says('#schedule-handlers .badge', 'paused');
     await page.getByRole('button', { name: /^all / }).click();
     await opened.says('#schedule-list', 'paused');
     expect(await page.getByRole('button', { name: 'Resume', exact: true }).count()).toBe(1);

@@ -1,12 +1,12 @@
 // A node with two handlers, controlled like store-node.mjs. It also runs on the release 0.4.0. Successes are appended to the file JOURNAL.
-// With CLUSTER_MANAGEMENT_TOKEN it serves the dashboard.
+// With CLUSTER_MANAGEMENT_TOKEN it serves the dashboard. HANDLERS names further handlers.
 import 'reflect-metadata';
 import { appendFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { NestFactory } from '@nestjs/core';
 import { Cluster, ClusterCrons, ClusterModule, ClusterStore, OnClusterSchedule } from '@nest-cluster/core';
 
-const { JOURNAL, CLUSTER_MANAGEMENT_TOKEN } = process.env;
+const { JOURNAL, HANDLERS, CLUSTER_MANAGEMENT_TOKEN } = process.env;
 const begun = new Set();
 
 class Mails {
@@ -26,6 +26,10 @@ OnClusterSchedule('remind', { attempts: 3, backoffMs: 10, runOn: 'any' })(
   'send',
   descriptor,
 );
+for (const [at, handler] of (HANDLERS?.split(',') ?? []).entries()) {
+  const options = { attempts: 1 + (at % 2), backoffMs: '1h', concurrency: 4, runOn: 'any' };
+  OnClusterSchedule(handler, options)(Mails.prototype, 'send', descriptor);
+}
 
 const imports = [ClusterModule.forRoot()];
 if (CLUSTER_MANAGEMENT_TOKEN)

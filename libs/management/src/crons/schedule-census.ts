@@ -11,12 +11,15 @@ export interface ScheduleCountsResponse {
   readonly total: number;
   /** Their number in each state. */
   readonly states: Readonly<Record<CronResponse['state'], number>>;
+  /** The same numbers for each handler of which a schedule was counted. Nodes before 0.6 leave them out. */
+  readonly handlers?: readonly { readonly name: string; readonly states: ScheduleCountsResponse['states'] }[];
   /** There are too many to look at each, so the numbers in `states` are lower bounds. */
   readonly isPartial: boolean;
 }
 
 /** The count of more schedules than this is used again, for one millisecond per schedule that it has read. */
 const FRESH_MAX = 1_000;
+const NONE = { scheduled: 0, running: 0, retrying: 0, failed: 0, blocked: 0, paused: 0, disabled: 0 };
 
 export class ScheduleCensus {
   /** By handler; undefined stands for all. */
@@ -48,19 +51,24 @@ export class ScheduleCensus {
       .sort((one, other) => one.schedules - other.schedules);
     // The numbers of the handlers may be some seconds old.
     const total = handlers.reduce((sum, { schedules }) => sum + schedules, 0);
-    const states = { scheduled: 0, running: 0, retrying: 0, failed: 0, blocked: 0, paused: 0, disabled: 0 };
+    const states = { ...NONE };
+    const each: { readonly name: string; readonly states: typeof NONE }[] = [];
     let counted = 0;
     // The small handlers come first, so that a large one does not hide them.
     for (const handler of total > SCANNED_MAX ? handlers.map(({ name }) => name) : [wanted])
       for (let after: string | undefined = ''; after !== undefined;) {
         const page = await this.crons.listSchedules({ handler, after, limit: SCANNED_AT_ONCE });
         for (const status of page) {
-          if (counted++ === SCANNED_MAX) return { total: Math.max(total, counted), states, isPartial: true };
-          states[findCronState(status)]++;
+          if (counted++ === SCANNED_MAX)
+            return { total: Math.max(total, counted), states, handlers: each, isPartial: true };
+          let own = each.at(-1);
+          if (own === undefined || own.name !== status.handler)
+            each.push((own = { name: status.handler ?? '', states: { ...NONE } }));
+          for (const counts of [states, own.states]) counts[findCronState(status)]++;
         }
         after = page[SCANNED_AT_ONCE - 1]?.id;
         await nextTurn();
       }
-    return { total: counted, states, isPartial: false };
+    return { total: counted, states, handlers: each, isPartial: false };
   }
 }

@@ -366,9 +366,12 @@ export const schedules: Schema = object({
   cursor: orNull(text('cursor of the next page')),
 });
 
+const stateCounts = object(Object.fromEntries(JOB_STATES.map((name) => [name, whole()])));
+
 export const scheduleCounts: Schema = object({
   total: whole('number of schedules'),
-  states: object(Object.fromEntries(JOB_STATES.map((name) => [name, whole()]))),
+  states: stateCounts,
+  handlers: list(object({ name: text(), states: stateCounts })),
   isPartial: flag('there are more than 10,000 schedules, so the numbers of the states are lower bounds'),
 });
 

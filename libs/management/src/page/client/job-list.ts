@@ -249,7 +249,7 @@ export class JobList {
     setText(part('schedules-page'), schedules.length > 0 ? some : nothing);
     show(part('schedules-past'), parameterOf('search') !== '');
     part('schedules-past').setAttribute('href', addressOf('runs', { handler, name: parameterOf('search') }));
-    this.handlers.draw(handlers);
+    this.handlers.draw(handlers, this.counts);
     this.drawRows('schedule-list', schedules);
   }
 

@@ -127,6 +127,7 @@ export function fillJobRow(
   // Resuming one schedule does not end the pause of its handler.
   show(find('.pause'), !handler?.isPaused);
   show(find('.past'), recorded);
+  if (kindOf(job) === 'crons') find('.past').setAttribute('href', addressOf('runs', { handler: job.name }));
   show(find('.danger'), takesAction(job, 'cancel'));
   find('.last').classList.toggle('bad', job.failures > 0);
   show(find('.stack'), failed !== undefined);

@@ -11,7 +11,17 @@ export const RESULT_SIGNS = {
   cancelled: '–',
   missed: '?',
 } as const;
-export const RUN_COLUMNS = ['Name', 'Started', 'Result', 'Attempt', 'Node', 'Wait', 'Duration', 'Error'];
+export const RUN_COLUMNS = [
+  'Name',
+  'Started',
+  'Result',
+  'Attempt',
+  'Node',
+  'Wait',
+  'Lock or limit',
+  'Duration',
+  'Error',
+];
 
 export function runRow(run: ClusterRun): Element {
   const { handler, name, result, attempt, startedAt, scheduledAt, durationMs } = run;
@@ -22,10 +32,16 @@ export function runRow(run: ClusterRun): Element {
   );
   const cells = [
     dateTime(startedAt),
-    element('span', { class: `badge ${result}` }, `${RESULT_SIGNS[result]} ${result}`),
+    element(
+      'span',
+      {},
+      element('span', { class: `badge ${result}` }, `${RESULT_SIGNS[result]} ${result}`),
+      run.isGivenUp ? element('span', { class: 'badge failed' }, 'given up') : '',
+    ),
     String(attempt || '–'),
     run.node ?? '–',
     attempt === 0 ? '–' : exactDuration(startedAt - scheduledAt),
+    run.waitedMs ? exactDuration(run.waitedMs) : '',
     durationMs === null ? '–' : exactDuration(durationMs),
     describeEnd(run),
   ];
@@ -48,10 +64,11 @@ function describeEnd({
 }: ClusterRun): Element | string {
   if (result === 'missed')
     return `${missed < 100 ? counted(missed, 'tick') : '100 or more ticks'} did not run`;
+  if (attempt === 0 && result === 'interrupted') return 'it was too late for another attempt';
   if (attempt === 0) return `it was due at ${dateTime(scheduledAt)}`;
   const text = error ?? (result === 'interrupted' ? 'its node went down' : '');
   const more = [stack, traceId && `trace ${traceId}`].filter(Boolean).join('\n');
   return more
-    ? element('details', {}, element('summary', {}, text || 'none'), element('p', { class: 'stack' }, more))
-    : text;
+    ? element('details', {}, element('summary', {}, text || 'trace'), element('p', { class: 'stack' }, more))
+    : text && element('div', { class: 'text' }, text);
 }
