@@ -34,6 +34,7 @@ const MADE_ELSEWHERE: Readonly<Record<string, string>> = {
   'this.whyNotGreen());': 'no quorum: ',
   'messageOf(error));': 'handlers of cluster events and messages need a singleton',
   'leadership.refusal().message);': 'the election … needs a quorum',
+  'shortHistory);': 'has no unit, so it is read as milliseconds',
   what: 'the store of this node stopped; restart the process',
   failure: ' was not cached',
   'locked);': 'some tables of the cluster lack the grants of its others',

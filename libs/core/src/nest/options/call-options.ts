@@ -82,8 +82,8 @@ export function explainShortHistory(name: string, value: unknown): string | unde
 
 /** Logs that line once. `readMs` does so for months. */
 export function noteShortHistory(name: string, value: unknown): void {
-  const line = explainShortHistory(name, value);
-  if (line && !namesMonths(value) && isNew(line)) logger.warn(line);
+  const shortHistory = explainShortHistory(name, value);
+  if (shortHistory && !namesMonths(value) && isNew(shortHistory)) logger.warn(shortHistory);
 }
 
 /** Throws unless the option is a duration within these bounds. */
