@@ -2,7 +2,7 @@
 // of its start.
 import { build } from 'esbuild';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -32,10 +32,36 @@ const usualRequire = {
   },
 };
 
+/** The programs whose nodes also run on an engine. Those whose tests measure memory are left out, because a bundle stays in the heap. */
+const NODES =
+  'computing deploy election history limited loaded locking replica schedules session spread users worker';
+/** A node loads only the driver of its own engine. */
+const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
+
+/**
+ * Core finds the package of an engine and its own worker at run time. Without this plugin, it would load a second copy of itself and of
+ * Nest, and a release would run without its worker.
+ *
+ * @type {(checkout: string) => import('esbuild').Plugin}
+ */
+const ownFiles = (checkout) => ({
+  name: 'own-files',
+  setup({ onLoad }) {
+    const engines = ['postgres', 'redis', 'nats', 'etcd'].map(
+      (name) =>
+        `packageName === '@nest-cluster/${name}' ? require(${JSON.stringify(join(checkout, 'libs', name, 'dist/index.js'))}) : `,
+    );
+    onLoad({ filter: /(optional-package\.js|worker-location\.cjs|own-folder\.cjs)$/ }, async ({ path }) => ({
+      contents: (await readFile(path, 'utf8'))
+        .replace('createRequire(from)(packageName)', (call) => engines.join('') + call)
+        .replaceAll('__dirname', checkout === root ? '__dirname' : JSON.stringify(dirname(path))),
+    }));
+  },
+});
+
 /** Returns the folder of the bundles. */
 export async function bundlePrograms() {
-  const { outputFiles } = await build({
-    absWorkingDir: root,
+  await writeBundles(folder, MISSING, {
     entryPoints: [
       'apps/demo/dist/main.js',
       'libs/core/dist/planes/control-plane/nest-cluster-worker.js',
@@ -44,23 +70,52 @@ export async function bundlePrograms() {
         (name) => `test/support/${name}.mjs`,
       ),
     ],
+  });
+  await bundleNodes(
+    root,
+    folder,
+    NODES.split(' ').map((name) => `test/support/${name}-node.mjs`),
+  );
+  return folder;
+}
+
+/** @type {(checkout: string, outdir: string, entryPoints: string[]) => Promise<void>} */
+function bundleNodes(checkout, outdir, entryPoints) {
+  return writeBundles(outdir, [...MISSING, ...DRIVERS], {
+    entryPoints,
+    splitting: true,
+    plugins: [usualRequire, ownFiles(checkout)],
+    ...(checkout !== root && { outExtension: { '.js': '.mjs' } }),
+  });
+}
+
+/** @type {(outdir: string, external: string[], options: import('esbuild').BuildOptions) => Promise<void>} */
+async function writeBundles(outdir, external, options) {
+  const { outputFiles } = await build({
+    absWorkingDir: root,
     entryNames: '[name]',
-    outdir: folder,
+    outdir,
     bundle: true,
     platform: 'node',
     format: 'esm',
     keepNames: true,
-    external: MISSING.flatMap((name) => [name, `${name}/*`]),
+    external: external.flatMap((name) => [name, `${name}/*`]),
     banner: { js: COMMONJS },
     plugins: [usualRequire],
     logLevel: 'error',
     write: false,
+    ...options,
   });
-  await mkdir(folder, { recursive: true });
+  await mkdir(outdir, { recursive: true });
   // Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end.
-  for (const { path, contents } of outputFiles) {
+  for (const { path, contents } of outputFiles.toReversed()) {
     await writeFile(`${path}.${process.pid}`, contents);
     await rename(`${path}.${process.pid}`, path);
   }
-  return folder;
+}
+
+// node scripts/bundle-programs.mjs <program in the folder of a release>
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const release = dirname(process.argv[2]);
+  await bundleNodes(release, join(release, 'bundle'), [process.argv[2]]);
 }

@@ -2,16 +2,27 @@
 //
 // node scripts/gate.mjs [--since <commit>] [--report] [pattern of files]...
 import { execFileSync, spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { listRuns, listSpecs, NOT_APPLICABLE } from './test-tiers.mjs';
+import { listRuns, listSpecs, NOT_APPLICABLE, writeSeconds } from './test-tiers.mjs';
 
 /** @typedef {{ name: string, commit: string, hasFailed: boolean, seconds: number, skipped: string[] }} Result */
 
 const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
 const CHECK = 'npm run check';
+/** All seeds follow from the version, so a failure stays until it is mended. `npm run test:long` draws new ones. */
+const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'NEST_CLUSTER', 'SCHEMATHESIS'];
+/** `npm run test:long` runs these campaigns at their full sizes. */
+const SIZES = {
+  BUSY_DAY_SECONDS: '60',
+  CAMPAIGN_SHARE: '0.25',
+  FUZZ_SECONDS: '300',
+  ROLLING_UPDATES: '3',
+  SCHEMATHESIS_SECONDS: '60',
+};
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const file = join(root, 'test-results/gate.jsonl');
@@ -26,6 +37,8 @@ const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8'
 const commit = git('rev-parse', 'HEAD');
 const since = git('rev-parse', '--verify', `${options.since ?? commit}^{commit}`);
 const accepted = new Set([since, ...git('rev-list', `${since}..HEAD`).split('\n')]);
+const { version } = JSON.parse(readFileSync(join(root, 'libs/core/package.json'), 'utf8'));
+const seed = String(1 + parseInt(hash('sha256', version).slice(0, 6), 16));
 const specs = listSpecs();
 const tiers = TIERS.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
 const names = [CHECK, ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name))];
@@ -87,6 +100,8 @@ function runPending() {
     const pending = runs.map(({ name }) => name).filter(isPending);
     if (pending.length === 0) continue;
     runStep(`${pending.length} files of the ${tier} tier`, `node scripts/test.mjs ${tier}`, {
+      ...Object.fromEntries(SEEDED.map((name) => [`${name}_SEED`, seed])),
+      ...(tier === 'long' && SIZES),
       TEST_SHARD: '1/1',
       TEST_GATE: JSON.stringify({ file, commit, names: pending }),
     });
@@ -113,6 +128,21 @@ function printReport() {
   process.exitCode = open.length > 0 ? 1 : 0;
 }
 
+function storeSeconds() {
+  const passed = readResults().filter(({ hasFailed, seconds }) => !hasFailed && seconds > 0);
+  for (const { tier, runs } of tiers) {
+    const own = passed.filter(({ name }) => runs.some((run) => run.name === name));
+    writeSeconds(
+      tier,
+      own.map(({ name, seconds }) => [name, seconds]),
+    );
+  }
+}
+
 mkdirSync(dirname(file), { recursive: true });
+// The table changes only at the end, because each step needs the files of the commit.
+const storesSeconds = process.env.UPDATE_SECONDS !== undefined;
+delete process.env.UPDATE_SECONDS;
 if (!options.report) runPending();
+if (storesSeconds) storeSeconds();
 printReport();

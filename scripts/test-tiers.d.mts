@@ -10,3 +10,4 @@ export function tierOf(path: string): string | undefined;
 export function readSeconds(): Record<string, number>;
 export function listRuns(tier: string, paths: readonly string[]): SpecRun[];
 export function packShards(runs: readonly SpecRun[], count: number): { seconds: number; runs: SpecRun[] }[];
+export function listSpecs(): string[];

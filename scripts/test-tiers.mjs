@@ -1,5 +1,5 @@
 // Which tests run when. The name or folder of a spec decides its tier, and a mark in the name of a test moves that test to another one.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 /** The test bounds elapsed or processor time, so it runs while nothing else does. */
 export const TIMED = '(timed)';
@@ -10,6 +10,8 @@ export const NOT_APPLICABLE = '(does not apply';
 
 /** Elapsed seconds of the slow specs on two cores. `UPDATE_SECONDS=1` writes those of a run. */
 export const SECONDS_FILE = new URL('../test/seconds.json', import.meta.url);
+/** Shorter specs are not worth a line in the table of seconds, unless they are of the long tier. */
+const NOTED_SECONDS = 10;
 export const SHARD_SECONDS_MAX = 20 * 60;
 
 /** The folders of `test` whose specs are not quick. */
@@ -72,6 +74,17 @@ export function listSpecs(folders = ['apps', 'libs', 'test']) {
 
 /** @type {() => Record<string, number>} */
 export const readSeconds = () => JSON.parse(readFileSync(SECONDS_FILE, 'utf8'));
+
+/** @type {(tier: string, seconds: readonly (readonly [string, number])[]) => void} */
+export function writeSeconds(tier, seconds) {
+  const table = readSeconds();
+  for (const [name, took] of seconds) {
+    if (took >= NOTED_SECONDS || tier === 'long') table[name] = Math.ceil(took);
+    else delete table[name];
+  }
+  const sorted = Object.entries(table).sort(([one], [other]) => (one < other ? -1 : 1));
+  writeFileSync(SECONDS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
+}
 
 /**
  * Spreads runs over shards of about equal duration.

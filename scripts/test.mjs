@@ -10,16 +10,7 @@ import { bundlePrograms } from './bundle-programs.mjs';
 import { prepareSqlite } from './sqlite.mjs';
 import { packTarballs } from './tarballs.mjs';
 import { missingFor } from './test-needs.mjs';
-import {
-  listRuns,
-  listSpecs,
-  LONG,
-  NOT_APPLICABLE,
-  packShards,
-  readSeconds,
-  SECONDS_FILE,
-  TIMED,
-} from './test-tiers.mjs';
+import { listRuns, listSpecs, LONG, NOT_APPLICABLE, packShards, TIMED, writeSeconds } from './test-tiers.mjs';
 
 const CORES = availableParallelism();
 /**
@@ -28,8 +19,6 @@ const CORES = availableParallelism();
  */
 const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: CORES };
 const SLOWEST = 20;
-/** Shorter specs are not worth a line in the table of seconds, unless they are of the long tier. */
-const NOTED_SECONDS = 10;
 const FAILURE_LINES = 12;
 const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], files: [] };
 
@@ -176,14 +165,7 @@ async function runOwn() {
 function reportSeconds(seconds) {
   for (const [name, took] of seconds.toSorted(([, one], [, other]) => other - one).slice(0, SLOWEST))
     console.error(`SLOW ${took.toFixed(0).padStart(4)} s ${name}`);
-  if (process.env.UPDATE_SECONDS === undefined) return;
-  const table = readSeconds();
-  for (const [name, took] of seconds) {
-    if (took >= NOTED_SECONDS || tier === 'long') table[name] = Math.ceil(took);
-    else delete table[name];
-  }
-  const sorted = Object.entries(table).sort(([one], [other]) => (one < other ? -1 : 1));
-  writeFileSync(SECONDS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
+  if (process.env.UPDATE_SECONDS !== undefined) writeSeconds(tier, seconds);
 }
 
 const needsDisks =

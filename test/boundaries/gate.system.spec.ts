@@ -65,6 +65,7 @@ it('continues after an interruption, and passes only when each file has', () => 
     }),
     'scripts/bundle-programs.mjs': 'export const bundlePrograms = () => "";',
     'scripts/sqlite.mjs': 'export const prepareSqlite = () => {}, hasSqlite = () => false;',
+    'libs/core/package.json': '{ "version": "1.0.0" }',
     'test/seconds.json': '{}',
     [QUICK]: `it('runs', () => require('fs').appendFileSync('test-results/runs', 'a')); it.skip('votes (does not apply)', () => {});`,
     [SLOW]: `it('is interrupted', () => void process.kill(process.pid, 'SIGKILL'));`,
@@ -97,3 +98,17 @@ it('continues after an interruption, and passes only when each file has', () => 
   expect(runGate('--since', first, 'features')).toEqual(endsWith(0, `passed ${third} ${QUICK}`));
   expect(countRuns()).toBe(2);
 });
+
+it('changes its seeds only with the version', () => {
+  commitFiles({
+    [QUICK]: `it('notes', () => require('fs').appendFileSync('test-results/seeds', process.env.DAYS_SEED + ' '));`,
+  });
+  runGate(QUICK);
+  runGate(QUICK);
+  commitFiles({ 'libs/core/package.json': '{ "version": "1.1.0" }' });
+  runGate(QUICK);
+  const [first, again, next] = readFileSync(join(folder, 'test-results/seeds'), 'utf8')
+    .split(' ')
+    .map(Number);
+  expect([first! > 0, again === first, next === first]).toEqual([true, true, false]);
+}, 300_000);

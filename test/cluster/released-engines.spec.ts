@@ -11,7 +11,7 @@ import {
   shutDown,
   start,
 } from '../support/loaded-cluster.js';
-import { programOfRelease } from '../support/release.js';
+import { LAST_RELEASE, listReleases, programOfRelease } from '../support/release.js';
 import { green } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 
@@ -23,12 +23,10 @@ const BACK = ['new3>old0b', 'new4>old1b', 'new5>old2b'];
 for (const engine of ENGINES)
   engine.describe(`a loaded cluster of a release on ${engine.name}`, () => {
     it.each([
-      {
-        release: '0.5.0',
-        way: `to the current build${engine.name === 'PostgreSQL' ? '' : ' (long)'}`,
-        steps: FORTH,
-      },
-      ...['0.2.0', '0.3.0', '0.4.0', '0.5.0'].map((release) => ({
+      ...(engine.name === 'PostgreSQL'
+        ? [{ release: LAST_RELEASE, way: 'to the current build', steps: FORTH }]
+        : []),
+      ...listReleases('0.2.0', engine.name === 'PostgreSQL').map((release) => ({
         release,
         way: 'to the current build and back (long)',
         steps: [...FORTH, ...BACK],

@@ -55,8 +55,6 @@ describe.each([
   { release: '0.1.0b', protocol: 5, hasDisks: false, mark: ' (long)' },
   { release: '0.1.0c', protocol: 6, hasDisks: true, mark: ' (long)' },
   { release: '0.2.0', protocol: 7, hasDisks: true, mark: ' (long)' },
-  { release: '0.3.0', protocol: 7, hasDisks: true, mark: ' (long)' },
-  { release: '0.4.0', protocol: 7, hasDisks: true, mark: ' (long)' },
   { release: '0.5.0', protocol: 7, hasDisks: true, mark: '' },
 ])('a loaded cluster of the release $release$mark', ({ release, protocol, hasDisks }) => {
   const diskOf = (slot: number): Record<string, string> =>

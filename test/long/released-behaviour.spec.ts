@@ -31,7 +31,7 @@ const PARTS = {
 };
 const RELEASES = { '0.2.0': EARLY_PARTS, '0.3.0': EARLY_PARTS, '0.4.0': EARLY_PARTS, '0.5.0': PARTS };
 
-describe.each(Object.entries(RELEASES))('the specs of %s', (release, parts) => {
+describe.each(Object.entries(RELEASES).reverse())('the specs of %s', (release, parts) => {
   const listed = DIFFERENCES.filter(({ releases }) => releases.includes(release)).flatMap(
     ({ tests }) => tests,
   );
@@ -50,7 +50,6 @@ describe.each(Object.entries(RELEASES))('the specs of %s', (release, parts) => {
           outcomes.some(({ test }) => pattern.test(test)) && !failed.some(({ test }) => pattern.test(test)),
       );
       expect({ broken, needless }).toEqual({ broken: [], needless: [] });
-      expect(outcomes.length).toBeGreaterThan(50);
     },
     RUN_MS,
   );

@@ -1,7 +1,8 @@
-/** Programs keep working: what succeeds in generated stories with the last releases succeeds with this build, and takes about as long. */
+/** Programs keep working: what succeeds in generated stories with the last release succeeds with this build, and takes about as long. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { copyDaysToRelease, DAYS, DAYS_MS } from '../support/days.js';
+import { copyDaysToRelease, DAYS, DAYS_MS, FASTEST_NODE } from '../support/days.js';
+import { LAST_RELEASE } from '../support/release.js';
 
 const STORIES = 200;
 const COMPARISON_MS = 2 * DAYS_MS;
@@ -15,7 +16,7 @@ function compareDays(former: string, current: string, seeds: readonly number[]):
     former,
     ...seeds.map(String),
   ];
-  const { stdout, stderr } = spawnSync(process.execPath, command, {
+  const { stdout, stderr } = spawnSync(FASTEST_NODE, command, {
     env: {},
     timeout: COMPARISON_MS,
     encoding: 'utf8',
@@ -23,7 +24,7 @@ function compareDays(former: string, current: string, seeds: readonly number[]):
   return stdout + stderr;
 }
 
-it.each(['0.4.0', '0.5.0'])('finds nothing that is worse than in %s', (release) => {
+it.each([LAST_RELEASE])('finds nothing that is worse than in %s', (release) => {
   const seeds = Array.from({ length: STORIES }, (_, index) => index + 1);
   const output = compareDays(copyDaysToRelease(release), DAYS, seeds);
   process.stdout.write(output);

@@ -15,12 +15,14 @@ import {
 } from '../integration/engines/postgres-server.js';
 import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
 import { ProcessDriver } from '../support/process-driver.js';
-import { programOfRelease } from '../support/release.js';
+import { listReleases, programOfRelease } from '../support/release.js';
 import { until } from '../support/until.js';
+import { programAt } from '../support/program-at.js';
 
 const PROGRAM = 'users-node.mjs';
-const CURRENT = join(__dirname, '../support', PROGRAM);
-const RELEASES = ['0.3.0', '0.4.0', '0.5.0'];
+const CURRENT = programAt(join(__dirname, '../support', PROGRAM));
+/** Each of these has added a format of sessions or schedules. */
+const RELEASES = listReleases('0.3.0', true);
 const USERS_PER_STEP = 40;
 const WAIT_MS = 60_000;
 const TEST_MS = 400_000;

@@ -7,7 +7,7 @@ import { freePort } from '../support/free-port.js';
 import { linesOf } from '../support/lines.js';
 import { until } from '../support/until.js';
 
-const UPDATES = 10;
+const UPDATES = Number(process.env['ROLLING_UPDATES'] ?? 10);
 const CLIENTS = 6;
 const TICK_MS = 2_000;
 

@@ -1,5 +1,5 @@
 /** The campaigns of `test/simulation` with many seeds, and the seeds of its mutants without their faults. */
-import { FAULT_CAMPAIGNS } from '../simulation/campaigns.js';
+import { FAULT_CAMPAIGNS, chooseSeeds } from '../simulation/campaigns.js';
 import { firstViolation } from '../simulation/first-violation.js';
 import { MUTANTS } from '../simulation/mutants/index.js';
 import { argumentsFor, storedSeeds } from '../simulation/mutation.js';
@@ -7,8 +7,8 @@ import { argumentsFor, storedSeeds } from '../simulation/mutation.js';
 jest.setTimeout(30 * 60_000);
 
 describe('campaigns', () => {
-  it.each(FAULT_CAMPAIGNS)('$title, for $seeds seeds', async ({ options, seeds }) => {
-    expect(await firstViolation(...options.split(' '), '--seeds', `${seeds}`)).toBeNull();
+  it.each(FAULT_CAMPAIGNS)('$title, for up to $seeds seeds', async ({ options, seeds }) => {
+    expect(await firstViolation(...options.split(' '), ...chooseSeeds(seeds))).toBeNull();
   });
 });
 

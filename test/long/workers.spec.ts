@@ -7,7 +7,7 @@ import type { CronStatus } from '@nest-cluster/core';
 import { ENGINES } from '../integration/engines/engines.js';
 import { Scope } from '../integration/engines/nodes.js';
 import { forkNodes } from '../support/fork-nodes.js';
-import { programOfRelease } from '../support/release.js';
+import { listReleases, programOfRelease } from '../support/release.js';
 import type { StoreDriver } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 
@@ -50,7 +50,7 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
       writeFileSync(env.JOURNAL, '');
     }, TEST_MS);
 
-    it.each(['0.2.0', '0.3.0', '0.4.0', '0.5.0'])(
+    it.each(listReleases('0.2.0'))(
       'run each tick once through an update from %s, an absence and a rename',
       async (release) => {
         const released = programOfRelease(release, PROGRAM);

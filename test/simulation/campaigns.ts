@@ -123,3 +123,9 @@ export const DEPLOY_CAMPAIGNS: readonly Campaign[] = [
 ];
 
 export const CAMPAIGNS: readonly Campaign[] = [...FAULT_CAMPAIGNS, ...DEPLOY_CAMPAIGNS];
+
+/** The arguments for the seeds of a long campaign. The release gate runs a share of them, from a seed of its own. */
+export function chooseSeeds(seeds: number): string[] {
+  const { CAMPAIGN_SEED = '1', CAMPAIGN_SHARE = '1' } = process.env;
+  return ['--from', CAMPAIGN_SEED, '--seeds', String(Math.ceil(seeds * Number(CAMPAIGN_SHARE)))];
+}

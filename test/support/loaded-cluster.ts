@@ -8,8 +8,9 @@ import type { ClusterWarning } from '@nest-cluster/core';
 import { freePorts } from './free-port.js';
 import { StoreDriver } from './store-driver.js';
 import { until } from './until.js';
+import { programAt } from './program-at.js';
 
-export const CURRENT = join(__dirname, 'loaded-node.mjs');
+export const CURRENT = programAt(join(__dirname, 'loaded-node.mjs'));
 
 interface Span {
   readonly token: number;

@@ -11,11 +11,19 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { programAt } from './program-at.js';
 
 const root = join(__dirname, '../..');
 const BUILD_MS = 300_000;
 /** By version. Three releases had the version 0.1.0, and letters give their order. */
 const COMMITS = JSON.parse(readFileSync(join(__dirname, 'releases.json'), 'utf8')) as Record<string, string>;
+
+export const LAST_RELEASE = Object.keys(COMMITS).at(-1) as string;
+
+/** The releases from `oldest` on that a test meets: all of them, or only the oldest and the last. */
+export function listReleases(oldest: string, hasAll = false): string[] {
+  return hasAll ? Object.keys(COMMITS).filter((version) => version >= oldest) : [oldest, LAST_RELEASE];
+}
 
 /** Writes these paths of a release into the folder, or all its files. */
 export function unpackRelease(version: string, folder: string, paths: readonly string[] = []): void {
@@ -50,7 +58,10 @@ export function programOfRelease(version: string, program: string): string {
   const copy = `${path}.${process.pid}`;
   copyFileSync(join(__dirname, program), copy);
   renameSync(copy, path);
-  return path;
+  // The releases of 0.1 load their optional packages in a way that a bundle cannot follow.
+  if (version < '0.2' || programAt(program) === program) return path;
+  execFileSync(process.execPath, [join(root, 'scripts/bundle-programs.mjs'), path], { timeout: BUILD_MS });
+  return join(folderOfRelease(version), 'bundle', basename(program));
 }
 
 function buildRelease(version: string, folder: string): void {

@@ -10,8 +10,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { linesOf } from './lines.js';
 import { ProcessDriver } from './process-driver.js';
 import { PATIENCE_MS, until } from './until.js';
+import { programAt } from './program-at.js';
 
-const PROGRAM = join(__dirname, 'replica-node.mjs');
+const PROGRAM = programAt(join(__dirname, 'replica-node.mjs'));
 const ISOLATED = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-'];
 /** Asking more often would be the main load. */
 const ASK_MS = 200;

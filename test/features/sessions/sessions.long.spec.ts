@@ -8,8 +8,9 @@ import { DelayingProxy } from '../../days/real/delaying-proxy.js';
 import { ProcessDriver } from '../../support/process-driver.js';
 import { programOfRelease } from '../../support/release.js';
 import { until } from '../../support/until.js';
+import { programAt } from '../../support/program-at.js';
 
-const CURRENT = join(__dirname, '../../support/session-node.mjs');
+const CURRENT = programAt(join(__dirname, '../../support/session-node.mjs'));
 const SESSIONS = 200_000;
 const RATE = { limit: 20, intervalMs: 1_000 };
 const TEST_MS = 280_000;

@@ -5,7 +5,7 @@ import { mirrorOf } from '../../integration/engines/engine-parts.js';
 import { ENGINES } from '../../integration/engines/engines.js';
 import { Scope } from '../../integration/engines/nodes.js';
 import { ProcessDriver } from '../../support/process-driver.js';
-import { programOfRelease } from '../../support/release.js';
+import { listReleases, programOfRelease } from '../../support/release.js';
 import { until } from '../../support/until.js';
 
 /** If one side only polled, these would take 300 s or more, and the test would time out. */
@@ -17,7 +17,7 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter((each) =
   /Redis|PostgreSQL/.test(each.name),
 ))
   describe(`${name}`, () => {
-    it.each(['0.1.0b', '0.1.0c', '0.2.0', '0.3.0', '0.4.0', '0.5.0'])(
+    it.each(listReleases('0.1.0b', name === 'PostgreSQL'))(
       'wakes a node of %s, and is woken by it',
       async (release) => {
         const url = urlAt(scope.own(await start()).port);

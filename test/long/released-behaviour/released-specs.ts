@@ -13,10 +13,13 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { unpackRelease } from '../../support/release.js';
+import { listSpecs } from '../../../scripts/test-tiers.mjs';
+import { hashSpec, PRODUCT } from './twins.js';
 
 const root = join(__dirname, '../../..');
-const PRODUCT = /^libs\/[^/]+\/src\/.*(?<!\.spec|\.fixture)\.c?ts$/;
 export const RUN_MS = 900_000;
+/** The specs of this checkout, and those of releases that have run. */
+const covered = new Set(listSpecs().map((path) => hashSpec(root, path)));
 
 export interface Outcome {
   /** The path of the spec without its ending, and the full name of the test. Only the path if the spec cannot be loaded. */
@@ -33,11 +36,21 @@ interface Report {
   }[];
 }
 
-/** `specs` matches whole paths without their ending. */
+/** `specs` matches whole paths without their ending. A spec is left out if an equal one is covered. */
 export function runReleasedSpecs(version: string, specs: string): readonly Outcome[] {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'nest-cluster-release-')));
   try {
     unpackRelease(version, folder);
+    const pattern = new RegExp(`^(${specs})[.]spec[.]ts$`);
+    const matching = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
+      pattern.test(path),
+    );
+    if (matching.length === 0) throw new Error(`no spec of ${version} matches ${specs}`);
+    const own = matching.filter((path) => covered.size < covered.add(hashSpec(folder, path)).size);
+    process.stdout.write(
+      `${version}: ${matching.length - own.length} of ${matching.length} specs equal later ones\n`,
+    );
+    if (own.length === 0) return [];
     linkSources(folder);
     const output = join(folder, 'report.json');
     const args = [
@@ -51,7 +64,7 @@ export function runReleasedSpecs(version: string, specs: string): readonly Outco
     ];
     const { error } = spawnSync(
       process.execPath,
-      [join(root, 'node_modules/jest/bin/jest.js'), ...args, `/(${specs})[.]spec[.]ts$`],
+      [join(root, 'node_modules/jest/bin/jest.js'), ...args, ...own],
       {
         cwd: folder,
         env: { ...process.env, RELEASE: folder },
@@ -60,7 +73,11 @@ export function runReleasedSpecs(version: string, specs: string): readonly Outco
       },
     );
     if (!existsSync(output)) throw new Error('Jest has written no report', { cause: error });
-    return outcomesOf(JSON.parse(readFileSync(output, 'utf8')) as Report, folder);
+    const outcomes = outcomesOf(JSON.parse(readFileSync(output, 'utf8')) as Report, folder);
+    const silent = own.filter(
+      (path) => !outcomes.some(({ test }) => test.startsWith(path.replace('.spec.ts', ''))),
+    );
+    return [...outcomes, ...silent.map((test) => ({ test, failure: 'none of its tests has run' }))];
   } finally {
     rmSync(folder, { recursive: true });
   }
