@@ -39,30 +39,32 @@ describe.each([
     await stage.call((crons) => crons.resumeHandler('charge'));
   }
 
-  async function expectReport(rows: number[], ...texts: string[]): Promise<void> {
+  async function readReport(): Promise<{ rows: number[]; logged: unknown[] }> {
     await stage.cluster.advance(15_000);
     const { runs } = await stage.call((crons) => crons.listRuns({ result: 'missed' }));
-    expect(runs.map(({ missed }) => missed)).toEqual(rows);
-    expect(lines).toEqual(texts.map((text): unknown => expect.stringContaining(`dropped ${text} since`)));
     // The listener of missed ticks would show here too.
     expect(stage.ticks).toEqual([]);
     const schedules = await stage.call((crons) => crons.listSchedules({}));
     const counted = [...schedules, ...stage.crons.list(), ...stage.leader.get(ClusterCrons).counters()];
     expect(counted.filter(({ missed }) => missed > 0)).toEqual([]);
+    return {
+      rows: runs.map(({ missed }) => missed),
+      logged: lines.map((line) => /dropped (.*) since/.exec(line)?.[1]),
+    };
   }
 
   it('gathers the schedules of a handler, with one that has ended meanwhile', async () => {
     for (let at = 0; at < 19; at++) await add(`customer-${at}`);
     await add('last', { endAt: stage.cluster.now + HOUR_MS });
     await pauseHandler(1);
-    await expectReport(Array<number>(20).fill(1), '20 ticks of charge');
+    expect(await readReport()).toEqual({ rows: Array<number>(20).fill(1), logged: ['20 ticks of charge'] });
   });
 
   it('says nothing about a pause without a tick', async () => {
     await add('a');
     await pauseHandler(0.01);
     await stage.call((crons) => crons.resume('rates'));
-    await expectReport([]);
+    expect(await readReport()).toEqual({ rows: [], logged: [] });
   });
 
   it('reports the long pause of a job, although its runner stops at once', async () => {
@@ -71,7 +73,7 @@ describe.each([
     await stage.cluster.advance(1_000);
     await stage.leader.stop();
     expect(lines).toHaveLength(1);
-    await expectReport([100], '100 or more ticks of rates');
+    expect(await readReport()).toEqual({ rows: [100], logged: ['100 or more ticks of rates'] });
   });
 
   it('counts each tick once if a schedule is paused twice, replaced, and paused with its handler', async () => {
@@ -83,6 +85,6 @@ describe.each([
     await add('a', { cron: '40 * * * *' });
     await pauseHandler(1);
     await stage.call((crons) => crons.resume('charge', 'a'));
-    await expectReport([3], '3 ticks of charge');
+    expect(await readReport()).toEqual({ rows: [3], logged: ['3 ticks of charge'] });
   });
 });

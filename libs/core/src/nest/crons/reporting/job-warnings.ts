@@ -60,7 +60,7 @@ export class JobWarnings {
     if (this.options.holdWork) return;
     const failing = [...this.placement.methods()].flatMap((key) => this.describeBrokenNodes(key));
     const blocked: string[] = [];
-    const delayed: string[] = [];
+    const delayed: Problem[] = [];
     const shared: string[] = [];
     const isDelayed = (since: number | null): boolean =>
       since !== null && since < this.clock.now() - DELAYED_MS;
@@ -76,11 +76,15 @@ export class JobWarnings {
         });
       if (problem === 'blocked') blocked.push(`the job ${name} cannot run: ${this.explainBlock(job)}`);
       else if (isDelayed(waitingSince) && this.status.findAnnouncedWait(keyOf(name)) < Infinity)
-        delayed.push(`the job ${name} has been due for minutes, ${ANNOUNCED_WAIT}`);
+        delayed.push({
+          about: keyOf(name),
+          text: `the job ${name} has been due for minutes, ${ANNOUNCED_WAIT}`,
+        });
       else if (running !== null && isDelayed(waitingSince))
-        delayed.push(
-          `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
-        );
+        delayed.push({
+          about: keyOf(name),
+          text: `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
+        });
       const namesakes = findNamesakes(this.placement.describeJob(keyOf(name)), this.clock.now());
       if (namesakes !== undefined)
         shared.push(
@@ -97,9 +101,10 @@ export class JobWarnings {
       const line = `the schedules of the handler ${name} wait: ${causeOf(nodes)}`;
       if (isBlocked) blocked.push(line);
       if (isDelayed(waitingSince) && !(isBlocked && this.blocked.includes(line)))
-        delayed.push(
-          `schedules of the handler ${name} have been due for minutes, ${this.explainDelay(handlerKeyOf(name))}`,
-        );
+        delayed.push({
+          about: handlerKeyOf(name),
+          text: `schedules of the handler ${name} have been due for minutes, ${this.explainDelay(handlerKeyOf(name))}`,
+        });
       const old = isPaused ? this.placement.findOldNode(handlerKeyOf(name)) : undefined;
       if (old !== undefined)
         blocked.push(
