@@ -99,7 +99,7 @@ describe.each([
       expect(await schedules()).toMatchObject([
         { last: { result: 'failed', error: expect.stringContaining('holdMaxMs') } },
       ]);
-      expect(logged('during Jobs.run(), the lock on api was lost')).toHaveLength(1);
+      expect(logged('Jobs.run() was still working when the lock on api was lost')).toHaveLength(1);
     },
   );
 

@@ -72,7 +72,7 @@ function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void 
       ? 'The signal of its run is aborted'
       : 'It goes on without the lock; locks.run() would give it a signal';
     const advice = cause === 'limit' ? '. Raise holdMaxMs if the work needs longer' : '';
-    new TextLogger('ClusterLocks').warn(`during ${label}, ${error.message}. ${then}${advice}`);
+    new TextLogger('ClusterLocks').warn(`${label} was still working when ${error.message}. ${then}${advice}`);
     abortRun?.(error, cause);
   };
 }

@@ -221,7 +221,6 @@ export class CronJobs {
         logger.warn(
           `the job ${job} waits up to ${BLOCK_MS / 1_000} s for its run on ${node}, which sends no heartbeat but may only have a blocked event loop; restart that node if it hangs`,
         ),
-      advise: (message) => logger.warn(message),
       blocked: (job, ms) =>
         logger.warn(
           `the event loop was blocked for ${Math.round(ms / 1_000)} s during the job ${job}; move synchronous work to a worker thread or a child process`,

@@ -21,6 +21,7 @@ import { HAS_GATE } from '../../method-gate.js';
 import { JobRun, type RunOutcome } from './job-run.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 import { messageOf } from '../../../ports/unknown-value.js';
+import { TextLogger } from '../../text-logger.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
 import { PostponeError } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
@@ -58,6 +59,7 @@ export class CurrentRuns {
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
+  private readonly logger = new TextLogger('ClusterCrons');
   private hasCaughtRefusal = false;
 
   constructor(
@@ -158,7 +160,7 @@ export class CurrentRuns {
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
     this.job.waiting.noteWait(key, findWaitStart(claim), clock.now() + delayMs);
     if (run.hasReturned && !this.hasCaughtRefusal)
-      this.listener.advise?.(
+      this.logger.warn(
         `a decorator of ${this.method.label} has caught the refusal of its lock or rate limit, and the run is repeated all the same. If that decorator does the work in another way, set waitMs on @WithLock() or @WithRateLimit()`,
       );
     this.hasCaughtRefusal ||= run.hasReturned;
@@ -187,11 +189,11 @@ export class CurrentRuns {
   private warnOfAbort(effect: Effect<'run'>, { result, ignored }: RunOutcome): void {
     const job = this.nameRecord(effect.name);
     if (result === 'interrupted')
-      this.listener.advise?.(
+      this.logger.warn(
         `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS)`,
       );
     else if (result === 'done' && ignored && this.isRepeated(effect, ignored.result))
-      this.listener.advise?.(
+      this.logger.warn(
         `the job ${job} has returned after its signal was aborted (${messageOf(ignored.error)}), so its tick counts as done. If it stops early, it must throw to be repeated: call signal.throwIfAborted()`,
       );
   }

@@ -65,8 +65,6 @@ export interface JobListener {
   failed(id: string, error: unknown): void;
   /** A run is left to the named node, which is not up but may be blocked. */
   awaited(id: string, node: string): void;
-  /** The method or its settings need a change. */
-  advise?(message: string): void;
   /** This process did not run for so many milliseconds, during a run. */
   blocked(id: string, ms: number): void;
 }
