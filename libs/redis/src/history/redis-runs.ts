@@ -23,13 +23,6 @@ interface Member {
 
 export class RedisRuns implements RunLog {
   readonly rowsMax = 100_000;
-  private readonly scripts = {
-    append: APPEND,
-    read: READ,
-    count: COUNT,
-    remove: REMOVE,
-    surplus: SURPLUS,
-  };
   private surplusMark = '0';
 
   constructor(
@@ -38,7 +31,7 @@ export class RedisRuns implements RunLog {
   ) {}
 
   async append(runs: readonly RunRow[], signal: AbortSignal): Promise<void> {
-    if (Number(await this.run('append', [packRuns([{ runs }])], signal)) === 0)
+    if (Number(await this.run(APPEND, [packRuns([{ runs }])], signal)) === 0)
       throw new Error(
         `Redis uses over ${MEMORY_SHARE_MAX * 100} % of its memory; raise maxmemory, or lower keepRunsMs`,
       );
@@ -52,7 +45,7 @@ export class RedisRuns implements RunLog {
   }
 
   async count(ranges: readonly RunRange[], signal: AbortSignal): Promise<readonly number[]> {
-    return textsIn(await this.run('count', ranges.flatMap(boundsOfLane), signal)).map(Number);
+    return textsIn(await this.run(COUNT, ranges.flatMap(boundsOfLane), signal)).map(Number);
   }
 
   async findExcess(
@@ -76,7 +69,7 @@ export class RedisRuns implements RunLog {
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, number>> {
     const args = [full, calm, kept, this.surplusMark, ...groups.map((lanes) => lanes.join(' '))];
-    const [mark = '0', ...pairs] = textsIn(await this.run('surplus', args.map(String), signal));
+    const [mark = '0', ...pairs] = textsIn(await this.run(SURPLUS, args.map(String), signal));
     this.surplusMark = mark;
     return new Map(pairs.flatMap((lane, at) => (at % 2 === 0 ? [[lane, Number(pairs[at + 1])]] : [])));
   }
@@ -133,22 +126,18 @@ export class RedisRuns implements RunLog {
     signal: AbortSignal,
     offset = 0,
   ): Promise<Member[]> {
-    return partsOf(await this.run('read', [String(offset), String(limit), ...bounds.flat()], signal)).map(
+    return partsOf(await this.run(READ, [String(offset), String(limit), ...bounds.flat()], signal)).map(
       readMember,
     );
   }
 
   private async remove(members: readonly Member[], signal: AbortSignal): Promise<number> {
     const texts = members.map(({ lane, place, name }) => `l${lane} ${place} ${name}`);
-    return texts.length === 0 ? 0 : Number(await this.run('remove', texts, signal));
+    return texts.length === 0 ? 0 : Number(await this.run(REMOVE, texts, signal));
   }
 
-  private run(
-    script: keyof RedisRuns['scripts'],
-    args: readonly (string | Uint8Array)[],
-    signal: AbortSignal,
-  ): Promise<unknown> {
-    return this.connection.run(this.scripts[script], [this.key], args, signal);
+  private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
+    return this.connection.run(script, [this.key], args, signal);
   }
 }
 

@@ -34,17 +34,8 @@ const FULL = 'the memory of Redis is full; raise maxmemory, or cancel schedules'
 export class RedisSchedules implements ScheduleIndex {
   readonly runs: RedisRuns;
   private readonly keys: readonly string[];
-  private readonly scripts = {
-    write: WRITE,
-    adopt: ADOPT,
-    read: READ,
-    due: DUE,
-    reserve: RESERVE,
-    countDue: COUNT_DUE,
-    listGroups: LIST_GROUPS,
-    page: PAGE,
-    counts: COUNTS,
-  };
+  /** Each node reads the due schedules every second, and the names of all keys would be most of that request. */
+  private readonly dueKeys: readonly string[];
 
   /** `name` begins the keys of the schedules, and `store` is the key of the entries. */
   constructor(
@@ -54,13 +45,12 @@ export class RedisSchedules implements ScheduleIndex {
   ) {
     this.runs = new RedisRuns(connection, `${name}:runs`);
     this.keys = [store, `${store}:changes`, ...KEY_NAMES.map((part) => `${name}:${part}`), this.runs.key];
+    this.dueKeys = [`${name}:records`, `${name}:queues`];
   }
 
   async write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten> {
     const runs = writes.some((write) => write.runs) ? [packRuns(writes)] : [];
-    const [digits = '', latest, hasRuns] = textsIn(
-      await this.run('write', [packed(writes), ...runs], signal),
-    );
+    const [digits = '', latest, hasRuns] = textsIn(await this.run(WRITE, [packed(writes), ...runs], signal));
     return {
       results: Array.from(digits, (digit) => (digit === '2' ? new Error(FULL) : digit === '1')),
       storeRevision: latest ? Number(latest) : undefined,
@@ -70,12 +60,12 @@ export class RedisSchedules implements ScheduleIndex {
 
   async adopt(moves: readonly ScheduleMove[], signal: AbortSignal): Promise<readonly boolean[]> {
     const entries = moves.flatMap(({ entry }) => [entry.key, String(entry.revision)]);
-    const [digits = ''] = textsIn(await this.run('adopt', [packed(moves), ...entries], signal));
+    const [digits = ''] = textsIn(await this.run(ADOPT, [packed(moves), ...entries], signal));
     return Array.from(digits, (digit) => digit === '1');
   }
 
   async read(ids: readonly string[], signal: AbortSignal): Promise<readonly IndexedSchedule[]> {
-    return schedulesIn(await this.run('read', ids, signal));
+    return schedulesIn(await this.run(READ, ids, signal));
   }
 
   async due(
@@ -86,7 +76,7 @@ export class RedisSchedules implements ScheduleIndex {
       Array.from(query.known ?? [], ([id, revision]) => `${at} ${revision} ${id}`),
     );
     const args = [String(known.length), ...known, ...queries.flatMap(argumentsOf)];
-    return listsIn(await this.run('due', args, signal)).map(schedulesIn);
+    return listsIn(await this.connection.run(DUE, this.dueKeys, args, signal)).map(schedulesIn);
   }
 
   async reserve(
@@ -95,16 +85,16 @@ export class RedisSchedules implements ScheduleIndex {
     signal: AbortSignal,
   ): Promise<readonly (readonly IndexedSchedule[])[]> {
     const args = [...[after, until, dueAt].map(padded), ...queries.flatMap(argumentsOf)];
-    return listsIn(await this.run('reserve', args, signal)).map(schedulesIn);
+    return listsIn(await this.run(RESERVE, args, signal)).map(schedulesIn);
   }
 
   async countDue(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly number[]> {
-    return textsIn(await this.run('countDue', queries.flatMap(argumentsOf), signal)).map(Number);
+    return textsIn(await this.run(COUNT_DUE, queries.flatMap(argumentsOf), signal)).map(Number);
   }
 
   async listGroups(query: DueGroupQuery, signal: AbortSignal): Promise<readonly number[]> {
     const args = [String(query.width), String(query.offset), ...argumentsOf({ ...query, state: 'waiting' })];
-    return textsIn(await this.run('listGroups', args, signal)).map(Number);
+    return textsIn(await this.run(LIST_GROUPS, args, signal)).map(Number);
   }
 
   async page(query: SchedulePageQuery, signal: AbortSignal): Promise<readonly IndexedSchedule[]> {
@@ -115,11 +105,11 @@ export class RedisSchedules implements ScheduleIndex {
       before === undefined ? '+' : `(${before}`,
       String(limit),
     ];
-    return schedulesIn(await this.run('page', args, signal));
+    return schedulesIn(await this.run(PAGE, args, signal));
   }
 
   async counts(_max: number, signal: AbortSignal): Promise<readonly ScheduleCounts[]> {
-    return listsIn(await this.run('counts', [], signal)).map((list) => {
+    return listsIn(await this.connection.run(COUNTS, this.keys.slice(2, -1), [], signal)).map((list) => {
       const [handler = '', schedules, running, givenUp, failing, due] = textsIn(list);
       return {
         handler,
@@ -132,17 +122,13 @@ export class RedisSchedules implements ScheduleIndex {
     });
   }
 
-  private run(
-    script: keyof RedisSchedules['scripts'],
-    args: readonly (string | Uint8Array)[],
-    signal: AbortSignal,
-  ): Promise<unknown> {
-    return this.connection.run(this.scripts[script], this.keys, args, signal);
+  private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
+    return this.connection.run(script, this.keys, args, signal);
   }
 }
 
 function argumentsOf({ handler, state, after = -1, until, limit }: DueQuery): readonly string[] {
-  return [`${handler}/`, state.charAt(0), padded(until), String(limit), padded(after + 1)];
+  return [`${handler}/`, state.charAt(0), padded(until), String(limit), after < 0 ? '0' : padded(after + 1)];
 }
 
 function padded(time: number): string {

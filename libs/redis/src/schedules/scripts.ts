@@ -147,9 +147,11 @@ end
 
 /**
  * `ARGV[1]` is the number of known schedules. Each follows as `<index of the query> <revision> <id>`, and then the queries do. The result
- * has a list for each query, in which the value of a known schedule ends before its bytes.
+ * has a list for each query, in which the value of a known schedule ends before its bytes. Its only `KEYS` are `records` and `queues`.
  */
-export const DUE = `${START}${ON_PRIMARY}${QUERIES}
+export const DUE = `${START}
+records, queues = KEYS[1], KEYS[2]
+${ON_PRIMARY}${QUERIES}
 local known = {}
 for at = 2, ARGV[1] + 1 do known[ARGV[at]] = true end
 return answerAll(ARGV[1] + 2, function (handler, queue, last, limit, least, index)
@@ -210,9 +212,11 @@ return found`;
 
 /**
  * The result has a list for each handler: its name, the four counts, and the first due time or nothing. A cluster switches to the index
- * only after this has worked, so it also checks the permissions of writes.
+ * only after this has worked, so it also checks the permissions of writes. Its `KEYS` are only the four of the schedules.
  */
-export const COUNTS = `${START}${ON_PRIMARY}${MAY_WRITE}
+export const COUNTS = `
+local records, ids, queues, failing = unpack(KEYS)
+${ON_PRIMARY}${MAY_WRITE}
 local size = redis.call('HLEN', records)
 if redis.call('ZCARD', ids) ~= size or redis.call('ZCARD', queues) ~= size then
   return redis.error_reply('DAMAGED Redis has deleted a part of the schedules. Set maxmemory-policy to noeviction, delete the keys ' ..
