@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const CACHE = join(ROOT, 'node_modules/.cache/bench');
-const PACKAGES = ['protocol', 'core', 'cache', 'throttler', 'socket-io', 'redis'];
+const PACKAGES = ['protocol', 'core', 'cache', 'throttler', 'socket-io', 'redis', 'postgres'];
 
 export const CURRENT = { name: 'nest-cluster', program: (file) => file };
 

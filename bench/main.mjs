@@ -6,14 +6,16 @@ import { benchCluster } from './cluster/main.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchApplication, benchRequests } from './costs/application.mjs';
 import { benchCalls } from './costs/calls.mjs';
+import { benchRoutes } from './costs/routes.mjs';
 import { benchDisk } from './disk/main.mjs';
 import { benchDistant } from './distant/main.mjs';
 import { benchEngines } from './engines/main.mjs';
 import { benchRepeat, benchTicks, benchTimers } from './jobs/main.mjs';
 import { benchCrowd, benchSpread } from './jobs/spread.mjs';
 import { benchHistory } from './jobs/history.mjs';
+import { benchIdle } from './jobs/idle.mjs';
 import { benchOrders } from './jobs/orders.mjs';
-import { benchBulk, benchLone, benchRuns } from './jobs/queues.mjs';
+import { benchBulk, benchDelay, benchLone, benchRuns } from './jobs/queues.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchKeys, benchTenants } from './jobs/tenants.mjs';
 import { benchLimits } from './limits/main.mjs';
@@ -26,6 +28,8 @@ import { benchStore } from './store/main.mjs';
 const BENCHES = {
   runs: benchRuns,
   lone: benchLone,
+  delay: benchDelay,
+  idle: benchIdle,
   bulk: benchBulk,
   history: benchHistory,
   timers: benchTimers,
@@ -38,6 +42,7 @@ const BENCHES = {
   orders: benchOrders,
   stored: benchStored,
   distant: benchDistant,
+  routes: benchRoutes,
   requests: benchRequests,
   application: benchApplication,
   calls: benchCalls,
@@ -54,7 +59,20 @@ const BENCHES = {
 };
 
 /** The parts that run if none is named. */
-const USUAL = ['orders', 'bulk', 'runs', 'lone', 'repeat', 'ticks', 'timers', 'stored', 'requests'];
+const USUAL = [
+  'orders',
+  'delay',
+  'bulk',
+  'runs',
+  'lone',
+  'repeat',
+  'ticks',
+  'timers',
+  'stored',
+  'idle',
+  'routes',
+  'requests',
+];
 /** More than this is worse than another build, because ratios differ from run to run. */
 const WORSE = 1.2;
 const COLUMNS = [50, 26, 44, 17, 7];
@@ -62,7 +80,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of runs, lone, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, requests, distant, application and calls;
+  --only <pattern>   only these rows of runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock

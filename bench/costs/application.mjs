@@ -61,7 +61,14 @@ const MEASURES = [
   },
 ];
 
-const ON_EACH_BACKEND = ['cache hit', 'cache miss', 'throttled request', 'socket.io broadcast'];
+const ON_EACH_BACKEND = [
+  'cache hit',
+  'cache hit, one connection',
+  'cache miss',
+  'cache miss, one connection',
+  'throttled request',
+  'socket.io broadcast',
+];
 
 export async function benchApplication(options, row) {
   if (!canMeasure()) return;
@@ -120,7 +127,10 @@ async function startOnEngine(processes, engine) {
 }
 
 /** On bare sockets, because Node's HTTP client would take as much of the cores as the server. */
-function requests(path, { clientOf = regular, askedNodes = 1, lanes = CONNECTIONS } = {}) {
+export function requests(
+  path,
+  { clientOf = regular, askedNodes = 1, lanes = CONNECTIONS, count = COUNT } = {},
+) {
   return async ({ nodes }) => {
     const sockets = Array.from({ length: lanes }, (_, lane) => {
       const socket = connect(nodes[lane % askedNodes].hello.port, '127.0.0.1');
@@ -136,8 +146,8 @@ function requests(path, { clientOf = regular, askedNodes = 1, lanes = CONNECTION
       // The first request of a connection would decide the slowest 1 %.
       await Promise.all(sockets.map((_, lane) => request(lane, lane)));
       return {
-        ...(await callLoad(request, { count: COUNT, lanes })),
-        count: COUNT + lanes,
+        ...(await callLoad(request, { count, lanes })),
+        count: count + lanes,
       };
     } finally {
       for (const socket of sockets) socket.destroy();

@@ -109,8 +109,8 @@ export async function withSystems(
       const server =
         each.engine &&
         (await startEngine(each.engine).catch(({ message }) => console.log(`not measured: ${message}`)));
-      const reached =
-        server && latencyMs ? { ...server, url: (await openLink(server.url, latencyMs)).url } : server;
+      const link = server && latencyMs && (await openLink(server.url, latencyMs));
+      const reached = link ? { ...server, url: link.url, link } : server;
       if (server || !each.engine) systems.push(await startSystem(processes, each, reached, env));
     }
     await measure(systems);
@@ -139,5 +139,5 @@ async function startSystem(
   for (let at = 1; at < size; at += 2)
     nodes.push(...(await Promise.all([at, at + 1].filter((each) => each < size).map(start))));
   await until(async () => (await askAll(nodes, 'isReady', size)).every(Boolean), undefined, 100);
-  return { ...rest, nodes, servers, url: server?.url };
+  return { ...rest, nodes, servers, url: server?.url, link: server?.link };
 }

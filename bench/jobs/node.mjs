@@ -6,6 +6,7 @@ import { callLoad, heapMb, serve } from '../load.mjs';
 const { BENCH_SYSTEM: system, BENCH_SERVER: url, BENCH_TICKS: hasTicks, BENCH_HANGS: hangs } = process.env;
 const waitMs = Number(process.env.BENCH_WAIT_MS ?? 0);
 const runs = [];
+const peakMb = () => process.resourceUsage().maxRSS / 1_024;
 const timerOf = (dueAt, at) => ({ name: `timer-${dueAt}-${at}`, dueAt });
 const { open } = await import(`./systems/${system}.mjs`);
 const scheduler = await open({
@@ -56,11 +57,27 @@ serve({
     await addBatches(load, client);
     await client.query('commit');
     await client.end();
-    return process.resourceUsage().maxRSS / 1_024;
+    return peakMb();
   },
   async addLoneTimers({ count, everyMs }) {
     for (let at = 0; at < count; at++)
       await Promise.all([scheduler.addTimer(timerOf(Date.now(), `${process.pid}-${at}`)), pause(everyMs)]);
+  },
+  /** Resolves with the time at which the commit of each timer was sent. A transaction stays open for about `openMs` after its call. */
+  async commitLoneTimers({ count, everyMs, openMs }) {
+    const client = await connect();
+    const commits = {};
+    for (let at = 0; at < count; at++) {
+      await client.query('begin');
+      const timer = timerOf(Date.now(), at);
+      await scheduler.addInTransaction(timer, client);
+      if (openMs) await pause(openMs * 2 * Math.random());
+      commits[timer.name] = Date.now();
+      await client.query('commit');
+      await pause(everyMs);
+    }
+    await client.end();
+    return commits;
   },
   async placeOrders(ms) {
     const client = await connect();
@@ -80,6 +97,7 @@ serve({
   takeRuns: () => runs.splice(0),
   hasTimers: () => scheduler.hasTimers(),
   heapMb,
+  peakMb,
   close: () => scheduler.close(),
   dropHistory: async () => void (await scheduler.dropHistory?.()),
 });

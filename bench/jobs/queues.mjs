@@ -4,7 +4,7 @@ import { median, micros, ms } from '../figures.mjs';
 import { askAll, until } from '../processes.mjs';
 import { systemMicros } from '../processor-time.mjs';
 import { startProfiles } from '../profile.mjs';
-import { spreadTextOf } from '../turns.mjs';
+import { ratioOf, spreadTextOf } from '../turns.mjs';
 import { LATENCY_MS, withSystems } from './main.mjs';
 
 const OURS = { title: 'PostgreSQL engine', system: 'cluster' };
@@ -14,6 +14,18 @@ const BULLMQ = { title: 'BullMQ on PostgreSQL', system: 'bullmq' };
 export const ENV = { BENCH_RUN_ON: 'any', BENCH_CONCURRENCY: '5', BENCH_WAIT_MS: '20' };
 const BACKLOG = { warm: 6_000, measured: 2_000 };
 const LONE = { warm: { count: 250, everyMs: 40 }, measured: { count: 40, everyMs: 100 } };
+const DELAY_LOAD = { count: 15, everyMs: 200 };
+const DELAYS = [
+  {
+    shape: { size: 3, workers: 2 },
+    delays: [
+      { what: 'a commit in an API process', openMs: 0, atMost: 3 },
+      { what: 'a commit up to 100 ms after the call', openMs: 50 },
+      { what: 'a call without a transaction', atMost: 2 },
+    ],
+  },
+  { shape: { size: 1 }, delays: [{ what: 'a commit on a single node', openMs: 0, atMost: 3 }] },
+];
 const BULK = 100_000;
 /** Questions to the nodes cost processor time, so they are rare. */
 const POLL_MS = 250;
@@ -50,10 +62,47 @@ export async function benchLone(options, row) {
   }
 }
 
+/** The median time until a schedule for now begins. The last node makes the schedules. */
+export async function benchDelay(options, row) {
+  for (const { shape, delays } of DELAYS) {
+    const chosen = delays.filter(({ what }) => options.only.test(what));
+    if (chosen.length === 0) continue;
+    const all = [OURS, GRAPHILE].map((each) => ({ ...each, ...shape, engine: 'postgres' }));
+    await withSystems(
+      all,
+      { only: /./, builds: [] },
+      { env: ENV, latencyMs: LATENCY_MS },
+      async (systems) => {
+        await Promise.all(systems.map((system) => measureDelay(system, { ...LONE.warm, openMs: 0 })));
+        for (const { what, openMs, atMost } of chosen) {
+          const [ours, theirs] = [[], []];
+          for (let round = 0; round < (options.quick ? 3 : 5); round++)
+            for (const [at, figures] of [ours, theirs].entries())
+              figures.push(await measureDelay(systems[at], { ...DELAY_LOAD, openMs }));
+          row(what, {
+            figure: ms(median(ours)),
+            baseline: `${GRAPHILE.title}: ${ms(median(theirs))}`,
+            ...ratioOf(ours, theirs),
+            atMost,
+          });
+        }
+      },
+    );
+  }
+}
+
+async function measureDelay(system, load) {
+  const commits = await system.nodes
+    .at(-1)
+    .ask(load.openMs === undefined ? 'addLoneTimers' : 'commitLoneTimers', load);
+  const runs = await takeRuns(system, load.count);
+  return median(runs.map(({ name, ranAt, dueAt }) => ranAt - (commits?.[name] ?? dueAt)));
+}
+
 export function benchBulk(options, row) {
   const all = [
-    { ...OURS, title: '`scheduleMany()`', batch: BULK },
-    { title: 'pg-boss, `insert`', system: 'pg-boss', batch: 1_000 },
+    { ...OURS, title: '`scheduleMany()`' },
+    { title: 'pg-boss, `insert`', system: 'pg-boss' },
   ];
   return compare(all, { size: 1, workers: 0 }, options, row, {
     warm: commitMany,
@@ -61,6 +110,7 @@ export function benchBulk(options, row) {
     describe: (usual) => ({
       "the server's part": micros(usual('server')),
       'peak memory of the process': `${usual('peakMb').toFixed(0)} MB`,
+      'its growth': `${usual('grownMb').toFixed(0)} MB`,
     }),
   });
 }
@@ -146,7 +196,8 @@ async function runLoneTimers(system) {
 }
 
 async function commitMany(system) {
-  const load = { count: BULK, dueAt: Date.now() + 86_400_000, batch: system.batch };
+  const load = { count: BULK, dueAt: Date.now() + 86_400_000, batch: 1_000 };
+  system.startMb ??= await system.nodes[0].ask('peakMb');
   const { all, server, result } = await measureWork(system, () => system.nodes[0].ask('commitBatches', load));
-  return { cost: all / BULK, server: server / BULK, peakMb: result };
+  return { cost: all / BULK, server: server / BULK, peakMb: result, grownMb: result - system.startMb };
 }

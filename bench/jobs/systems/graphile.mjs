@@ -20,6 +20,11 @@ export async function open({ url, isWorker, noteRun, concurrency = 10 }) {
   const utils = await makeWorkerUtils(shared);
   return {
     addTimer: (data) => utils.addJob('timers', data, { runAt: new Date(data.dueAt), queueName: data.tenant }),
+    addInTransaction: (data, client) =>
+      client.query(`select graphile_worker.add_job('timers', $1::json, run_at => $2)`, [
+        data,
+        new Date(data.dueAt),
+      ]),
     addBatch: (all) =>
       utils.addJobs(
         all.map((data) => ({

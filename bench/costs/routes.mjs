@@ -1,0 +1,30 @@
+// What the module costs a route that does not use it.
+import { fileURLToPath } from 'node:url';
+import { startEngine } from '../../scripts/engines.mjs';
+import { engineEnv, Processes } from '../processes.mjs';
+import { requests } from './application.mjs';
+import { cellsOf, costsOf } from './compare.mjs';
+import { canMeasure } from './systems.mjs';
+
+const NODE = fileURLToPath(new URL('route-node.mjs', import.meta.url));
+const BARE = 'without the module';
+const COUNTS = { Express: 2_000, Fastify: 8_000 };
+const MEMORY = { costOf: (mb) => mb, show: (mb) => `${mb.toFixed(0)} MB` };
+
+export async function benchRoutes(options, row) {
+  if (!canMeasure()) return;
+  for (const [platform, count] of Object.entries(COUNTS).filter(([name]) => options.only.test(name)))
+    await Processes.using(async (processes) => {
+      const nodes = [await processes.start(NODE, { BENCH_PLATFORM: platform })];
+      for (const { program } of options.builds) {
+        const { child, url } = await startEngine('postgres');
+        processes.servers.push(child);
+        nodes.push(await processes.start(program(NODE), { ...engineEnv(url), BENCH_PLATFORM: platform }));
+      }
+      const systems = nodes.map((node) => ({ nodes: [node] }));
+      const rounds = await costsOf(systems, options, requests('/plain', { count }));
+      row(`${platform}: processor time of a request`, { ...cellsOf(BARE, rounds), atMost: 1.1 });
+      const peaks = await Promise.all(nodes.map((node) => node.ask('peakMb')));
+      row(`${platform}: peak memory`, { ...cellsOf(BARE, peaks, MEMORY), atMost: 1.2 });
+    });
+}
