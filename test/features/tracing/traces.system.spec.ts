@@ -19,7 +19,7 @@ interface Span {
 
 const scope = Scope.ofEachTest();
 
-async function checkTraces(url: string, hasTransactions: boolean): Promise<void> {
+async function expectLinkedTraces(url: string, hasTransactions: boolean): Promise<void> {
   const nodes = await forkNodes('traced-node.mjs', ['a', 'b'], {
     SDK: installDependencies('../features/tracing/sdk'),
     CLUSTER_ENGINE: url,
@@ -61,12 +61,12 @@ async function checkTraces(url: string, hasTransactions: boolean): Promise<void>
 
 describePostgres('traces on PostgreSQL', () => {
   it('lead from a request to each attempt, and none begins in a driver', async () => {
-    await checkTraces(urlOf(scope.own(await PostgresServer.start()).port), true);
+    await expectLinkedTraces(urlOf(scope.own(await PostgresServer.start()).port), true);
   });
 });
 
 describeRedis('traces on Redis', () => {
   it('lead from a request to each attempt, and none begins in a driver', async () => {
-    await checkTraces(`redis://127.0.0.1:${scope.own(await startRedis()).port}`, false);
+    await expectLinkedTraces(`redis://127.0.0.1:${scope.own(await startRedis()).port}`, false);
   });
 });
