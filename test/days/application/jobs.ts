@@ -16,8 +16,8 @@ import {
 } from '@nest-cluster/core';
 import { Injectable, type Type } from '@nestjs/common';
 import type { Tick } from '../story/notes.js';
-import { JOBS, PERMITS, RATE, type Guard, type Job } from '../story/story.js';
-import type { Runs } from './runs.js';
+import { JOBS, PERMITS, RATE, tenantOf, type Guard, type Job } from '../story/story.js';
+import { KNOWS_TENANTS, type Runs } from './runs.js';
 import { nameError, type Surroundings } from './surroundings.js';
 
 /** About each third day has a history of runs, unless its release has none. */
@@ -30,10 +30,12 @@ export function expressionOf(periodMs: number): string {
 }
 
 export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs): Type[] {
-  const { periodMs, api, concurrency, guards } = story.setup;
+  const { periodMs, api, concurrency, perKey, guards } = story.setup;
   if (isApi && api === 'lacksJobs') return [];
   const options = { ...story.options, disabled: isApi };
   const { runOn: _runOn, ...onLeader } = options;
+  const keys = KNOWS_TENANTS &&
+    perKey !== undefined && { concurrencyKey: tenantOf, concurrencyPerKey: perKey };
   const sweep = `sweep${code.methodRenames}`;
   const given = (guard: Guard, decorator: MethodDecorator): MethodDecorator =>
     guards.includes(guard) ? decorator : () => undefined;
@@ -74,7 +76,7 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
   }
 
   class Timer {
-    @OnClusterSchedule('timer', { ...options, concurrency })
+    @OnClusterSchedule('timer', { ...options, ...keys, concurrency })
     @given('lock', WithLock(({ data }: ClusterTick<number>) => `customer:${data % 3}`))
     @given('permits', WithLock('mailer', { permits: PERMITS }))
     @given('rate', WithRateLimit('mails', RATE))

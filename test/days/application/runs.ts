@@ -1,7 +1,8 @@
 /** The body of all jobs and handlers. It uses the cluster, takes its time, and gets into the trouble that the story asks for. */
+import * as core from '@nest-cluster/core';
 import type { ClusterTick } from '@nest-cluster/core';
 import type { Verb } from '../story/notes.js';
-import type { Job, Recipe, Trouble } from '../story/story.js';
+import { tenantOf, type Job, type Recipe, type Trouble } from '../story/story.js';
 import type { Shop } from './shop.js';
 import { nameError, sleepUnlessAborted, type Surroundings } from './surroundings.js';
 
@@ -18,6 +19,8 @@ const VERBS: Partial<Record<Recipe, Verb>> = {
 const IDS_PER_PROCESS = 1_000_000;
 /** A backlog of hours would cost too much if its runs used the cluster. */
 const RECENT_MS = 60_000;
+/** Former releases have neither keys nor postponements. */
+export const KNOWS_TENANTS: boolean = 'PostponeError' in core;
 
 export class Runs {
   trouble: { readonly how: Trouble; readonly until: number } | undefined;
@@ -41,19 +44,32 @@ export class Runs {
     const entries = story.recipes.includes('entries') ? shop?.data : undefined;
     const noteAbort = (): void => note({ type: 'aborted', run: run.run, code: nameError(signal.reason) });
     let isDone = false;
-    note({ type: 'began', ...run, attempt, token, data, isManual, isAborted: signal.aborted });
+    let postponedMs: number | undefined;
+    const keyed = KNOWS_TENANTS &&
+      job === 'timer' &&
+      story.setup.perKey !== undefined && { tenant: tenantOf(tick) };
+    note({ type: 'began', ...run, ...keyed, attempt, token, data, isManual, isAborted: signal.aborted });
     signal.addEventListener('abort', noteAbort);
     try {
       entries?.readStamps(run.run);
       await this.work(name, signal);
+      postponedMs = this.drawPostponement(job);
+      if (postponedMs) throw new core.PostponeError(postponedMs);
       if (shop) await this.callShop(shop, pid * IDS_PER_PROCESS + number);
       await entries?.writeStamp(run.run);
       await finish?.();
       isDone = true;
     } finally {
       signal.removeEventListener('abort', noteAbort);
-      note({ type: 'ended', ...run, isDone });
+      note({ type: 'ended', ...run, isDone, ...(postponedMs && { postponedMs }) });
     }
+  }
+
+  /** Requests for manual runs of `billing` would end its waits. */
+  private drawPostponement(job: Job): number | undefined {
+    const { random, story } = this.world;
+    if (!KNOWS_TENANTS || !story.setup.postpones || this.isHurried || job === 'billing') return undefined;
+    return random() < 0.2 ? Math.round(1_000 * 20 ** random()) : undefined;
   }
 
   private async work(name: string, signal: AbortSignal): Promise<void> {
@@ -64,8 +80,8 @@ export class Runs {
     if (trouble === 'hang') return sleep(leftMs);
     const [, batchMs] = /^batch-(\d+)/.exec(name) ?? [];
     // Behind a limit, a batch of long runs would make the evening long.
-    const isBrief =
-      this.isHurried && (story.setup.guards.length > 0 || story.setup.concurrency < 10 || !batchMs);
+    const { guards, concurrency, perKey = concurrency } = story.setup;
+    const isBrief = this.isHurried && (guards.length > 0 || perKey < 10 || !batchMs);
     const usualMs = isBrief ? 0 : Number(batchMs ?? story.setup.runMs * random() ** 2);
     const ms = trouble === 'linger' ? leftMs : usualMs;
     if (ms > 0) await sleepUnlessAborted(this.world, ms, signal);

@@ -9,7 +9,11 @@ const SEEDS_PER_TAKE = 1_000_003;
 
 async function playDay({ seed, take }: Take): Promise<Measures> {
   const drawn = drawStory(seed);
-  const story = { ...drawn, setup: { ...drawn.setup, seed: seed + take * SEEDS_PER_TAKE } };
+  // Both releases must run the same application.
+  const story = {
+    ...drawn,
+    setup: { ...drawn.setup, perKey: undefined, postpones: false, seed: seed + take * SEEDS_PER_TAKE },
+  };
   const stage = new VirtualStage(story.setup);
   const day = new Day(stage, story);
   process.on('uncaughtException', day.noteError);

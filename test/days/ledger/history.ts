@@ -30,6 +30,7 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
   for (const run of journal.list('began')) {
     const end = ends.get(run.run);
     if ((end?.at ?? journal.findExit(run.pid)) > review.since - STORED_MS) continue;
+    if (end?.postponedMs) continue;
     // A node that ends may not get to record its result.
     const isClear = end && !aborted.has(run.run) && journal.findStop(run.pid) === Infinity;
     const results = [

@@ -37,6 +37,7 @@ import {
   findUnboundRuns,
   findUnreadWrites,
 } from './runs.js';
+import { findBrokenPostponements, findHeldUpTenants } from './tenants.js';
 import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
 import { findEndedPoll, findLostTimers, findOvertakenTimers, findWrongTimers } from './timers.js';
 import {
@@ -65,6 +66,8 @@ const WRONGS = [
   findCauselessMisses,
   findAbandonedTicks,
   findHastyRetries,
+  findBrokenPostponements,
+  findHeldUpTenants,
   findLateTicks,
   findSharedRights,
   findTwoLeaders,

@@ -15,7 +15,7 @@ const BACKOFF_MS = 1_000;
 const SKIP_MS = 1_000;
 const THRESHOLD_MS = 86_400_000;
 /** Free nodes take the schedules of another "within about five seconds". */
-const BEGIN_MS = 7_000;
+export const BEGIN_MS = 7_000;
 
 export function* findCauselessFailures(journal: Journal): Findings {
   const { timeoutMs = Infinity } = journal.story.options;
@@ -32,7 +32,7 @@ export function* findCauselessFailures(journal: Journal): Findings {
     else if (
       report.code === 'CLUSTER_CALL_TIMEOUT'
         ? run.endedAt - run.at + measureSlack(journal) < timeoutMs
-        : run.result !== 'threw'
+        : run.result !== 'threw' || run.postponedMs !== undefined
     )
       yield { fault: 'a healthy run counts as failed', evidence: report };
   }
@@ -163,7 +163,11 @@ function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean 
     (notes) =>
       notes[0]?.job === job &&
       notes.some((note) => (note.type === 'interrupted' ? note.dueAt : note.at) < until) &&
-      notes.some((note) => note.at >= from || ('isRepeated' in note && note.isRepeated)),
+      notes.some(
+        (note) =>
+          note.at + ((note.type === 'ended' && note.postponedMs) || 0) >= from ||
+          ('isRepeated' in note && note.isRepeated),
+      ),
   );
 }
 

@@ -35,6 +35,9 @@ export const RARE_EVENTS: Readonly<Record<string, (journal: Journal) => boolean>
   'a run waits 30 s behind its decorators': (journal) =>
     journal.story.setup.guards.length > 0 &&
     listRuns(journal).some(({ key, at, dueAt }) => key.startsWith('batch') && at > dueAt + 30_000),
+  'a run is postponed': (journal) => listRuns(journal).some(({ postponedMs }) => postponedMs),
+  'a key has a backlog of 30 s': (journal) =>
+    listRuns(journal).some(({ tenant, at, dueAt }) => tenant && at > dueAt + 30_000),
   'a tick uses up its retries': (journal) =>
     journal.list('failed').some(({ attempt, isRepeated }) => attempt > 1 && !isRepeated),
   'one replica fails alone': (journal) =>

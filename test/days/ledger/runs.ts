@@ -13,6 +13,7 @@ export type Run = Note<'began'> & {
   /** The earlier of those two. */
   readonly overAt: number;
   readonly result: 'done' | 'threw' | 'open';
+  readonly postponedMs: number | undefined;
 };
 
 /** A node with the index learns of a cancellation when it next looks. */
@@ -26,7 +27,14 @@ export const listRuns = remember((journal): Run[] => {
     const endedAt = end?.at ?? Math.min(journal.findExit(note.pid), journal.end);
     const abortedAt = note.isAborted ? note.at : (aborts.get(note.run) ?? Infinity);
     const result = end === undefined ? 'open' : end.isDone ? 'done' : 'threw';
-    return { ...note, endedAt, abortedAt, overAt: Math.min(endedAt, abortedAt), result };
+    return {
+      ...note,
+      endedAt,
+      abortedAt,
+      overAt: Math.min(endedAt, abortedAt),
+      result,
+      postponedMs: end?.postponedMs,
+    };
   });
 });
 
@@ -102,6 +110,12 @@ export function* findCrowdedRuns(journal: Journal): Findings {
     open = [run, ...open.filter(({ overAt }) => overAt > run.at)];
     if (open.filter(({ pid }) => pid === run.pid).length > journal.story.setup.concurrency)
       yield { fault: 'a node exceeds the concurrency', evidence: run };
+    const { perKey = Infinity } = journal.story.setup;
+    if (
+      run.tenant &&
+      open.filter(({ pid, tenant }) => pid === run.pid && tenant === run.tenant).length > perKey
+    )
+      yield { fault: 'a key exceeds its slots', evidence: run };
   }
 }
 

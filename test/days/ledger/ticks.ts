@@ -100,7 +100,9 @@ export function* listRepetitions(journal: Journal): Iterable<[Note<'began'>, Not
     const runs = notes.filter((note) => note.type === 'began');
     const [first, last] = [runs[0], runs.at(-1)];
     if (first === undefined || last === undefined || first === last) continue;
-    const announced = notes.filter((note) => 'isRepeated' in note && note.isRepeated).length;
+    const announced = notes.filter((note) =>
+      note.type === 'ended' ? note.postponedMs : 'isRepeated' in note && note.isRepeated,
+    ).length;
     const repeats = journal.story.options.guarantee === 'atMostOnce' ? 0 : announced;
     // Two calls may give a timer the same time, and the second may arrive after its run has begun. The data names the call.
     const asked = new Set(runs.map(({ data, isManual }) => data ?? isManual)).size;

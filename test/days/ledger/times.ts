@@ -112,7 +112,7 @@ export function* findLateLocks(journal: Journal): Findings {
 
 /** A repetition may also wait for a free place, and for the limits of its decorators. */
 export function* findLateRepetitions(journal: Journal): Findings {
-  const { guards, concurrency } = journal.story.setup;
+  const { guards, concurrency, perKey = Infinity } = journal.story.setup;
   const runs = listRuns(journal);
   for (const run of runs.filter(({ result }) => result === 'open')) {
     const [exit] = journal.list('exited', run.pid);
@@ -140,7 +140,10 @@ export function* findLateRepetitions(journal: Journal): Findings {
         ({ job, at, endedAt, pid }) =>
           job === run.job && pid === next.pid && at < time && endedAt + measureSlack(journal) >= time,
       );
-      return rivals.length >= concurrency;
+      return (
+        rivals.length >= concurrency ||
+        rivals.filter(({ tenant }) => tenant && tenant === next.tenant).length >= perKey
+      );
     });
     const hasWorker = listWorking(journal, since, next.at).some(({ isApi, isHeld }) => !isApi && !isHeld);
     if (hasWorker && !isFull && !journal.hadFormer(since, next.at))

@@ -81,6 +81,27 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'outlasts its timeout',
     seed: 11,
   },
+  'concurrencyPerKey is ignored': {
+    file: `${NEST}/crons/running/concurrency-keys.ts`,
+    from: 'concurrencyPerKey ?? concurrency',
+    to: 'PLANTED ? concurrency : ($&)',
+    fault: 'a key exceeds its slots',
+    seed: 90,
+  },
+  'no schedule is parked': {
+    file: `${NEST}/crons/storing/indexed/keys/bays.ts`,
+    from: 'now > BAYS_END',
+    to: '$& && !PLANTED',
+    fault: 'behind the backlog of another key',
+    seed: 49725,
+  },
+  'a postponed run does not wait': {
+    file: `${NEST}/crons/declaring/postpone-error.ts`,
+    from: "super('the run is postponed');",
+    to: '$& if (PLANTED) until = 0;',
+    fault: 'a postponed tick runs early',
+    seed: 1,
+  },
   'concurrency is ignored': {
     file: CRON_JOB,
     from: 'concurrency: method.concurrency',

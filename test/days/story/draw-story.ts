@@ -205,7 +205,16 @@ function drawStories(
       setup: fc.noShrink(drawSetup(seed, backend, isBacklog)),
     })
     .map(limitBacklog)
+    .map(addTenants)
     .map((story) => (seed % 17 === 2 ? spreadRuns(story) : story));
+}
+
+/** The seed chooses these, so that they meet each backend, and days with and without backlogs. */
+function addTenants(story: Story): Story {
+  const { seed, concurrency } = story.setup;
+  const perKey = [1, 2, concurrency][seed % 9];
+  const postpones = seed % 13 < 4 && story.options.guarantee !== 'atMostOnce';
+  return { ...story, setup: { ...story.setup, perKey, postpones } };
 }
 
 /** Chance hardly ever gives a run to a node whose store lags, so some days begin like that. */

@@ -119,8 +119,15 @@ export type Fact =
       readonly data: unknown;
       readonly isManual: boolean;
       readonly isAborted: boolean;
+      /** The `concurrencyKey`, if the handler has one in this process. */
+      readonly tenant?: string;
     } & Tick)
-  | ({ readonly type: 'ended'; readonly run: string; readonly isDone: boolean } & Tick)
+  | ({
+      readonly type: 'ended';
+      readonly run: string;
+      readonly isDone: boolean;
+      readonly postponedMs?: number;
+    } & Tick)
   | ({ readonly type: 'missed'; readonly count: number; readonly isReplaced: boolean } & Tick)
   | ({
       readonly type: 'failed';

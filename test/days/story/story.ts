@@ -59,6 +59,10 @@ export interface Setup {
   /** The longest duration of a healthy run. */
   readonly runMs: number;
   readonly concurrency: number;
+  /** Timers have a `concurrencyKey`, and each key may take so many slots. */
+  readonly perKey?: number | undefined;
+  /** Some runs throw a `PostponeError`. */
+  readonly postpones?: boolean;
   readonly guards: readonly Guard[];
   /** The longest duration of a bootstrap hook. */
   readonly hookMs: number;
@@ -112,6 +116,11 @@ export interface Story {
 
 export function hasEngine({ backend }: Pick<Setup, 'backend'>): boolean {
   return backend === 'engine' || backend === 'indexed';
+}
+
+/** The key of a timer, from its data. One tenant has most timers. */
+export function tenantOf({ data }: { readonly data: unknown }): string {
+  return `tenant-${Math.max(0, (Number(data) % 8) - 5)}`;
 }
 
 export function hasOffice({ seed }: Setup): boolean {
