@@ -64,7 +64,16 @@ describe.each([
         .slice(6)
         .map(({ attempt }) => attempt)
         .sort((a, b) => a - b),
-    ).toEqual([1, 1, 1, 1, 2, 2, 2, 2]);
+    ).toEqual([1, 1, 1, 1, 2, 2]);
+  });
+
+  it('a node whose probe has failed in an outage still has an attempt to prove that it works', async () => {
+    await fillOthers({ attempts: 3, threshold: '10m' });
+    const until = stage.cluster.now + 60_000;
+    stage.work = (tick) => (tick.at < until ? fail() : stage.lasting(0)(tick));
+    await stage.add(3);
+    await stage.awaitDone(3, 320_000);
+    expect(stage.ticks).toHaveLength(6 + 7);
   });
 
   it('ticks that fail on all nodes get no node named', async () => {

@@ -19,7 +19,8 @@ import type { ClusterView, ControlPlaneCounters } from '../ports/control-plane.j
 import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
 import type { ClusterBus } from './bus/cluster-bus.js';
 import { FormerCalls, type ClusterAnswer } from './bus/former-calls.js';
-import type { ClusterEvents, ClusterEventOf } from './events/cluster-events.js';
+import type { ClusterEvent } from './events/cluster-event.js';
+import type { ClusterEvents } from './events/cluster-events.js';
 import type { ClusterLeadership } from './leadership/cluster-leadership.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME, STANDING } from './tokens.js';
@@ -202,7 +203,7 @@ export class Cluster {
   }
 
   /** All events. Same as `ClusterEvents.events$`. */
-  get events$(): Observable<ClusterEventOf<'*'>> {
+  get events$(): Observable<ClusterEvent> {
     return this.clusterEvents.events$;
   }
 

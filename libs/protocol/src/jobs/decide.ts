@@ -38,7 +38,7 @@ import type {
   ScheduleDefinition,
 } from './cron-record.js';
 import { hasWaitNote } from './imposed-waits.js';
-import { ATTEMPTS, findOldestTick, isTooLate, LATE_MAX_MS, restartLateness } from './lateness.js';
+import { ATTEMPTS, findOldestTick, isTooLate, LATE_MAX_MS, ON_TIME_MS, restartLateness } from './lateness.js';
 import {
   dropTicks,
   dueAtOf,
@@ -172,7 +172,7 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
   const retryAt = endedAt + Math.min(end.retryAfterMs ?? 0, BACKOFF_MAX_MS);
   const waitsLonger =
     retryAt > retry.retryAt &&
-    retryAt < (retry.lateFrom ?? run.scheduledAt) + (plan.lateMs ?? Infinity) &&
+    retryAt + ON_TIME_MS < (retry.lateFrom ?? run.scheduledAt) + (plan.lateMs ?? Infinity) &&
     retryAt < (plan.schedule?.next(record.upTo) ?? record.nextAt ?? Infinity);
   return { ...noted, run: waitsLonger ? { ...retry, retryAt } : retry };
 }

@@ -6,7 +6,7 @@ export const ATTEMPTS = 5;
 /** The default threshold, in milliseconds. */
 export const LATE_MAX_MS = 86_400_000;
 /** The threshold of `missed: 'skip'`, in milliseconds. */
-const ON_TIME_MS = 1_000;
+export const ON_TIME_MS = 1_000;
 
 /** A tick that no node has claimed has only its `scheduledAt`. */
 export function isTooLate(

@@ -94,25 +94,33 @@ export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
 export function measureRetryDelay(
   plan: JobPlan,
   record: CronRecord,
-  own: Pick<NodeOffer, 'health'> & { readonly node: { readonly name: string }; readonly sparesLast: boolean },
+  own: Pick<NodeOffer, 'health'> & {
+    readonly node: { readonly name: string };
+    readonly sparesLast: boolean;
+    readonly keepsReserve: boolean;
+  },
   others: readonly NodeOffer[],
   now: number,
 ): number {
   const { run } = record;
   const failedOn = listFailedNodes(record);
-  const rankOf = ({ health, node }: Omit<typeof own, 'sparesLast'>): number =>
+  const rankOf = ({ health, node }: Pick<typeof own, 'health' | 'node'>): number =>
     health === 'failsAlone' ? Infinity : failedOn.lastIndexOf(node.name);
   if (run?.retryAt === undefined || others.every((other) => rankOf(other) >= rankOf(own))) return 0;
   const next = { ...run, attempt: run.attempt + 1 };
-  const isLast = isLastAttempt(plan, next);
-  let delayMs = isLast ? RETRY_MS.last : RETRY_MS.usual;
-  // At least half of the time that a threshold leaves remains for this node.
-  while (delayMs > 0 && isTooLate(plan, run, run.retryAt + 2 * delayMs)) delayMs = Math.floor(delayMs / 2);
+  let delayMs = isLastAttempt(plan, next) ? RETRY_MS.last : RETRY_MS.usual;
+  const { retryAt } = run;
   // A threshold can make any attempt the last one.
-  const isAtStake = others.some(({ health }) => health === 'succeeds')
-    ? !repeatsFailure(plan, { ...record, run: next }, Math.max(now, run.retryAt + delayMs))
-    : isLast;
-  return isAtStake && own.sparesLast ? Infinity : delayMs;
+  const isAtStake = (at: number): boolean =>
+    own.sparesLast && !repeatsFailure(plan, { ...record, run: next }, at);
+  // At least half of the time that a threshold leaves remains for this node.
+  while (delayMs > 0 && (isTooLate(plan, run, retryAt + 2 * delayMs) || isAtStake(retryAt + 2 * delayMs)))
+    delayMs = Math.floor(delayMs / 2);
+  const isReserve =
+    own.keepsReserve &&
+    isLastAttempt(plan, { ...next, attempt: next.attempt + 1 }) &&
+    !isTooLate(plan, run, now + FAILING_MS);
+  return isReserve || isAtStake(Math.max(now, retryAt)) ? Infinity : delayMs;
 }
 
 /** The names of the nodes on which the current tick of the record has failed, earliest first. */

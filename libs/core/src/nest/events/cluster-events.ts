@@ -66,7 +66,7 @@ export class ClusterEvents {
    * All events but `cronEnded`. Completes when the application shuts down. Errors in subscribers are not caught, as usual
    * with rxjs.
    */
-  readonly events$: Observable<ClusterEventOf<'*'>> = this.subject.asObservable();
+  readonly events$: Observable<ClusterEvent> = this.subject.asObservable();
 
   constructor(@Optional() @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 

@@ -7,7 +7,7 @@
  *   holding                  (aborts the signal)              lost              released
  *   lost                                                                        released
  */
-import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { ALL_LOCKS_BAR, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { StoreValue } from '../../planes/index.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Decisions } from '../coordination/decisions.js';
@@ -234,7 +234,9 @@ export class LockClaim {
     this.lost();
     this.finished?.();
     const message = `the lock on ${key} was lost: ${why}`;
-    this.onLost?.(new ClusterError('CLUSTER_LOCK_LOST', message), cause);
+    // After a loss of data all locks are barred, and no operator has released this one.
+    const isForgotten = cause === 'gone' && this.decisions.registers.peek(ALL_LOCKS_BAR) !== undefined;
+    this.onLost?.(new ClusterError('CLUSTER_LOCK_LOST', message), isForgotten ? 'late' : cause);
     this.abort('CLUSTER_LOCK_LOST', message);
   }
 

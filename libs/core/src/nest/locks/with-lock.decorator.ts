@@ -3,6 +3,7 @@
  */
 import { applyLimits, type GateControl } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
+import type { LeaseLoss } from '../coordination/held-lease.js';
 import { TextLogger } from '../text-logger.js';
 import { Lock } from './lock.js';
 import { ClusterLocks, type LockOptions } from './cluster-locks.js';
@@ -15,6 +16,11 @@ const USE: ProviderUse<ClusterLocks> = {
   fake: 'fakeLocks()',
   provider: ClusterLocks,
   property: Symbol('the locks of the application that an instance belongs to'),
+};
+
+const ADVICE: Partial<Record<LeaseLoss, string>> = {
+  limit: '. Raise holdMaxMs if the work needs longer',
+  late: '. If the work blocks the event loop, use a worker thread, or in a mesh raise ttlMs',
 };
 
 /**
@@ -71,7 +77,7 @@ function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void 
     const then = abortRun
       ? 'The signal of its run is aborted'
       : 'It goes on without the lock; locks.run() would give it a signal';
-    const advice = cause === 'limit' ? '. Raise holdMaxMs if the work needs longer' : '';
+    const advice = ADVICE[cause] ?? '';
     new TextLogger('ClusterLocks').warn(`${label} was still working when ${error.message}. ${then}${advice}`);
     abortRun?.(error, cause);
   };

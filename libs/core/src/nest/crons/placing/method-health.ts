@@ -2,10 +2,12 @@
 import {
   awaitsRetry,
   FailureStreak,
+  isLastAttempt,
   listFailedNodes,
   measureRetryDelay,
   type Claimant,
   type CronRecord,
+  type CronRun,
   type JobPlan,
   type NodeOffer,
   type OpenRun,
@@ -25,6 +27,8 @@ export class MethodHealth {
   private readonly streak: FailureStreak;
   /** The nodes whose failed ticks have succeeded here, each with the monotonic time of the last one. */
   private readonly rescued = new Map<string, number>();
+  /** A probe has left a tick with only its last attempt. The others keep one more, with which this node can later prove that it works. */
+  private keepsReserve = false;
   /** The delay of a retry does not depend on the times of its schedule. */
   private readonly plan: JobPlan;
 
@@ -42,12 +46,15 @@ export class MethodHealth {
 
   noteSuccess(claimed: CronRecord): void {
     this.streak.noteSuccess();
+    this.keepsReserve = false;
     for (const node of listFailedNodes(claimed)) this.rescued.set(node, this.mono());
     if (this.current !== undefined) this.update();
   }
 
-  noteFailure(tick: string, workedMs: number): void {
-    this.streak.noteFailure(tick, workedMs, this.mono());
+  noteFailure(key: string, run: CronRun, workedMs: number): void {
+    this.keepsReserve ||=
+      this.current === 'failsAlone' && isLastAttempt(this.plan, { ...run, attempt: run.attempt + 1 });
+    this.streak.noteFailure(`${key} ${run.scheduledAt}`, workedMs, this.mono());
     this.update();
   }
 
@@ -84,7 +91,8 @@ export class MethodHealth {
   measureDelay(record: CronRecord | undefined): number {
     if (!record?.run || !awaitsRetry(record)) return 0;
     const sparesLast = this.streak.sparesLastAttempt(record.run.attempt, this.mono());
-    const own = { health: this.current, node: { name: this.self().node }, sparesLast };
+    const keepsReserve = this.keepsReserve && this.current === 'failsAlone';
+    const own = { health: this.current, node: { name: this.self().node }, sparesLast, keepsReserve };
     return measureRetryDelay(this.plan, record, own, this.listOthers(), this.now());
   }
 

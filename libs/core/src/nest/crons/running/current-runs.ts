@@ -118,8 +118,7 @@ export class CurrentRuns {
     const isFinal = isUnrecoverable(error);
     if (result === 'done') this.job.health?.noteSuccess(effect.record);
     // The application has said that a final error lies in the work, and not in this node.
-    if (result === 'failed' && !isFinal)
-      this.job.health?.noteFailure(`${key} ${effect.run.scheduledAt}`, call?.durationMs ?? 0);
+    if (result === 'failed' && !isFinal) this.job.health?.noteFailure(key, effect.run, call?.durationMs ?? 0);
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
     const wasBlocked = run.wasBlocked && (result === 'moved' || result === 'interrupted');
     if (wasBlocked) this.parts.quarantine.holdBacklog(key);
@@ -190,7 +189,7 @@ export class CurrentRuns {
     const job = this.nameRecord(effect.name);
     if (result === 'interrupted')
       this.logger.warn(
-        `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS)`,
+        `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS). A lock of the method also needs that ttlMs, and on an engine it outlasts no block of 10 s`,
       );
     else if (result === 'done' && ignored && this.isRepeated(effect, ignored.result))
       this.logger.warn(

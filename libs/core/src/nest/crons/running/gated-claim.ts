@@ -84,7 +84,8 @@ export class GatedClaim {
       wasTaken && !method.timing ? records.readCurrent(pauseKeyOf(method.key)) : undefined,
     ]).then(
       ([register, pause]) => {
-        this.current = register && { record: register.record, isHandlerPaused: pause?.record.isPaused };
+        if (wasTaken)
+          this.current = register && { record: register.record, isHandlerPaused: pause?.record.isPaused };
         return isSameClaim(register?.record.run, run);
       },
       () => false,

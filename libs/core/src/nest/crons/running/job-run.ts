@@ -7,6 +7,7 @@ import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 import type { Gate, GateControl, GateWait } from '../../method-gate.js';
+import { PostponeError } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
@@ -23,7 +24,7 @@ export interface RunOutcome {
 /** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
 const GRACE_MS = 1_000;
 /** What a throw means after the loss of a lock (C19). */
-const LOSS_RESULTS = { limit: 'failed', gone: 'failed', late: 'interrupted', stopped: 'moved' } as const;
+const LOSS_RESULTS = { limit: 'failed', gone: 'failed', stopped: 'moved' } as const;
 
 export class JobRun {
   /**
@@ -147,8 +148,13 @@ export class JobRun {
     return timeoutMs > TIMER_MAX_MS ? call() : this.limitTime(call(), timeoutMs);
   }
 
-  /** The wait of a decorator ends with the run. `signal` is that of the tick. */
-  async passGate(gate: Gate, wait: GateWait, signal: AbortSignal): Promise<unknown> {
+  /** The wait of a decorator ends with the run. `signal` is that of the tick. `judgeLate` returns the result after a late renewal. */
+  async passGate(
+    gate: Gate,
+    wait: GateWait,
+    signal: AbortSignal,
+    judgeLate: () => RunResult,
+  ): Promise<unknown> {
     const { signal: given, waitMs } = gate.options ?? {};
     let isOpen = false;
     const since = this.runtime.mono();
@@ -178,7 +184,7 @@ export class JobRun {
     const hold: GateControl['hold'] = (review) => {
       (this.lockReviews ??= []).push(review);
       return (error, cause) => {
-        this.lockLoss ??= { result: LOSS_RESULTS[cause], error };
+        this.lockLoss ??= { result: cause === 'late' ? judgeLate() : LOSS_RESULTS[cause], error };
         this.abortSignal(error);
       };
     };
@@ -202,7 +208,9 @@ export class JobRun {
   private judgeError(error: unknown): RunOutcome {
     const { lockLoss, controller } = this;
     const isOwn =
-      lockLoss?.result === 'failed' ? !isAbortOf(controller.signal, error) : isUnrecoverable(error);
+      lockLoss?.result === 'failed'
+        ? !isAbortOf(controller.signal, error)
+        : isUnrecoverable(error) || error instanceof PostponeError;
     return lockLoss && !isOwn ? lockLoss : { result: 'failed', error };
   }
 
@@ -224,7 +232,7 @@ export class JobRun {
   }
 
   private findPostponement(): RunOutcome | undefined {
-    const { refusal, aborted = this.lockLoss } = this;
+    const { refusal, aborted } = this;
     if (refusal === undefined || aborted?.result === 'failed') return undefined;
     if (aborted) return { result: aborted.result === 'notStarted' ? 'notStarted' : 'postponed' };
     return postponesRun(refusal) ? { result: 'postponed', refusal } : undefined;

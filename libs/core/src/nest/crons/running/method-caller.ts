@@ -67,7 +67,7 @@ export class MethodCaller {
             if (!lease.aborted) return;
             const stepsDown = !leadership.isSuspended && leadership.holds(token);
             if (stepsDown) run.abort('moved', lease.reason);
-            else this.abortLate(run, effect, lease.reason);
+            else if (!run.isAborted) run.abort(this.judgeLate(run, effect.name, effect.run), lease.reason);
           };
           run.stopWatch = watchLease(lease, abortIfLost);
           return perform(token, abortIfLost);
@@ -76,10 +76,9 @@ export class MethodCaller {
     if (this.findPlacement().role !== 'standIn' || !this.owners.reachesQuorum())
       return { result: 'notStarted' };
     const abortIfLost = (): void => {
-      if (!this.owners.reachesQuorum())
-        this.abortLate(
-          run,
-          effect,
+      if (!run.isAborted && !this.owners.reachesQuorum())
+        run.abort(
+          this.judgeLate(run, effect.name, effect.run),
           new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'),
         );
     };
@@ -89,19 +88,20 @@ export class MethodCaller {
     return perform(0, abortIfLost).finally(() => this.standInRuns--);
   }
 
-  /** A late lease uses no attempt, unless the run has blocked its node again while it was alone (C18). */
-  private abortLate(run: JobRun, { name: key, run: claim }: RunEffect, error: unknown): void {
-    if (run.isAborted) return;
-    if (this.method.rules.guarantee === 'atMostOnce') return run.abort('interrupted', error);
+  /** A late lease, session or lock uses no attempt, unless the run has blocked its node again while it was alone (C18). */
+  private judgeLate(run: JobRun, key: string, claim: CronRun): 'interrupted' | 'moved' {
+    if (this.method.rules.guarantee === 'atMostOnce') return 'interrupted';
     const { quarantine } = this.parts;
     run.wasBlocked = quarantine?.loop.wasBlocked;
-    run.abort(run.wasBlocked && claim.blocks && quarantine.isAlone(key) ? 'interrupted' : 'moved', error);
+    return run.wasBlocked && claim.blocks && quarantine.isAlone(key) ? 'interrupted' : 'moved';
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
     const tick = createTick(this.method.key, key, record, run, work);
     const { job, scheduledAt, isManual } = tick;
-    watchGates(this.method.declaration, tick, (gate, wait) => work.run.passGate(gate, wait, work.signal));
+    watchGates(this.method.declaration, tick, (gate, wait) =>
+      work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),
+    );
     if (!isManual && run.postponedAt === undefined)
       this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
     const handle = (): unknown => endOf(this.method.handle(tick), tick);

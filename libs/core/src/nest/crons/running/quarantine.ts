@@ -18,6 +18,7 @@ export class Quarantine {
   private readonly holders = new Map<string, { readonly until: number; readonly isAtStake: boolean }>();
   /** The last run that has entered, unless it has joined others. */
   private lone: string | undefined;
+  private loneSince = -Infinity;
   /** The methods with runs that are repeated after a block, and the monotonic times between which their backlog waits for those. */
   private readonly holds = new Map<string, { readonly since: number; until: number }>();
   private waking: Cancel | undefined;
@@ -29,9 +30,9 @@ export class Quarantine {
     this.loop = new LoopWatch(runtime);
   }
 
-  /** Runs that only wait have not caused a block, so they stay in single file only while further blocks follow. */
+  /** Runs that only wait have not caused a block, so they stay in single file only while blocks and new runs follow. */
   private get isComputing(): boolean {
-    return this.loop.measureCalm() < SHORT_PATIENCE_MS;
+    return Math.max(this.loop.measureCalm(), this.runtime.mono() - this.loneSince) < SHORT_PATIENCE_MS;
   }
 
   /**
@@ -46,6 +47,7 @@ export class Quarantine {
     if (others.some(({ isAtStake }) => isAtStake || isPatient)) return false;
     this.holders.set(key, { until: now + ms, isAtStake: patienceMs === Infinity });
     this.lone = others.length === 0 ? key : undefined;
+    if (others.length === 0) this.loneSince = now;
     return true;
   }
 
