@@ -173,6 +173,15 @@ describe.each([
     expect(labels.filter(({ caller, context }) => caller !== context.tenant)).toEqual([]);
   });
 
+  it('sends the newsletter of a small tenant during the backlog of a large one (Q15)', async () => {
+    const countSent = (wanted: string) =>
+      shop.readNotes('newsletter').filter(({ tenant }) => tenant === wanted).length;
+    await shop.nextReplica().request('POST', '/newsletters/acme/500');
+    await shop.nextReplica().request('POST', '/newsletters/globex/1');
+    await until('both tenants have begun', () => countSent('globex') > 0 && countSent('acme') > 0);
+    expect(countSent('acme')).toBeLessThan(100);
+  });
+
   it('keeps its guard and its Swagger document', async () => {
     const replica = shop.nextReplica();
     expect((await fetch(`${replica.origin}/guests/ada`)).status).toBe(401);

@@ -18,6 +18,7 @@ import { Counter, CounterController, CounterGateway, CounterResolver, CounterWor
 import { DatabaseModule } from './database.js';
 import { Exports } from './exports.js';
 import { HealthController } from './health.js';
+import { Newsletters } from './newsletters.js';
 import { Imports } from './imports.js';
 import { Invoices } from './invoices.js';
 import { setting } from './journal.js';
@@ -45,6 +46,7 @@ import { Shipping } from './shipping.js';
     Account,
     Billing,
     Imports,
+    Newsletters,
     CounterController,
     Exports,
     HealthController,
