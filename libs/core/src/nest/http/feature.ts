@@ -3,6 +3,10 @@ import { ClusterErrorFilter } from './error-filter.js';
 import { OpenRequests } from './open-requests.js';
 import { ApplicationFilters } from './application-filters.js';
 import { OpenHandlers } from './open-handlers.js';
+import { keepTickShape } from './tick-shape.js';
+
+// The first collections come while the application still loads its modules.
+keepTickShape();
 
 export const HTTP: Feature = {
   providers: [ApplicationFilters, ClusterErrorFilter, OpenRequests, OpenHandlers],
