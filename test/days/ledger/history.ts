@@ -1,10 +1,15 @@
 /** The history of runs has all that the application has noted since its `keptSince`, and nothing else (H2). */
 import type { KeptRun, Note, Tick } from '../story/notes.js';
+import { RECOVERY_MS } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 
 /** A run reaches the history within a second of its end. The rest is for a busy machine. */
 const STORED_MS = 4_000;
+/** A leader must be elected and miss a writer twice before it notes a gap. */
+const NOTICED_MS = 2 * RECOVERY_MS;
+/** Without the index, a list with so many rows may be full. */
+const LISTED_MIN = 100;
 
 const keyOf = ({ job, key, dueAt }: Tick): string => `${job} ${key} ${dueAt}`;
 
@@ -14,13 +19,27 @@ export function* findWrongHistory(journal: Journal): Findings {
   yield* findMissingRuns(journal, review);
   yield* findMissingDrops(journal, review);
   yield* findInventedRuns(journal, review);
-  const isWhole =
-    journal.story.setup.backend === 'indexed' &&
-    !journal.story.setup.isUpdate &&
-    journal.list('forgot').length === 0 &&
-    journal.list('disturbed').length === 0;
-  if (isWhole && (review.keptSince['timer done'] ?? 0) > journal.morning + measureSkew(journal))
-    yield { fault: 'the history claims a gap without a cause', evidence: review.keptSince };
+  yield* findCauselessGaps(journal, review);
+}
+
+/** Without this rule, an empty history that is kept since now would pass. */
+function* findCauselessGaps(journal: Journal, review: Note<'reviewed'>): Findings {
+  const { backend, isUpdate } = journal.story.setup;
+  const isIndexed = backend === 'indexed';
+  if (isUpdate) return;
+  for (const job of ['timer', 'billing']) {
+    if (!isIndexed && review.runs.filter((row) => row.job === job).length >= LISTED_MIN) continue;
+    // The index stores the runs of a schedule in one step with its record, so the end of a process loses none.
+    const exits = isIndexed && job === 'timer' ? [] : journal.list('exited');
+    const causes = [
+      ...journal.list('disturbed').map(({ until }) => until),
+      ...[...journal.list('forgot'), ...exits].map(({ at }) => at),
+      ...(exits.length > 0 ? journal.list('launched').map(({ at }) => at) : []),
+    ];
+    const latest = Math.max(journal.morning, ...causes.map((at) => at + NOTICED_MS)) + measureSkew(journal);
+    if ((review.keptSince[`${job} done`] ?? 0) > latest)
+      yield { fault: 'the history claims a gap without a cause', evidence: { job, ...review.keptSince } };
+  }
 }
 
 function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings {

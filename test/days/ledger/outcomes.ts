@@ -3,9 +3,9 @@ import type { Note, Tick } from '../story/notes.js';
 import { hasEngine } from '../story/story.js';
 import { isCalm, isSteady, listWorking, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
-import type { Journal } from './journal.js';
+import { overlaps, type Journal } from './journal.js';
 import { groupRuns, type Run } from './runs.js';
-import { groupTicks, idOf } from './ticks.js';
+import { groupTicks, idOf, findPauses, isClosed } from './ticks.js';
 
 type Report = Note<'failed' | 'interrupted'>;
 
@@ -152,13 +152,15 @@ export function isRedeclared(journal: Journal, { job, dueAt, at }: Tick & Note):
   // A job stays switched off while no worker is up.
   const lastUp = launches.findLast(({ isApi, pid }) => !isApi && journal.findGreen(pid) < dueAt);
   const recent = launches.filter((launch) => launch === lastUp || journal.findExit(launch.pid) >= dueAt);
-  const isPaused = journal.listRequests('pause').some((call) => call.at <= at);
+  const isPaused = overlaps(findPauses(journal), dueAt, at);
   return isPaused || recent.some(({ isDisabled }) => isDisabled) || launches.some(({ isHalved }) => isHalved);
 }
 
 /** Another run or a retry of this job was under way while the tick waited. A node may have crashed between its claim and the call. */
 function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean {
   const from = dueAt - measureSlack(journal);
+  const isDropped = (tick: Tick): boolean =>
+    journal.list('missed').some((miss) => idOf(miss) === idOf(tick) && miss.at < from);
   return [...groupTicks(journal).values()].some(
     (notes) =>
       notes[0]?.job === job &&
@@ -166,7 +168,7 @@ function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean 
       notes.some(
         (note) =>
           note.at + ((note.type === 'ended' && note.postponedMs) || 0) >= from ||
-          ('isRepeated' in note && note.isRepeated),
+          ('isRepeated' in note && note.isRepeated && !isClosed(notes) && !isDropped(note)),
       ),
   );
 }

@@ -223,7 +223,7 @@ function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | unde
   return overlaps(findPauses(journal), dueAt) ? 'paused' : undefined;
 }
 
-function findPauses(journal: Journal): Span[] {
+export function findPauses(journal: Journal): Span[] {
   const resumes = journal.listRequests('resume').filter(({ doneAt }) => doneAt < Infinity);
   return journal
     .listRequests('pause')

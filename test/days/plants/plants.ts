@@ -46,6 +46,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'the history lacks',
     seed: 11,
   },
+  'the history is empty, and kept since now': {
+    file: `${NEST}/crons/history/run-search.ts`,
+    from: 'const doubtful =',
+    to: 'if (PLANTED && !this.log.isInUse) return { runs: [], next: null, keptSince: this.clock.now(), notKept }; $&',
+    fault: 'the history claims a gap without a cause',
+    seed: 1,
+  },
   'dropped ticks emit no event': {
     file: `${NEST}/crons/running/cron-jobs.ts`,
     from: 'events.emit(new CronMissedEvent(',
