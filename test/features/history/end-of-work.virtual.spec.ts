@@ -250,6 +250,37 @@ describe.each(SETUPS)('one piece of work on %s', (...setup) => {
     expect([count, await tell()]).toEqual([0, rows]);
   });
 
+  it('is erased while all nodes erase many other names', async () => {
+    await start(setup);
+    await schedule('ada').then(() => advance(3_000));
+    const others = stage.cluster.nodes.flatMap((node) =>
+      Array.from({ length: 80 }, (_, at) => node.get(ClusterCrons).deleteRuns('remind', `n${at}`)),
+    );
+    const [count] = await finish(Promise.all([crons.deleteRuns('remind', 'ada'), ...others]));
+    expect([count, await tell()]).toEqual([1, []]);
+  });
+
+  it('shows the ticks of a pause during which its name was erased', async () => {
+    await start(setup);
+    await finish(crons.schedule('remind', { name: 'ada', cron: '* * * * * *' }));
+    await finish(crons.pause('remind', 'ada')).then(() => advance(3_000));
+    await finish(crons.deleteRuns('remind', 'ada')).then(() => advance(3_000));
+    await finish(crons.resume('remind', 'ada')).then(() => advance(3_000));
+    expect(await tell({ result: 'missed' })).toEqual(['ada 0 missed false']);
+  });
+
+  it('is made and cancelled in the order of the calls while another call asks for it', async () => {
+    await start(setup);
+    const [, , result] = await finish(
+      Promise.all([
+        crons.getSchedule('remind', 'ada'),
+        crons.schedule('remind', { name: 'ada', delay: 60_000 }),
+        crons.cancel('remind', 'ada'),
+      ]),
+    );
+    expect([result, await finish(crons.getSchedule('remind', 'ada'))]).toEqual(['cancelled', undefined]);
+  });
+
   it('is not erased without its handler, and the call says so', async () => {
     await start(setup);
     await schedule('ada').then(() => advance(3_000));

@@ -85,7 +85,12 @@ export function withErasure(history: MethodHistory, name: string, before: number
   };
 }
 
-export function isErased(history: MethodHistory | undefined, { name, startedAt }: ClusterRun): boolean {
+export function isErased(
+  history: MethodHistory | undefined,
+  { name, startedAt, result }: ClusterRun,
+): boolean {
+  // Such a row has the time of its first tick, and may count ticks that came after the deletion.
+  if (result === 'missed') return false;
   const hashed = history?.erased && hashName(name);
   return history?.erased?.some(([each, before]) => each === hashed && startedAt < before) ?? false;
 }

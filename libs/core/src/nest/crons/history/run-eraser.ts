@@ -1,8 +1,11 @@
 /** Deletes the runs of one name. It waits for no run: one that is still ending finds a note, and writes no row. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, RUN_RESULTS, withErasedRun } from '@nest-cluster/protocol';
+import type { Runtime } from '../../../ports/runtime.js';
+import { codeOf } from '../../../ports/unknown-value.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { Decisions } from '../../coordination/decisions.js';
+import { RUNTIME } from '../../tokens.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { idOf, methodKeyOf, UnreadableRecord } from '../storing/keys-and-encoding.js';
 import { RecordCache } from '../storing/record-cache.js';
@@ -15,6 +18,8 @@ import { RunSearch } from './run-search.js';
 
 /** So many unfinished runs of a name are checked for a node that may come back. */
 const CHECKED_MAX = 20;
+/** Other nodes store their waiting rows within this time, in milliseconds. */
+const ARRIVAL_MS = 2_000;
 
 @Injectable()
 export class RunEraser {
@@ -29,6 +34,7 @@ export class RunEraser {
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
   /** `key`: that of a record. Resolves with the number of runs. */
@@ -40,18 +46,25 @@ export class RunEraser {
     if (key === method) await this.checkJob(key);
     const before = key === method ? undefined : await this.stopLateRows(key, name);
     let count = 0;
-    const change = this.lastChange.then(() =>
+    const erase = (until?: number): Promise<void> =>
       this.catalog.change(method, (history) => {
         if (history === undefined) return undefined;
         count = listRecent(history).filter((run) => run.name === name).length;
         const rest = withoutRuns(history, (run) => run.name === name);
         if (key === method) return withGap(rest, this.clock.now());
-        return before === undefined ? rest : withErasure(rest, name, before);
-      }),
-    );
+        return until === undefined ? rest : withErasure(rest, name, until);
+      });
     // The calls behind a failed one fail with it, so that their deadlines do not add up.
-    this.lastChange = change;
-    await change.finally(() => this.lastChange === change && void (this.lastChange = Promise.resolve()));
+    const change = (this.lastChange = this.lastChange.then(() => erase(before)));
+    try {
+      await change.finally(() => this.lastChange === change && void (this.lastChange = Promise.resolve()));
+    } catch (error) {
+      if (codeOf(error) !== 'CLUSTER_BUSY') throw error;
+      // The notes of other nodes keep winning. Once the waiting rows have arrived, a name without rows needs no write.
+      await new Promise<void>((resolve) => this.runtime.after(ARRIVAL_MS, resolve));
+      await this.search.catchUp();
+      await erase();
+    }
     const lanes = RUN_RESULTS.map((result) => laneOf(method, result));
     return (
       count + (await this.log.deleteAll((log, signal) => log.deleteName(encodeName(name), lanes, signal)))
@@ -62,7 +75,7 @@ export class RunEraser {
   private async stopLateRows(key: string, name: string): Promise<number | undefined> {
     const { records, log } = this;
     const now = Math.floor(this.clock.now());
-    const current = await records.readCurrent(key).catch((error: unknown) => {
+    const current = await records.peekCurrent(key).catch((error: unknown) => {
       if (!(error instanceof UnreadableRecord)) throw error;
     });
     const run = current?.record.run;

@@ -198,7 +198,7 @@ export class JobStatus {
   /** Asks the store, because the copy of this node may lack a schedule that another node has just made. */
   async readSchedule(key: string): Promise<ScheduleStatus | undefined> {
     try {
-      const current = await this.records.readCurrent(key);
+      const current = await this.records.peekCurrent(key);
       return current && this.describe(key, current.record);
     } catch (error) {
       if (error instanceof UnreadableRecord) return this.describe(key, undefined);

@@ -277,6 +277,11 @@ export class RecordCache {
     return new HashedRecords(engine, learn);
   }
 
+  /** For a call that only reads. After `readCurrent()`, a new schedule reads first too, and a later `cancel()` could overtake it. */
+  async peekCurrent(key: string): Promise<JobRegister | undefined> {
+    return decoded(await this.store.read(key));
+  }
+
   async readCurrent(key: string, store = this.store): Promise<JobRegister | undefined> {
     const read = store.read(key);
     this.reads.set(key, read);
