@@ -33,7 +33,9 @@ export function failureMetrics(meters: Meters, sources: FailureSources): void {
         ...cronStatus.map(({ name, last }) =>
           describe(name, last?.result === 'done' ? undefined : last?.endedAt),
         ),
-        ...handlers.map(({ name }) => describe(`${name}/*`)),
+        ...handlers.map(({ name }) =>
+          describe(`${name}/*`, status.findGivenUpAt(jobRecords.handlerKeyOf(name))),
+        ),
       ];
     },
   });

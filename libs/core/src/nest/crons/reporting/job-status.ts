@@ -227,6 +227,10 @@ export class JobStatus {
       .slice(0, limit);
   }
 
+  findGivenUpAt(method: string): number | undefined {
+    return this.local.all.get(method)?.runs.givenUpAt;
+  }
+
   countStillFailing(method: string): number {
     return this.records.countsOf(method).stillFailing ?? 0;
   }

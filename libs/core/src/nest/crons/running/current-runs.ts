@@ -57,6 +57,8 @@ export class CurrentRuns {
   readonly all = new TransientMap<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
   /** Runs on this node by their result, and ticks that this node found missed. */
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
+  /** When a decision of this node last gave up a tick. No event says so if its retry came too late. */
+  givenUpAt: number | undefined;
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
   private readonly logger = new TextLogger('ClusterCrons');
@@ -89,6 +91,7 @@ export class CurrentRuns {
 
   reportDecision({ name: key, change, runs }: Effect<'decided'>): void {
     this.counts.missed += change.missed?.count ?? 0;
+    if (runs.some(({ isGivenUp }) => isGivenUp)) this.givenUpAt = this.parts.runtime.wall();
     for (const ended of runs) this.reportEnd(key, ended);
     this.listener.decided(this.nameRecord(key), change);
   }
