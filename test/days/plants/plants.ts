@@ -128,7 +128,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'known.askedAt !== null',
     to: '$& || PLANTED',
     fault: 'after its timer has moved',
-    seed: 45,
+    seed: 170,
   },
   'a retry has no delay': {
     file: JOB_RECORD,
