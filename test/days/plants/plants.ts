@@ -195,7 +195,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a lost lock does not abort its signal': {
     file: `${NEST}/locks/lock-claim.ts`,
-    from: "this.abort('CLUSTER_LOCK_LOST', `the lock on ${key} was lost",
+    from: "this.abort('CLUSTER_LOCK_LOST', message)",
     to: 'if (!PLANTED) $&',
     fault: 'two have the',
     seed: 27,

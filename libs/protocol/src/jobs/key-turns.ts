@@ -22,9 +22,10 @@ export class KeyTurns {
   private recentEnds = [new Map<string, number>(), new Map<string, number>()] as const;
   private agedAt = 0;
 
-  /** `runsMax`: the slots that one key may have. `keyOf` never throws. */
   constructor(
+    /** The slots that one key may have. */
     readonly runsMax: number,
+    /** Returns the key of a schedule, and never throws. */
     readonly keyOf: (name: string, record: CronRecord | undefined) => string,
   ) {}
 

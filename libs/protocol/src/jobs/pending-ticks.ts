@@ -50,6 +50,7 @@ export function notePausedTicks(record: CronRecord, ticks: Missed | null | undef
   return ticks?.count ? { ...record, pausedTicks: addTicks(record.pausedTicks, ticks) } : record;
 }
 
+/** Both counts of ticks as one. */
 export function addTicks(
   known: Missed | undefined,
   { count, since }: Missed,

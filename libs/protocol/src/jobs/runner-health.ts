@@ -18,9 +18,11 @@ const PASSED = { times: 5, leastMs: 3_000 };
 /** A due retry is left to other nodes for this time, in milliseconds. They may have no free slot. */
 const RETRY_MS = { usual: 5_000, last: 60_000 };
 
-/** A run that is under way: the monotonic time of its claim, and for how long its method has worked. */
+/** A run that is under way. */
 export interface OpenRun {
+  /** The monotonic time of its claim. */
   readonly claimedAt: number;
+  /** For how many milliseconds its method has worked. */
   readonly workedMs: number;
 }
 
