@@ -206,7 +206,10 @@ describe('a schedule that fails', () => {
       { error: errors[1], attempt: 2, isRepeated: false },
     ]);
     expect(stage.crons.list({})[0]?.history).toMatchObject([
-      { error: 'declined; caused by: stolen', stack: expect.stringContaining('schedules.backends-ci.spec') },
+      {
+        error: 'declined; caused by: stolen',
+        stack: expect.stringContaining('schedules.backends-ci.virtual.spec'),
+      },
       { error: 'busy' },
     ]);
     await stage.cluster.advance(3_000);
