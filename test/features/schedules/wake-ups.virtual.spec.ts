@@ -7,7 +7,7 @@ import {
   type ScheduleIndex,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, MemoryTransaction } from '@nest-cluster/testing';
-import { IndexedSchedules } from '../../../libs/core/src/nest/crons/storing/indexed/indexed-schedules.js';
+import { ModulesContainer } from '@nestjs/core';
 import { aborted } from '../jobs/jobs.fixture.js';
 
 let cluster: ClusterTestingModule;
@@ -38,7 +38,12 @@ async function start(workers: number, runOn: 'any' | 'leader' = 'any'): Promise<
   crons = cluster.node('api').get(ClusterCrons);
   await cluster.advance(5_000);
   for (const node of cluster.nodes) {
-    const index = node.get(IndexedSchedules)['opened']!.requests.index as Required<ScheduleIndex>;
+    const providers = [...node.get(ModulesContainer).values()].flatMap((each) => [
+      ...each.providers.values(),
+    ]);
+    const { instance } = providers.find(({ name }) => name === 'IndexedSchedules')!;
+    const { index } = (instance as { opened: { requests: { index: Required<ScheduleIndex> } } }).opened
+      .requests;
     for (const method of ['due', 'reserve', 'countDue'] as const) {
       const ask = index[method].bind(index) as (...args: unknown[]) => never;
       index[method] = (...args: unknown[]) => (requests.push(method), ask(...args));
