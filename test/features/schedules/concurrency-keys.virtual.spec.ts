@@ -177,6 +177,16 @@ describe.each(['leader', 'any'] as const)('parked schedules with runOn %s (Q15)'
     await expectEachOnce(201);
   });
 
+  it('do not wait for a limit that only other schedules of their key have', async () => {
+    const recipientOf = ({ name }: ClusterTick): string => name.split('-')[0]!;
+    const limit = WithRateLimit(recipientOf, { limit: 1, intervalMs: 3_600_000 });
+    await start('the index', 100, keyed({ runOn, concurrencyPerKey: 1 }), limit);
+    for (let at = 0; at < 30; at++)
+      await stage.add(at < 12 ? 1 : 2, { delay: 100 * at, data: 'large' }, `r${at}-`);
+    await stage.cluster.advance(8_000);
+    expect(stage.ticks).toHaveLength(30);
+  });
+
   it('all run, within their cap, with an index that has no groups', async () => {
     await start('the index', 200, keyed({ runOn, concurrencyPerKey: 1 }));
     for (const index of indexes()) Object.assign(index, { listGroups: undefined });

@@ -12,6 +12,8 @@ export interface Gate {
   /** The key depends on the arguments, so another run may pass where this one waits. */
   readonly hasOwnKey: boolean;
   readonly isRateLimit?: boolean;
+  /** The key of a rate limit. */
+  readonly limitKey?: string;
 }
 
 /** What the run gives to a decorator that waits. */

@@ -8,6 +8,8 @@ import type { CronRecord } from './cron-record.js';
 const RECENT_MS = 250;
 /** The longest rest of a key, in milliseconds. Its limit may be raised or reset meanwhile. */
 const REST_MAX_MS = 30_000;
+/** The rate limits of so many keys are remembered. */
+const LIMITS_MAX = 4_096;
 
 /** The keys of the schedules that have a slot on this node, or wait for one. */
 export class KeyTurns {
@@ -19,6 +21,8 @@ export class KeyTurns {
   private readonly runningKeys = new Map<string, string>();
   private readonly runs = new Map<string, number>();
   private readonly restsUntil = new Map<string, number>();
+  /** The rate limit that the runs of a key have asked at one gate; null if they have asked several. */
+  private readonly limits = new Map<string, string | null>();
   private recentEnds = [new Map<string, number>(), new Map<string, number>()] as const;
   private agedAt = 0;
 
@@ -93,6 +97,15 @@ export class KeyTurns {
     if (!wasUsed) return;
     addCount(this.recentEnds[0], key, 1);
     this.ends++;
+  }
+
+  /** Returns false if runs of the same key have asked another rate limit at this gate. A refusal then says nothing about the next run. */
+  noteLimit(name: string, gate: number, limit: string): boolean {
+    const id = `${gate} ${this.runningKeys.get(name) ?? ''}`;
+    const isShared = !this.limits.has(id) || this.limits.get(id) === limit;
+    if (this.limits.size >= LIMITS_MAX) this.limits.clear();
+    this.limits.set(id, isShared ? limit : null);
+    return isShared;
   }
 
   /** The key of this run begins nothing for a while, because its rate limit would refuse the next runs too. */

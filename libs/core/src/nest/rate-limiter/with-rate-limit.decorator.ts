@@ -36,7 +36,7 @@ export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[
       if (gate === undefined) await limiter.take?.(chosen, rate);
       else
         await gate(
-          { options: rate, hasOwnKey: typeof key === 'function', isRateLimit: true },
+          { options: rate, hasOwnKey: typeof key === 'function', isRateLimit: true, limitKey: chosen },
           async ({ limits, confirm, open }) => {
             const given =
               limiter instanceof ClusterRateLimiter ? applyLimits(rate, RATE_OPTIONS, limits) : rate;

@@ -99,7 +99,7 @@ export class CurrentRuns {
   async run(effect: Effect<'run'>): Promise<void> {
     const { name: key } = effect;
     const gated = this.method.declaration?.marks.has(HAS_GATE)
-      ? new GatedClaim(this.method, this.parts, this.job.waiting, effect)
+      ? new GatedClaim(this.method, this.parts, this.job.waiting, effect, this.job.turns)
       : undefined;
     const run = new JobRun(this.parts.runtime, gated);
     this.parts.quarantine?.loop.beginRun();
@@ -108,7 +108,9 @@ export class CurrentRuns {
     const outcome = this.readPostponement(await ended);
     this.parts.quarantine?.loop.endRun();
     const call = run.measureCall();
-    const refusal = outcome.refusal ? await this.restAfter(outcome.refusal, run, effect) : outcome.wish;
+    const refusal = outcome.refusal
+      ? await this.restAfter(outcome.refusal, run, effect, gated)
+      : outcome.wish;
     run.stopWatch?.();
     gated?.endWait();
     this.noteAwake(this.parts.runtime.mono());
@@ -157,6 +159,7 @@ export class CurrentRuns {
     refusal: Refusal,
     run: JobRun,
     { name: key, run: claim }: Effect<'run'>,
+    gated: GatedClaim | undefined,
   ): Promise<RunEnd['refusal']> {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
@@ -168,7 +171,7 @@ export class CurrentRuns {
     this.hasCaughtRefusal ||= run.hasReturned;
     const at = clock.now();
     if (refusal.gate.hasOwnKey) this.job.waiting.noteKeyedWait(at + delayMs);
-    this.job.turns?.restKeyOf(key, delayMs, runtime.mono());
+    if (gated?.sharesLimit) this.job.turns?.restKeyOf(key, delayMs, runtime.mono());
     await run.rest(restMs);
     return { at, delayMs };
   }

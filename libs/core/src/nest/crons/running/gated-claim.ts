@@ -9,6 +9,7 @@ import {
   withWaitNote,
   type CronRecord,
   type JobRegister,
+  type KeyTurns,
   type SchedulerEffect,
 } from '@nest-cluster/protocol';
 import type { Cancel } from '../../../ports/runtime.js';
@@ -27,12 +28,14 @@ const CONFLICTS_MAX = 10;
 const KEYED_WAIT_MS = 100;
 
 export class GatedClaim {
+  /** The last gate is a rate limit that the other runs of this `concurrencyKey` have asked too. */
+  sharesLimit = false;
   private timer: Cancel | undefined;
   /** Resolves with the register that has the note, or with undefined if the write has failed. */
   private note: Promise<JobRegister | undefined> | undefined;
   /** What `confirmClaim` has just learned. */
   private current: { readonly record: CronRecord; readonly isHandlerPaused: boolean | undefined } | undefined;
-  private isFirstGate = true;
+  private gates = 0;
   private keyedSince = Infinity;
   /** `run()` lets a retry begin during a pause. */
   private readonly ignoresPause: boolean;
@@ -42,6 +45,7 @@ export class GatedClaim {
     private readonly parts: Pick<JobParts, 'records' | 'runtime' | 'clock'>,
     private readonly waiting: WaitingRuns,
     private readonly claimed: Extract<SchedulerEffect, { readonly type: 'run' }>,
+    private readonly turns: KeyTurns | undefined,
   ) {
     this.ignoresPause = claimed.record.isPaused || this.isHandlerPaused;
   }
@@ -52,9 +56,11 @@ export class GatedClaim {
 
   /** Returns the time that replaces the default `waitMs` of the decorator, if there is one. */
   beginWait(gate: Gate): number | undefined {
-    const { method, waiting, isFirstGate } = this;
+    const { method, waiting, turns } = this;
     const { name: key, run } = this.claimed;
-    this.isFirstGate = false;
+    const isFirstGate = this.gates++ === 0;
+    this.sharesLimit =
+      gate.limitKey !== undefined && turns?.noteLimit(key, this.gates, gate.limitKey) === true;
     if (gate.hasOwnKey) this.keyedSince = this.parts.clock.now();
     if (isLastAttempt(method.rules, run)) this.planNote();
     // At a later gate the run may hold a lock. Where the keys differ, half of the slots stay open to the other keys.
