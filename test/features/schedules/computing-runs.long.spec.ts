@@ -13,16 +13,16 @@ const ADVISED_MS = '24000';
 let starting: Promise<unknown> = Promise.resolve();
 
 /** The processes mostly sleep, so the tests run side by side, each with its own scope. */
-function check(name: string, test: (scope: Scope) => Promise<void>): void {
-  it.concurrent(
-    name,
-    () => {
-      const scope = new Scope();
-      return test(scope).finally(() => scope.close());
-    },
-    2 * PATIENCE_MS,
-  );
+async function inScope(test: (scope: Scope) => Promise<void>): Promise<void> {
+  const scope = new Scope();
+  try {
+    await test(scope);
+  } finally {
+    await scope.close();
+  }
 }
+
+jest.setTimeout(2 * PATIENCE_MS);
 
 async function start(scope: Scope, length: number, url: string | undefined, env = {}) {
   const names = Array.from({ length }, (_, at) => `worker${at}@127.0.0.1`);
@@ -55,32 +55,40 @@ async function start(scope: Scope, length: number, url: string | undefined, env 
 
 function checkBackend(startServer: (scope: Scope) => Promise<string | undefined>, advice: object): void {
   for (const size of [1, 3])
-    check(`twenty computing schedules succeed on ${size} processes`, async (scope) => {
-      const { make, reach, count } = await start(scope, size, await startServer(scope));
-      await make(20, { slices: 1 });
-      await reach('done', 20);
-      expect(await count('runs')).toBeLessThanOrEqual(50);
-    });
+    it.concurrent(`twenty computing schedules succeed on ${size} processes`, () =>
+      inScope(async (scope) => {
+        const { make, reach, count } = await start(scope, size, await startServer(scope));
+        await make(20, { slices: 1 });
+        await reach('done', 20);
+        expect(await count('runs')).toBeLessThanOrEqual(50);
+      }),
+    );
 
-  check('twelve slices of a second succeed with the advice of the warning', async (scope) => {
-    const { make, reach, count } = await start(scope, 3, await startServer(scope), advice);
-    await make(1, { slices: 12 });
-    await reach('done', 1);
-    expect(await count('runs')).toBe(1);
-  });
+  it.concurrent('twelve slices of a second succeed with the advice of the warning', () =>
+    inScope(async (scope) => {
+      const { make, reach, count } = await start(scope, 3, await startServer(scope), advice);
+      await make(1, { slices: 12 });
+      await reach('done', 1);
+      expect(await count('runs')).toBe(1);
+    }),
+  );
 
-  check('a thousand postponed schedules succeed with one attempt', async (scope) => {
-    const { make, reach, count } = await start(scope, 2, await startServer(scope), {
-      OPTIONS: '{"attempts":1,"runOn":"any"}',
-    });
-    await make(1_000, { waitMs: 0, notBefore: Date.now() + 20_000 });
-    await reach('done', 1_000);
-    expect(await count('runs')).toBeGreaterThan(1_000);
-    expect(await count('runs')).toBeLessThan(2_100);
-  });
+  it.concurrent('a thousand postponed schedules succeed with one attempt', () =>
+    inScope(async (scope) => {
+      const { make, reach, count } = await start(scope, 2, await startServer(scope), {
+        OPTIONS: '{"attempts":1,"runOn":"any"}',
+      });
+      await make(1_000, { waitMs: 0, notBefore: Date.now() + 20_000 });
+      await reach('done', 1_000);
+      expect(await count('runs')).toBeGreaterThan(1_000);
+      expect(await count('runs')).toBeLessThan(2_100);
+    }),
+  );
 }
 
-describe('in a mesh', () => checkBackend(() => Promise.resolve(undefined), { CLUSTER_LEASE_MS: ADVISED_MS }));
+describe('in a mesh', () => {
+  checkBackend(() => Promise.resolve(undefined), { CLUSTER_LEASE_MS: ADVISED_MS });
+});
 
 describeRedis('on Redis', () =>
   checkBackend(async (scope) => `redis://127.0.0.1:${scope.own(await startRedis()).port}`, {
@@ -100,17 +108,19 @@ describePostgres('on PostgreSQL', () => {
     ['leader', 30_000],
     ['any', 30_000],
   ] as const)
-    check(`a restart of ${outageMs} ms uses no attempt with runOn: ${runOn}`, async (scope) => {
-      const server = scope.own(await PostgresServer.start());
-      const { make, reach, count } = await start(scope, 3, urlOf(server.port), {
-        OPTIONS: JSON.stringify({ attempts: 1, runOn }),
-      });
-      await make(6, { waitMs: 15_000 });
-      await reach('runs', 6);
-      await server.stop();
-      await pause(outageMs);
-      await server.start();
-      await reach('done', 6);
-      expect(await count('runs')).toBe(12);
-    });
+    it.concurrent(`a restart of ${outageMs} ms uses no attempt with runOn: ${runOn}`, () =>
+      inScope(async (scope) => {
+        const server = scope.own(await PostgresServer.start());
+        const { make, reach, count } = await start(scope, 3, urlOf(server.port), {
+          OPTIONS: JSON.stringify({ attempts: 1, runOn }),
+        });
+        await make(6, { waitMs: 15_000 });
+        await reach('runs', 6);
+        await server.stop();
+        await pause(outageMs);
+        await server.start();
+        await reach('done', 6);
+        expect(await count('runs')).toBe(12);
+      }),
+    );
 });
