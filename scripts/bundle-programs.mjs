@@ -32,9 +32,9 @@ const usualRequire = {
   },
 };
 
-/** The programs whose nodes also run on an engine. Those whose tests measure memory are left out, because a bundle stays in the heap. */
+/** The programs whose nodes also run on an engine. Those whose tests read stacks or measure memory are left out. */
 const NODES =
-  'computing deploy election history limited loaded locking replica schedules session spread users worker';
+  'computing deploy election limited loaded locking replica schedules session spread users worker';
 /** A node loads only the driver of its own engine. */
 const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
 
