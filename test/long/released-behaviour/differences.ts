@@ -59,4 +59,9 @@ export const DIFFERENCES: readonly Difference[] = [
     tests: [/contains every decorator for events/, /options: lists every option with a variable/],
     internal: "They look for today's names in the old manual.",
   },
+  {
+    releases: ['0.5.0'],
+    tests: [/job-rules.virtual: .*all runs of a crashed node are repeated together/],
+    internal: 'Its mutant replaces a method of the quarantine, which has another name now.',
+  },
 ];
