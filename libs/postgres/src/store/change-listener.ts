@@ -22,6 +22,7 @@ const RETRY_MS = 1_000;
 
 export class ChangeListener {
   private state: 'connecting' | 'missing' | 'listening' = 'connecting';
+  private hasListened = false;
   private secret = '';
   private secretChanged = new AbortController();
   /** The writer whose changes came with the last notification. */
@@ -98,6 +99,8 @@ export class ChangeListener {
 
   private takeWriter(payload: string): void {
     this.state = payload === '' ? 'missing' : 'listening';
+    if (payload !== '' && !this.hasListened) this.follower.trustNotifications();
+    this.hasListened ||= payload !== '';
     // A proxy may accept the subscription and drop the notifications. This one names no cluster, so it wakes no node.
     if (payload === '') this.notify(this.writer).catch(() => undefined);
     else if (payload.slice(this.writer.length) !== this.cluster) return;

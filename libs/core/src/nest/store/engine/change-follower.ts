@@ -73,6 +73,11 @@ export class ChangeFollower {
     }
   }
 
+  /** Notifications have only now begun to work, so the changes that came without one prove nothing. */
+  trustNotifications(): void {
+    this.unannouncedAt = -Infinity;
+  }
+
   /** There may be changes. */
   wake(): void {
     this.waiting.abort();
