@@ -62,9 +62,11 @@ async function runJest(args, names = /(?:)/, env = {}) {
   };
 }
 
-/** A long spec with a test that bounds time has the machine for itself. */
-function countWorkers({ path }) {
-  return tier === 'long' && readFileSync(join(root, path), 'utf8').includes(TIMED) ? 1 : WORKERS[tier];
+/** A long spec with a test that bounds time has the machine for itself. Variants on servers wait as much as system tests. */
+function countWorkers({ path, project }) {
+  if (tier !== 'long') return WORKERS[tier];
+  if (readFileSync(join(root, path), 'utf8').includes(TIMED)) return 1;
+  return project === 'specs' ? WORKERS.long : WORKERS.system;
 }
 
 /** Runs specs of one project that select their tests in the same way. */
@@ -80,7 +82,11 @@ async function runGroup(runs) {
     `--testNamePattern=${names.source}`,
   ];
   const filter = `--filter=${join(root, 'scripts/test-filter.cjs')}`;
-  const env = { SPEC_LIST: list, ...(workers > 1 && { TESTS_SHARE_CORES: String(workers) }) };
+  const env = {
+    SPEC_LIST: list,
+    SPEC_MARK: only ?? '',
+    ...(workers > 1 && { TESTS_SHARE_CORES: String(workers) }),
+  };
   if (gate) {
     const nameByPath = Object.fromEntries(runs.map(({ path, name }) => [join(root, path), name]));
     env.GATE_RUN = JSON.stringify({

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { seededRandom, shuffled } from '@nest-cluster/protocol';
 import { describeRedis } from '../integration/engines/redis-server.js';
+import { scaleCampaign } from '../support/campaign-size.js';
 import { DiskCluster, type DiskNode } from '../support/disk-cluster.js';
 import { withRedisLease } from '../support/disk-redis.js';
 import { until } from '../support/until.js';
@@ -60,7 +61,8 @@ async function expectNoLossInRestarts(cluster: DiskCluster, settings: Record<str
     expect([after, new Set(counts).size]).toEqual([after, counts.length]);
   };
   await check('the founding');
-  for (const [name, restart] of shuffled([restarts, restarts].flatMap(Object.entries), random)) {
+  const rounds = Array.from({ length: scaleCampaign(2) }, () => restarts);
+  for (const [name, restart] of shuffled(rounds.flatMap(Object.entries), random)) {
     nodes = await restart(nodes);
     await check(name).catch((error: Error) => {
       const logs = started.slice(-4 * cluster.size).map(({ lines }) => lines.slice(-30).join('\n'));

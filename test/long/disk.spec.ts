@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { scaleCampaign } from '../support/campaign-size.js';
 import { DISK_NODE, DiskCluster } from '../support/disk-cluster.js';
 import { expectNoLossInKills } from '../support/disk-kills.js';
 import { harm } from '../support/harm.js';
@@ -10,11 +11,15 @@ import { until } from '../support/until.js';
 
 jest.setTimeout(1_800_000);
 
-it.concurrent.each([1, 3])('R1-R3: 20 kills of all %i nodes under load lose nothing', (size) =>
-  DiskCluster.using(size, (cluster) => expectNoLossInKills(cluster, 20)),
+const KILLS = scaleCampaign(20);
+/** Of each of the two files. */
+const OFFSETS = scaleCampaign(100);
+
+it.concurrent.each([1, 3])(`R1-R3: ${KILLS} kills of all %i nodes under load lose nothing`, (size) =>
+  DiskCluster.using(size, (cluster) => expectNoLossInKills(cluster, KILLS)),
 );
 
-it('R4: files that are cut or changed at 200 offsets delete no key on any node', () =>
+it(`R4: files that are cut or changed at ${2 * OFFSETS} offsets delete no key on any node`, () =>
   DiskCluster.using(3, async (cluster) => {
     const keys = Array.from({ length: 600 }, (_, at) => `key-${at}`);
     const [first, second, third] = await cluster.startAll(0, 1, 2);
@@ -26,10 +31,10 @@ it('R4: files that are cut or changed at 200 offsets delete no key on any node',
     for (let at = 500; at < 600; at += 10) await write(keys.slice(at, at + 10));
     await again.end();
     const outcomes = new Set<boolean>();
-    for (let step = 0; step < 200; step++) {
+    for (let step = 0; step < 2 * OFFSETS; step++) {
       const directory = cluster.directory(3);
       cpSync(cluster.directory(2), directory, { recursive: true });
-      harm(join(directory, step < 100 ? '0/data-1.db' : '0/data-1.db-wal'), step % 100, 100);
+      harm(join(directory, step < OFFSETS ? '0/data-1.db' : '0/data-1.db-wal'), step % OFFSETS, OFFSETS);
       // Without the count, the node loads an earlier state.
       if (step % 3 === 0) rmSync(join(directory, '0/data-1.db-count'));
       const node = cluster.start(3);

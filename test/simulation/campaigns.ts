@@ -1,3 +1,5 @@
+import { scaleCampaign } from '../support/campaign-size.js';
+
 /** Runs under random faults that must keep every promise. `npm test` runs the first seed of each, and the long tests run all. */
 export interface Campaign {
   readonly title: string;
@@ -126,6 +128,5 @@ export const CAMPAIGNS: readonly Campaign[] = [...FAULT_CAMPAIGNS, ...DEPLOY_CAM
 
 /** The arguments for the seeds of a long campaign. The release gate runs a share of them, from a seed of its own. */
 export function chooseSeeds(seeds: number): string[] {
-  const { CAMPAIGN_SEED = '1', CAMPAIGN_SHARE = '1' } = process.env;
-  return ['--from', CAMPAIGN_SEED, '--seeds', String(Math.ceil(seeds * Number(CAMPAIGN_SHARE)))];
+  return ['--from', process.env['CAMPAIGN_SEED'] ?? '1', '--seeds', String(scaleCampaign(seeds))];
 }

@@ -6,6 +6,7 @@ const seconds = require('../seconds.json');
 
 function secondsOf({ path, context: { config } }) {
   const name = relative(config.rootDir, path).split(sep).join('/');
+  if (process.env.SPEC_MARK) return seconds[`${name} ${process.env.SPEC_MARK}`] ?? 0;
   return seconds[`${name} on ${config.displayName.name}`] ?? seconds[name] ?? 0;
 }
 

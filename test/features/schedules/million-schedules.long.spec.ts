@@ -13,11 +13,12 @@ import {
   urlOf,
 } from '../../integration/engines/postgres-server.js';
 import { ask, describeRedis, startRedis } from '../../integration/engines/redis-server.js';
+import { scaleCampaign } from '../../support/campaign-size.js';
 import { forkNodes } from '../../support/fork-nodes.js';
 import type { StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
 
-const ALL = 1_000_000;
+const ALL = scaleCampaign(1_000_000);
 /** Besides the copies, there are the original and one that fails. */
 const COPIES = ALL - 2;
 const DAY_MS = 86_400_000;
@@ -44,7 +45,7 @@ async function expectAllInSmallHeap(server: Server): Promise<void> {
     CLUSTER_SCHEDULES: 'indexed',
     CLUSTER_MANAGEMENT_TOKEN: TOKEN,
     CLUSTER_STORE_BYTES_MAX: String(8 * 1024 * 1024),
-    // An empty node takes half of this, so not even the ids would fit.
+    // An empty node takes half of this, so not even the ids of a million would fit.
     NODE_OPTIONS: '--max-old-space-size=80 --max-semi-space-size=16',
   })) as [StoreDriver];
   scope.defer(() => node.end());
