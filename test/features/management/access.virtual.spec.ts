@@ -145,7 +145,8 @@ describe.each(ADAPTERS)('access on %s', (adapter) => {
     expect(await statusOf(ask(prefixed, key))).toBe(200);
     expect(await statusOf(send(prefixed.origin, 'GET', '/cluster'))).toBe(404);
     expect(Object.keys(prefixed.document.paths)).toContain('/api/ops/cluster/keys/{key}');
-    expect((await fetch(`${base}/ui?token=${TOKEN}`)).status).toBe(200);
+    const page = await fetch(`${base}/ui?token=${TOKEN}`);
+    expect([page.status, await page.text()]).toEqual([200, expect.stringContaining('<html')]);
   });
 
   it('leaves CORS to the application', async () => {

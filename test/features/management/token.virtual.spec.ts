@@ -64,7 +64,8 @@ describe('the token', () => {
     const line = lines.find((text) => String(text).includes('token='));
     const address = /http:\S+/.exec(String(line))?.[0] ?? '';
     expect(address).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/api\/cluster\/ui\?token=[0-9a-f]{32}$/);
-    expect((await fetch(address)).status).toBe(200);
+    const page = await fetch(address);
+    expect([page.status, await page.text()]).toEqual([200, expect.stringContaining('<html')]);
     await app.close();
   });
 

@@ -15,7 +15,10 @@ import { ClusterModule } from './cluster.module.js';
 import { OnLeadershipAcquired, OnNodeDown, OnNodeUp } from './events/handler.decorators.js';
 import { LeaderOnly } from './leadership/leader-only.decorator.js';
 import { ClusterStore } from './store/cluster-store.js';
+import { watchResources } from '../ports/open-resources.fixture.js';
 import { until } from '../ports/until.fixture.js';
+
+const open = watchResources();
 
 /** Simulates containers that share a host name: each process has id 1. */
 jest.mock('./options/node-address.js', () => ({
@@ -202,13 +205,11 @@ describe('several applications', () => {
   });
 
   it('N2: release all resources', async () => {
-    const sockets = () =>
-      process.getActiveResourcesInfo().filter((kind) => /^(TCP|TLS|UDP)/.test(kind)).length;
-    await until(() => sockets() === 0, 'other tests have released theirs');
+    await until(() => open.countSockets() === 0, 'other tests have released theirs');
     const app = await start('alone', new Set(), { size: 1 });
     await until(() => app.get(ClusterLeadership).isLeader(), 'it leads');
-    expect(sockets()).toBeGreaterThan(0);
+    expect(open.countSockets()).toBeGreaterThan(0);
     await app.close();
-    await until(() => sockets() === 0, 'all resources are released');
+    await until(() => open.countSockets() === 0, 'all resources are released');
   });
 });

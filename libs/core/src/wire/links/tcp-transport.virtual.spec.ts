@@ -5,12 +5,14 @@ import type { Address, Incarnation } from '@nest-cluster/protocol';
 import { link, linked, TestPeer, TestPeers } from './peer.fixture.js';
 import { encodeHandshake } from './hello.js';
 import { Link } from './link.js';
+import { watchResources } from '../../ports/open-resources.fixture.js';
 import { TcpProxy } from './tcp-proxy.fixture.js';
 import type { LinkSecurity } from './security.js';
 import { createTcpTransport } from './tcp-transport.js';
 import { DRAINED_BYTES } from '../../ports/transport.js';
 import { until } from '../../ports/until.fixture.js';
 
+const open = watchResources();
 const peers = new TestPeers();
 afterEach(() => peers.close());
 
@@ -452,7 +454,6 @@ describe('listening and closing', () => {
   });
 
   it('leaves no handle open, whatever was in progress', async () => {
-    const timers = open(/Timeout/).length;
     const silent = await TcpProxy.start();
     const security: LinkSecurity = { kind: 'psk', secrets: ['s'] };
     const a = await peers.start({ security, name: 'a' });
@@ -463,11 +464,12 @@ describe('listening and closing', () => {
     const stranger = await peers.start({ name: 'stranger' });
     stranger.dial(a);
     a.say(b, 'x'.repeat(1_000_000));
+    expect(Math.min(open.countSockets(), open.countTimers())).toBeGreaterThan(0);
     await Promise.all([a.transport.close(), b.transport.close(), stranger.transport.close(), silent.close()]);
     await a.transport.close();
     await new Promise(setImmediate);
-    expect(open(/TCP|TLS/)).toEqual([]);
-    expect(open(/Timeout/).length).toBeLessThanOrEqual(timers);
+    expect(open.countSockets()).toBe(0);
+    expect(open.countTimers()).toBe(0);
     expect(() => a.transport.start(a.self, a)).toThrow('closed');
     a.dial(b);
     a.say(b, 'into the void');
@@ -480,11 +482,6 @@ describe('listening and closing', () => {
     await transport.close();
     await listening;
     await new Promise(setImmediate);
-    expect(open(/TCP/)).toEqual([]);
+    expect(open.countSockets()).toBe(0);
   });
 });
-
-/** Handles that keep this process alive. */
-function open(kind: RegExp): string[] {
-  return process.getActiveResourcesInfo().filter((name) => kind.test(name));
-}
