@@ -200,6 +200,62 @@ it('a run whose lock the engine loses in a failover is repeated', async () => {
   expect(stage.ticks).toHaveLength(2);
 });
 
+describe('a lone node', () => {
+  beforeEach(() => {
+    stage = new BacklogStage('the index');
+    stage.nodes = ['shop@a'];
+  });
+
+  it('gives up a run that stalls the engine each time, and says what to check', async () => {
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 2 }));
+    stage.work = async ({ signal }) => {
+      await sleep(1_000);
+      stage.cluster.engine.isAvailable = false;
+      await sleep(8_000);
+      stage.cluster.engine.isAvailable = true;
+      signal.throwIfAborted();
+    };
+    await stage.add(1);
+    await stage.cluster.advance(150_000);
+    expect([stage.ticks.length, logged('overloads the engine').length, logged('is given up').length]).toEqual(
+      [7, 2, 1],
+    );
+  });
+
+  it('repeats runs that only wait within a minute after each of four pauses', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await begin(aborted, 4);
+    for (let pauses = 1; pauses <= 4; pauses++) {
+      await stage.cluster.skip(7_000);
+      await stage.cluster.advance(75_000);
+      expect(stage.ticks).toHaveLength(4 + 4 * pauses);
+    }
+  });
+
+  it.each([
+    [7_000, 2],
+    [3_600_000, 1],
+  ])('counts a pause of %d ms for the threshold', async (ms, runs) => {
+    await stage.startWith(OnClusterSchedule('mail', { threshold: 60_000 }));
+    await begin(aborted);
+    await stage.cluster.advance(70_000);
+    await stage.cluster.skip(ms);
+    await stage.cluster.advance(20_000);
+    expect(stage.ticks).toHaveLength(runs);
+  });
+
+  it('reports the error of a method that has not noticed its late lock', async () => {
+    await stage.startWith(
+      OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }),
+      WithLock('api', { ttlMs: 1_000 }),
+    );
+    await begin(() => sleep(3_000).then(() => Promise.reject(new Error('bad address'))));
+    await stage.cluster.skip(1_000);
+    await stage.cluster.advance(10_000);
+    expect(await schedules()).toMatchObject([{ history: [{ result: 'failed', error: 'bad address' }] }]);
+  });
+});
+
 describe('the log', () => {
   beforeEach(() => void (stage = new BacklogStage('the index')));
   const looks = ({ signal }: SeenTick) => sleep(8_000).then(() => signal.aborted);

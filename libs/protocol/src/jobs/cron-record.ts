@@ -111,6 +111,8 @@ export interface CronRun {
   readonly crashes?: number;
   /** Number of attempts that were aborted because the event loop of their node was blocked. */
   readonly blocks?: number;
+  /** Number of attempts that were aborted because a lease, session or lock was late for another reason. */
+  readonly outages?: number;
   /** The `threshold` of its repetitions counts from this time; null if it does not apply. Default: `scheduledAt`. */
   readonly lateFrom?: number | null;
   /** This owner has begun to shut down. If it leaves before the run has ended, that is a move. */
@@ -254,8 +256,8 @@ export interface RunEnd {
   readonly refusal?: { readonly at: number; readonly delayMs: number; readonly isOwn?: boolean } | undefined;
   /** The error says that a retry is useless for so many milliseconds. */
   readonly retryAfterMs?: number | undefined;
-  /** The run was aborted because the event loop was blocked. */
-  readonly wasBlocked?: boolean | undefined;
+  /** Set if a late lease, session or lock has aborted the run: for how many milliseconds the event loop was blocked, or 0. */
+  readonly blockedMs?: number | undefined;
   /** When the run ended, in milliseconds since 1970. */
   readonly endedAt: number;
   /** The `id` of the schedule whose data the run received. */

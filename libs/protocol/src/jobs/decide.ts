@@ -60,6 +60,8 @@ const MOVES_MAX = 100;
 const BACKOFF_MAX_MS = 3_600_000;
 /** A run is repeated alone after so many crashes. After one, that would slow down each ordinary failover. */
 const CRASHES = 2;
+/** After so many blocks, a run waits to be alone without a limit. Fewer may be pauses of the process. */
+const BLOCKS = 5;
 /** Bounds of the time for which such a run is alone, in milliseconds. */
 const ALONE_MS = { min: 60_000, max: 600_000 };
 /** The longest wait to be alone after one crash or block, in milliseconds. */
@@ -147,7 +149,7 @@ export function decide(
 /** The record after the run has ended. Null if it is to be deleted; undefined if the end changes nothing any more. */
 export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
   const { run } = record;
-  const { error, endedAt } = end;
+  const { error, endedAt, blockedMs } = end;
   const isSame =
     run?.scheduledAt === end.run.scheduledAt &&
     run.attempt === end.run.attempt &&
@@ -162,10 +164,12 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
     return { ...record, run: postponeRun(run, isWithdrawn(record, run) ? { endedAt } : end, plan) };
   if (result === 'notStarted') return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
   const { postponedAt: _since, postponedTo: _until, ...begun } = run;
-  const left = { ...begun, owner: null, ...(end.wasBlocked && { blocks: (run.blocks ?? 0) + 1 }) };
+  const left = { ...begun, owner: null };
+  if (blockedMs) left.blocks = (run.blocks ?? 0) + 1;
+  if (blockedMs === 0) left.outages = (run.outages ?? 0) + 1;
   const noted = withPastRun(record, run, result, error, endedAt, end.stack);
   if (result === 'interrupted') return { ...noted, run: left };
-  if (result === 'moved') return { ...noted, run: withMove(left, endedAt) };
+  if (result === 'moved') return { ...noted, run: withMove(left, endedAt - (blockedMs ?? 0)) };
   if (result === 'done' || end.isFinal || plan === undefined || !repeatsFailure(plan, record, endedAt))
     return withResult(noted, run, result, error, endedAt);
   const retry = withBackoff(plan, left, endedAt);
@@ -186,11 +190,17 @@ export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): 
 }
 
 /** Whether the current run of the record gets another attempt if it ends like this. */
-export function repeatsRun(plan: JobPlan, record: CronRecord, result: RunResult, now: number): boolean {
+export function repeatsRun(
+  plan: JobPlan,
+  record: CronRecord,
+  result: RunResult,
+  now: number,
+  blockedMs = 0,
+): boolean {
   const { run, isCancelled } = record;
   if (result === 'failed') return repeatsFailure(plan, record, now);
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
-  const left = result === 'moved' ? withMove(run, now) : run;
+  const left = result === 'moved' ? withMove(run, now - blockedMs) : run;
   return !isLastAttempt(plan, left) && !isTooLate(plan, left, now);
 }
 
@@ -475,14 +485,14 @@ function decideRetry(
 /**
  * Nothing shows which run has crashed a node. So the runs that were there twice, or that have one attempt left, run one at a time (C15).
  * One that lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit,
- * except for the last attempt after several crashes: one more would fail a healthy run for good. Each block lengthens the wait likewise (C18).
+ * except for the last attempt after several crashes: one more would fail a healthy run for good. Blocks lengthen the wait likewise (C18).
  */
 function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
   if (decision.type === 'wait' || decision.claim === undefined) return decision;
   const { crashes = 0, blocks = 0 } = decision.claim;
   const doubts = Math.max(
     crashes && (crashes >= CRASHES ? 2 : 0) + Number(isLastAttempt(plan, decision.claim)),
-    before.retryAt === undefined ? blocks : 0,
+    before.retryAt === undefined ? Math.min(blocks, blocks < BLOCKS ? PATIENCE_MS.length : Infinity) : 0,
   );
   if (doubts === 0) return decision;
   const patienceMs = PATIENCE_MS[doubts - 1] ?? Infinity;

@@ -125,16 +125,17 @@ export class CurrentRuns {
     // The application has said that a final error lies in the work, and not in this node.
     if (result === 'failed' && !isFinal) this.job.health?.noteFailure(key, effect.run, call?.durationMs ?? 0);
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
-    const wasBlocked = run.wasBlocked && (result === 'moved' || result === 'interrupted');
-    if (wasBlocked) this.parts.quarantine.holdBacklog(key);
-    if (wasBlocked || outcome.ignored) this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome));
+    const blockedMs = result === 'moved' || result === 'interrupted' ? run.blockedMs : undefined;
+    if (blockedMs) this.parts.quarantine.holdBacklog(key);
+    if (blockedMs !== undefined || outcome.ignored)
+      this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, blockedMs));
     const retryAfterMs = error instanceof RateLimitError ? error.retryAfterMs : undefined;
     const end = {
       result,
       isFinal,
       call,
       refusal,
-      wasBlocked,
+      blockedMs,
       retryAfterMs,
       ...summarizeError(error, result === 'failed'),
     };
@@ -143,7 +144,7 @@ export class CurrentRuns {
       this.job.runGuarded(key, () => {
         attempt &&= {
           ...attempt,
-          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result),
+          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result, blockedMs),
         };
       });
     this.job.stepRecord(key, { type: 'ended', ...end });
@@ -191,9 +192,17 @@ export class CurrentRuns {
     return { result: 'postponed', wish: { at, delayMs: Math.max(ms, POSTPONED_MIN_MS), isOwn: true } };
   }
 
-  private warnOfAbort(effect: Effect<'run'>, { result, ignored }: RunOutcome): void {
+  private warnOfAbort(
+    effect: Effect<'run'>,
+    { result, ignored }: RunOutcome,
+    blockedMs: number | undefined,
+  ): void {
     const job = this.nameRecord(effect.name);
-    if (result === 'interrupted')
+    if (result === 'interrupted' && !blockedMs && effect.run.outages)
+      this.logger.warn(
+        `a lease or lock was late again during the job ${job}, so its abort uses an attempt. Check whether the job overloads the engine, or takes all connections of a pool that it shares with the cluster. If it has a lock with a short ttlMs, raise that`,
+      );
+    else if (result === 'interrupted' && blockedMs)
       this.logger.warn(
         `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS). A lock of the method also needs that ttlMs, and on an engine it outlasts no block of 10 s`,
       );
@@ -203,12 +212,16 @@ export class CurrentRuns {
       );
   }
 
-  private isRepeated({ name: key, run, record }: Effect<'run'>, result: RunResult): boolean {
+  private isRepeated(
+    { name: key, run, record }: Effect<'run'>,
+    result: RunResult,
+    blockedMs?: number,
+  ): boolean {
     const known = this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const current = known?.run?.startedAt === run.startedAt ? known : record;
     const plan = this.job.planOf(current, key);
-    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now());
+    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now(), blockedMs);
   }
 
   private reportFailure(effect: Effect<'run'>, error: unknown, isFinal: boolean): void {

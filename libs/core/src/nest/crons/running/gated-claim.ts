@@ -86,8 +86,8 @@ export class GatedClaim {
     this.note = this.current = undefined;
     if (!note && !wasTaken) return undefined;
     return Promise.all([
-      note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.readCurrent(key),
-      wasTaken && !method.timing ? records.readCurrent(pauseKeyOf(method.key)) : undefined,
+      note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.peekCurrent(key),
+      wasTaken && !method.timing ? records.peekCurrent(pauseKeyOf(method.key)) : undefined,
     ]).then(
       ([register, pause]) => {
         if (wasTaken)

@@ -33,7 +33,7 @@ export interface JobParts extends OwnerParts {
     | 'pauseOf'
     | 'peek'
     | 'readable'
-    | 'readCurrent'
+    | 'peekCurrent'
     | 'write'
     | 'change'
     | 'receiveWrites'

@@ -35,8 +35,8 @@ export class JobRun {
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
   isCancelled = false;
-  /** The run was aborted because the event loop was blocked. */
-  wasBlocked = false;
+  /** Set if a late lease, session or lock has aborted the run. It is 0 unless a block of the event loop was the cause. */
+  blockedMs: number | undefined;
   /** The method has returned, and not thrown. */
   hasReturned = false;
   readonly claimedAt: number;
@@ -204,11 +204,14 @@ export class JobRun {
     inCleanContext(() => this.controller.abort(error));
   }
 
-  /** An error of the method's own may say what is to follow, and tells more than the loss of a lock that fails the run anyway. */
+  /**
+   * An error of the method's own may say what is to follow, and tells more than the loss of a lock that fails the run anyway.
+   * A late renewal that the method has not noticed cannot have caused its error.
+   */
   private judgeError(error: unknown): RunOutcome {
     const { lockLoss, controller } = this;
     const isOwn =
-      lockLoss?.result === 'failed'
+      lockLoss?.result === 'failed' || (lockLoss && this.blockedMs !== undefined && !this.hasSeenAbort)
         ? !isAbortOf(controller.signal, error)
         : isUnrecoverable(error) || error instanceof PostponeError;
     return lockLoss && !isOwn ? lockLoss : { result: 'failed', error };

@@ -15,9 +15,11 @@ export class LoopWatch {
 
   constructor(private readonly runtime: Pick<Runtime, 'mono' | 'background'>) {}
 
-  /** Whether a block explains a lease that is late now. */
-  get wasBlocked(): boolean {
-    return this.measureCalm() < LATE.withinMs && this.blockedMs >= LATE.leastMs;
+  /** The milliseconds of the blocks that explain a lease which is late now, or 0. */
+  measureBlock(): number {
+    return this.measureCalm() < LATE.withinMs && this.blockedMs >= LATE.leastMs
+      ? Math.round(this.blockedMs)
+      : 0;
   }
 
   beginRun(): void {

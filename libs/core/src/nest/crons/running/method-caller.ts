@@ -29,6 +29,8 @@ type RunEffect = Extract<SchedulerEffect, { readonly type: 'run' }>;
 
 /** Interval at which a run without a lease checks that its node reaches a quorum, in milliseconds. */
 const QUORUM_CHECK_MS = 100;
+/** Further outages during one tick use attempts, because its runs may cause them. */
+const OUTAGES_MAX = 5;
 
 export class MethodCaller {
   /** Number of the current runs that began without the lease, because the leader did not run the method. */
@@ -88,12 +90,15 @@ export class MethodCaller {
     return perform(0, abortIfLost).finally(() => this.standInRuns--);
   }
 
-  /** A late lease, session or lock uses no attempt, unless the run has blocked its node again while it was alone (C18). */
+  /** A late lease, session or lock uses no attempt, unless the run itself seems to be the cause (C18). */
   private judgeLate(run: JobRun, key: string, claim: CronRun): 'interrupted' | 'moved' {
     if (this.method.rules.guarantee === 'atMostOnce') return 'interrupted';
     const { quarantine } = this.parts;
-    run.wasBlocked = quarantine?.loop.wasBlocked;
-    return run.wasBlocked && claim.blocks && quarantine.isAlone(key) ? 'interrupted' : 'moved';
+    run.blockedMs = quarantine?.loop.measureBlock() ?? 0;
+    const isSuspect = run.blockedMs
+      ? claim.blocks && quarantine.isAlone(key)
+      : (claim.outages ?? 0) >= OUTAGES_MAX;
+    return isSuspect ? 'interrupted' : 'moved';
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
