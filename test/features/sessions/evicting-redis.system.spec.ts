@@ -49,6 +49,8 @@ describeRedis('a Redis of 10 MB with volatile-lru', () => {
     const cache = new ClusterKeyv(store, { ack: 'quorum' });
     await cache.set('page', PAGE);
     expect(await cache.get('page')).toBe(PAGE);
+    for (let at = 0; at < 3_000; at++) await cache.set(`page:${at}`, PAGE);
+    expect(await ask(port, 'SET', 'order', 'x'.repeat(50_000))).toBe('OK');
   });
 
   it.each([
