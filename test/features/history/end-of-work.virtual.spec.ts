@@ -13,6 +13,7 @@ import {
 } from '@nest-cluster/core';
 import { fakeCrons } from '@nest-cluster/testing';
 import { RunKeeper } from '@nest-cluster/core/internal';
+import { RunCatalog } from '../../../libs/core/src/nest/crons/history/run-catalog.js';
 import { aborted, JobStage } from '../jobs/jobs.fixture.js';
 
 const INDEX = ['the index', 'engine', { schedules: 'indexed' }] as const;
@@ -258,6 +259,18 @@ describe.each(SETUPS)('one piece of work on %s', (...setup) => {
     );
     const [count] = await finish(Promise.all([crons.deleteRuns('remind', 'ada'), ...others]));
     expect([count, await tell()]).toEqual([1, []]);
+  });
+
+  it('shares its write with the names that are erased at the same time', async () => {
+    await start(setup);
+    await schedule('n7').then(() => advance(3_000));
+    const change = jest.spyOn(RunCatalog.prototype, 'change');
+    const counts = await finish(
+      Promise.all(Array.from({ length: 100 }, (_, at) => crons.deleteRuns('remind', `n${at}`))),
+    );
+    expect(change.mock.calls.length).toBeLessThan(20);
+    change.mockRestore();
+    expect([counts[7], counts.filter(Boolean).length, await tell()]).toEqual([1, 1, []]);
   });
 
   it('shows the ticks of a pause during which its name was erased', async () => {

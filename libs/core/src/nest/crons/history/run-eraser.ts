@@ -21,10 +21,24 @@ const CHECKED_MAX = 20;
 /** Other nodes store their waiting rows within this time, in milliseconds. */
 const ARRIVAL_MS = 2_000;
 
+interface Erasure {
+  readonly name: string;
+  readonly isJob: boolean;
+  /** Runs that began before this time may still be reported. */
+  before: number | undefined;
+  /** The number of its runs that the catalog had. */
+  count: number;
+}
+
 @Injectable()
 export class RunEraser {
   /** Calls for many names at once would conflict in the catalog, so they take turns. */
   private lastChange: Promise<unknown> = Promise.resolve();
+  /** The calls that wait for their turn share one write for each method. */
+  private readonly waiting = new Map<
+    string,
+    { readonly erasures: Erasure[]; readonly change: Promise<void> }
+  >();
 
   constructor(
     @Inject(RunCatalog) private readonly catalog: RunCatalog,
@@ -45,30 +59,54 @@ export class RunEraser {
     const name = key === method ? idOf(key) : key.slice(method.length + 1);
     if (key === method) await this.checkJob(key);
     const before = key === method ? undefined : await this.stopLateRows(key, name);
-    let count = 0;
-    const erase = (until?: number): Promise<void> =>
-      this.catalog.change(method, (history) => {
-        if (history === undefined) return undefined;
-        count = listRecent(history).filter((run) => run.name === name).length;
-        const rest = withoutRuns(history, (run) => run.name === name);
-        if (key === method) return withGap(rest, this.clock.now());
-        return until === undefined ? rest : withErasure(rest, name, until);
-      });
-    // The calls behind a failed one fail with it, so that their deadlines do not add up.
-    const change = (this.lastChange = this.lastChange.then(() => erase(before)));
+    const erasure: Erasure = { name, isJob: key === method, before, count: 0 };
     try {
-      await change.finally(() => this.lastChange === change && void (this.lastChange = Promise.resolve()));
+      await this.eraseInTurn(method, erasure);
     } catch (error) {
       if (codeOf(error) !== 'CLUSTER_BUSY') throw error;
       // The notes of other nodes keep winning. Once the waiting rows have arrived, a name without rows needs no write.
       await new Promise<void>((resolve) => this.runtime.after(ARRIVAL_MS, resolve));
       await this.search.catchUp();
-      await erase();
+      erasure.before = undefined;
+      await this.eraseNames(method, [erasure]);
     }
     const lanes = RUN_RESULTS.map((result) => laneOf(method, result));
     return (
-      count + (await this.log.deleteAll((log, signal) => log.deleteName(encodeName(name), lanes, signal)))
+      erasure.count +
+      (await this.log.deleteAll((log, signal) => log.deleteName(encodeName(name), lanes, signal)))
     );
+  }
+
+  private eraseInTurn(method: string, erasure: Erasure): Promise<void> {
+    const batch = this.waiting.get(method);
+    batch?.erasures.push(erasure);
+    if (batch) return batch.change;
+    const erasures = [erasure];
+    // The calls behind a failed one fail with it, so that their deadlines do not add up.
+    const change: Promise<void> = this.lastChange
+      .finally(() => this.waiting.delete(method))
+      .then(() => this.eraseNames(method, erasures))
+      .finally(() => {
+        if (this.lastChange === change) this.lastChange = Promise.resolve();
+      });
+    this.waiting.set(method, { erasures, change });
+    return (this.lastChange = change);
+  }
+
+  private eraseNames(method: string, erasures: readonly Erasure[]): Promise<void> {
+    const firstByName = new Map(erasures.toReversed().map((erasure) => [erasure.name, erasure]));
+    return this.catalog.change(method, (history) => {
+      if (history === undefined) return undefined;
+      const runs = listRecent(history);
+      for (const [name, erasure] of firstByName)
+        erasure.count = runs.filter((run) => run.name === name).length;
+      let next = withoutRuns(history, ({ name }) => firstByName.has(name));
+      for (const { name, isJob, before } of erasures) {
+        if (isJob) next = withGap(next, this.clock.now());
+        else if (before !== undefined) next = withErasure(next, name, before);
+      }
+      return next;
+    });
   }
 
   /** Marks a cancelled run. If a node may report a run apart from its record, resolves with the time before which that has begun. */
