@@ -6,6 +6,7 @@ import type { MethodHealth } from './method-health.js';
 
 /** Minimum interval at which the offer follows the health and the waits of this node, in milliseconds. */
 const ANNOUNCE_MS = 500;
+const MINUTE_MS = 60_000;
 
 export class OfferAnnouncer {
   private trouble: Partial<JobOffer> = {};
@@ -16,6 +17,7 @@ export class OfferAnnouncer {
     private readonly placement: Pick<JobPlacement, 'offer'>,
     private readonly health: MethodHealth | undefined,
     private readonly findWaits: (now: number) => Pick<JobOffer, 'waitingSince' | 'waitsForKey' | 'awaitedMs'>,
+    private readonly findGivenUpAt: () => number | undefined,
   ) {}
 
   /** Returns true if the health or a wait has changed, so that the offer must be announced again. */
@@ -26,6 +28,7 @@ export class OfferAnnouncer {
     const all = {
       health: this.health?.current,
       rescued: this.health?.listRescued(),
+      givenUpAt: this.method.timing ? 0 : Math.floor((this.findGivenUpAt() ?? 0) / MINUTE_MS) * MINUTE_MS,
       ...this.findWaits(wall),
     };
     const trouble = Object.fromEntries(Object.entries(all).filter(([, value]) => value));

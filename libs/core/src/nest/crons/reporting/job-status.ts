@@ -227,8 +227,9 @@ export class JobStatus {
       .slice(0, limit);
   }
 
-  findGivenUpAt(method: string): number | undefined {
-    return this.local.all.get(method)?.runs.givenUpAt;
+  findGivenUpAt(method: string): number {
+    const sources = [this.local.all.get(method)?.runs, ...this.placement.offersOf(method)];
+    return Math.max(...sources.map((source) => source?.givenUpAt ?? -Infinity));
   }
 
   countStillFailing(method: string): number {

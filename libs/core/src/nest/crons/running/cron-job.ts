@@ -104,13 +104,19 @@ export class CronJob {
       reportError: (key, error) => this.reportRecordError(key, error),
       runGuarded: (key, act) => this.runGuarded(key, act),
     });
-    this.announcer = new OfferAnnouncer(method, parts.placement, health, (now) => ({
-      waitingSince: this.waiting.findEarliest(now),
-      waitsForKey: now < this.waiting.keyedUntil || undefined,
-      awaitedMs: this.owners.awaitsBlocks
-        ? this.owners.shareWaits(parts.placement.offersOf(method.key))
-        : undefined,
-    }));
+    this.announcer = new OfferAnnouncer(
+      method,
+      parts.placement,
+      health,
+      (now) => ({
+        waitingSince: this.waiting.findEarliest(now),
+        waitsForKey: now < this.waiting.keyedUntil || undefined,
+        awaitedMs: this.owners.awaitsBlocks
+          ? this.owners.shareWaits(parts.placement.offersOf(method.key))
+          : undefined,
+      }),
+      () => this.runs.givenUpAt,
+    );
     this.machine = createScheduler({
       concurrency: method.concurrency,
       turns: this.turns,

@@ -57,7 +57,7 @@ export class CurrentRuns {
   readonly all = new TransientMap<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
   /** Runs on this node by their result, and ticks that this node found missed. */
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
-  /** When a decision of this node last gave up a tick. No event says so if its retry came too late. */
+  /** When this node last gave up a tick. No event says so if its retry came too late. */
   givenUpAt: number | undefined;
   /** Monotonic time at which the event loop was last seen to turn. */
   private awakeAt = 0;
@@ -147,6 +147,7 @@ export class CurrentRuns {
           isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result, blockedMs),
         };
       });
+    if (result === 'failed' && attempt?.isGivenUp) this.givenUpAt = this.parts.runtime.wall();
     this.job.stepRecord(key, { type: 'ended', ...end });
     this.reportEnd(key, attempt);
   }

@@ -1,4 +1,4 @@
-/** A tick may be given up although its last failure has announced a retry. */
+/** The metrics show ticks that are given up without an event on their node. */
 import { Registry } from 'prom-client';
 import { ClusterCrons, OnClusterSchedule } from '@nest-cluster/core';
 import { ClusterMetricsModule } from '@nest-cluster/prometheus';
@@ -34,4 +34,29 @@ it.each([
   await cluster.finish(crons.resumeHandler('charge'));
   await cluster.advance(5_000);
   expect(await scrape()).toContain(`{name="charge/*"} ${value}`);
+});
+
+it('shows on an API process what a worker without metrics has given up, for ten minutes', async () => {
+  const registry = new Registry();
+  let started = 0;
+  cluster = await ClusterTestingModule.start({
+    nodes: ['api@a', 'worker@a'],
+    backend: 'engine',
+    time: 'virtual',
+    module: (node) =>
+      started++ === 0
+        ? { imports: [node, ClusterMetricsModule.forRoot({ registry })] }
+        : { imports: [node], providers: [Charges] },
+  });
+  await cluster.finish(cluster.nodes[0]!.get(ClusterCrons).schedule('charge', { name: 'ada', delay: 0 }));
+  for (const [ms, value] of [
+    [5_000, 0],
+    [40_000, 1],
+    [600_000, 0],
+  ] as const) {
+    await cluster.advance(ms);
+    expect(await cluster.finish(registry.getSingleMetricAsString('cluster_cron_given_up'))).toContain(
+      `{name="charge/*"} ${value}`,
+    );
+  }
 });
