@@ -1,4 +1,5 @@
 /** A run that obeys its signal is safe, and gets its work done (C18, C19). */
+import { once } from 'node:events';
 import {
   ClusterCrons,
   ClusterLocks,
@@ -244,16 +245,52 @@ describe('a lone node', () => {
     expect(stage.ticks).toHaveLength(runs);
   });
 
-  it('reports the error of a method that has not noticed its late lock', async () => {
+  it('repeats waiting runs together after an outage, although other code has hiccups', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await begin(stage.lasting(5_000), 10);
+    for (let round = 0; round < 12; round++) {
+      stage.cluster.engine.isAvailable = round >= 4;
+      await stage.cluster.skip(350).then(() => stage.cluster.advance(1_650));
+    }
+    expect([stage.ticks.length, stage.done.length]).toEqual([20, 10]);
+  });
+
+  it('does not add up short blocks for the threshold', async () => {
+    await stage.startWith(OnClusterSchedule('mail', { threshold: 30_000 }));
+    await begin(aborted);
+    for (let round = 0; round < 120; round++) {
+      stage.cluster.engine.isAvailable = round < 100 || round >= 108;
+      await stage.cluster.skip(600).then(() => stage.cluster.advance(400));
+    }
+    expect(stage.ticks).toHaveLength(2);
+  });
+
+  it('repeats a method whose client turns a combined signal into an error of its own', async () => {
     await stage.startWith(
       OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }),
       WithLock('api', { ttlMs: 1_000 }),
     );
-    await begin(() => sleep(3_000).then(() => Promise.reject(new Error('bad address'))));
+    await begin(({ signal }) =>
+      once(AbortSignal.any([signal]), 'abort').then(() => Promise.reject(new Error('canceled'))),
+    );
     await stage.cluster.skip(1_000);
     await stage.cluster.advance(10_000);
-    expect(await schedules()).toMatchObject([{ history: [{ result: 'failed', error: 'bad address' }] }]);
+    expect(stage.ticks).toHaveLength(2);
   });
+
+  it.each([{ attempts: 1 }, { guarantee: 'atMostOnce' }] as const)(
+    'reports the error of a method with %j that ignores its late lock',
+    async (options) => {
+      await stage.startWith(
+        OnClusterSchedule('mail', { ...options, runOn: 'any' }),
+        WithLock('api', { ttlMs: 1_000 }),
+      );
+      await begin(() => sleep(3_000).then(() => Promise.reject(new Error('bad address'))));
+      await stage.cluster.skip(1_000);
+      await stage.cluster.advance(10_000);
+      expect(await schedules()).toMatchObject([{ history: [{ result: 'failed', error: 'bad address' }] }]);
+    },
+  );
 });
 
 describe('the log', () => {

@@ -39,13 +39,15 @@ export class JobRun {
   blockedMs: number | undefined;
   /** The method has returned, and not thrown. */
   hasReturned = false;
+  /** The method has read the signal of its tick. */
+  hasGivenSignal = false;
   readonly claimedAt: number;
   traceId: string | null = null;
   private calledAt: number | undefined;
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;
   /** A lost lock aborts the signal, but any other abort decides the result. */
-  private lockLoss: RunOutcome | undefined;
+  private lockLoss: (RunOutcome & { readonly isLate: boolean }) | undefined;
   private lockReviews: (() => void)[] | undefined;
   private hasSeenAbort = false;
   private isAbandoned = false;
@@ -184,7 +186,11 @@ export class JobRun {
     const hold: GateControl['hold'] = (review) => {
       (this.lockReviews ??= []).push(review);
       return (error, cause) => {
-        this.lockLoss ??= { result: cause === 'late' ? judgeLate() : LOSS_RESULTS[cause], error };
+        this.lockLoss ??= {
+          result: cause === 'late' ? judgeLate() : LOSS_RESULTS[cause],
+          error,
+          isLate: cause === 'late',
+        };
         this.abortSignal(error);
       };
     };
@@ -206,12 +212,12 @@ export class JobRun {
 
   /**
    * An error of the method's own may say what is to follow, and tells more than the loss of a lock that fails the run anyway.
-   * A late renewal that the method has not noticed cannot have caused its error.
+   * A late renewal cannot have caused the error of a method that takes no signal.
    */
   private judgeError(error: unknown): RunOutcome {
     const { lockLoss, controller } = this;
     const isOwn =
-      lockLoss?.result === 'failed' || (lockLoss && this.blockedMs !== undefined && !this.hasSeenAbort)
+      lockLoss?.result === 'failed' || (lockLoss?.isLate && !this.hasGivenSignal)
         ? !isAbortOf(controller.signal, error)
         : isUnrecoverable(error) || error instanceof PostponeError;
     return lockLoss && !isOwn ? lockLoss : { result: 'failed', error };

@@ -4,7 +4,7 @@ import type { Runtime } from '../../../ports/runtime.js';
 const CHECK_MS = 100;
 /** A longer time between two checks is a block, in milliseconds. */
 const GAP_MS = 300;
-/** Blocks add up while they are at most `withinMs` apart, and can make a lease late if they reach `leastMs`. */
+/** Blocks add up to at most `withinMs`, less the time between them. From `leastMs` on, they explain a late lease for `withinMs`. */
 const LATE = { leastMs: 800, withinMs: 3_000 };
 
 export class LoopWatch {
@@ -12,14 +12,16 @@ export class LoopWatch {
   private checkedAt: number | undefined;
   private blockedAt = -Infinity;
   private blockedMs = 0;
+  /** The longest of the blocks that have added up. */
+  private longestMs = 0;
+  private explainsUntil = -Infinity;
 
   constructor(private readonly runtime: Pick<Runtime, 'mono' | 'background'>) {}
 
-  /** The milliseconds of the blocks that explain a lease which is late now, or 0. */
+  /** The milliseconds of the longest block that explains a lease which is late now, or 0. */
   measureBlock(): number {
-    return this.measureCalm() < LATE.withinMs && this.blockedMs >= LATE.leastMs
-      ? Math.round(this.blockedMs)
-      : 0;
+    this.measureCalm();
+    return this.runtime.mono() < this.explainsUntil ? Math.round(this.longestMs) : 0;
   }
 
   beginRun(): void {
@@ -36,7 +38,10 @@ export class LoopWatch {
     const now = this.runtime.mono();
     const { checkedAt = now } = this;
     if (now - checkedAt > GAP_MS) {
-      this.blockedMs = (checkedAt < this.blockedAt + LATE.withinMs ? this.blockedMs : 0) + now - checkedAt;
+      const leftMs = Math.max(0, this.blockedMs - (checkedAt - this.blockedAt));
+      this.blockedMs = Math.min(leftMs + now - checkedAt, LATE.withinMs);
+      this.longestMs = Math.max(leftMs > 0 ? this.longestMs : 0, now - checkedAt);
+      if (this.blockedMs >= LATE.leastMs) this.explainsUntil = now + LATE.withinMs;
       this.blockedAt = this.checkedAt = now;
     }
     return now - this.blockedAt;

@@ -93,8 +93,12 @@ export class MethodCaller {
   /** A late lease, session or lock uses no attempt, unless the run itself seems to be the cause (C18). */
   private judgeLate(run: JobRun, key: string, claim: CronRun): 'interrupted' | 'moved' {
     if (this.method.rules.guarantee === 'atMostOnce') return 'interrupted';
-    const { quarantine } = this.parts;
-    run.blockedMs = quarantine?.loop.measureBlock() ?? 0;
+    const { quarantine, runtime } = this.parts;
+    // A block from before the run must not count for its threshold.
+    run.blockedMs = Math.min(
+      quarantine?.loop.measureBlock() ?? 0,
+      Math.ceil(runtime.mono() - run.claimedAt) + 1,
+    );
     const isSuspect = run.blockedMs
       ? claim.blocks && quarantine.isAlone(key)
       : (claim.outages ?? 0) >= OUTAGES_MAX;

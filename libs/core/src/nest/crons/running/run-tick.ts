@@ -4,11 +4,14 @@ import type { LeaderWork } from '../../leadership/leader-term.js';
 import { ClusterTick } from '../declaring/tick-and-events.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
 
+type RunWork = LeaderWork & { readonly run: { hasGivenSignal: boolean } };
+
 const WORK = Symbol('work');
 const PLACEHOLDER = new AbortController().signal;
 /** The work makes its signal only when that is read. This is a property of the tick itself, so a copy has the signal too. */
 const LAZY_SIGNAL: PropertyDescriptor = {
-  get(this: { readonly [WORK]: LeaderWork }): AbortSignal {
+  get(this: { readonly [WORK]: RunWork }): AbortSignal {
+    this[WORK].run.hasGivenSignal = true;
     return this[WORK].signal;
   },
   set(this: object, value: unknown): void {
@@ -22,7 +25,7 @@ export function createTick(
   key: string,
   record: CronRecord,
   run: CronRun,
-  work: LeaderWork,
+  work: RunWork,
 ): ClusterTick {
   const { scheduledAt, missed, attempt, isManual } = run;
   const token = Math.max(work.token, record.token ?? 0);
