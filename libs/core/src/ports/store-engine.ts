@@ -60,9 +60,9 @@ export interface StoreEngineMemory {
   readonly bytesMax: number;
   /** What all its data takes, also that of other programs. Leave it out if the system evicts their data to make room. */
   readonly usedBytes?: number | undefined;
-  /** In place of `usedBytes`, for a system that evicts: what it cannot evict, besides the entries of the store. It limits only sessions. */
+  /** In place of `usedBytes`, for a system that evicts: what it cannot evict, besides the entries of the store. */
   readonly lastingBytes?: number | undefined;
-  /** The system would evict, but has nothing to evict now. Then `usedBytes` limits only sessions too. */
+  /** The system would evict, but has nothing to evict now. Then `usedBytes` counts as lasting data. */
   readonly evicts?: boolean | undefined;
 }
 

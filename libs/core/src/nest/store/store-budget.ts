@@ -24,8 +24,8 @@ const ROOM_BYTES_MIN = 1_024;
 const ENGINE_BYTES = 4 / 3;
 /** A session counts for so much more until the next measurement, because an engine also keeps its date, and doubles its tables at once. */
 const SESSION_MARGIN_BYTES = 100;
-/** An engine evicts no entry of a cache, so caches leave it the rest for schedules and the writes of other programs. */
-const BRIM_SHARE = 0.95;
+/** On an engine that evicts, caches and limits always get this part of what lasting data leaves. Schedules need the other part. */
+const REST_SHARE = 0.5;
 /** Caches leave room for so long after a new session has needed it, in milliseconds. */
 const YIELD_MS = 60_000;
 
@@ -105,10 +105,14 @@ export class StoreBudget {
   /** The size of the store up to which this kind may grow. Only the engine can tell whether one more entry fits into it. */
   limitOf(kind: DataKind): number {
     if (kind === 'entry') return this.bytesMax;
-    const limit = this.bytesAt(SHARES[kind], kind === 'session');
-    if (kind !== 'cache') return limit;
-    const yields = this.runtime.mono() < this.cachesYieldUntil;
-    return Math.min(limit, this.bytesAt(yields ? SHARES.throttler : BRIM_SHARE, true));
+    const counted = this.bytesAt(SHARES[kind], true);
+    if (kind === 'session') return counted;
+    const limit = Math.max(
+      counted,
+      Math.min(this.bytesAt(SHARES[kind]), REST_SHARE * this.engineBytesAt(1, true)),
+    );
+    const yields = kind === 'cache' && this.runtime.mono() < this.cachesYieldUntil;
+    return yields ? Math.min(limit, this.bytesAt(SHARES.throttler, true)) : limit;
   }
 
   /**
