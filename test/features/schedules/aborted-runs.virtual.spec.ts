@@ -275,7 +275,7 @@ describe('a lone node', () => {
     );
     await stage.cluster.skip(1_000);
     await stage.cluster.advance(10_000);
-    expect(stage.ticks).toHaveLength(2);
+    expect([stage.ticks.length, logged('before it threw: canceled').length]).toEqual([2, 1]);
   });
 
   it.each([{ attempts: 1 }, { guarantee: 'atMostOnce' }] as const)(
@@ -285,7 +285,11 @@ describe('a lone node', () => {
         OnClusterSchedule('mail', { ...options, runOn: 'any' }),
         WithLock('api', { ttlMs: 1_000 }),
       );
-      await begin(() => sleep(3_000).then(() => Promise.reject(new Error('bad address'))));
+      await begin(async (tick) => {
+        if ('guarantee' in options) tick.signal.throwIfAborted();
+        await sleep(3_000);
+        throw new Error('bad address');
+      });
       await stage.cluster.skip(1_000);
       await stage.cluster.advance(10_000);
       expect(await schedules()).toMatchObject([{ history: [{ result: 'failed', error: 'bad address' }] }]);

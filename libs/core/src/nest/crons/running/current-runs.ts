@@ -127,7 +127,7 @@ export class CurrentRuns {
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
     const blockedMs = result === 'moved' || result === 'interrupted' ? run.blockedMs : undefined;
     if (blockedMs) this.parts.quarantine.holdBacklog(key);
-    if (blockedMs !== undefined || outcome.ignored)
+    if (blockedMs !== undefined || outcome.ignored || outcome.thrown)
       this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, blockedMs));
     const retryAfterMs = error instanceof RateLimitError ? error.retryAfterMs : undefined;
     const end = {
@@ -195,10 +195,14 @@ export class CurrentRuns {
 
   private warnOfAbort(
     effect: Effect<'run'>,
-    { result, ignored }: RunOutcome,
+    { result, ignored, thrown }: RunOutcome,
     blockedMs: number | undefined,
   ): void {
     const job = this.nameRecord(effect.name);
+    if (thrown)
+      this.logger.warn(
+        `the job ${job} counts as interrupted, because its lock was lost before it threw: ${messageOf(thrown)}`,
+      );
     if (result === 'interrupted' && !blockedMs && effect.run.outages)
       this.logger.warn(
         `a lease or lock was late again during the job ${job}, so its abort uses an attempt. Check whether the job overloads the engine, or takes all connections of a pool that it shares with the cluster. If it has a lock with a short ttlMs, raise that`,

@@ -19,6 +19,8 @@ export interface RunOutcome {
   readonly refusal?: Refusal;
   /** The method has seen this abort, and has returned all the same. */
   readonly ignored?: RunOutcome | undefined;
+  /** What the method has thrown after the loss of its lock, if that was not the abort. */
+  readonly thrown?: unknown;
 }
 
 /** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
@@ -216,11 +218,15 @@ export class JobRun {
    */
   private judgeError(error: unknown): RunOutcome {
     const { lockLoss, controller } = this;
+    if (lockLoss === undefined) return { result: 'failed', error };
+    // A combined signal hides that the method has seen the abort. That matters only for a run that would be repeated.
+    const mayHaveObeyed = this.blockedMs === undefined ? this.hasSeenAbort : this.hasGivenSignal;
+    const isAbort = isAbortOf(controller.signal, error);
     const isOwn =
-      lockLoss?.result === 'failed' || (lockLoss?.isLate && !this.hasGivenSignal)
-        ? !isAbortOf(controller.signal, error)
+      lockLoss.result === 'failed' || (lockLoss.isLate && !mayHaveObeyed)
+        ? !isAbort
         : isUnrecoverable(error) || error instanceof PostponeError;
-    return lockLoss && !isOwn ? lockLoss : { result: 'failed', error };
+    return isOwn ? { result: 'failed', error } : { ...lockLoss, thrown: isAbort ? undefined : error };
   }
 
   private confirmClaim(wasTaken = false): Promise<number> | undefined {
