@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { FASTEST_NODE } from '../../support/days.js';
 import { unpackRelease } from '../../support/release.js';
 import { listSpecs } from '../../../scripts/test-tiers.mjs';
 import { hashSpec, PRODUCT } from './twins.js';
@@ -63,7 +64,7 @@ export function runReleasedSpecs(version: string, specs: string): readonly Outco
       '--forceExit',
     ];
     const { error } = spawnSync(
-      process.execPath,
+      FASTEST_NODE,
       [join(root, 'node_modules/jest/bin/jest.js'), ...args, ...own],
       {
         cwd: folder,
