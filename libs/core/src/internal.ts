@@ -159,6 +159,7 @@ export {
 export { checkItem, readList } from './nest/crons/declaring/schedule-list.js';
 export { WaitClock } from './ports/wait-clock.js';
 export { readRunQuery, RUN_CURSOR } from './nest/crons/history/cluster-run.js';
+export { RunCatalog } from './nest/crons/history/run-catalog.js';
 export { RunKeeper } from './nest/crons/history/run-keeper.js';
 export { findCronState, JobStatus } from './nest/crons/reporting/job-status.js';
 export { RunSearch } from './nest/crons/history/run-search.js';

@@ -12,8 +12,7 @@ import {
   type RunQuery,
 } from '@nest-cluster/core';
 import { fakeCrons } from '@nest-cluster/testing';
-import { RunKeeper } from '@nest-cluster/core/internal';
-import { RunCatalog } from '../../../libs/core/src/nest/crons/history/run-catalog.js';
+import { RunCatalog, RunKeeper } from '@nest-cluster/core/internal';
 import { aborted, JobStage } from '../jobs/jobs.fixture.js';
 
 const INDEX = ['the index', 'engine', { schedules: 'indexed' }] as const;

@@ -51,8 +51,8 @@ describeRedis('a Redis of 10 MB with volatile-lru', () => {
     expect(await cache.get('page')).toBe(PAGE);
     for (let at = 0; at < 3_000; at++) await cache.set(`page:${at}`, PAGE);
     expect(await ask(port, 'SET', 'order', 'x'.repeat(50_000))).toBe('OK');
-    // About 2 MB are left, and the other kinds must not fill them either.
-    expect(store.budget.limitOf('throttler')).toBeLessThan(1_000_000);
+    // Counts cannot be evicted, so they must stop before logins do.
+    expect(store.budget.limitOf('throttler')).toBeLessThan(store.budget.limitOf('session'));
   });
 
   it.each([

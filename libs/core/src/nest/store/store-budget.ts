@@ -24,8 +24,8 @@ const ROOM_BYTES_MIN = 1_024;
 const ENGINE_BYTES = 4 / 3;
 /** A session counts for so much more until the next measurement, because an engine also keeps its date, and doubles its tables at once. */
 const SESSION_MARGIN_BYTES = 100;
-/** On an engine that evicts, caches and limits always get this part of what lasting data leaves. Schedules need the other part. */
-const REST_SHARE = 0.5;
+/** The shares at which writes are refused, and not only cached or counted less. */
+const LAST_SHARES = [SHARES.session, SHARES.rate, SHARES.entry];
 /** Caches leave room for so long after a new session has needed it, in milliseconds. */
 const YIELD_MS = 60_000;
 
@@ -107,10 +107,9 @@ export class StoreBudget {
     if (kind === 'entry') return this.bytesMax;
     const counted = this.bytesAt(SHARES[kind], true);
     if (kind === 'session') return counted;
-    const limit = Math.max(
-      counted,
-      Math.min(this.bytesAt(SHARES[kind]), REST_SHARE * this.engineBytesAt(1, true)),
-    );
+    // Lasting data must not switch a kind off on an engine that evicts, and that kind must not stop the next one.
+    const room = LAST_SHARES.map((share) => this.engineBytesAt(share, true)).find((bytes) => bytes > 0);
+    const limit = Math.max(counted, Math.min(this.bytesAt(SHARES[kind]), (room ?? 0) / 2));
     const yields = kind === 'cache' && this.runtime.mono() < this.cachesYieldUntil;
     return yields ? Math.min(limit, this.bytesAt(SHARES.throttler, true)) : limit;
   }
