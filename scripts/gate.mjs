@@ -14,7 +14,7 @@ import { listRuns, listSpecs, NOT_APPLICABLE, writeSeconds } from './test-tiers.
 const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
 const CHECK = 'npm run check';
 /** All seeds follow from the version, so a failure stays until it is mended. `npm run test:long` draws new ones. */
-const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'NEST_CLUSTER', 'SCHEMATHESIS'];
+const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'LEADER', 'SCHEMATHESIS'];
 /** `npm run test:long` runs these campaigns at their full sizes. */
 const SIZES = {
   BUSY_DAY_SECONDS: '60',

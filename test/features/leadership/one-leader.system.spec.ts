@@ -56,7 +56,7 @@ class WatchedCluster {
 }
 
 it(`L1, L3: one leader at a time and growing tokens through ${FAULTS} kills, stops, blocks and restarts`, async () => {
-  const seed = Number(process.env['NEST_CLUSTER_SEED'] ?? Date.now() % 1_000_000);
+  const seed = Number(process.env['LEADER_SEED'] ?? Date.now() % 1_000_000);
   const random = seededRandom(seed);
   const between = (low: number, high: number) => low + Math.floor(random() * (high - low));
   const cluster = new WatchedCluster(await DemoCluster.environment(3, { CLUSTER_LEASE_MS: '800' }));
