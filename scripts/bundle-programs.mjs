@@ -35,6 +35,11 @@ const usualRequire = {
 /** The programs whose nodes also run on an engine. Those whose tests read stacks or measure memory are left out. */
 const NODES =
   'computing deploy election limited loaded locking replica schedules session spread users worker';
+/** A bundle looks for these in its own folder. */
+const WORKERS = [
+  'libs/core/dist/planes/control-plane/nest-cluster-worker.js',
+  'libs/disk/dist/nest-cluster-disk-worker.js',
+];
 /** A node loads only the driver of its own engine. */
 const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
 
@@ -61,19 +66,21 @@ const ownFiles = (checkout) => ({
 
 /** Returns the folder of the bundles. */
 export async function bundlePrograms() {
-  await writeBundles(folder, MISSING, {
+  const support = join(folder, 'support');
+  await writeBundles(folder, MISSING, { entryPoints: ['apps/demo/dist/main.js', ...WORKERS] });
+  await writeBundles(support, MISSING, {
     entryPoints: [
-      'apps/demo/dist/main.js',
-      'libs/core/dist/planes/control-plane/nest-cluster-worker.js',
-      'libs/disk/dist/nest-cluster-disk-worker.js',
+      ...WORKERS,
       ...['bus-node', 'coordination-node', 'disk-node', 'host-node', 'leader-watch', 'store-node'].map(
         (name) => `test/support/${name}.mjs`,
       ),
     ],
   });
+  // A cluster is named after the package around its program. With the name of the demo, a bundle would not meet the nodes of a release.
+  await replaceFile(join(support, 'package.json'), JSON.stringify({ name: 'nest-cluster', type: 'module' }));
   await bundleNodes(
     root,
-    folder,
+    support,
     NODES.split(' ').map((name) => `test/support/${name}-node.mjs`),
   );
   return folder;
@@ -107,11 +114,17 @@ async function writeBundles(outdir, external, options) {
     ...options,
   });
   await mkdir(outdir, { recursive: true });
-  // Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end.
-  for (const { path, contents } of outputFiles.toReversed()) {
-    await writeFile(`${path}.${process.pid}`, contents);
-    await rename(`${path}.${process.pid}`, path);
-  }
+  for (const { path, contents } of outputFiles.toReversed()) await replaceFile(path, contents);
+}
+
+/**
+ * Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end.
+ *
+ * @type {(path: string, contents: string | Uint8Array) => Promise<void>}
+ */
+async function replaceFile(path, contents) {
+  await writeFile(`${path}.${process.pid}`, contents);
+  await rename(`${path}.${process.pid}`, path);
 }
 
 // node scripts/bundle-programs.mjs <program in the folder of a release>

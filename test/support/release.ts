@@ -53,13 +53,14 @@ export function folderOfRelease(version: string): string {
 
 /** Copies a program of this folder to where it imports the packages of the release, and returns its path. */
 export function programOfRelease(version: string, program: string): string {
+  const source = join(__dirname, program);
   const path = join(folderOfRelease(version), basename(program));
   // A process that is starting would read a half-written copy as an empty program, and end.
   const copy = `${path}.${process.pid}`;
-  copyFileSync(join(__dirname, program), copy);
+  copyFileSync(source, copy);
   renameSync(copy, path);
   // The releases of 0.1 load their optional packages in a way that a bundle cannot follow.
-  if (version < '0.2' || programAt(program) === program) return path;
+  if (version < '0.2' || programAt(source) === source) return path;
   execFileSync(process.execPath, [join(root, 'scripts/bundle-programs.mjs'), path], { timeout: BUILD_MS });
   return join(folderOfRelease(version), 'bundle', basename(program));
 }
