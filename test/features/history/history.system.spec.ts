@@ -5,6 +5,7 @@ import { Client } from 'pg';
 import { ClusterCrons, OnClusterSchedule, type ClusterEngine, type ClusterTick } from '@nest-cluster/core';
 import { postgresEngine } from '@nest-cluster/postgres';
 import { redisEngine } from '@nest-cluster/redis';
+import { signalOf } from '../../integration/engines/engine-parts.js';
 import { Scope, works } from '../../integration/engines/nodes.js';
 import {
   describePostgres,
@@ -127,6 +128,11 @@ describePostgres('the history of runs in PostgreSQL', () => {
 });
 
 describeRedis('the history of runs in Redis', () => {
+  async function readShare(port: number): Promise<number> {
+    const key = await ask(port, 'KEYS', '*runs');
+    return Number(await ask(port, 'MEMORY', 'USAGE', key, 'SAMPLES', '0')) / 2 ** 23;
+  }
+
   it.each([
     ['noeviction', ''],
     ['volatile-lru', ' (long)'],
@@ -140,18 +146,48 @@ describeRedis('the history of runs in Redis', () => {
       const begun = Date.now();
       await expectEachRunsOnce('old'.repeat(80), 1_200);
       await expectEachRunsOnce('new', 600);
-      const key = await ask(port, 'KEYS', '*runs');
-      const readShare = async () => Number(await ask(port, 'MEMORY', 'USAGE', key, 'SAMPLES', '0')) / 2 ** 23;
-      expect(await readShare()).toBeGreaterThan(0.2);
+      expect(await readShare(port)).toBeGreaterThan(0.2);
       await ask(port, 'SETRANGE', 'ballast', '5000000', 'x');
       await scope.logged(/the oldest runs were deleted.*raise maxmemory/);
-      expect(Math.abs((await readShare()) - 0.1)).toBeLessThan(0.01);
+      expect(Math.abs((await readShare(port)) - 0.1)).toBeLessThan(0.01);
       const countRuns = async (name: string) => (await crons.listRuns({ name })).runs.length;
       expect(await Promise.all(['first0', 'later', 'new0'].map(countRuns))).toEqual([0, 1, 1]);
       expect((await crons.listRuns()).keptSince).toBeGreaterThan(begun);
       expect((await crons.listRuns({ result: 'cancelled' })).keptSince).toBeLessThan(begun);
     },
   );
+
+  it.each([
+    ['large runs are followed by small ones', (at: number) => (at < 1_340 ? 700 : 100), 0],
+    [
+      'a burst of large runs ends with a few small ones',
+      (at: number) => (at < 1_790 ? 700 : 100),
+      86_400_000,
+    ],
+    [
+      'a burst of small runs ends with a few large ones',
+      (at: number) => (at < 1_790 ? 400 : 900),
+      86_400_000,
+    ],
+  ])('keeps a tenth of the server if %s (S12)', async (_, sizeOf, quietMs) => {
+    const { port } = scope.own(await startRedis('--maxmemory', '8mb'));
+    const engine = scope.own(await redisEngine({ url: `redis://127.0.0.1:${port}` }).connect('shop'));
+    const [log, signal] = [engine.schedules!.runs!, signalOf(scope)];
+    const idAt = (time: number) => String(time).padStart(14, '0').padEnd(32, '0');
+    const rows = Array.from({ length: 1_800 }, (_, at) => ({
+      id: idAt(1e12 + (at === 0 ? -quietMs : at)),
+      lane: 'done',
+      name: `mail${at}`,
+      bytes: new Uint8Array(sizeOf(at)),
+      replaces: false,
+    }));
+    await log.append(rows, signal);
+    await ask(port, 'SETRANGE', 'ballast', '5000000', 'x');
+    const surplus = await log.findSurplus!([['done']], { full: 0.7, calm: 0.6, kept: 0.1 }, signal);
+    const range = { lane: 'done', from: '', before: idAt(surplus.get('done') ?? 0) };
+    await until('the surplus is deleted', async () => (await log.prune([range], signal)) === 0);
+    expect(Math.abs((await readShare(port)) - 0.1)).toBeLessThan(0.01);
+  });
 
   it('leaves the last of the memory to the schedules, and needs no further permission (H1)', async () => {
     const { port } = scope.own(await startRedis());

@@ -7,6 +7,8 @@ import { START } from './scripts.js';
 
 const PERIODS = 8;
 const SAMPLES = 8;
+/** Samples are the latest runs of a period, and may be unlike the others. So a period with over this share of all runs is halved. */
+const PERIOD_SHARE_MAX = 1 / 32;
 /** What Redis takes for the two members of a run besides their texts, and for each byte of those. */
 const RUN_BYTES = 170;
 const TEXT_FACTOR = 1.08;
@@ -30,25 +32,30 @@ local function findLatest(low, high, holds)
   end
   return low
 end
-local function measureLane(name)
+local function measurePeriod(lane, from, before, countMax)
+  local count, chars = countBefore(lane.name, before) - lane.count, 0
+  if count == 0 then return end
+  if count > countMax and before - from > 1 then
+    local middle = math.floor((from + before) / 2)
+    measurePeriod(lane, from, middle, countMax)
+    return measurePeriod(lane, middle, before, countMax)
+  end
+  local samples = listBefore(lane.name, before, math.min(count, ${SAMPLES}))
+  for _, member in ipairs(samples) do
+    local place, run = string.match(member, '^%S+ (%S+) (%S+)$')
+    chars = chars + #member + #(findRun(run, place) or '')
+  end
+  lane[#lane + 1] = { count = count, runBytes = ${RUN_BYTES} + ${TEXT_FACTOR} * chars / #samples }
+  lane.count = lane.count + count
+end
+local function measureLane(name, countMax)
   local latest = listBefore(name, 1e14 - 1, 1)[1]
   if not latest then return nil end
   local ends = 1 + string.gsub(string.sub(latest, #name + 3, #name + 16), '%x', function (digit) return 15 - tonumber(digit, 16) end)
   local begins = findLatest(0, ends, function (time) return countBefore(name, time) == 0 end)
-  local lane, counted = { name = name, begins = begins, ends = ends }, 0
-  for period = 1, ${PERIODS} do
-    local time = math.ceil(begins + (ends - begins) * period / ${PERIODS})
-    local count, chars = countBefore(name, time) - counted, 0
-    if count > 0 then
-      local samples = listBefore(name, time, math.min(count, ${SAMPLES}))
-      for _, member in ipairs(samples) do
-        local place, run = string.match(member, '^%S+ (%S+) (%S+)$')
-        chars = chars + #member + #(findRun(run, place) or '')
-      end
-      lane[#lane + 1] = { count = count, runBytes = ${RUN_BYTES} + ${TEXT_FACTOR} * chars / #samples }
-      counted = counted + count
-    end
-  end
+  local lane = { name = name, begins = begins, ends = ends, count = 0 }
+  local function endOf(period) return math.ceil(begins + (ends - begins) * period / ${PERIODS}) end
+  for period = 1, ${PERIODS} do measurePeriod(lane, endOf(period - 1), endOf(period), countMax) end
   return lane
 end
 local function sumBytesBefore(lanes, time)
@@ -73,13 +80,14 @@ local memory = infoOf('memory')
 local function readField(name) return tonumber(string.match(memory, '\\n' .. name .. ':(%d+)') or 0) end
 local most, used = readField('maxmemory'), readField('used_memory') - readField('mem_not_counted_for_evict')
 if most == 0 or used < most * ARGV[1] then return { '0' } end
-local mark = redis.call('ZCARD', runs) / most
+local members = redis.call('ZCARD', runs)
+local mark = members / most
 if math.abs(mark - ARGV[4]) <= mark * ${CHANGE_SHARE} then return { ARGV[4] } end
 local groups, total = {}, 0
 for at = 5, #ARGV do
   local group = { ends = 0 }
   for name in string.gmatch(ARGV[at], '%S+') do
-    local lane = measureLane(name)
+    local lane = measureLane(name, math.max(${SAMPLES}, members / 2 * ${PERIOD_SHARE_MAX}))
     if lane then group[#group + 1], group.ends = lane, math.max(group.ends, lane.ends) end
   end
   group.bytes = sumBytesBefore(group, group.ends)
