@@ -98,6 +98,29 @@ describe('Links', () => {
     expect(sent).toEqual(['closed', 'closed']);
   });
 
+  describe('with a link that carries nothing (W7)', () => {
+    const node = { ...peer, address: '127.0.0.1:1', dataPort: 2 } as NodeInfo;
+    const up = { type: 'nodeUp', node } as const;
+    const down = { type: 'nodeDown', node, reason: 'failed' } as const;
+    beforeEach(() => jest.useFakeTimers());
+    afterEach(() => jest.useRealTimers());
+
+    it.each([
+      ['closes it if the peer has opened it after its failure', [up, down], true],
+      ['closes it if the peer never became a member', [], true],
+      ['keeps it until it is replaced, if the peer is a member', [up, down, up], false],
+    ])('%s', (_, events, isClosed) => {
+      const { links, transportListener, sent } = setUp();
+      for (const event of events) links.event(event);
+      transportListener.closed(incarnation);
+      transportListener.opened(node);
+      sent.length = 0;
+      jest.advanceTimersByTime(6_000);
+      expect(sent).toEqual([`${LINK_FRAMES.ask}:1`, ...(isClosed ? ['closed'] : [])]);
+      links.end();
+    });
+  });
+
   it('closes the link when the queue of a peer is full', () => {
     const { links, store, sent, rejected, state } = setUp();
     state.backlog = 1e9;

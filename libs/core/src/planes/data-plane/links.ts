@@ -84,6 +84,8 @@ export class Links {
       traffic: () => transport.counters().links,
       ask: (incarnation) => transport.send(incarnation, ASK),
       isDead: (incarnation) => {
+        // A node that counts as down can still open a link. If its host then fails, neither an event nor a new link ends that one.
+        if (!this.dialer.wants(incarnation)) return transport.closeLink(incarnation, 'abort');
         transport.markSuspect?.(incarnation);
         this.dialer.redial(incarnation);
       },

@@ -60,6 +60,10 @@ export class PeerDialer {
     this.check();
   }
 
+  wants(incarnation: Incarnation): boolean {
+    return this.wanted.has(incarnation);
+  }
+
   /** Dials again if the node's address has changed. */
   moved(node: NodeInfo): void {
     const peer = this.wanted.get(node.incarnation);
