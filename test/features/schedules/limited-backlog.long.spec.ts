@@ -33,8 +33,7 @@ beforeEach(() => {
 });
 
 async function start(names: string[], url?: string, program = PROGRAM): Promise<readonly StoreDriver[]> {
-  // The default name comes from the package around a program, which differs between the bundles of two releases.
-  const engine = url && { CLUSTER_NAME: 'shop', CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' };
+  const engine = url && { CLUSTER_ENGINE: url, CLUSTER_SCHEDULES: 'indexed' };
   const nodes = await forkNodes(program, names, { JOURNAL: file, BROKEN: 'broken@127.0.0.1', ...engine });
   for (const node of nodes) scope.defer(() => node.end());
   await green(nodes);
