@@ -29,7 +29,13 @@ const PARTS = {
   operation: `${inFeatures('backup|management|module')}|${EARLY_PARTS.features}`,
   examples: EARLY_PARTS.examples + WITHOUT_SERVERS,
 };
-const RELEASES = { '0.2.0': EARLY_PARTS, '0.3.0': EARLY_PARTS, '0.4.0': EARLY_PARTS, '0.5.0': PARTS };
+const RELEASES = {
+  '0.2.0': EARLY_PARTS,
+  '0.3.0': EARLY_PARTS,
+  '0.4.0': EARLY_PARTS,
+  '0.5.0': PARTS,
+  '0.6.0': PARTS,
+};
 
 describe.each(Object.entries(RELEASES).reverse())('the specs of %s', (release, parts) => {
   const listed = DIFFERENCES.filter(({ releases }) => releases.includes(release)).flatMap(
