@@ -71,7 +71,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Backup', 'operate/backup'],
     ['Troubleshooting', 'operate/troubleshooting'],
     ['Upgrading', 'upgrading'],
-    ['Upgrading from 0.1.0', 'upgrading-from-0.1'],
+    ['Upgrading from older releases', 'upgrading-from-0.1'],
   ],
   Runbooks: [
     ['The engine is down', 'runbooks/engine-outage'],

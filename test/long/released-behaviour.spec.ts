@@ -62,6 +62,6 @@ describe.each(Object.entries(RELEASES).reverse())('the specs of %s', (release, p
 });
 
 it('names each corrected result on the upgrade page', () => {
-  const page = readPages('upgrading').replaceAll(/\s+/g, ' ');
+  const page = readPages('upgrading', 'upgrading-from-0.1').replaceAll(/\s+/g, ' ');
   expect(DIFFERENCES.filter((each) => 'corrected' in each && !page.includes(each.corrected))).toEqual([]);
 });

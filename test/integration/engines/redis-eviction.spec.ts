@@ -101,7 +101,8 @@ describeRedis('records under a volatile policy', () => {
 
   it('gives the expiry back to Redis under another policy, and by the command for a rollback', async () => {
     await write('ada');
-    const [, script = '', key = ''] = /EVAL "(.*)" 1 '(.*)'/.exec(readPages('upgrading')) ?? [];
+    const [, script = '', key = ''] =
+      /EVAL "(.*)" 1 '(.*)'/.exec(readPages('upgrading', 'upgrading-from-0.1')) ?? [];
     await ask(server.port, 'EVAL', script, '1', key);
     expect(await ownTtlOf('ada')).toBeCloseTo(HOUR_MS, -5);
     await write('bob');

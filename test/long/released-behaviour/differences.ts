@@ -5,7 +5,7 @@ export type Difference = {
   readonly tests: readonly RegExp[];
 } & (
   | {
-      /** The test expects a wrong result. These words of `docs/upgrading.md` tell users of the correction. */ readonly corrected: string;
+      /** The test expects a wrong result. These words of an upgrade page tell users of the correction. */ readonly corrected: string;
     }
   | { /** What the test uses that is no public API. */ readonly internal: string }
 );
