@@ -25,9 +25,9 @@ declare module '../../events/handler.decorators.js' {
 
 /**
  * Runs the method on one node, at each instant of a cron expression. It receives a `ClusterTick`. The node is the leader if the leader has
- * the job, and with `@LeaderOnly(name)` the leader of that election. A tick runs exactly once, unless its node fails or is cut off
- * meanwhile. Runs overlap only if one ignores its aborted signal. Expression and options may be functions of the instance, which are called when the
- * application starts. Throws `CLUSTER_OPTIONS_INVALID`.
+ * the job, and with `@LeaderOnly(name)` the leader of that election. By default, a run that a deploy, a crash or an outage interrupts is
+ * repeated, so make the method safe to repeat. Runs overlap only if one ignores its aborted signal. Expression and options may be
+ * functions of the instance, which are called when the application starts. Throws `CLUSTER_OPTIONS_INVALID`.
  */
 export function ClusterCron<Instance>(
   expression: string | ((instance: Instance) => string),

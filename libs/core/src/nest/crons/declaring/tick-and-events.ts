@@ -13,7 +13,10 @@ export class ClusterTick<Data = unknown> {
   constructor(
     /** Name of the job, or of the handler of the schedule. */
     readonly job: string,
-    /** The instant at which the job was due. For a manual run: the time of the request. */
+    /**
+     * The instant at which the job was due. For a manual run, it is the time of the request. If `run()` brings forward a retry, or a
+     * schedule with `at` or `delay`, the tick keeps its own time, which may lie in the future.
+     */
     readonly scheduledAt: number,
     /** Number of missed ticks that this run replaces; 100 stands for 100 or more. */
     readonly missed: number,
@@ -25,7 +28,7 @@ export class ClusterTick<Data = unknown> {
     readonly token: number,
     /**
      * Aborts when this node must give up the run, after `timeoutMs`, and after `cancel()`. If you stop early, throw, because a method
-     * that returns has completed its tick.
+     * that returns has completed its tick. After `timeoutMs`, the run has failed even if it returns.
      */
     readonly signal: AbortSignal,
     schedule?: { readonly name: string; readonly data: Data },
