@@ -66,22 +66,22 @@ const ownFiles = (checkout) => ({
 
 /** Returns the folder of the bundles. */
 export async function bundlePrograms() {
-  const support = join(folder, 'support');
+  const programs = join(folder, 'programs');
   await writeBundles(folder, MISSING, { entryPoints: ['apps/demo/dist/main.js', ...WORKERS] });
-  await writeBundles(support, MISSING, {
+  await writeBundles(programs, MISSING, {
     entryPoints: [
       ...WORKERS,
       ...['bus-node', 'coordination-node', 'disk-node', 'host-node', 'leader-watch', 'store-node'].map(
-        (name) => `test/support/${name}.mjs`,
+        (name) => `test/programs/${name}.mjs`,
       ),
     ],
   });
   // A cluster is named after the package around its program. With the name of the demo, a bundle would not meet the nodes of a release.
-  await replaceFile(join(support, 'package.json'), JSON.stringify({ name: 'nest-cluster', type: 'module' }));
+  await replaceFile(join(programs, 'package.json'), JSON.stringify({ name: 'nest-cluster', type: 'module' }));
   await bundleNodes(
     root,
-    support,
-    NODES.split(' ').map((name) => `test/support/${name}-node.mjs`),
+    programs,
+    NODES.split(' ').map((name) => `test/programs/${name}-node.mjs`),
   );
   return folder;
 }

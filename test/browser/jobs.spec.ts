@@ -16,7 +16,7 @@ describe('the jobs on the page', () => {
 
   beforeAll(async () => {
     const main = join(application, 'main.mjs');
-    writeFileSync(main, `import '${pathToFileURL(join(ROOT, 'test/support/jobs-node.mjs')).href}';`);
+    writeFileSync(main, `import '${pathToFileURL(join(ROOT, 'test/programs/jobs-node.mjs')).href}';`);
     writeFileSync(join(application, 'package.json'), JSON.stringify({ name: 'cinema', version: '1.4.2' }));
     [node] = (await forkNodes(main, ['n1'], { CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN })) as [StoreDriver];
     await green([node]);

@@ -10,7 +10,7 @@ import { DemoNode } from '../support/demo-node.js';
 import { call, fieldOf, keyPath, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until, withRoom } from '../support/until.js';
 
-const MANY_NODES = join(__dirname, '../support/many-nodes.mjs');
+const MANY_NODES = join(__dirname, '../programs/many-nodes.mjs');
 const KEYS = 100_000;
 const REAL_NODES = 50;
 /** Timeout of their start, in milliseconds. One thread starts all of them, which takes over a minute on a busy machine. */

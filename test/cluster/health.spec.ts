@@ -8,7 +8,7 @@ import { DemoNode } from '../support/demo-node.js';
 import { until } from '../support/until.js';
 
 const TOKEN = 'health-token';
-const DRAINING = join(__dirname, '../support/draining-node.mjs');
+const DRAINING = join(__dirname, '../programs/draining-node.mjs');
 
 interface Health {
   readonly code: number;

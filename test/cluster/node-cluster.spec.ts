@@ -5,7 +5,7 @@ import { freePort } from '../support/free-port.js';
 import { linesOf } from '../support/lines.js';
 import { until } from '../support/until.js';
 
-const PROGRAM = join(__dirname, '../support/node-cluster.mjs');
+const PROGRAM = join(__dirname, '../programs/node-cluster.mjs');
 const WORKERS = 3;
 
 interface Seen {

@@ -7,7 +7,7 @@ import { DemoNode } from '../support/demo-node.js';
 import { linesOf } from '../support/lines.js';
 import { until, withRoom } from '../support/until.js';
 
-const SUPPORT = join(__dirname, '../support');
+const PROGRAMS = join(__dirname, '../programs');
 const ORDERS = 200;
 const STARTS = 16;
 
@@ -20,7 +20,7 @@ interface Told {
 
 /** Runs a program and collects its output. */
 function run(program: string, ...args: string[]) {
-  const child: ChildProcess = fork(join(SUPPORT, program), args, {
+  const child: ChildProcess = fork(join(PROGRAMS, program), args, {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
   const told: Told[] = [];

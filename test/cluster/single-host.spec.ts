@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => Promise.all(started.splice(0).map(({ kill }) => kill())));
 
-function start(env: Record<string, string> = {}, program = join(__dirname, '../support', PROGRAM)): Process {
+function start(env: Record<string, string> = {}, program = join(__dirname, '../programs', PROGRAM)): Process {
   const child = fork(program, { silent: true, env: { ...shared, ...env } });
   const log = linesOf(child);
   const ended = once(child, 'exit');

@@ -6,7 +6,7 @@ import { green, StoreDriver } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 
 const HOSTS = [1, 2, 3];
-const PROGRAM = join(__dirname, '../support/coordination-node.mjs');
+const PROGRAM = join(__dirname, '../programs/coordination-node.mjs');
 const ROUNDS = Number(process.env['COORDINATION_ROUNDS'] ?? 2);
 
 interface Held {

@@ -22,7 +22,7 @@ interface History {
   readonly broken: readonly string[];
 }
 
-const GROUP_NODE = join(__dirname, '../support/group-node.mjs');
+const GROUP_NODE = join(__dirname, '../programs/group-node.mjs');
 const HOSTS = [1, 2, 3, 4, 5];
 const EACH = 2_000;
 

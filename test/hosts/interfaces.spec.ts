@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
-const PROGRAM = join(__dirname, '../support/many-interfaces.mjs');
+const PROGRAM = join(__dirname, '../programs/many-interfaces.mjs');
 
 it('gossip works on all of 27 interfaces', () => {
   const output = execFileSync('unshare', ['-n', process.execPath, PROGRAM, '27'], { encoding: 'utf8' });

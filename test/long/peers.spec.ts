@@ -71,7 +71,7 @@ async function install(
     join(cwd, 'package.json'),
     JSON.stringify({ dependencies: { ...own, ...versions }, overrides }),
   );
-  cpSync(join(__dirname, '../support/peers-node.mjs'), join(cwd, 'main.mjs'));
+  cpSync(join(__dirname, '../programs/peers-node.mjs'), join(cwd, 'main.mjs'));
   await execute(
     'npm',
     [

@@ -20,7 +20,7 @@ import { until } from '../support/until.js';
 import { programAt } from '../support/program-at.js';
 
 const PROGRAM = 'users-node.mjs';
-const CURRENT = programAt(join(__dirname, '../support', PROGRAM));
+const CURRENT = programAt(join(__dirname, '../programs', PROGRAM));
 /** Each of these has added a format of sessions or schedules. */
 const RELEASES = listReleases('0.3.0', true);
 const USERS_PER_STEP = 40;

@@ -11,7 +11,7 @@ import { green, StoreDriver } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 import { programAt } from '../support/program-at.js';
 
-const CURRENT = programAt(join(__dirname, '../support/loaded-node.mjs'));
+const CURRENT = programAt(join(__dirname, '../programs/loaded-node.mjs'));
 const secret = randomBytes(32).toString('hex');
 const nodes: StoreDriver[] = [];
 const at = (slot: number): StoreDriver => nodes[slot] as StoreDriver;

@@ -52,7 +52,7 @@ async function order(shop: Shop, route: 'order' | 'count'): Promise<void> {
 
 async function start(env: NodeJS.ProcessEnv): Promise<void> {
   const child = fork(
-    join(__dirname, '../support/shop-node.mjs'),
+    join(__dirname, '../programs/shop-node.mjs'),
     [all.length % 2 === 0 ? 'express' : 'fastify'],
     { silent: true, env: { ...env, CLUSTER_NODE_NAME: `shop-${all.length}` } },
   );

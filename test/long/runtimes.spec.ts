@@ -41,11 +41,15 @@ describe.each([
     const program = join(folder, 'node_modules/.bin', name.toLowerCase());
     const env = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
     // Deno is started by a script, so the whole group is ended.
-    const child = spawn(program, [...args, 'test/support/runtime-nodes.mjs', port, folder, ...certificates], {
-      cwd: ROOT,
-      env,
-      detached: true,
-    });
+    const child = spawn(
+      program,
+      [...args, 'test/programs/runtime-nodes.mjs', port, folder, ...certificates],
+      {
+        cwd: ROOT,
+        env,
+        detached: true,
+      },
+    );
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += String(text)));
     try {

@@ -25,7 +25,7 @@ describePostgres('Sentry', () => {
     const server = scope.own(await PostgresServer.start());
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      [join(__dirname, '../support/sentry-node.mjs'), pathToFileURL(sdk).href, code],
+      [join(__dirname, '../programs/sentry-node.mjs'), pathToFileURL(sdk).href, code],
       {
         env: { CLUSTER_ENGINE: urlOf(server.port) },
         timeout: 60_000,

@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 
-const PROGRAM = join(__dirname, 'control-plane-process.mjs');
+const PROGRAM = join(__dirname, '../programs/control-plane-process.mjs');
 const PLANES = join(__dirname, '../../libs/core/dist/planes/index.js');
 
 export interface Told {

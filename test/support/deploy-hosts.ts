@@ -4,7 +4,7 @@ import type { Hosts } from './deployment.js';
 import type { Lan } from './lan.js';
 import { programAt } from './program-at.js';
 
-export const DEPLOY_NODE = programAt(join(__dirname, 'deploy-node.mjs'));
+export const DEPLOY_NODE = programAt(join(__dirname, '../programs/deploy-node.mjs'));
 
 export function hostsOf(lan: Lan): Hosts {
   return {

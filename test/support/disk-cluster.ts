@@ -12,7 +12,7 @@ import { ProcessDriver } from './process-driver.js';
 import { programAt } from './program-at.js';
 import { until } from './until.js';
 
-export const DISK_NODE = join(__dirname, 'disk-node.mjs');
+export const DISK_NODE = join(__dirname, '../programs/disk-node.mjs');
 
 interface State {
   readonly ready: boolean;

@@ -3,11 +3,11 @@ import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { isAbsolute, join } from 'node:path';
 import { freePort } from './free-port.js';
-import { programAt } from './program-at.js';
+import { programAt, PROGRAMS } from './program-at.js';
 import { StoreDriver } from './store-driver.js';
 
 /**
- * @param program file in this folder, or an absolute path
+ * @param program file in `test/programs`, or an absolute path
  * @param more further environment variables
  */
 export async function forkNodes(
@@ -25,7 +25,7 @@ export async function forkNodes(
     ...more,
   };
   return names.map((name) => {
-    const child = fork(isAbsolute(program) ? program : programAt(join(__dirname, program)), [], {
+    const child = fork(isAbsolute(program) ? program : programAt(join(PROGRAMS, program)), [], {
       silent: true,
       env: { ...env, CLUSTER_NODE_NAME: name },
     });

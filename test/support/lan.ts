@@ -11,7 +11,7 @@ import { linesOf } from './lines.js';
 import { programAt } from './program-at.js';
 import { until } from './until.js';
 
-const PROGRAM = programAt(join(__dirname, 'host-node.mjs'));
+const PROGRAM = programAt(join(__dirname, '../programs/host-node.mjs'));
 /** Lengths of the IP and TCP headers, in bytes. TCP counts its length in words of four bytes. */
 const IP_HEADER_BYTES = 20;
 const TCP_HEADER_WORDS = [5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15] as const;

@@ -10,7 +10,7 @@ import { StoreDriver } from './store-driver.js';
 import { until } from './until.js';
 import { programAt } from './program-at.js';
 
-export const CURRENT = programAt(join(__dirname, 'loaded-node.mjs'));
+export const CURRENT = programAt(join(__dirname, '../programs/loaded-node.mjs'));
 
 interface Span {
   readonly token: number;

@@ -11,7 +11,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { programAt } from './program-at.js';
+import { programAt, PROGRAMS } from './program-at.js';
 
 const root = join(__dirname, '../..');
 const BUILD_MS = 300_000;
@@ -51,9 +51,9 @@ export function folderOfRelease(version: string): string {
   return folder;
 }
 
-/** Copies a program of this folder to where it imports the packages of the release, and returns its path. */
+/** Copies a program of `test/programs` to where it imports the packages of the release, and returns its path. */
 export function programOfRelease(version: string, program: string): string {
-  const source = join(__dirname, program);
+  const source = join(PROGRAMS, program);
   const path = join(folderOfRelease(version), basename(program));
   // A process that is starting would read a half-written copy as an empty program, and end.
   const copy = `${path}.${process.pid}`;

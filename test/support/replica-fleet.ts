@@ -12,7 +12,7 @@ import { ProcessDriver } from './process-driver.js';
 import { PATIENCE_MS, until } from './until.js';
 import { programAt } from './program-at.js';
 
-const PROGRAM = programAt(join(__dirname, 'replica-node.mjs'));
+const PROGRAM = programAt(join(__dirname, '../programs/replica-node.mjs'));
 const ISOLATED = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-'];
 /** Asking more often would be the main load. */
 const ASK_MS = 200;

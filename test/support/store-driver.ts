@@ -5,7 +5,7 @@ import { ProcessDriver } from './process-driver.js';
 import { programAt } from './program-at.js';
 import { until } from './until.js';
 
-export const STORE_NODE = programAt(join(__dirname, 'store-node.mjs'));
+export const STORE_NODE = programAt(join(__dirname, '../programs/store-node.mjs'));
 
 export interface StoreState {
   readonly self: string;

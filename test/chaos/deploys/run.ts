@@ -62,7 +62,7 @@ async function play(platform: Platform, name: string, act: Act): Promise<void> {
 }
 
 function hostsOf(network: Network, root: string): Hosts {
-  const program = join(root, 'test/support/deploy-node.mjs');
+  const program = join(root, 'test/programs/deploy-node.mjs');
   return {
     addressOf: (host) => network.addressOf(host),
     start: (host, name, env) =>

@@ -12,7 +12,7 @@ import { programAt } from '../../support/program-at.js';
 import { until } from '../../support/until.js';
 
 const FAULTS = 50;
-const PROGRAM = programAt(join(__dirname, '../../support/leader-watch.mjs'));
+const PROGRAM = programAt(join(__dirname, '../../programs/leader-watch.mjs'));
 
 interface Reign {
   readonly file: string;

@@ -25,7 +25,7 @@ for (const engine of ENGINES.filter(({ name }) => /Redis|PostgreSQL/.test(name))
     it('never gives a lock or a slot to an old and a new node at once', async () => {
       const [released, current] = [
         programOfRelease('0.2.0', PROGRAM),
-        join(__dirname, '../../support', PROGRAM),
+        join(__dirname, '../../programs', PROGRAM),
       ];
       const env = { ...process.env, CLUSTER_ENGINE: engine.urlAt(scope.own(await engine.start()).port) };
       const start = (program: string): ProcessDriver => {

@@ -27,7 +27,7 @@ interface Published {
   readonly dropped: number;
 }
 
-const BUS_NODE = programAt(join(__dirname, '../../support/bus-node.mjs'));
+const BUS_NODE = programAt(join(__dirname, '../../programs/bus-node.mjs'));
 const NAMES = ['a@bus', 'b@bus', 'c@bus'] as const;
 /** Measurements with and without load take turns of this length. */
 const SLICE_MS = 250;

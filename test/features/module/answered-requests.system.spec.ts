@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 it('keeps no answered request until a full garbage collection', async () => {
-  const program = join(__dirname, '../../support/promoted-node.mjs');
+  const program = join(__dirname, '../../programs/promoted-node.mjs');
   const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', program], {
     env: {},
     timeout: 60_000,

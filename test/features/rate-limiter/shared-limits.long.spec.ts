@@ -20,7 +20,7 @@ interface Counts {
 }
 
 function startProcess(program: string, env: Record<string, string> = {}): ProcessDriver {
-  const driver = new ProcessDriver(fork(join(__dirname, '../../support', program), { env }));
+  const driver = new ProcessDriver(fork(join(__dirname, '../../programs', program), { env }));
   scope.defer(() => driver.end());
   return driver;
 }

@@ -50,7 +50,7 @@ describePostgres('a schedule in a transaction', () => {
       await execute(port, `alter database postgres set default_transaction_isolation = '${level}'`);
       const { stdout } = await run(
         process.execPath,
-        [join(__dirname, '../../support/transactions-node.mjs')],
+        [join(__dirname, '../../programs/transactions-node.mjs')],
         {
           env: {
             PATH,

@@ -10,7 +10,7 @@ import { programOfRelease } from '../../support/release.js';
 import { until } from '../../support/until.js';
 import { programAt } from '../../support/program-at.js';
 
-const CURRENT = programAt(join(__dirname, '../../support/session-node.mjs'));
+const CURRENT = programAt(join(__dirname, '../../programs/session-node.mjs'));
 const SESSIONS = 200_000;
 const RATE = { limit: 20, intervalMs: 1_000 };
 const TEST_MS = 280_000;

@@ -209,7 +209,7 @@ describeRedis('Redis in operation', () => {
     ];
     const proxy = scope.own(await ServiceAddress.start(second.port));
     const node = fork(
-      join(__dirname, '../../support/sentinel-node.mjs'),
+      join(__dirname, '../../programs/sentinel-node.mjs'),
       [first.port, proxy.port].map(String),
       { env: {}, silent: true },
     );

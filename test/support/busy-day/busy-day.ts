@@ -18,7 +18,7 @@ import {
   type Round,
 } from './day.js';
 
-const PROGRAM = join(__dirname, 'busy-node.mjs');
+const PROGRAM = join(__dirname, '../../programs/busy-node.mjs');
 /** The rounds take turns in these latencies of the engine. Each has a rush on one node. A backlog only grows while a latency lasts. */
 const LATENCIES_MS = (process.env['BUSY_DAY_LATENCIES_MS'] ?? '2,30,30,30,30,30,2,2').split(',').map(Number);
 export const ROUND_MS = 7_500;
