@@ -40,14 +40,6 @@ export interface NodeInfo {
   readonly protocol?: number;
 }
 
-/** The leader, as membership reports it. */
-export interface KnownLeader {
-  /** Undefined without a known leader. */
-  readonly node: Incarnation | undefined;
-  /** Fencing token of its term; 0 without a leader. */
-  readonly token: number;
-}
-
 /** Status of a member. `degraded`: up, but its application makes no progress. */
 export type NodeStatus = 'up' | 'degraded' | 'suspect' | 'down' | 'left';
 
@@ -96,12 +88,4 @@ export function isUp({ status }: { readonly status: NodeStatus }): boolean {
 /** True if the node is known to speak this version of the wire protocol. */
 export function speaks({ protocol }: NodeInfo, version: number): boolean {
   return protocol !== undefined && protocol >= version;
-}
-
-/** True if all live members are known to speak this version. An older node may still join, or return from a partition. */
-export function allSpeak(
-  members: readonly { readonly node: NodeInfo; readonly status: NodeStatus }[],
-  version: number,
-): boolean {
-  return members.every((member) => !isUp(member) || speaks(member.node, version));
 }
