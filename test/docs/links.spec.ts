@@ -8,7 +8,7 @@ const ROOT = join(__dirname, '../..');
 const SECTIONS = readdirSync(join(ROOT, 'docs'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !['api', 'node_modules'].includes(entry.name))
   .map(({ name }) => `docs/${name}`);
-const FOLDERS = ['docs', ...SECTIONS, 'deploy', 'apps/examples', ''];
+const FOLDERS = ['docs', ...SECTIONS, 'deploy', 'apps/examples', 'test', ''];
 const pages = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((file) => file.endsWith('.md'))
@@ -96,4 +96,13 @@ it('the architecture lists each folder of the protocol', () => {
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name);
   expect(folders.filter((name) => !tree.includes(`\n    ${name}/ `))).toEqual([]);
+});
+
+it.each(['CONTRIBUTING.md', 'test/README.md'])('%s names files and folders that exist', (page) => {
+  const named = Array.from(
+    textOf(page).matchAll(/`((?:libs|scripts|test)\/[\w./-]+)`/g),
+    ([, path = '']) => path,
+  );
+  expect(named.length).toBeGreaterThan(10);
+  expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
