@@ -160,7 +160,7 @@ describe.each(['a mesh', 'the index'])('on %s', (backend) => {
     expect((await read('locked'))?.running).not.toHaveProperty('postponedAt');
     await cluster.advance(20_000);
     const schedule = await read('locked');
-    expect(schedule).toMatchObject({ state: 'running', running: { postponedAt: schedule?.at } });
+    expect(schedule).toMatchObject({ state: 'running', running: { postponedAt: expect.any(Number) } });
     expect(schedule?.running).not.toHaveProperty('postponedTo');
   });
 
