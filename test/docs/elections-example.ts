@@ -1,23 +1,25 @@
 import { Injectable } from '@nestjs/common';
 import { Cron } from '@nestjs/schedule';
-import { ClusterLeadership, ElectionAcquiredEvent, LeaderOnly, OnElectionAcquired } from '@nest-cluster/core';
+import { ClusterLeadership, LeaderOnly, OnElectionAcquired } from '@nest-cluster/core';
+import { Ledger } from './services.js';
 
 @Injectable()
 export class Reports {
-  readonly done: string[] = [];
-
-  constructor(private readonly leadership: ClusterLeadership) {}
+  constructor(
+    private readonly leadership: ClusterLeadership,
+    private readonly ledger: Ledger,
+  ) {}
 
   // Runs on the leader of `reports`, which may be another node than the leader of `billing`.
   @Cron('0 4 * * *')
   @LeaderOnly('reports')
   async nightly(): Promise<void> {
     const { signal, token } = this.leadership.election('reports');
-    if (!signal.aborted) this.done.push(`report ${token}`);
+    if (!signal.aborted) await this.ledger.writeReport(token);
   }
 
   @OnElectionAcquired('reports')
-  acquired({ election }: ElectionAcquiredEvent): void {
-    this.done.push(`leads ${election}`);
+  async prepare(): Promise<void> {
+    await this.ledger.warmUp();
   }
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Reports } from './elections-example.js';
+import { Ledger } from './services.js';
 
 it('contains code that is compiled here', () => {
   const page = readFileSync(join(__dirname, '../../docs/guides/elections.md'), 'utf8');
@@ -11,18 +12,17 @@ it('contains code that is compiled here', () => {
 });
 
 it('shows a job that runs on the leader of its election', async () => {
+  const ledger = { warmUp: jest.fn(), writeReport: jest.fn() };
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (node) => ({ imports: [node], providers: [Reports] }),
+    module: (node) => ({ imports: [node], providers: [Reports, { provide: Ledger, useValue: ledger }] }),
   });
   try {
     const reports = cluster.nodes.map((node) => node.get(Reports));
-    await cluster.eventually('one node leads', () => reports.some(({ done }) => done.length > 0));
+    await cluster.eventually('one node leads', () => ledger.warmUp.mock.calls.length > 0);
     await Promise.all(reports.map((report) => report.nightly()));
-    expect(reports.flatMap(({ done }) => done)).toEqual([
-      'leads reports',
-      expect.stringMatching(/^report \d+$/),
-    ]);
+    expect(ledger.warmUp).toHaveBeenCalledTimes(1);
+    expect(ledger.writeReport.mock.calls).toEqual([[expect.any(Number)]]);
   } finally {
     await cluster.close();
   }

@@ -1,14 +1,16 @@
 import { Injectable } from '@nestjs/common';
 import { Cluster, NodeDownEvent, OnNodeDown } from '@nest-cluster/core';
+import { Pager } from './services.js';
 
 @Injectable()
 export class Alerts {
-  readonly sent: string[] = [];
-
-  constructor(private readonly cluster: Cluster) {}
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly pager: Pager,
+  ) {}
 
   @OnNodeDown()
-  nodeDown({ node, reason }: NodeDownEvent): void {
-    this.sent.push(`${node.name} ${reason}: ${this.cluster.size.current} nodes are up`);
+  async nodeDown({ node, reason }: NodeDownEvent): Promise<void> {
+    await this.pager.alert(`${node.name} ${reason}: ${this.cluster.size.current} nodes are up`);
   }
 }

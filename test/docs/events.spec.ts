@@ -7,6 +7,7 @@ import * as core from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Alerts } from './events-example.js';
 import { readPages } from './pages.js';
+import { Pager } from './services.js';
 
 const page = readPages('guides/events', 'reference/events');
 
@@ -16,16 +17,19 @@ it('contains an example that is compiled here', () => {
 });
 
 it('shows a handler that reports a node that left', async () => {
+  const alert = jest.fn();
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (node) => ({ imports: [node], providers: [Alerts] }),
+    module: (node, name) => ({
+      imports: [node],
+      providers: [Alerts, { provide: Pager, useValue: { alert: name === 'node-1' ? alert : jest.fn() } }],
+    }),
   });
   try {
-    const [first, last] = [cluster.node('node-1'), cluster.node('node-3')];
-    await last.stop();
-    const { sent } = first.get(Alerts);
-    await cluster.eventually('the alert was sent', () => sent.length > 0);
-    expect(sent).toEqual(['node-3 left: 2 nodes are up']);
+    await cluster.node('node-3').stop();
+    const { calls } = alert.mock;
+    await cluster.eventually('the alert was sent', () => calls.length > 0);
+    expect(calls).toEqual([['node-3 left: 2 nodes are up']]);
   } finally {
     await cluster.close();
   }

@@ -1,5 +1,5 @@
 /** The short examples of the guides and of the migration page do what their pages say. */
-import type { Type } from '@nestjs/common';
+import type { Provider, Type } from '@nestjs/common';
 import { CronExpression } from '@nestjs/schedule';
 import { ClusterCrons, ClusterLocks } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
@@ -13,22 +13,41 @@ import { Newsletter } from './printed/job-disabled.js';
 import { ExchangeRates } from './printed/job-renamed.js';
 import { Rates } from './printed/job-retries.js';
 import { Syncs } from './printed/registry-after.js';
+import { AuditLog, Bank, Mailer, Pager, Shops, Uptime } from './services.js';
 
 let cluster: ClusterTestingModule;
 let deployed: Type;
+/** Each example calls one method of its service. A call is noted with the name of its node. */
+let calls: { node: string; text: unknown }[];
+
+function mockServices(node: string): Provider[] {
+  const note = async (text?: unknown): Promise<void> => void calls.push({ node, text });
+  return [
+    { provide: AuditLog, useValue: { write: note } },
+    { provide: Bank, useValue: { downloadRates: note } },
+    { provide: Mailer, useValue: { send: note } },
+    { provide: Pager, useValue: { alert: note } },
+    { provide: Shops, useValue: { sync: note, removeOldCarts: note } },
+    { provide: Uptime, useValue: { ping: note } },
+  ];
+}
 
 async function startNodes(provider: Type): Promise<void> {
   deployed = provider;
+  calls = [];
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     backend: 'engine',
     now: '2030-06-03T05:59:58Z',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [deployed] }),
+    module: (clusterModule, name) => ({
+      imports: [clusterModule],
+      providers: [deployed, ...mockServices(name)],
+    }),
   });
 }
 
-const countRuns = (provider: Type<{ runs: number }>): number =>
-  cluster.nodes.reduce((sum, node) => sum + node.get(provider).runs, 0);
+const listTexts = (node?: string): unknown[] =>
+  calls.filter((call) => call.node === (node ?? call.node)).map(({ text }) => text);
 
 afterEach(async () => {
   await cluster.close();
@@ -42,9 +61,7 @@ it.each([
   jest.spyOn(globalThis, 'fetch').mockResolvedValue(new Response(null, { status }));
   await startNodes(Rates);
   await cluster.advance(15_000);
-  expect(cluster.nodes.flatMap((node) => node.get(Rates).alerts)).toEqual([
-    `no rates after attempt ${attempts}`,
-  ]);
+  expect(listTexts()).toEqual([`no rates after attempt ${attempts}`]);
 });
 
 it('a renamed job keeps its pause', async () => {
@@ -63,9 +80,9 @@ it('a job for any node goes on before a lost leader is replaced', async () => {
   await cluster.advance(500);
   const others = cluster.nodes.filter((node) => node !== cluster.leader).map(({ name }) => name);
   cluster.split([cluster.leader?.name ?? ''], others);
-  const before = countRuns(Heartbeat);
+  const before = calls.length;
   await cluster.advance(3_000);
-  expect(countRuns(Heartbeat) - before).toBe(3);
+  expect(calls.length - before).toBe(3);
 });
 
 it.each([
@@ -75,7 +92,7 @@ it.each([
   jest.replaceProperty(process, 'env', { ...process.env, NEWSLETTER });
   await startNodes(Newsletter);
   await cluster.advance(5_000);
-  expect(countRuns(Newsletter)).toBe(runs);
+  expect(calls).toHaveLength(runs);
 });
 
 it('a forwarded call of any node runs on the leader', async () => {
@@ -104,13 +121,13 @@ it('each node hears of the changes of a flag', async () => {
   await store.delete('flag:dark');
   await cluster.advance(1_000);
   for (const node of cluster.nodes)
-    expect(node.get(FlagChanges).lines).toEqual(['flag:dark is true', 'flag:dark is gone']);
+    expect(listTexts(node.name)).toEqual(['flag:dark is true', 'flag:dark is gone']);
 });
 
 it('each CronExpression is next due when it is with @Cron()', async () => {
   await startNodes(Cleanup);
   await cluster.advance(4_500);
-  expect(countRuns(Cleanup)).toBe(1);
+  expect(calls).toHaveLength(1);
   const crons = cluster.node('node-1').get(ClusterCrons);
   const expected: Record<string, number> = {};
   for (const [name, cron] of Object.entries(CronExpression)) {
@@ -127,5 +144,5 @@ it('one node removes the dynamic job that another has added', async () => {
   await cluster.advance(15_000);
   await cluster.node('node-2').get(Syncs).remove('tea');
   await cluster.advance(15_000);
-  expect(cluster.nodes.flatMap((node) => node.get(Syncs).synced)).toEqual(['tea', 'tea']);
+  expect(listTexts()).toEqual(['tea', 'tea']);
 });

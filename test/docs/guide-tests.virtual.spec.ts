@@ -13,6 +13,7 @@ import { Prices } from './messages-example.js';
 import { Migrations } from './migrations-example.js';
 import { Feed } from './poller-example.js';
 import { Reservations } from './schedules-example.js';
+import { AuditLog, Exchange, Inventory, Ledger, Mailer, Pager } from './services.js';
 import { Wallets } from './wallets-example.js';
 import { Signups, WelcomeMails } from './workers-example.js';
 
@@ -39,33 +40,42 @@ it('gives a seat to one guest', async () => {
 });
 
 it('releases a seat that was not paid', async () => {
+  const release = jest.fn();
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Reservations] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [Reservations, { provide: Inventory, useValue: { release } }],
+    }),
   });
   await cluster.node('node-1').get(Reservations).hold('12');
   await cluster.skip(15 * 60_000);
-  const released = () => cluster.nodes.flatMap((node) => node.get(Reservations).released);
-  await cluster.eventually('the seat is released', () => released().length > 0);
-  expect(released()).toEqual(['12']);
+  await cluster.eventually('the seat is released', () => release.mock.calls.length > 0);
+  expect(release.mock.calls).toEqual([['12']]);
 });
 
 it('moves the feed to the next leader', async () => {
+  const [connect, disconnect] = [jest.fn(), jest.fn()];
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Feed] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [Feed, { provide: Exchange, useValue: { connect, disconnect } }],
+    }),
   });
-  const first = cluster.leader?.get(Feed);
-  expect(first?.isConnected).toBe(true);
+  expect(connect).toHaveBeenCalledTimes(1);
   await cluster.leader?.stop();
-  await cluster.eventually('the next leader is connected', () => cluster.leader?.get(Feed).isConnected);
-  expect(first?.isConnected).toBe(false);
+  await cluster.eventually('the next leader connects', () => connect.mock.calls.length === 2);
+  expect(disconnect).toHaveBeenCalledTimes(1);
 });
 
 it('elects one leader for the reports', async () => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Reports] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [Reports, { provide: Ledger, useValue: { warmUp: jest.fn() } }],
+    }),
   });
   const leaders = () => cluster.nodes.filter((node) => node.leadership.election('reports').isLeader());
   await cluster.eventually('a node leads', () => leaders().length > 0);
@@ -96,42 +106,50 @@ it('changes the price on all nodes', async () => {
 });
 
 it('reports a node that is cut off', async () => {
+  const alert = jest.fn();
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Alerts] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [Alerts, { provide: Pager, useValue: { alert } }],
+    }),
   });
   cluster.split(['node-1', 'node-2'], ['node-3']);
-  const { sent } = cluster.node('node-1').get(Alerts);
-  await cluster.eventually('the alert is sent', () => sent.length > 0);
-  expect(sent).toEqual(['node-3 failed: 2 nodes are up']);
+  await cluster.eventually('the alert is sent', () =>
+    alert.mock.calls.flat().includes('node-3 failed: 2 nodes are up'),
+  );
 });
 
 it('passes the tenant to the other nodes', async () => {
+  const write = jest.fn();
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Orders] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [Orders, { provide: AuditLog, useValue: { write } }],
+    }),
   });
   tenants.run('acme', () => cluster.node('node-1').get(Orders).place('42'));
-  const { audited } = cluster.node('node-2').get(Orders);
-  await cluster.eventually('the order is audited', () => audited.length > 0);
-  expect(audited).toEqual(['acme/42']);
+  await cluster.eventually('all nodes have audited it', () => write.mock.calls.length === 3);
+  expect(write.mock.calls.flat()).toEqual(['acme/42', 'acme/42', 'acme/42']);
 });
 
 it('sends the mail on the worker', async () => {
+  const send = jest.fn();
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     nodes: ['api-1', 'api-2', 'worker'],
     module: (clusterModule, name) => ({
       imports: [clusterModule],
-      providers: [name === 'worker' ? WelcomeMails : Signups],
+      providers: [name === 'worker' ? WelcomeMails : Signups, { provide: Mailer, useValue: { send } }],
     }),
   });
   await cluster
     .node('api-1')
     .get(Signups)
     .welcome('ada', cluster.now + 1_000);
-  const { sent } = cluster.node('worker').get(WelcomeMails);
-  await cluster.eventually('the mail is sent', () => sent.includes('ada'));
+  await cluster.eventually('the mail is sent', () => send.mock.calls.length > 0);
+  expect(send).toHaveBeenCalledWith('ada', 'Welcome');
 });
 
 it('migrates on one node at a time', async () => {

@@ -1,5 +1,5 @@
 /** The examples of limits, of the history and of the move from Bull do what their pages say. */
-import type { Type } from '@nestjs/common';
+import type { Provider, Type } from '@nestjs/common';
 import { ClusterCrons, ClusterLocks, ClusterRateLimiter } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Receipts } from './printed/bull-after.js';
@@ -8,11 +8,13 @@ import { Contacts } from './printed/limited-handler.js';
 import { Invitations, Mailer } from './printed/limited-service.js';
 import { Audit } from './printed/run-ended.js';
 import { Reminders } from './printed/run-history.js';
+import { Exports } from './printed/tenant-turns.js';
+import { AuditLog, Files, SearchIndex, Smtp } from './services.js';
 
 let cluster: ClusterTestingModule;
-const get = <Provider>(type: Type<Provider>): Provider => cluster.node('a').get(type);
+const get = <Instance>(type: Type<Instance>): Instance => cluster.node('a').get(type);
 
-async function startNode(...providers: Type[]): Promise<ClusterCrons> {
+async function startNode(...providers: Provider[]): Promise<ClusterCrons> {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     backend: 'engine',
@@ -41,32 +43,52 @@ it('a limited handler spreads its calls', async () => {
   expect(Math.max(...times) - Math.min(...times)).toBeGreaterThanOrEqual(300);
 });
 
+it('a tenant with a backlog takes two slots, and another tenant does not wait for it', async () => {
+  const begun: string[] = [];
+  const ends: (() => void)[] = [];
+  const files = { export: (name: string) => new Promise<void>((end) => (begun.push(name), ends.push(end))) };
+  const crons = await startNode(Exports, { provide: Files, useValue: files });
+  const schedules = ['a1', 'a2', 'a3', 'a4', 'b1'].map((name) => ({
+    name,
+    delay: 0,
+    data: { tenant: name[0] },
+  }));
+  await cluster.finish(crons.scheduleMany('export', schedules));
+  await cluster.advance(10_000);
+  expect(begun.map((name) => name.charAt(0)).sort()).toEqual(['a', 'a', 'b']);
+  await cluster.finish(crons.pauseHandler('export'));
+  for (const end of ends) end();
+});
+
 it('a run that is cancelled while its service waits sends no mail', async () => {
-  const crons = await startNode(Invitations, Mailer);
+  const send = jest.fn();
+  const crons = await startNode(Invitations, Mailer, { provide: Smtp, useValue: { send } });
   await cluster.finish(get(ClusterRateLimiter).pause('mail', '10s'));
   for (const name of ['ada', 'bob']) await cluster.finish(crons.schedule('invite', { name, delay: 0 }));
   await cluster.advance(3_000);
   expect(await cluster.finish(crons.cancel('invite', 'ada'))).toBe('running');
   await cluster.advance(15_000);
-  expect(get(Mailer).sent).toEqual(['bob']);
+  expect(send.mock.calls).toEqual([['bob']]);
 });
 
 it('a job waits for its lock for longer than other calls do', async () => {
-  const crons = await startNode(Catalogue);
+  const rebuild = jest.fn();
+  const crons = await startNode(Catalogue, { provide: SearchIndex, useValue: { rebuild } });
   const lock = await cluster.finish(get(ClusterLocks).acquire('import'));
   await cluster.finish(crons.run('reindex'));
   await cluster.advance(45_000);
-  expect(get(Catalogue).runs).toBe(0);
+  expect(rebuild).not.toHaveBeenCalled();
   await lock?.release();
-  await cluster.eventually('the job has run', () => get(Catalogue).runs === 1);
+  await cluster.eventually('the job has run', () => rebuild.mock.calls.length === 1);
 });
 
 it('a run is reported, found and erased', async () => {
   jest.spyOn(console, 'log').mockImplementation(() => undefined);
-  const crons = await startNode(Reminders, Audit);
+  const write = jest.fn();
+  const crons = await startNode(Reminders, Audit, { provide: AuditLog, useValue: { write } });
   await cluster.finish(crons.schedule('remind', { name: 'ada', delay: 0 }));
   await cluster.advance(3_000);
-  expect(get(Audit).lines).toEqual(['ada: attempt 1 is done']);
+  expect(write.mock.calls).toEqual([['ada: attempt 1 is done']]);
   expect(await cluster.finish(get(Reminders).findLastReminder('ada'))).toBeDefined();
   await cluster.finish(get(Reminders).forgetUser('ada'));
   expect(await cluster.finish(get(Reminders).findLastReminder('ada'))).toBeUndefined();

@@ -1,30 +1,32 @@
 import { Injectable } from '@nestjs/common';
 import { Cron } from '@nestjs/schedule';
 import { ClusterLeadership, LeaderOnly } from '@nest-cluster/core';
+import { Ledger } from './services.js';
 
 @Injectable()
 export class Billing {
-  readonly done: string[] = [];
-
-  constructor(private readonly leadership: ClusterLeadership) {}
+  constructor(
+    private readonly leadership: ClusterLeadership,
+    private readonly ledger: Ledger,
+  ) {}
 
   // Skipped on the other nodes: no caller waits for the result.
   @Cron('0 3 * * *')
   @LeaderOnly()
-  nightly(): void {
-    this.done.push('nightly');
+  async nightly(): Promise<void> {
+    await this.ledger.closeDay();
   }
 
   // On the other nodes, the call rejects with CLUSTER_NOT_LEADER.
   @LeaderOnly()
   async charge(order: string): Promise<void> {
     const { signal, token } = this.leadership;
-    if (!signal.aborted) this.done.push(`${order} ${token}`);
+    if (!signal.aborted) await this.ledger.charge(order, token);
   }
 
   // Called on every node, but needed on one.
   @LeaderOnly({ otherwise: 'skip' })
-  announce(): void {
-    this.done.push('announced');
+  async prepare(): Promise<void> {
+    await this.ledger.warmUp();
   }
 }

@@ -15,15 +15,17 @@ it('contains code that is compiled here', () => {
 
 it('contains methods that run on the leader, and are skipped or fail on other nodes', async () => {
   const leadership = fakeLeadership({ token: 3 });
-  const billing = leadership.bind(new Billing(leadership));
+  const ledger = { closeDay: jest.fn(), warmUp: jest.fn(), charge: jest.fn(), writeReport: jest.fn() };
+  const billing = leadership.bind(new Billing(leadership, ledger));
   const all = async () => {
-    billing.nightly();
-    billing.announce();
+    await billing.nightly();
+    await billing.prepare();
     await billing.charge('order 1');
   };
+  const listCalls = () => [ledger.closeDay, ledger.warmUp, ledger.charge].map(({ mock }) => mock.calls);
   await all();
-  expect(billing.done).toEqual(['nightly', 'announced', 'order 1 3']);
+  expect(listCalls()).toEqual([[[]], [[]], [['order 1', 3]]]);
   leadership.lose();
   await expect(all()).rejects.toMatchObject({ code: 'CLUSTER_NOT_LEADER' });
-  expect(billing.done).toHaveLength(3);
+  expect(listCalls()).toEqual([[[]], [[]], [['order 1', 3]]]);
 });

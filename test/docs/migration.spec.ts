@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Invoices } from './migration/cron-after.js';
 import { Prices } from './migration/redis-after.js';
+import { Ledger, PriceGateway } from './services.js';
 
 const page = readFileSync(join(__dirname, '../../docs/start/migration.md'), 'utf8');
 
@@ -16,19 +17,25 @@ it.each(['redis-before', 'redis-after', 'cron-before', 'cron-after'])(
 );
 
 it('shows prices that all nodes share', async () => {
+  const notify = jest.fn();
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    module: (node) => ({ imports: [node], providers: [Prices, Invoices] }),
+    module: (node) => ({
+      imports: [node],
+      providers: [
+        Prices,
+        Invoices,
+        { provide: PriceGateway, useValue: { notify } },
+        { provide: Ledger, useValue: {} },
+      ],
+    }),
   });
   try {
     const [one, other] = cluster.nodes;
     await one?.get(Prices).change('7', 12);
     await cluster.eventually('the other node has the price', () => other?.store.has('price:7') === true);
     expect(await other?.get(Prices).price('7')).toBe(12);
-    await cluster.eventually(
-      'the other node got the message',
-      () => other?.get(Prices).changes.join() === '7',
-    );
+    await cluster.eventually('each node got the message', () => notify.mock.calls.join() === '7,7,7');
   } finally {
     await cluster.close();
   }

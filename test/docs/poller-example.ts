@@ -1,14 +1,15 @@
 import { Injectable } from '@nestjs/common';
 import { OnLeadershipAcquired, type LeadershipAcquiredEvent } from '@nest-cluster/core';
+import { Exchange } from './services.js';
 
 @Injectable()
 export class Feed {
-  isConnected = false;
+  constructor(private readonly exchange: Exchange) {}
 
   @OnLeadershipAcquired()
   connect({ signal }: LeadershipAcquiredEvent): void {
     if (signal.aborted) return;
-    this.isConnected = true; // open your connection here
-    signal.addEventListener('abort', () => (this.isConnected = false)); // and close it here
+    this.exchange.connect();
+    signal.addEventListener('abort', () => this.exchange.disconnect());
   }
 }

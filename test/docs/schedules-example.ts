@@ -1,11 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Inventory } from './services.js';
 
 @Injectable()
 export class Reservations {
-  readonly released: string[] = [];
-
-  constructor(private readonly crons: ClusterCrons) {}
+  constructor(
+    private readonly crons: ClusterCrons,
+    private readonly inventory: Inventory,
+  ) {}
 
   async hold(seat: string): Promise<void> {
     await this.crons.schedule('release-seat', { name: seat, delay: '15m', data: { seat } });
@@ -16,7 +18,7 @@ export class Reservations {
   }
 
   @OnClusterSchedule('release-seat')
-  release({ data }: ClusterTick<{ seat: string }>): void {
-    this.released.push(data.seat);
+  async release({ data }: ClusterTick<{ seat: string }>): Promise<void> {
+    await this.inventory.release(data.seat);
   }
 }

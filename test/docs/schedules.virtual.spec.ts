@@ -7,21 +7,33 @@ import { Digests } from './printed/digests.js';
 import { followProvider, Renewals } from './printed/pause-charges.js';
 import { requestCharges } from './printed/request-charges.js';
 import { retryFailedCharges } from './printed/retry-charges.js';
+import { Mailer, Pager } from './services.js';
 
 const MINUTE = 60_000;
 let cluster: ClusterTestingModule;
 let crons: ClusterCrons;
 let digests: Digests;
+const [send, alert] = [jest.fn(), jest.fn()];
 
 const answerWith = (status: number): jest.SpyInstance =>
   jest.spyOn(globalThis, 'fetch').mockResolvedValue(new Response(null, { status }));
 
 beforeEach(async () => {
+  jest.clearAllMocks();
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     now: '2030-06-03T05:59:00Z',
     nodes: ['a'],
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Charges, Digests, Renewals] }),
+    module: (clusterModule) => ({
+      imports: [clusterModule],
+      providers: [
+        Charges,
+        Digests,
+        Renewals,
+        { provide: Mailer, useValue: { send } },
+        { provide: Pager, useValue: { alert } },
+      ],
+    }),
   });
   crons = cluster.node('a').get(ClusterCrons);
   digests = cluster.node('a').get(Digests);
@@ -38,7 +50,10 @@ it('sends the digest each Monday in the zone of its user', async () => {
     await cluster.skip(ms);
     await cluster.advance(5_000);
   }
-  expect(digests.sent).toEqual(['ada 2030-06-03T06:00:00.000Z', 'ada 2030-06-10T06:00:00.000Z']);
+  expect(send.mock.calls).toEqual([
+    ['ada', 'Digest of 2030-06-03T06:00:00.000Z'],
+    ['ada', 'Digest of 2030-06-10T06:00:00.000Z'],
+  ]);
 });
 
 it('repeats an interval until its end, and then deletes the schedule', async () => {
@@ -47,7 +62,7 @@ it('repeats an interval until its end, and then deletes the schedule', async () 
     await cluster.skip(90 * MINUTE);
     await cluster.advance(5_000);
   }
-  expect(digests.sent).toHaveLength(2);
+  expect(send).toHaveBeenCalledTimes(2);
   expect(await crons.listSchedules()).toEqual([]);
 });
 
@@ -60,7 +75,7 @@ it.each([
     const provider = answerWith(status);
     await requestCharge(crons, '7', new Date(cluster.now));
     await cluster.advance(15_000);
-    expect(cluster.node('a').get(Charges).givenUp).toEqual([`charge/7 after attempt ${attempts}`]);
+    expect(alert.mock.calls).toEqual([[`charge/7 failed after attempt ${attempts}`]]);
     answerWith(200);
     await retryFailedCharges(crons);
     await cluster.advance(1_000);

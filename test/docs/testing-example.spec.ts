@@ -1,26 +1,32 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { Mailer } from './services.js';
 
 @Injectable()
 class Nightly {
-  runs = 0;
+  constructor(private readonly mailer: Mailer) {}
 
   @ClusterCron('0 3 * * *', { name: 'nightly', timeZone: 'UTC' })
-  run(): void {
-    this.runs += 1;
+  async run(): Promise<void> {
+    await this.mailer.send('team', 'Report');
   }
 }
 
 describe('Nightly', () => {
+  const send = jest.fn();
   let cluster: ClusterTestingModule;
 
   beforeEach(async () => {
+    send.mockClear();
     cluster = await ClusterTestingModule.start({
       time: 'virtual',
       now: '2030-06-01T02:59:50Z',
       nodes: ['a', 'b', 'c'],
-      module: (clusterModule) => ({ imports: [clusterModule], providers: [Nightly] }),
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Nightly, { provide: Mailer, useValue: { send } }],
+      }),
     });
   });
 
@@ -28,14 +34,14 @@ describe('Nightly', () => {
 
   it('runs on one node only', async () => {
     await cluster.advance(10_000);
-    expect(cluster.nodes.map((node) => node.get(Nightly).runs).sort()).toEqual([0, 0, 1]);
+    expect(send).toHaveBeenCalledTimes(1);
   });
 
   it('runs on another node when the leader is isolated', async () => {
     const old = cluster.leader?.name ?? '';
     const others = ['a', 'b', 'c'].filter((name) => name !== old);
     cluster.split([old], others);
-    await cluster.eventually('it has run', () => cluster.leader?.get(Nightly).runs === 1);
+    await cluster.eventually('it has run', () => send.mock.calls.length === 1);
     expect(others).toContain(cluster.leader?.name);
   });
 });

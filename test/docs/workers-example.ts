@@ -1,5 +1,6 @@
 import { Injectable, Module } from '@nestjs/common';
 import { ClusterCrons, ClusterModule, OnClusterSchedule, type ClusterTick } from '@nest-cluster/core';
+import { Mailer } from './services.js';
 
 @Injectable()
 export class Signups {
@@ -12,16 +13,16 @@ export class Signups {
 
 @Injectable()
 export class WelcomeMails {
-  readonly sent: string[] = [];
+  constructor(private readonly mailer: Mailer) {}
 
   @OnClusterSchedule('welcome-mail')
-  send({ data: user }: ClusterTick<string>): void {
-    this.sent.push(user);
+  async send({ data: user }: ClusterTick<string>): Promise<void> {
+    await this.mailer.send(user, 'Welcome');
   }
 }
 
 @Module({ imports: [ClusterModule.forRoot()], providers: [Signups] })
 export class ApiModule {}
 
-@Module({ imports: [ClusterModule.forRoot()], providers: [WelcomeMails] })
+@Module({ imports: [ClusterModule.forRoot()], providers: [WelcomeMails, Mailer] })
 export class WorkerModule {}

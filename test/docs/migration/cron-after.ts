@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron, ClusterTick } from '@nest-cluster/core';
+import { Ledger } from '../services.js';
 
 @Injectable()
 export class Invoices {
-  readonly sent: string[] = [];
+  constructor(private readonly ledger: Ledger) {}
 
   @ClusterCron('0 3 * * *', { name: 'invoices', timeZone: 'Europe/Warsaw' })
   async nightly({ scheduledAt }: ClusterTick): Promise<void> {
-    this.sent.push(new Date(scheduledAt).toISOString());
+    await this.ledger.closeDay(new Date(scheduledAt));
   }
 }

@@ -1,14 +1,14 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterBus, ClusterLocks, ClusterMessage, ClusterStore, OnClusterMessage } from '@nest-cluster/core';
+import { PriceGateway } from '../services.js';
 
 @Injectable()
 export class Prices {
-  readonly changes: string[] = [];
-
   constructor(
     private readonly store: ClusterStore,
     private readonly locks: ClusterLocks,
     private readonly bus: ClusterBus,
+    private readonly gateway: PriceGateway,
   ) {}
 
   price(id: string): Promise<number | undefined> {
@@ -25,6 +25,6 @@ export class Prices {
 
   @OnClusterMessage('price.changed')
   changed({ body: id }: ClusterMessage<string>): void {
-    this.changes.push(id);
+    this.gateway.notify(id);
   }
 }

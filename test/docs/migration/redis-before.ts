@@ -1,16 +1,18 @@
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { Redis } from 'ioredis';
 import Redlock from '../stubs/redlock.js';
+import { PriceGateway } from '../services.js';
 
 @Injectable()
 export class Prices implements OnModuleInit {
-  readonly changes: string[] = [];
   private readonly redis = new Redis('redis://redis');
   private readonly subscriber = new Redis('redis://redis');
   private readonly redlock = new Redlock([this.redis]);
 
+  constructor(private readonly gateway: PriceGateway) {}
+
   async onModuleInit(): Promise<void> {
-    this.subscriber.on('message', (_topic, id) => this.changed(id));
+    this.subscriber.on('message', (_topic, id) => this.gateway.notify(id));
     await this.subscriber.subscribe('price.changed');
   }
 
@@ -25,9 +27,5 @@ export class Prices implements OnModuleInit {
       await this.redis.set(`price:${id}`, JSON.stringify(price), 'PX', 60_000);
     });
     await this.redis.publish('price.changed', id);
-  }
-
-  changed(id: string): void {
-    this.changes.push(id);
   }
 }

@@ -6,10 +6,11 @@ import {
   OnCronFailed,
   UnrecoverableError,
 } from '@nest-cluster/core';
+import { Pager } from '../services.js';
 
 @Injectable()
 export class Charges {
-  readonly givenUp: string[] = [];
+  constructor(private readonly pager: Pager) {}
 
   @OnClusterSchedule('charge', { attempts: 3, backoffMs: '2s', timeoutMs: '30s' })
   async charge({ id, data, signal }: ClusterTick<{ order: string }>): Promise<void> {
@@ -20,7 +21,7 @@ export class Charges {
   }
 
   @OnCronFailed('charge')
-  report({ job, attempt, isRepeated }: CronFailedEvent): void {
-    if (!isRepeated) this.givenUp.push(`${job} after attempt ${attempt}`);
+  async report({ job, attempt, isRepeated }: CronFailedEvent): Promise<void> {
+    if (!isRepeated) await this.pager.alert(`${job} failed after attempt ${attempt}`);
   }
 }

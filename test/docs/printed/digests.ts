@@ -1,11 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Mailer } from '../services.js';
 
 @Injectable()
 export class Digests {
-  readonly sent: string[] = [];
-
-  constructor(private readonly crons: ClusterCrons) {}
+  constructor(
+    private readonly crons: ClusterCrons,
+    private readonly mailer: Mailer,
+  ) {}
 
   async subscribe(user: string, timeZone: string): Promise<void> {
     // Each Monday at 08:00, where the user lives.
@@ -18,7 +20,7 @@ export class Digests {
   }
 
   @OnClusterSchedule('digest')
-  send({ name, scheduledAt }: ClusterTick): void {
-    this.sent.push(`${name} ${new Date(scheduledAt).toISOString()}`);
+  async send({ name, scheduledAt }: ClusterTick): Promise<void> {
+    await this.mailer.send(name, `Digest of ${new Date(scheduledAt).toISOString()}`);
   }
 }

@@ -1,17 +1,18 @@
 import { Injectable } from '@nestjs/common';
 import { OnStoreDeleted, OnStoreWritten, StoreDeletedEvent, StoreWrittenEvent } from '@nest-cluster/core';
+import { AuditLog } from '../services.js';
 
 @Injectable()
 export class FlagChanges {
-  readonly lines: string[] = [];
+  constructor(private readonly auditLog: AuditLog) {}
 
   @OnStoreWritten('flag:*')
-  noteWrite({ key, value }: StoreWrittenEvent): void {
-    this.lines.push(`${key} is ${String(value)}`);
+  async noteWrite({ key, value }: StoreWrittenEvent): Promise<void> {
+    await this.auditLog.write(`${key} is ${String(value)}`);
   }
 
   @OnStoreDeleted('flag:*')
-  noteDelete({ key }: StoreDeletedEvent): void {
-    this.lines.push(`${key} is gone`);
+  async noteDelete({ key }: StoreDeletedEvent): Promise<void> {
+    await this.auditLog.write(`${key} is gone`);
   }
 }

@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
+import { Uptime } from '../services.js';
 
 @Injectable()
 export class Heartbeat {
-  runs = 0;
+  constructor(private readonly uptime: Uptime) {}
 
   @ClusterCron('* * * * * *', { name: 'heartbeat', runOn: 'any' })
-  send(): void {
-    this.runs += 1;
+  async send(): Promise<void> {
+    await this.uptime.ping();
   }
 }

@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
+import { Mailer } from '../services.js';
 
 @Injectable()
 export class Newsletter {
-  runs = 0;
+  constructor(private readonly mailer: Mailer) {}
 
   @ClusterCron('0 6 * * *', () => ({ name: 'newsletter', disabled: process.env['NEWSLETTER'] === 'off' }))
-  send(): void {
-    this.runs += 1;
+  async send(): Promise<void> {
+    await this.mailer.send('subscribers', 'News');
   }
 }

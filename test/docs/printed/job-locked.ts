@@ -1,13 +1,14 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron, WithLock } from '@nest-cluster/core';
+import { SearchIndex } from '../services.js';
 
 @Injectable()
 export class Catalogue {
-  runs = 0;
+  constructor(private readonly index: SearchIndex) {}
 
   @ClusterCron('0 6 * * *', { name: 'reindex' })
   @WithLock('import')
   async reindex(): Promise<void> {
-    this.runs += 1;
+    await this.index.rebuild();
   }
 }

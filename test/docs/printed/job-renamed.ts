@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
+import { Bank } from '../services.js';
 
 @Injectable()
 export class ExchangeRates {
-  runs = 0;
+  constructor(private readonly bank: Bank) {}
 
   @ClusterCron('0 6 * * *', { name: 'exchange-rates', formerNames: ['rates'] })
-  download(): void {
-    this.runs += 1;
+  async download(): Promise<void> {
+    await this.bank.downloadRates();
   }
 }

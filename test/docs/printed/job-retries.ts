@@ -6,10 +6,11 @@ import {
   OnCronFailed,
   UnrecoverableError,
 } from '@nest-cluster/core';
+import { Pager } from '../services.js';
 
 @Injectable()
 export class Rates {
-  readonly alerts: string[] = [];
+  constructor(private readonly pager: Pager) {}
 
   @ClusterCron('0 6 * * *', { name: 'rates', attempts: 3, backoffMs: '2s', timeoutMs: '1m' })
   async download({ signal }: ClusterTick): Promise<void> {
@@ -19,7 +20,7 @@ export class Rates {
   }
 
   @OnCronFailed('rates')
-  alert({ attempt, isRepeated }: CronFailedEvent): void {
-    if (!isRepeated) this.alerts.push(`no rates after attempt ${attempt}`);
+  async alert({ attempt, isRepeated }: CronFailedEvent): Promise<void> {
+    if (!isRepeated) await this.pager.alert(`no rates after attempt ${attempt}`);
   }
 }

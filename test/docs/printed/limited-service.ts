@@ -1,14 +1,15 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule, WithRateLimit } from '@nest-cluster/core';
+import { Smtp } from '../services.js';
 
 @Injectable()
 export class Mailer {
-  readonly sent: string[] = [];
+  constructor(private readonly smtp: Smtp) {}
 
   @WithRateLimit('mail', (_to: string, signal: AbortSignal) => ({ limit: 1, intervalMs: '1s', signal }))
   async send(to: string, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    this.sent.push(to);
+    await this.smtp.send(to);
   }
 }
 

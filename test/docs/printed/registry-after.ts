@@ -1,11 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Shops } from '../services.js';
 
 @Injectable()
 export class Syncs {
-  readonly synced: string[] = [];
-
-  constructor(private readonly crons: ClusterCrons) {}
+  constructor(
+    private readonly crons: ClusterCrons,
+    private readonly shops: Shops,
+  ) {}
 
   async add(shop: string, cron: string): Promise<void> {
     await this.crons.schedule('sync', { name: shop, cron });
@@ -16,7 +18,7 @@ export class Syncs {
   }
 
   @OnClusterSchedule('sync')
-  sync({ name: shop }: ClusterTick): void {
-    this.synced.push(shop);
+  async sync({ name: shop }: ClusterTick): Promise<void> {
+    await this.shops.sync(shop);
   }
 }

@@ -1,15 +1,17 @@
 import { Injectable } from '@nestjs/common';
 import { SchedulerRegistry } from '@nestjs/schedule';
 import { CronJob } from 'cron';
+import { Shops } from '../services.js';
 
 @Injectable()
 export class Syncs {
-  readonly synced: string[] = [];
-
-  constructor(private readonly registry: SchedulerRegistry) {}
+  constructor(
+    private readonly registry: SchedulerRegistry,
+    private readonly shops: Shops,
+  ) {}
 
   add(shop: string, cron: string): void {
-    const job = new CronJob(cron, () => void this.synced.push(shop));
+    const job = new CronJob(cron, () => this.shops.sync(shop));
     this.registry.addCronJob(shop, job);
     job.start();
   }

@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { CronEndedEvent, OnCronEnded } from '@nest-cluster/core';
+import { AuditLog } from '../services.js';
 
 @Injectable()
 export class Audit {
-  readonly lines: string[] = [];
+  constructor(private readonly auditLog: AuditLog) {}
 
   @OnCronEnded('remind')
-  note({ run }: CronEndedEvent): void {
-    this.lines.push(`${run.name}: attempt ${run.attempt} is ${run.result}`);
+  async note({ run }: CronEndedEvent): Promise<void> {
+    await this.auditLog.write(`${run.name}: attempt ${run.attempt} is ${run.result}`);
   }
 }

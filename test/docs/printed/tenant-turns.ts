@@ -1,16 +1,17 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Files } from '../services.js';
 
 @Injectable()
 export class Exports {
-  readonly written: string[] = [];
+  constructor(private readonly files: Files) {}
 
   @OnClusterSchedule('export', {
     runOn: 'any',
     concurrencyKey: ({ data }: { data: { tenant: string } }) => data.tenant,
     concurrencyPerKey: 2,
   })
-  write({ name }: ClusterTick): void {
-    this.written.push(name);
+  async write({ name }: ClusterTick): Promise<void> {
+    await this.files.export(name);
   }
 }

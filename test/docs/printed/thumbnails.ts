@@ -1,12 +1,13 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Files } from '../services.js';
 
 @Injectable()
 export class Thumbnails {
-  readonly rendered: string[] = [];
+  constructor(private readonly files: Files) {}
 
   @OnClusterSchedule('thumbnail', { runOn: 'any', concurrency: 5 })
-  render({ name }: ClusterTick): void {
-    this.rendered.push(name);
+  async render({ name }: ClusterTick): Promise<void> {
+    await this.files.resize(name);
   }
 }

@@ -1,5 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule, type ScheduleDecorator } from '@nest-cluster/core';
+import { Mailer } from '../services.js';
 
 export interface Schedules {
   'remind-of-cart': { cart: number };
@@ -10,16 +11,17 @@ export const OnSchedule: ScheduleDecorator<Schedules> = OnClusterSchedule;
 
 @Injectable()
 export class Carts {
-  readonly reminded: number[] = [];
-
-  constructor(private readonly crons: ClusterCrons<Schedules>) {}
+  constructor(
+    private readonly crons: ClusterCrons<Schedules>,
+    private readonly mailer: Mailer,
+  ) {}
 
   async leave(user: string, cart: number): Promise<void> {
     await this.crons.schedule('remind-of-cart', { name: user, delay: '15m', data: { cart } });
   }
 
   @OnSchedule('remind-of-cart')
-  remind({ data }: ClusterTick<Schedules['remind-of-cart']>): void {
-    this.reminded.push(data.cart);
+  async remind({ name, data }: ClusterTick<Schedules['remind-of-cart']>): Promise<void> {
+    await this.mailer.send(name, `Cart ${data.cart}`);
   }
 }

@@ -15,6 +15,7 @@ import { Test } from '@nestjs/testing';
 import { Keyv } from 'keyv';
 import { Taxes } from '../../docs/printed/typed-receiver.js';
 import { Carts } from '../../docs/printed/typed-schedules.js';
+import { Mailer } from '../../docs/services.js';
 
 describe('forRootAsync()', () => {
   class Settings implements ClusterOptionsFactory {
@@ -68,13 +69,14 @@ describe('a node', () => {
   });
 
   it('calls typed receivers', async () => {
-    await start(Carts, Taxes);
+    const send = jest.fn();
+    await start(Carts, Taxes, { provide: Mailer, useValue: { send } });
     const node = cluster.node('a');
     expect(await cluster.finish(node.get(ClusterBus).request('a', 'tax.add', { net: 4 }))).toBe(5);
     await cluster.finish(node.get(Carts).leave('ada', 7));
     await cluster.skip(15 * 60_000);
     await cluster.advance(2_000);
-    expect(node.get(Carts).reminded).toEqual([7]);
+    expect(send.mock.calls).toEqual([['ada', 'Cart 7']]);
   });
 
   it('warns of missing shutdown hooks only after the bootstrap hooks', async () => {
