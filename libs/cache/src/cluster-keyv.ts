@@ -10,7 +10,7 @@ import {
   runtimeOf,
   choiceOption,
   inBatches,
-  inTurns,
+  inSlices,
   invalidOption,
   isUnset,
   noteUnknown,
@@ -366,7 +366,7 @@ export class ClusterKeyv {
   private async keysOf(namespaces: readonly (string | undefined)[]): Promise<string[]> {
     const starts = namespaces.map((namespace) => this.startOf(namespace));
     const keys: string[] = [];
-    await inTurns(this.store.keys(), runtimeOf(this.store), (key) => {
+    await inSlices(this.store.keys(), runtimeOf(this.store), (key) => {
       if (starts.some((start) => key.startsWith(start))) keys.push(key);
     });
     return keys;

@@ -3,7 +3,7 @@
  * node that writes also deletes. Reads are local, so a node reports the keys that are hot on it to the others.
  */
 import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
-import { nextTurn, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
+import { yieldToLoop, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
 import { Recency } from './recency.js';
 
 const EVICTED_AT_ONCE = 256;
@@ -133,7 +133,7 @@ export class Eviction implements KeyIndex {
       }
       if (deletes.length > 0) await Promise.all(deletes);
       if (loading === undefined && deletes.length < EVICTED_AT_ONCE) return;
-      await (loading ?? nextTurn(runtimeOf(this.store)));
+      await (loading ?? yieldToLoop(runtimeOf(this.store)));
     }
   }
 

@@ -2,7 +2,7 @@
  * A miss is followed by a write, and each message with writes wakes all other nodes. So on a busy node, a miss waits until the event loop
  * has read its sockets. The requests that arrived together then go on together, and their writes share one message.
  */
-import { nextTurn, type Runtime } from '@nest-cluster/core/internal';
+import { yieldToLoop, type Runtime } from '@nest-cluster/core/internal';
 
 /** A node is busy after so many misses within so many milliseconds. */
 const BUSY = { misses: 256, ms: 2_500 };
@@ -23,6 +23,6 @@ export class MissBatches {
       this.misses = 0;
     }
     if (!this.isBusy) return undefined;
-    return (this.turn ??= nextTurn(this.runtime).then(() => (this.turn = undefined)));
+    return (this.turn ??= yieldToLoop(this.runtime).then(() => (this.turn = undefined)));
   }
 }

@@ -1,6 +1,6 @@
 /** A cache must not be slower than no cache. So a request waits only briefly for the engine, and not at all while that is silent. */
 import type { ClusterStore } from '@nest-cluster/core';
-import { codeOf, nextTurn, runtimeOf, WaitClock, type Cancel } from '@nest-cluster/core/internal';
+import { codeOf, yieldToLoop, runtimeOf, WaitClock, type Cancel } from '@nest-cluster/core/internal';
 
 /** Longest wait for a change, in milliseconds. The engine counts as silent if it answers nothing in this time. */
 const WAIT_MS = 500;
@@ -71,7 +71,7 @@ export class Patience {
         resolve(false);
       };
       // The turn keeps a loop of writes from blocking the process.
-      const stop = this.isSilent ? void nextTurn(runtimeOf(this.store)).then(giveUp) : this.wait(giveUp);
+      const stop = this.isSilent ? void yieldToLoop(runtimeOf(this.store)).then(giveUp) : this.wait(giveUp);
       void change.then((result) => {
         isPending = false;
         stop?.();
@@ -89,7 +89,7 @@ export class Patience {
         if (this.isSilent) resolve(false);
         else if (isPending) stop = this.wait(check);
       };
-      if (this.isSilent) void nextTurn(runtimeOf(this.store)).then(check);
+      if (this.isSilent) void yieldToLoop(runtimeOf(this.store)).then(check);
       else check();
       void changes
         .then(() => resolve(true), reject)

@@ -93,7 +93,7 @@ export {
   noteUnknown,
 } from './nest/options/call-options.js';
 export { storedBytes, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
-export { inBatches, inTurns, nextTurn } from './ports/in-turns.js';
+export { inBatches, inSlices, yieldToLoop } from './ports/in-slices.js';
 export type { KeyIndex } from './nest/store/key-indexes.js';
 export { callHandler } from './nest/application-call.js';
 export { inCleanContext } from './ports/clean-context.js';

@@ -10,7 +10,7 @@
 import { ClusterError, type ClusterStore } from '@nest-cluster/core';
 import {
   codeOf,
-  inTurns,
+  inSlices,
   messageOf,
   RESOLVED_OPTIONS,
   WEB_SESSION_PREFIX,
@@ -148,11 +148,11 @@ export class SessionEntries {
     };
     // The leader sends its changes before its answer.
     await Promise.all([store.read(WEB_SESSION_PREFIX), store.access.catchUp()]);
-    await inTurns(store.keys(`${WEB_SESSION_PREFIX}*`), store.runtime, (key) => {
+    await inSlices(store.keys(`${WEB_SESSION_PREFIX}*`), store.runtime, (key) => {
       visitEntry(key, store.peek(key) ?? LOGGED_OUT);
       visited.add(key);
     });
-    await inTurns(store.keys(`${LEGACY_PREFIX}*`), store.runtime, (key) => {
+    await inSlices(store.keys(`${LEGACY_PREFIX}*`), store.runtime, (key) => {
       const [id, text] = [key.slice(LEGACY_PREFIX.length), readLegacyText(store.peek(key))];
       if (!id || !text || visited.has(keyOf(id))) return;
       visit(id, text);

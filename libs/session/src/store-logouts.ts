@@ -5,7 +5,7 @@
 import type { ClusterStore } from '@nest-cluster/core';
 import {
   codeOf,
-  inTurns,
+  inSlices,
   TextLogger,
   WEB_SESSION_PREFIX,
   type SessionRecords,
@@ -49,7 +49,7 @@ export class StoreLogouts {
     const { store } = this;
     try {
       await store.access.whenReady(undefined);
-      await inTurns(store.keys(KEYS), store.runtime, (key) => this.noteEntry(key, store.peek(key)));
+      await inSlices(store.keys(KEYS), store.runtime, (key) => this.noteEntry(key, store.peek(key)));
     } catch (error) {
       if (!ENDED.includes(codeOf(error)))
         LOGGER.reportFailure('the logouts in the store were not read', error);

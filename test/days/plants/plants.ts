@@ -15,7 +15,7 @@ export interface Plant {
 
 const NEST = 'core/src/nest';
 const CRON_JOB = `${NEST}/crons/running/cron-job.ts`;
-const JOB_RECORD = 'protocol/src/jobs/decide.ts';
+const RETRIES = 'protocol/src/jobs/retries.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   'the end of a lease aborts no run': {
@@ -118,7 +118,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a cancelled run is not aborted': {
     file: `${NEST}/crons/running/current-runs.ts`,
-    from: 'const why = ABORT_REASONS',
+    from: 'const why = ABORT_TEXTS',
     to: 'if (PLANTED) return; $&',
     fault: 'a cancelled run is not told',
     seed: 62,
@@ -131,22 +131,22 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 170,
   },
   'a retry has no delay': {
-    file: JOB_RECORD,
+    file: RETRIES,
     from: 'now + backoffOf(plan, countedAttempts(run))',
     to: 'PLANTED ? now : $&',
     fault: 'a retry does not wait',
     seed: 13,
   },
   'a tick gets an extra attempt': {
-    file: JOB_RECORD,
+    file: RETRIES,
     from: '(plan.attempts ?? ATTEMPTS)',
     to: '($& + Number(PLANTED))',
     fault: 'exceeds its attempts',
     seed: 29,
   },
   'a pause is ignored': {
-    file: JOB_RECORD,
-    from: 'const isPaused = record.isPaused',
+    file: 'protocol/src/jobs/states.ts',
+    from: 'return record.isPaused',
     to: '$& && !PLANTED',
     fault: 'a paused job runs',
     seed: 689,

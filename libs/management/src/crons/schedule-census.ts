@@ -1,5 +1,5 @@
 /** Counts the schedules in each state. No index knows these states, so the work has a bound, however many pages are open. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import type { ClusterCrons } from '@nest-cluster/core';
 import { findCronState, type Runtime } from '@nest-cluster/core/internal';
 import type { CronResponse } from './crons.controller.js';
@@ -67,7 +67,7 @@ export class ScheduleCensus {
           for (const counts of [states, own.states]) counts[findCronState(status)]++;
         }
         after = page[SCANNED_AT_ONCE - 1]?.id;
-        await nextTurn();
+        await yieldToLoop();
       }
     return { total: counted, states, handlers: each, isPartial: false };
   }

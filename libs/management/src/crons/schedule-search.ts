@@ -1,5 +1,5 @@
 /** Finds schedules with a bounded amount of work, because there may be millions. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import type { ClusterCrons, CronStatus } from '@nest-cluster/core';
 
 export interface ScheduleSearch {
@@ -38,7 +38,7 @@ export async function findSchedules(
     if (page.length < size || (after > prefix && !after.startsWith(prefix)))
       return { schedules: found, last: undefined };
     if (scanned > SCANNED_MAX) return { schedules: found, last: after };
-    await nextTurn();
+    await yieldToLoop();
   }
 }
 

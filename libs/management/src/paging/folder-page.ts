@@ -1,5 +1,5 @@
 /** A page of one level of keys. Keys that go on with a separator are counted as a folder. At most two pages are kept in memory. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { compareTexts } from '../compare-texts.js';
 import { encodeCursor, KEYS_PER_TURN, type KeyPage } from './key-page.js';
 
@@ -19,7 +19,7 @@ export async function folderPage(keys: Iterable<string>, query: FolderQuery): Pr
   let total = 0;
   let seen = 0;
   for (const key of keys) {
-    if (++seen % KEYS_PER_TURN === 0) await nextTurn();
+    if (++seen % KEYS_PER_TURN === 0) await yieldToLoop();
     if (!key.startsWith(prefix)) continue;
     total++;
     const name = folderOf(key, query) ?? key;

@@ -2,7 +2,7 @@
  * A page of sorted keys from an unsorted store. Reads all keys in small steps, and only keeps one page in
  * memory.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { compareTexts } from '../compare-texts.js';
 
 export const CURSOR = /^[A-Za-z0-9_-]*$/;
@@ -33,7 +33,7 @@ export async function keyPage(
   let total = 0;
   let seen = 0;
   for (const key of keys) {
-    if (++seen % KEYS_PER_TURN === 0) await nextTurn();
+    if (++seen % KEYS_PER_TURN === 0) await yieldToLoop();
     if (!key.startsWith(prefix)) continue;
     total++;
     if ((after !== undefined && key <= after) || (last !== undefined && key > last)) continue;

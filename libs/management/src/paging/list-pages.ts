@@ -1,5 +1,5 @@
 /** Pages of locks, groups and their members. The pages of a long list come from one sorted copy, so all of them take linear time. */
-import { inTurns, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { inSlices, type Cancel, type Runtime } from '@nest-cluster/core/internal';
 import type { KeyPage } from './key-page.js';
 import { SortedKeys } from './sorted-keys.js';
 
@@ -38,7 +38,7 @@ export class ListPages<Item> {
 
   private async copyOf(list: string): Promise<Copy<Item>> {
     const copy = { list, known: new Map<string, Item>(), sorted: new SortedKeys() };
-    await inTurns(await this.read(list), this.runtime, (item) => {
+    await inSlices(await this.read(list), this.runtime, (item) => {
       copy.known.set(this.keyOf(item), item);
       copy.sorted.add(this.keyOf(item));
     });

@@ -1,7 +1,7 @@
 /** One job on several nodes in virtual time, due every ten seconds. Its register answers at once, if it answers. */
 import type { Instant } from '../instant.js';
 import { createJob } from './job.js';
-import type { CronGuarantee, CronRun, JobPlan, MissedTicks } from './decide.js';
+import type { CronGuarantee, CronRun, JobPlan, MissedTicks } from './cron-record.js';
 import type { JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 import { Schedule } from './cron-instants.js';
 

@@ -240,6 +240,9 @@ export interface Missed {
   readonly since: number;
 }
 
+/** Why a lease, session or lock was late: the event loop was blocked for so many milliseconds, or the cause lay elsewhere. */
+export type Lapse = { readonly type: 'block'; readonly ms: number } | { readonly type: 'outage' };
+
 /** How a run on this node ended. */
 export interface RunEnd {
   /** The run that has ended. */
@@ -256,8 +259,8 @@ export interface RunEnd {
   readonly refusal?: { readonly at: number; readonly delayMs: number; readonly isOwn?: boolean } | undefined;
   /** The error says that a retry is useless for so many milliseconds. */
   readonly retryAfterMs?: number | undefined;
-  /** Set if a late lease, session or lock has aborted the run: for how many milliseconds the event loop was blocked, or 0. */
-  readonly blockedMs?: number | undefined;
+  /** Set if a late lease, session or lock has aborted the run. */
+  readonly lapse?: Lapse | undefined;
   /** When the run ended, in milliseconds since 1970. */
   readonly endedAt: number;
   /** The `id` of the schedule whose data the run received. */

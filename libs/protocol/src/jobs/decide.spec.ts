@@ -1,14 +1,8 @@
-import {
-  decide,
-  emptyRecord,
-  failuresOf,
-  historyOf,
-  ended,
-  type CronRecord,
-  type CronRun,
-  type JobPlan,
-  type RunResult,
-} from './decide.js';
+import type { CronRecord, CronRun, JobPlan, RunResult } from './cron-record.js';
+import { decide } from './decide.js';
+import { failuresOf, historyOf } from './past-runs.js';
+import { emptyRecord } from './record-timing.js';
+import { ended } from './run-end.js';
 import { Schedule } from './cron-instants.js';
 
 const MINUTE = 60_000;

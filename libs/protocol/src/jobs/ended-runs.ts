@@ -1,7 +1,15 @@
 /** What a write of a record adds to the history of runs. Nothing here takes part in a decision. */
 import type { CronRecord, CronRun, JobChange, JobPlan, RunEnd, RunResult } from './cron-record.js';
-import { isLastAttempt, isWithdrawn } from './decide.js';
-import { hasWaitNote } from './imposed-waits.js';
+import { isLastAttempt } from './retries.js';
+import {
+  isWithdrawn,
+  hasBegun,
+  hasDelay,
+  hasWaitNote,
+  isClaimed,
+  isReleased,
+  isSameClaim,
+} from './states.js';
 
 /** What can become of work. */
 export const RUN_RESULTS = ['done', 'failed', 'interrupted', 'cancelled', 'missed'] as const;
@@ -85,13 +93,15 @@ export function runsOfDecision(
   const open = before?.run;
   const isGivenUp = Boolean(
     before &&
-    open?.attempt &&
+    open &&
+    hasBegun(open) &&
     record?.run === null &&
     (change.interrupted ?? missed) &&
     !hasCancelledRun(before),
   );
   if (
-    before?.run?.owner &&
+    before &&
+    isClaimed(before.run) &&
     !isSameClaim(record?.run, before.run) &&
     (hasCancelledRun(before) || !hasWaitNote(before.run))
   )
@@ -115,7 +125,7 @@ export function runsOfDecision(
 /** The runs that end when a call deletes this record. */
 export function runsOfDeletion({ run, nextAt, definition }: CronRecord, now: number): readonly EndedRun[] {
   if (definition === undefined) return [];
-  if (run?.owner) return run.isErased ? [] : [describeClaim(run, 'cancelled')];
+  if (isClaimed(run)) return run.isErased ? [] : [describeClaim(run, 'cancelled')];
   return [describeUnbegun('cancelled', run?.scheduledAt ?? nextAt ?? definition.at ?? now, now)];
 }
 
@@ -134,21 +144,18 @@ export function withTickEnd(ended: EndedRun, record: CronRecord | undefined, pla
     (at === 0 && run === null && record.last?.scheduledAt === scheduledAt && record.last.result === 'done');
   const goesOn =
     run?.scheduledAt === scheduledAt &&
-    (run.attempt > attempt || (run.owner === null && !isPastLastAttempt(record, run, plan)));
+    (run.attempt > attempt || (isReleased(run) && !isPastLastAttempt(record, run, plan)));
   return { ...ended, isGivenUp: !hasGoneOn && !goesOn };
 }
 
 /** Whether the next decision gives up this run, which its node has left. */
 function isPastLastAttempt(record: CronRecord, run: CronRun, plan: JobPlan | undefined): boolean {
-  return (
-    run.retryAt === undefined &&
-    (isWithdrawn(record, run) || (plan !== undefined && isLastAttempt(plan, run)))
-  );
+  return !hasDelay(run) && (isWithdrawn(record, run) || (plan !== undefined && isLastAttempt(plan, run)));
 }
 
 /** The record whose cancelled run will get no row. Undefined if it has no such run. */
 export function withErasedRun(record: CronRecord | undefined): CronRecord | undefined {
-  if (!record?.run?.owner || !hasCancelledRun(record)) return undefined;
+  if (!record || !isClaimed(record.run) || !hasCancelledRun(record)) return undefined;
   return { ...record, run: { ...record.run, isErased: true } };
 }
 
@@ -183,9 +190,4 @@ function describeUnbegun(result: EndedRunResult, scheduledAt: number, startedAt:
 
 function hasCancelledRun({ isCancelled, run }: CronRecord): boolean {
   return isCancelled === true || run?.isCancelled === true;
-}
-
-/** Whether both are the same attempt of the same node. */
-export function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {
-  return one?.owner === other.owner && one.attempt === other.attempt && one.startedAt === other.startedAt;
 }

@@ -1,6 +1,7 @@
 import type { NodeInfo } from '../node.js';
 import { findPredecessor, ROLLING_MS, withKinds, withoutWait } from './identity.js';
-import { emptyRecord, type CronRecord } from './decide.js';
+import type { CronRecord } from './cron-record.js';
+import { emptyRecord } from './record-timing.js';
 import type { NodeOffer } from './placement.js';
 
 const EMPTY = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, 0);

@@ -4,6 +4,7 @@ import type { CronRecord, NodeKind, SuspectedRename } from './cron-record.js';
 import { dropTicks, ticksBetween } from './pending-ticks.js';
 import type { NodeOffer } from './placement.js';
 import type { Instants } from './cron-instants.js';
+import { isClaimed } from './states.js';
 
 /** A job, as all nodes declare and record it. */
 export interface KnownJob {
@@ -101,7 +102,7 @@ function takeReports(record: CronRecord, { unreported, report }: CronRecord): Cr
 export function judgeRename(job: KnownJob, former: KnownJob): CronRecord | undefined {
   if (job.record?.rename === undefined || job.record.follows !== undefined) return undefined;
   const { rename, ...record } = job.record;
-  // A later deploy has declared the rename, or has moved the record to the key that it names.
+  // A later deploy has declared the rename, or has given the record the key that it names.
   if (job.key === former.key || [...job.offers, ...former.offers].some(({ isFormer }) => isFormer))
     return record;
   const isBack = former.offers.some(isEnabled);
@@ -116,7 +117,7 @@ export function judgeRename(job: KnownJob, former: KnownJob): CronRecord | undef
 export function continueAfter(record: CronRecord, former: CronRecord): CronRecord {
   const isAhead = record.upTo > former.upTo && record.upTo !== record.createdAt;
   if (former.plan !== record.plan || isAhead) return record;
-  if (former.isPaused || former.disabledAt !== undefined || record.run?.owner)
+  if (former.isPaused || former.disabledAt !== undefined || isClaimed(record.run))
     return { ...record, upTo: Math.max(record.upTo, former.upTo) };
   const { upTo, nextAt, run, token = 0 } = former;
   // The owner of the run would write its result to the former record.

@@ -3,16 +3,11 @@
  * the lock, permit or rate limit of its method, behind a backlog, and in maintenance mode. A `threshold` or `missed: 'skip'`
  * that the application has set still applies.
  */
-import type { CronRun, ImposedWait } from './cron-record.js';
+import type { ImposedWait } from './cron-record.js';
 import { LATE_MAX_MS } from './lateness.js';
 
 /** A restart interrupts a wait, so a new one continues the stored one while the ticks of the stored wait can still be in time. */
 export function joinWaits(stored: ImposedWait | undefined, wait: ImposedWait): ImposedWait {
   if (stored === undefined || stored.until < wait.since - LATE_MAX_MS) return wait;
   return { since: Math.min(stored.since, wait.since), until: wait.until };
-}
-
-/** Whether the method of this run cannot have begun. The note names its owner, because earlier releases copy it into their own claims. */
-export function hasWaitNote({ owner, waitingOwner }: CronRun): boolean {
-  return owner === waitingOwner;
 }

@@ -7,31 +7,13 @@ export * from './runner-health.js';
 export { createJob } from './job.js';
 export * from './key-turns.js';
 export * from './machine.js';
-export {
-  dropTicks,
-  isUrgent,
-  addTicks,
-  MISSED_COUNT_MAX,
-  reviewAtOf,
-  ticksBetween,
-  waitingSinceOf,
-} from './pending-ticks.js';
+export * from './pending-ticks.js';
 export * from './placement.js';
 export * from './schedule-changes.js';
 export * from './scheduler.js';
-export {
-  definitionOfRun,
-  emptyRecord,
-  givenUpAt,
-  repeatsFailure,
-  repeatsRun,
-  SHORT_PATIENCE_MS,
-  failuresOf,
-  hasPlan,
-  historyOf,
-  isLastAttempt,
-  switchOn,
-  timingOf,
-} from './decide.js';
-export type * from './decide.js';
+export type * from './cron-record.js';
+export { failuresOf, historyOf } from './past-runs.js';
+export { emptyRecord, hasPlan, switchOn, timingOf, type Timing } from './record-timing.js';
+export { isLastAttempt, repeatsFailure, repeatsRun, SHORT_PATIENCE_MS } from './retries.js';
+export * from './states.js';
 export { Schedule, type Instants, type LocalTimes } from './cron-instants.js';

@@ -15,17 +15,11 @@
  */
 import type { Instant } from '../instant.js';
 import { omitErased, runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
-import {
-  decide,
-  ended,
-  hasPlan,
-  type CronRecord,
-  type CronRun,
-  type JobChange,
-  type JobPlan,
-  type RunEnd,
-  definitionOfRun,
-} from './decide.js';
+import type { CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
+import { decide } from './decide.js';
+import { hasPlan } from './record-timing.js';
+import { ended } from './run-end.js';
+import { definitionOfRun, isClaimed } from './states.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 
 type State =
@@ -152,7 +146,7 @@ class Job implements JobMachine {
         return { type: 'idle', until: mono + CHECK_MS };
       return this.propose({ type: 'write', record: register.record, ...report }, register, by.owner);
     }
-    // Nodes with different expressions would rewrite the record in turns.
+    // Nodes with different expressions would keep rewriting the record.
     if (delayMs > 0 && !(register && hasPlan(register.record, plan)))
       return { type: 'idle', until: mono + CHECK_MS };
     const earlier = delayMs > 0 ? decide(plan, register?.record, wall - delayMs, by, isUp) : undefined;
@@ -162,7 +156,7 @@ class Job implements JobMachine {
       const dueAt = decision.until + delayMs;
       const until = mono + Math.min(Math.max(0, dueAt - wall), CHECK_MS);
       // The node of a run may go down.
-      return { type: 'idle', until, dueAt: run?.owner ? undefined : dueAt };
+      return { type: 'idle', until, dueAt: isClaimed(run) ? undefined : dueAt };
     }
     if (this.config.admits?.(decision) === false) return { type: 'idle', until: mono + CHECK_MS };
     return this.propose(decision, register, by.owner);
@@ -221,7 +215,8 @@ class Job implements JobMachine {
     if (known === undefined || claimed === undefined) return state;
     const isOwn = known.run?.owner === state.run.owner && known.run.startedAt === state.run.startedAt;
     // An engine that has lost the claim lets another node claim the tick with the same token.
-    const hasTwin = state.isSeen && !isOwn && known.run?.owner && known.run.startedAt > state.run.startedAt;
+    const hasTwin =
+      state.isSeen && !isOwn && isClaimed(known.run) && known.run.startedAt > state.run.startedAt;
     if (isOwn && (known.isCancelled || known.run?.isCancelled))
       this.effects.push({ type: 'abort', reason: 'cancelled' });
     else if (isOwn && known.run?.doneBy) this.effects.push({ type: 'abort', reason: 'done' });

@@ -1,5 +1,6 @@
 /** Whether a tick is too late for its next attempt (C12, C16). `isTooLate` decides that; `restartLateness` says from when it counts. */
 import type { CronRun, JobPlan } from './cron-record.js';
+import { hasBegun, hasDelay, isRecurring, wasPostponed } from './states.js';
 
 /** Most runs of one tick, unless the plan has another limit. */
 export const ATTEMPTS = 5;
@@ -14,18 +15,18 @@ export function isTooLate(
   tick: Pick<CronRun, 'scheduledAt'> & Partial<CronRun>,
   now: number,
 ): boolean {
-  const { schedule, lateMs, missed, backoffMs, attempts = ATTEMPTS } = plan;
-  const { scheduledAt, attempt = 0, lateFrom = scheduledAt, postponedAt, lateWaits = 0 } = tick;
+  const { lateMs, missed, backoffMs, attempts = ATTEMPTS } = plan;
+  const { scheduledAt, lateFrom = scheduledAt, postponedAt, lateWaits = 0 } = tick;
   if (tick.isManual) return false;
   const isPastThreshold = lateMs !== undefined && lateFrom !== null && lateFrom < now - lateMs;
   // Only a threshold that the application has set ends the repetitions of a tick.
-  if (attempt > 0) return isPastThreshold && lateMs > (backoffMs ?? 0);
-  if (schedule === null) return false;
-  if ((tick.retryAt ?? postponedAt) === undefined) return scheduledAt < findOldestTick(plan, now);
+  if (hasBegun(tick)) return isPastThreshold && lateMs > (backoffMs ?? 0);
+  if (!isRecurring(plan)) return false;
+  if (!wasPostponed(tick) && !hasDelay(tick)) return scheduledAt < findOldestTick(plan, now);
   if (lateMs !== undefined) return isPastThreshold || lateWaits >= attempts;
   if (missed !== 'skip' || postponedAt === undefined) return false;
   // `skip` does not end the retries of a tick that was claimed in time, so a method with retries keeps that tick until the next one.
-  return backoffMs === undefined || schedule.next(postponedAt) <= now;
+  return backoffMs === undefined || plan.schedule.next(postponedAt) <= now;
 }
 
 /** The earliest time of a tick that may still be claimed for the first time. */

@@ -4,7 +4,7 @@
  */
 import type { Instant } from '../instant.js';
 import type { EndedRun } from './ended-runs.js';
-import type { Claimant, CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './decide.js';
+import type { Claimant, CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
 
 /** The register of a job with its decoded record. */
 export interface JobRegister {

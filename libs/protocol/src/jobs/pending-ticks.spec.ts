@@ -1,14 +1,9 @@
 import { seededRandom } from '../random.js';
 import { Interval, Period } from './intervals.js';
-import {
-  decide,
-  emptyRecord,
-  ended,
-  type CronRecord,
-  type CronRun,
-  type JobPlan,
-  type RunResult,
-} from './decide.js';
+import type { CronRecord, CronRun, JobPlan, RunResult } from './cron-record.js';
+import { decide } from './decide.js';
+import { emptyRecord } from './record-timing.js';
+import { ended } from './run-end.js';
 import { reviewAtOf } from './pending-ticks.js';
 import { leavingRecord, pausedRecord, scheduledRecord } from './schedule-changes.js';
 

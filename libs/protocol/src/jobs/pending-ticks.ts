@@ -2,15 +2,16 @@
  * When the work of a record is due, and what becomes of its due ticks when its times change. A tick runs, or passes `dropTicks`, so that
  * none is lost without a report (C4).
  */
-import type { CronRecord, CronRun, JobChange, Missed } from './cron-record.js';
+import type { CronRecord, JobChange, Missed } from './cron-record.js';
 import type { Instants } from './cron-instants.js';
+import { hasDelay, isReleased, isUnbegunRequest } from './states.js';
 
 /** More missed ticks are not counted, because it takes time to find each. */
 export const MISSED_COUNT_MAX = 100;
 
 /** When the next tick, attempt or manual run of a record is or was due. During a run, that is the one which follows it. */
 export function dueAtOf({ run, askedAt, isPaused, nextAt }: CronRecord): number {
-  const waiting = run?.owner === null ? run : undefined;
+  const waiting = run && isReleased(run) ? run : undefined;
   const attemptAt = waiting && (waiting.retryAt ?? Math.min(waiting.scheduledAt, waiting.startedAt));
   const isHeld = isPaused && !(waiting && isUnbegunRequest(waiting));
   return Math.min(isHeld ? Infinity : (attemptAt ?? nextAt ?? Infinity), askedAt ?? Infinity);
@@ -27,17 +28,13 @@ export function reviewAtOf(record: CronRecord): number {
   const { run, askedAt, isPaused, nextAt, unreported, isCancelled } = record;
   if (unreported || record.report) return 0;
   if (askedAt !== null || isCancelled || run?.doneBy || (run && isUnbegunRequest(run))) return 0;
-  const isUndated = run === null ? typeof nextAt !== 'number' : run.owner !== null;
+  const isUndated = run === null ? typeof nextAt !== 'number' : !isReleased(run);
   return isUndated && !isPaused ? 0 : dueAtOf(record);
 }
 
 /** Manual and interrupted runs go before a backlog. Only `decide()` finds out whether the owner of a run is down. */
 export function isUrgent({ run, askedAt }: CronRecord): boolean {
-  return askedAt !== null || (run !== null && (run.retryAt === undefined || isUnbegunRequest(run)));
-}
-
-export function isUnbegunRequest({ isManual, attempt, postponedTo }: CronRun): boolean {
-  return isManual && attempt === 0 && postponedTo === undefined;
+  return askedAt !== null || (run !== null && (isUnbegunRequest(run) || !hasDelay(run)));
 }
 
 /** Notes ticks that will not run. The node that runs the record reports them. */

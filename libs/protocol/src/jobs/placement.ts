@@ -183,8 +183,8 @@ export function deferralOf(key: string, { index, count }: JobShare): number {
   const draw = (round: number): number => mix(hashText(key), round) >>> 0;
   const distance = (draw(1) + index) % count;
   if (distance === 0) return 0;
-  const turn = (draw(2) + distance) % (count - 1);
-  return DEFERRAL.firstMs + Math.floor(((DEFERRAL.lastMs - DEFERRAL.firstMs) * turn) / (count - 1));
+  const rank = (draw(2) + distance) % (count - 1);
+  return DEFERRAL.firstMs + Math.floor(((DEFERRAL.lastMs - DEFERRAL.firstMs) * rank) / (count - 1));
 }
 
 function shareOf(self: string, offers: readonly NodeOffer[]): JobShare {

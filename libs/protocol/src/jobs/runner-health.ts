@@ -3,9 +3,10 @@
  * everything fails would also take most of a backlog, because it is the fastest, so it only probes while another node works.
  */
 import type { CronRecord, JobPlan } from './cron-record.js';
-import { isLastAttempt, repeatsFailure } from './decide.js';
+import { isLastAttempt, repeatsFailure } from './retries.js';
 import { isTooLate } from './lateness.js';
 import type { NodeOffer, RunnerHealth } from './placement.js';
+import { hasDelay } from './states.js';
 
 /** A node fails if so many different ticks have failed on it since its last success. */
 const TICKS = 3;
@@ -84,11 +85,6 @@ export class FailureStreak {
   }
 }
 
-/** Whether the record waits to repeat a run that threw. */
-export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
-  return run?.retryAt !== undefined && run.attempt > 0 && askedAt === null;
-}
-
 /**
  * For how many milliseconds a node leaves the retry of this record to others. All nodes order themselves in the same way, so one of them
  * takes it at once: those that fail alone come last, and before them those on which this tick has failed most recently.
@@ -108,7 +104,7 @@ export function measureRetryDelay(
   const failedOn = listFailedNodes(record);
   const rankOf = ({ health, node }: Pick<typeof own, 'health' | 'node'>): number =>
     health === 'failsAlone' ? Infinity : failedOn.lastIndexOf(node.name);
-  if (run?.retryAt === undefined || others.every((other) => rankOf(other) >= rankOf(own))) return 0;
+  if (!hasDelay(run) || others.every((other) => rankOf(other) >= rankOf(own))) return 0;
   const next = { ...run, attempt: run.attempt + 1 };
   let delayMs = isLastAttempt(plan, next) ? RETRY_MS.last : RETRY_MS.usual;
   const { retryAt } = run;

@@ -1,14 +1,8 @@
 /** What `schedule()`, `pause()` and `cancel()` make of a record. They are conditional writes, so they are ordered with the claims (Q2, Q4). */
-import {
-  emptyRecord,
-  type CronRecord,
-  type ScheduleDefinition,
-  type Timing,
-  type CronRun,
-  isWithdrawn,
-  lateAfter,
-} from './decide.js';
-import { isSameClaim } from './ended-runs.js';
+import type { CronRecord, ScheduleDefinition, CronRun } from './cron-record.js';
+import { emptyRecord, type Timing } from './record-timing.js';
+import { lateAfter } from './retries.js';
+import { isWithdrawn, isClaimed, isRecurring, isReleased, isSameClaim } from './states.js';
 import { dropTicks, dueAtOf, hasTick, notePausedTicks, ticksBetween, withDueTicks } from './pending-ticks.js';
 import type { Instants } from './cron-instants.js';
 
@@ -40,7 +34,7 @@ export function scheduledRecord(
   // Applications repeat their schedules at each start. That must not drop a tick that is due.
   if (definition.at === null && record.plan === fresh.plan && !isCancelled) return { ...record, definition };
   const isPaused = record.isPaused && !isCancelled;
-  const current = run?.owner
+  const current = isClaimed(run)
     ? { ...run, isReplaced: true, isStillDue: false, ...(isCancelled && { isCancelled }) }
     : null;
   const next = { ...fresh, isPaused, history, token, run: current, ...(report && { report }) };
@@ -64,14 +58,16 @@ function listClaimedTicks(record: CronRecord | undefined, { schedule }: Timing):
 }
 
 /** The run of a recurring schedule stays pending if the new times have its tick too. One that waits is reported otherwise (C4). */
-function withOpenWork(next: CronRecord, record: CronRecord, { schedule }: Timing): CronRecord {
+function withOpenWork(next: CronRecord, record: CronRecord, timing: Timing): CronRecord {
   const { run, askedAt } = record;
-  const asked = schedule === null ? next : { ...next, askedAt };
+  const asked = isRecurring(timing) ? { ...next, askedAt } : next;
   if (run === null) return asked;
   const isStillDue =
-    schedule !== null && !isWithdrawn(record, run) && (run.isManual || hasTick(schedule, run.scheduledAt));
+    isRecurring(timing) &&
+    !isWithdrawn(record, run) &&
+    (run.isManual || hasTick(timing.schedule, run.scheduledAt));
   if (isStillDue) return { ...asked, run: { ...(next.run ?? run), isStillDue } };
-  return run.owner === null ? dropTicks(asked, { count: 1, since: run.scheduledAt }) : asked;
+  return isReleased(run) ? dropTicks(asked, { count: 1, since: run.scheduledAt }) : asked;
 }
 
 /** The end of a pause drops all earlier ticks, so those that were due before it are reported. */
@@ -150,21 +146,21 @@ export function leavingRecord(
 
 /** The record after a cancellation; null if it can be deleted at once. */
 export function cancelledRecord(record: CronRecord): CronRecord | null {
-  return record.run?.owner ? { ...record, isCancelled: true } : null;
+  return isClaimed(record.run) ? { ...record, isCancelled: true } : null;
 }
 
 /** The record with or without the note that the method of this claim has not begun (C16). Undefined if the claim is over. */
 export function withWaitNote(record: CronRecord, claim: CronRun, isWaiting: boolean): CronRecord | undefined {
-  if (record.run === null || claim.owner === null || !isSameClaim(record.run, claim)) return undefined;
+  if (record.run === null || !isClaimed(claim) || !isSameClaim(record.run, claim)) return undefined;
   const { waitingOwner: _noted, ...run } = record.run;
   return { ...record, run: isWaiting ? { ...run, waitingOwner: claim.owner } : run };
 }
 
 /**
- * Whether a call has moved the only tick of the claimed record into the future. A replacement that is due does not count, because a name
+ * Whether a call has set the only tick of the claimed record to a future time. A replacement that is due does not count, because a name
  * that is replaced faster than its lock is granted would never run.
  */
-export function isMovedAhead(claimed: CronRecord, current: CronRecord, now: number): boolean {
+export function isRescheduledAhead(claimed: CronRecord, current: CronRecord, now: number): boolean {
   const isReplaced = current.run !== null && isWithdrawn(current, current.run);
   return typeof claimed.definition?.at === 'number' && isReplaced && dueAtOf(current) > now;
 }

@@ -1,4 +1,4 @@
-import type { JobPlan } from './decide.js';
+import type { JobPlan } from './cron-record.js';
 import { scheduledRecord } from './schedule-changes.js';
 import { createScheduler } from './scheduler.js';
 

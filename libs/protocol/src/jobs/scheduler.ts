@@ -11,11 +11,12 @@
  */
 import { addTo, restore, takeEarliest } from '../heap.js';
 import type { Instant } from '../instant.js';
-import type { CronRecord, JobChange, JobPlan } from './decide.js';
+import type { CronRecord, JobChange, JobPlan } from './cron-record.js';
 import { createJob } from './job.js';
 import type { KeyTurns } from './key-turns.js';
 import type { JobConfig, JobEffect, JobInput, JobMachine, JobRegister } from './machine.js';
 import { isUrgent } from './pending-ticks.js';
+import { isClaimed } from './states.js';
 
 /** Configuration of a scheduler. All functions are called when they matter. */
 export interface SchedulerConfig extends Pick<JobConfig, 'self' | 'leads' | 'isUp' | 'delayMs'> {
@@ -225,7 +226,7 @@ class Scheduler implements SchedulerMachine {
   private checkOwners(): void {
     for (const name of this.urgent) {
       const run = this.readRecord(name)?.run;
-      if (run?.owner) this.config.isUp(run.owner, run);
+      if (isClaimed(run)) this.config.isUp(run.owner, run);
     }
   }
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { durationOf, replaysTranscripts } from '../transcript.fixture.js';
 import { JobCluster } from './cluster.fixture.js';
-import type { CronGuarantee, MissedTicks } from './decide.js';
+import type { CronGuarantee, MissedTicks } from './cron-record.js';
 
 class Player {
   private cluster = new JobCluster();

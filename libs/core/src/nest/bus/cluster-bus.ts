@@ -18,7 +18,7 @@ import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { TurnBudget } from '../turn-budget.js';
+import { LoopBudget } from '../loop-budget.js';
 import {
   checkHandler,
   checkNodeName,
@@ -71,7 +71,7 @@ export interface AskResult<Answer> {
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
   /** @internal */
-  readonly turn: TurnBudget;
+  readonly turn: LoopBudget;
   private readonly logger = new TextLogger('ClusterBus');
   /** @internal */
   readonly handlers: TopicHandlers;
@@ -96,7 +96,7 @@ export class ClusterBus<Topics extends object = object> {
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.turn = new TurnBudget(runtime);
+    this.turn = new LoopBudget(runtime);
     this.handlers = new TopicHandlers(entries, {
       busy: () => limits.refused('messages'),
       missed: (topic, from, missed) =>

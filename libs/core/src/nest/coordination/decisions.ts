@@ -11,7 +11,7 @@ import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { settlesWithin } from '../with-timeout.js';
-import { TurnBudget } from '../turn-budget.js';
+import { LoopBudget } from '../loop-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
 
@@ -29,7 +29,7 @@ const CHECK_MS = 100;
 
 @Injectable()
 export class Decisions {
-  readonly turn: TurnBudget;
+  readonly turn: LoopBudget;
   private readonly failing: FailingCalls;
   private calls: Calls = { open: 0 };
   private earlierCalls: Promise<unknown> | undefined;
@@ -45,7 +45,7 @@ export class Decisions {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.turn = new TurnBudget(runtime);
+    this.turn = new LoopBudget(runtime);
     this.failing = new FailingCalls('conditional writes and locks', warnings, runtime);
     node.register('decisions', {
       machine: embedded,

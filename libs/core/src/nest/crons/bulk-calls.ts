@@ -1,6 +1,6 @@
 /** The calls of `scheduleMany()`. Each encodes and writes one batch at a time, so it holds little more than the list of its caller. */
 import { ClusterError } from '@nest-cluster/protocol';
-import { inTurns, nextTurn } from '../../ports/in-turns.js';
+import { inSlices, yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterSchedule } from './declaring/job-options.js';
 import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
@@ -97,7 +97,7 @@ export class BulkCalls {
         if (remaining)
           throw new ScheduleManyError(failure.reason, remaining, schedules.length - remaining.length);
         for (const resume of waiting.splice(0)) resume();
-        await nextTurn(this.runtime);
+        await yieldToLoop(this.runtime);
       }
       return results.map(Boolean);
     } finally {
@@ -138,7 +138,7 @@ export class BulkCalls {
   }
 
   private check({ handler, schedules, now }: BulkCall): Promise<void> {
-    return inTurns(schedules.entries(), this.runtime, ([index, schedule]) =>
+    return inSlices(schedules.entries(), this.runtime, ([index, schedule]) =>
       checkItem(handler, schedule, index, now),
     );
   }

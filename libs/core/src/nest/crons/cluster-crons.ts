@@ -15,7 +15,7 @@ import { flagOption, noteUnknown } from '../options/call-options.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
-import { TurnBudget } from '../turn-budget.js';
+import { LoopBudget } from '../loop-budget.js';
 import { CallWriter } from './call-writer.js';
 import { JobControls, recordKeyOf } from './job-controls.js';
 import { ScheduleMaker } from './schedule-maker.js';
@@ -88,7 +88,7 @@ export interface CronCounters {
  */
 @Injectable()
 export class ClusterCrons<Schedules = unknown> {
-  private readonly turn: TurnBudget;
+  private readonly budget: LoopBudget;
   private readonly writer: CallWriter;
   private readonly maker: ScheduleMaker;
   private readonly controls: JobControls;
@@ -107,7 +107,7 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RunEraser) private readonly eraser: RunEraser,
   ) {
-    this.turn = new TurnBudget(runtime);
+    this.budget = new LoopBudget(runtime);
     this.writer = new CallWriter(
       jobs,
       records,
@@ -140,12 +140,14 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** A page of the schedules, sorted by `id`. For the next page, pass the last `id` as `after`. */
   listSchedules(query: ScheduleQuery<HandlerOf<Schedules>> = {}): Promise<CronStatus[]> {
-    return this.turn.run(async () => this.status.listSchedules(...readQuery('crons.listSchedules()', query)));
+    return this.budget.run(async () =>
+      this.status.listSchedules(...readQuery('crons.listSchedules()', query)),
+    );
   }
 
   /** One schedule with its `state`. Undefined if there is none, as after its only tick has succeeded. */
   getSchedule(handler: HandlerOf<Schedules>, name: string): Promise<ScheduleStatus | undefined> {
-    return this.turn.run(async () => {
+    return this.budget.run(async () => {
       checkNames(handler, name);
       const key = scheduleKeyOf(handler, name);
       return this.writer.repeatAtStart(key, () => this.status.readSchedule(key));
@@ -154,13 +156,13 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** A page of the past runs of the jobs and handlers with `keepRunsMs`. A missing run proves nothing before its `keptSince`. */
   listRuns(query: RunQuery = {}): Promise<RunPage> {
-    return this.turn.run(async () => this.history.listRuns(readRunQuery(query)));
+    return this.budget.run(async () => this.history.listRuns(readRunQuery(query)));
   }
 
   /** Deletes the past runs of a job or a schedule from the history, and resolves with their number. A cancelled run that is still ending gets no row. */
   deleteRuns(...names: JobOrSchedule<Schedules>): Promise<number>;
   deleteRuns(name: string, schedule?: string): Promise<number> {
-    return this.turn.run(async () => {
+    return this.budget.run(async () => {
       if (schedule === undefined && this.controls.meansHandler(name))
         throw new ClusterError(
           'CLUSTER_KEY_INVALID',
@@ -212,7 +214,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedule: ClusterSchedule,
     options?: ScheduleCallOptions,
   ): Promise<boolean | void> {
-    return this.turn.run(() => this.maker.schedule(handler, schedule, options));
+    return this.budget.run(() => this.maker.schedule(handler, schedule, options));
   }
 
   /** Makes each schedule unless one with its name waits or runs. Resolves with true for each item that was made. */
@@ -235,7 +237,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedules: Iterable<ClusterSchedule>,
     options?: ScheduleCallOptions,
   ): Promise<boolean[] | void> {
-    return this.turn.run(() => this.maker.scheduleMany(handler, schedules, options));
+    return this.budget.run(() => this.maker.scheduleMany(handler, schedules, options));
   }
 
   /** Deletes a schedule. With one name, it deletes the record of a job that was removed from the code. */
@@ -244,7 +246,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedule?: string,
     options?: ScheduleTransactionOptions,
   ): Promise<CancelResult> {
-    return this.turn.run(() => this.controls.cancel(name, schedule, options));
+    return this.budget.run(() => this.controls.cancel(name, schedule, options));
   }
 
   /**
@@ -314,7 +316,7 @@ export class ClusterCrons<Schedules = unknown> {
   }
 
   private changePause(handler: string, change: Change): Promise<void> {
-    return this.turn.run(() => this.controls.changePause(handler, change));
+    return this.budget.run(() => this.controls.changePause(handler, change));
   }
 
   private change(
@@ -322,7 +324,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedule: string | undefined,
     change: (record: CronRecord) => CronRecord | undefined,
   ): Promise<void> {
-    return this.turn.run(() => this.controls.changeExisting(name, schedule, change));
+    return this.budget.run(() => this.controls.changeExisting(name, schedule, change));
   }
 }
 

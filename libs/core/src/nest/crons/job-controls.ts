@@ -91,10 +91,10 @@ export class JobControls {
     if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
       throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
     const recordKey = schedule === undefined ? this.placement.findRecordKey(key) : key;
-    let hasMoved = false;
+    let isRenamed = false;
     await this.writer.changeRecord(recordKey, (record) => {
-      hasMoved = record === undefined && recordKey !== key;
-      if (hasMoved) return undefined;
+      isRenamed = record === undefined && recordKey !== key;
+      if (isRenamed) return undefined;
       if (record !== undefined && !record.isCancelled) return change(record);
       if (schedule !== undefined)
         throw new ClusterError('CLUSTER_NO_HANDLER', `there is no schedule ${idOf(key)}`);
@@ -104,7 +104,7 @@ export class JobControls {
       );
       return change({ ...empty, createdAt: empty.upTo });
     });
-    if (hasMoved) await this.writer.changeRecord(key, (record) => record && change(record));
+    if (isRenamed) await this.writer.changeRecord(key, (record) => record && change(record));
   }
 
   async changePause(handler: string, change: Change): Promise<void> {

@@ -14,6 +14,7 @@ import {
   switchOn,
   withKinds,
   withoutWait,
+  isClaimed,
   type CronRecord,
   type Timing,
 } from '@nest-cluster/protocol';
@@ -72,7 +73,7 @@ export class JobUpkeep {
       },
       release: () => this.timer?.(),
     });
-    // A record moves only between two runs, and a node may be gone again before the next regular check.
+    // A record is renamed only between two runs, and a node may be gone again before the next regular check.
     const updateNow = (key: string): void => {
       const job = jobs.all.get(key) ?? jobs.renamed.get(key);
       if (job !== undefined && node.state === 'member' && !node.shutdown.hasBegun)
@@ -109,8 +110,8 @@ export class JobUpkeep {
     }
     if (this.judgeRename(key, record))
       return async () => void (await records.change(key, (now) => this.judgeRename(key, now)));
-    if (key !== method && !placement.isOffered(key) && !record.run?.owner)
-      return () => records.move(key, method);
+    if (key !== method && !placement.isOffered(key) && !isClaimed(record.run))
+      return () => records.rename(key, method);
     if (this.noted.has(key)) return undefined;
     return this.updateKinds(key, record) && (() => this.noteKinds(key, record));
   }

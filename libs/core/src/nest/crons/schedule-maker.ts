@@ -126,7 +126,7 @@ export class ScheduleMaker {
         'CLUSTER_STOPPED',
         `${idOf(key)} was not scheduled again, because this run of it was cancelled or given up`,
       );
-      calling.run.abort('interrupted', error);
+      calling.run.abort('renewalRefused', error);
       throw error;
     };
     const conclude = (): boolean => {

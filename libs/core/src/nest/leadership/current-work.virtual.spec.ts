@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { until } from '../../ports/until.fixture.js';
@@ -17,9 +17,9 @@ async function tokenOfLateTask(token: number): Promise<number | undefined> {
   runWork(election, { token, signal: new AbortController().signal }, () => {
     void paused.then(() => (seen = currentWork(election)?.token));
   });
-  for (let round = 0; round < 3; round++) await nextTurn().then(() => collect());
+  for (let round = 0; round < 3; round++) await yieldToLoop().then(() => collect());
   resume();
-  await nextTurn();
+  await yieldToLoop();
   return seen;
 }
 

@@ -16,7 +16,7 @@ import type {
 } from '../../ports/leadership-provider.js';
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { TurnBudget } from '../turn-budget.js';
+import { LoopBudget } from '../loop-budget.js';
 import { currentWork, runWork } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
@@ -41,7 +41,7 @@ const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'th
  */
 export abstract class Leadership {
   /** @internal */
-  readonly turn: TurnBudget;
+  readonly turn: LoopBudget;
   /** @internal The jobs and handlers of this node that belong to this election. */
   readonly jobs = new Set<{ readonly hasRun: boolean }>();
   /** @internal The application sees no term of this node. It may still lead, because locks and conditional writes need that (R9). */
@@ -74,7 +74,7 @@ export abstract class Leadership {
   private waitingCalls = 0;
 
   constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
-    this.turn = new TurnBudget(runtime);
+    this.turn = new LoopBudget(runtime);
     this.renewals = new RenewalWatch(runtime);
   }
 

@@ -12,6 +12,13 @@ const LINES_MAX = 1_000;
 const logger = new TextLogger('Cluster');
 const logged = new Set<string>();
 
+/** The compiler demands each option of the type here, and no other. */
+export type Names<Options> = Readonly<Record<keyof Options, true>>;
+
+export function listNames<Options>(names: Names<Options>): readonly string[] {
+  return Object.keys(names);
+}
+
 /** Logs each unknown option of a call once. It is no error: programs pass objects with further fields. */
 export function noteUnknown(call: string, options: unknown, known: readonly string[]): void {
   if (options === undefined || options === null) return;

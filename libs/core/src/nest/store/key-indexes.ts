@@ -1,5 +1,5 @@
 /** Keeps indexes of the store's keys up to date, for the cache and for sorted lists. Unlike a subscription, an index misses nothing. */
-import { inTurns } from '../../ports/in-turns.js';
+import { inSlices } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ApplicationValue } from '../../ports/store-provider.js';
 
@@ -31,7 +31,7 @@ export class KeyIndexes {
   add(index: KeyIndex): Promise<void> {
     const entries = this.entries();
     this.indexes.add(index);
-    return inTurns(entries, this.runtime, ([key, value]) => index.set(key, value.byteLength));
+    return inSlices(entries, this.runtime, ([key, value]) => index.set(key, value.byteLength));
   }
 
   /** Stops the changes for this index. */

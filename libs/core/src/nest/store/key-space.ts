@@ -10,7 +10,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { wallOf, type Register } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { EphemeralEntries, StoreValue } from '../../planes/index.js';
-import { inTurns } from '../../ports/in-turns.js';
+import { inSlices } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type {
   ApplicationChange,
@@ -123,7 +123,7 @@ export class KeySpace {
 
   /** This node has got or lost its store. Before, it could not delete plain entries. */
   review(): Promise<void> {
-    return inTurns(this.overlaps, this.runtime, ([key, overlap]) => {
+    return inSlices(this.overlaps, this.runtime, ([key, overlap]) => {
       this.resolve(key, overlap, undefined);
       this.announce(key, overlap, undefined);
     });

@@ -21,7 +21,7 @@ import {
   type Register,
 } from '@nest-cluster/protocol';
 import { checkKey, type StoreValue } from '../../planes/index.js';
-import { inBatches } from '../../ports/in-turns.js';
+import { inBatches } from '../../ports/in-slices.js';
 import type { ConditionalStore, StoreProvider } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';

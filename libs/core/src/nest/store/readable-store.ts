@@ -6,7 +6,7 @@ import { ModuleRef } from '@nestjs/core';
 import type { ApplicationValue } from '../../ports/store-provider.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
-import { TurnBudget } from '../turn-budget.js';
+import { LoopBudget } from '../loop-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher } from '../key-pattern.js';
 import { KeySpace } from './key-space.js';
@@ -27,7 +27,7 @@ const READ_OPTIONS = ['wait'];
 /** The methods of `ClusterStore` that read. */
 @Injectable()
 export abstract class ReadableStore {
-  protected readonly turn: TurnBudget;
+  protected readonly turn: LoopBudget;
 
   /** @internal */
   readonly indexes: KeyIndexes;
@@ -49,7 +49,7 @@ export abstract class ReadableStore {
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.turn = new TurnBudget(runtime);
+    this.turn = new LoopBudget(runtime);
     this.indexes = new KeyIndexes(() => this.all(), runtime);
   }
 

@@ -19,7 +19,7 @@ import {
   type Register,
 } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../planes/index.js';
-import { inBatches } from '../../ports/in-turns.js';
+import { inBatches } from '../../ports/in-slices.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, StoreRevision, CurrentEntry } from '../../ports/store-provider.js';
 import { Decisions } from '../coordination/decisions.js';

@@ -9,7 +9,15 @@ import {
 } from '@nest-cluster/protocol';
 import { checkKey } from '../../../planes/index.js';
 import { choiceOf, flagOf, namesMonths, numberOf, unquoted } from '../../../ports/typed-value.js';
-import { invalidOption, isUnset, noteShortHistory, noteUnknown, readMs } from '../../options/call-options.js';
+import {
+  invalidOption,
+  isUnset,
+  noteShortHistory,
+  noteUnknown,
+  readMs,
+  listNames,
+  type Names,
+} from '../../options/call-options.js';
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
@@ -181,28 +189,47 @@ export interface JobSettings {
 
 const MISSED: readonly MissedTicks[] = ['once', 'each', 'skip'];
 const GUARANTEES: readonly CronGuarantee[] = ['atLeastOnce', 'atMostOnce'];
-const RUN_OPTIONS = [
-  'missed',
-  'guarantee',
-  'attempts',
-  'backoffMs',
-  'timeoutMs',
-  'threshold',
-  'disabled',
-  'keepRunsMs',
-];
+const RUN_OPTIONS: Names<ClusterRunOptions> = {
+  missed: true,
+  guarantee: true,
+  attempts: true,
+  backoffMs: true,
+  timeoutMs: true,
+  threshold: true,
+  disabled: true,
+  keepRunsMs: true,
+};
 /** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
-const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'];
-const CRON_OPTIONS = [
+const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'] as const;
+const CRON_OPTIONS = listNames<Omit<ClusterCronOptions, (typeof ALWAYS_TRUE)[number]>>({
   ...RUN_OPTIONS,
-  'name',
-  'timeZone',
-  'utcOffset',
-  'initialDelay',
-  'formerNames',
-  'runOn',
-];
-const SCHEDULE_FIELDS = ['name', 'at', 'delay', 'cron', 'every', 'startAt', 'endAt', 'timeZone', 'data'];
+  name: true,
+  timeZone: true,
+  utcOffset: true,
+  initialDelay: true,
+  formerNames: true,
+  runOn: true,
+});
+const HANDLER_OPTIONS = listNames<ClusterScheduleOptions>({
+  ...RUN_OPTIONS,
+  concurrency: true,
+  concurrencyKey: true,
+  concurrencyPerKey: true,
+  keepFailedMs: true,
+  runOn: true,
+});
+const SCHEDULE_FIELDS = listNames<ClusterSchedule>({
+  name: true,
+  at: true,
+  delay: true,
+  cron: true,
+  every: true,
+  startAt: true,
+  endAt: true,
+  timeZone: true,
+  data: true,
+});
+const CALL_OPTIONS = listNames<ScheduleCallOptions>({ if: true, transaction: true });
 const BACKOFF_MS = 1_000;
 const EVERY_MIN_MS = 1_000;
 const SPAN_MAX_MS = 10 * 366 * 86_400_000;
@@ -216,6 +243,11 @@ const NAME_BYTES_MAX = 256;
 const AT_MIN = 1e11;
 const AT_MAX = Date.UTC(9999, 11, 31);
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
+
+/** Whether the method runs schedules. Otherwise it is a job. */
+export function isHandler({ timing }: Pick<JobSettings, 'timing'>): boolean {
+  return timing === undefined;
+}
 
 export function jobSettingsOf(
   expression: unknown,
@@ -256,14 +288,7 @@ export function jobSettingsOf(
 export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
   checkHandler(handler);
   const whose = `the handler ${handler}`;
-  noteUnknown(whose, options, [
-    ...RUN_OPTIONS,
-    'concurrency',
-    'concurrencyKey',
-    'concurrencyPerKey',
-    'keepFailedMs',
-    'runOn',
-  ]);
+  noteUnknown(whose, options, HANDLER_OPTIONS);
   const concurrencyKey = options.concurrencyKey ?? undefined;
   const concurrencyPerKey = whole(`concurrencyPerKey of ${whose}`, options.concurrencyPerKey, 1, 1_000);
   if (typeof concurrencyKey !== 'function' && (concurrencyKey ?? concurrencyPerKey) !== undefined)
@@ -329,7 +354,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
 
 /** Whether the call keeps a schedule that exists. */
 export function readCondition(options: ScheduleCallOptions | undefined, call = 'crons.schedule()'): boolean {
-  noteUnknown(call, options, ['if', 'transaction']);
+  noteUnknown(call, options, CALL_OPTIONS);
   return !isUnset(options?.if) && choice(`if of ${call}`, options?.if, ['absent']) === 'absent';
 }
 

@@ -1,6 +1,6 @@
 /** Deletes the runs of one name. It waits for no run: one that is still ending finds a note, and writes no row. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, RUN_RESULTS, withErasedRun } from '@nest-cluster/protocol';
+import { ClusterError, RUN_RESULTS, withErasedRun, isClaimed } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import { codeOf } from '../../../ports/unknown-value.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
@@ -32,9 +32,9 @@ interface Erasure {
 
 @Injectable()
 export class RunEraser {
-  /** Calls for many names at once would conflict in the catalog, so they take turns. */
+  /** Calls for many names at once would conflict in the catalog, so they queue. */
   private lastChange: Promise<unknown> = Promise.resolve();
-  /** The calls that wait for their turn share one write for each method. */
+  /** The calls in the queue share one write for each method. */
   private readonly waiting = new Map<
     string,
     { readonly erasures: Erasure[]; readonly change: Promise<void> }
@@ -61,7 +61,7 @@ export class RunEraser {
     const before = key === method ? undefined : await this.stopLateRows(key, name);
     const erasure: Erasure = { name, isJob: key === method, before, count: 0 };
     try {
-      await this.eraseInTurn(method, erasure);
+      await this.queueErasure(method, erasure);
     } catch (error) {
       if (codeOf(error) !== 'CLUSTER_BUSY') throw error;
       // The notes of other nodes keep winning. Once the waiting rows have arrived, a name without rows needs no write.
@@ -77,7 +77,7 @@ export class RunEraser {
     );
   }
 
-  private eraseInTurn(method: string, erasure: Erasure): Promise<void> {
+  private queueErasure(method: string, erasure: Erasure): Promise<void> {
     const batch = this.waiting.get(method);
     batch?.erasures.push(erasure);
     if (batch) return batch.change;
@@ -125,7 +125,7 @@ export class RunEraser {
     const ended = await log.readRuns({ ...ALL_TIMES, lanes, name, limit: CHECKED_MAX });
     if (log.isInUse && ended.every(({ node, durationMs }) => node === null || durationMs !== null))
       return undefined;
-    return run?.owner ? Math.floor(run.startedAt) : now;
+    return isClaimed(run) ? Math.floor(run.startedAt) : now;
   }
 
   /** A search finds schedules by their name alone, so a caller may expect that here too. */

@@ -2,7 +2,7 @@
  * Tells the scheduler which of a handler's schedules to leave to other nodes, so that the nodes rarely contend for one (Q13). Without
  * `runOn: 'any'`, this node takes all of them.
  */
-import { awaitsRetry, deferralOf, type JobShare } from '@nest-cluster/protocol';
+import { awaitsRetry, deferralOf, isClaimed, type JobShare } from '@nest-cluster/protocol';
 import type { RecordCache } from '../storing/record-cache.js';
 
 /** A schedule may wait so long for another node before this one gets it, in milliseconds. */
@@ -44,7 +44,7 @@ export class HandlerShare {
     try {
       const record = this.records.peek(key)?.record;
       if (record === undefined) return Infinity;
-      if (this.records.index?.isActive && !record.run?.owner) return 0;
+      if (this.records.index?.isActive && !isClaimed(record.run)) return 0;
       // The first node in the order has usually made the failed attempt, and leaves the retry to the next.
       return Math.floor(deferralOf(key, this.current) / (awaitsRetry(record) ? RETRY_HASTE : 1));
     } catch {

@@ -1,6 +1,6 @@
 /** Tells all nodes that this node has a method, whether it takes runs of it, and whether those fail or wait. */
 import type { Instant, JobOffer } from '@nest-cluster/protocol';
-import type { JobSettings } from '../declaring/job-options.js';
+import { isHandler, type JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from './job-placement.js';
 import type { MethodHealth } from './method-health.js';
 
@@ -28,7 +28,7 @@ export class OfferAnnouncer {
     const all = {
       health: this.health?.current,
       rescued: this.health?.listRescued(),
-      givenUpAt: this.method.timing ? 0 : Math.floor((this.findGivenUpAt() ?? 0) / MINUTE_MS) * MINUTE_MS,
+      givenUpAt: isHandler(this.method) ? Math.floor((this.findGivenUpAt() ?? 0) / MINUTE_MS) * MINUTE_MS : 0,
       ...this.findWaits(wall),
     };
     const trouble = Object.fromEntries(Object.entries(all).filter(([, value]) => value));

@@ -5,6 +5,8 @@ import {
   historyOf,
   timingOf,
   waitingSinceOf,
+  isClaimed,
+  isReleased,
   type CronEnd,
   type CronPastRun,
   type CronRecord,
@@ -35,7 +37,7 @@ import { isFailing } from '../storing/schedule-counts.js';
 export type CronProblem = 'failing' | 'blocked' | 'delayed';
 
 /**
- * `scheduled`: it waits for its tick, or for its turn. `retrying`: it waits for another attempt, or was postponed by its lock or rate
+ * `scheduled`: it waits for its tick, or for a free slot. `retrying`: it waits for another attempt, or was postponed by its lock or rate
  * limit. `failed`: its last run has failed. `blocked`: no node runs it.
  */
 export type CronState = 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
@@ -222,7 +224,7 @@ export class JobStatus {
         }
     }
     return found
-      .filter(({ waitingSince, running }) => waitingSince !== null && !running?.owner)
+      .filter(({ waitingSince, running }) => waitingSince !== null && !isClaimed(running))
       .sort((one, other) => Number(one.waitingSince) - Number(other.waitingSince))
       .slice(0, limit);
   }
@@ -320,7 +322,7 @@ export class JobStatus {
 
   private findRunWait(key: string, { run, isPaused }: CronRecord): number {
     if (run === null || isPaused) return Infinity;
-    return run.owner === null ? (run.postponedAt ?? Infinity) : this.findAnnouncedWait(key);
+    return isReleased(run) ? (run.postponedAt ?? Infinity) : this.findAnnouncedWait(key);
   }
 
   /** Returns since when work for this time has been due, or null if it is not due yet. The pause of a handler is no wait. */
@@ -348,7 +350,7 @@ export class JobStatus {
         .offersOf(key)
         .some(({ state, node }) => state === 'open' && node.startedAt < before);
     const { run } = record;
-    if (run?.owner)
+    if (isClaimed(run))
       return (
         !record.isPaused &&
         run.startedAt < before &&
@@ -383,7 +385,7 @@ export function withState(status: CronStatus): ScheduleStatus {
 
 export function findCronState({ problem, isDisabled, isPaused, running, failures }: CronStatus): CronState {
   if (problem === 'blocked') return 'blocked';
-  if (running?.owner) return 'running';
+  if (isClaimed(running)) return 'running';
   if (isDisabled) return 'disabled';
   // Only the pause of its handler leaves a schedule `failing`, and the operator still has to repeat it.
   if (isPaused && (running || problem !== 'failing')) return 'paused';

@@ -3,7 +3,7 @@
  * same problem.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { isEnabled, ROLLING_MS, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
+import { isEnabled, ROLLING_MS, isClaimed, type KnownJob, type NodeOffer } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { Cluster } from '../../cluster.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
@@ -160,7 +160,7 @@ export class JobWarnings {
   private explainBlock({ name, nodes, running, isDisabled }: CronStatus): string {
     if (isDisabled)
       return 'the nodes that had it enabled are down, so its tick waits. Start one of them. If you have disabled it there too, call pause(), and give them a CLUSTER_NODE_BASENAME of their own';
-    if (running?.owner && nodes.length > 0)
+    if (isClaimed(running) && nodes.length > 0)
       return `its run is on ${running.node}, which does not respond and may be blocked`;
     const other = this.placement.findPredecessor(keyOf(name));
     return other === undefined || nodes.length === 0 ? causeOf(nodes) : explainPredecessor(other);

@@ -10,6 +10,8 @@ import {
   timingOf,
   hasPlan,
   leavingRecord,
+  hasDelay,
+  isFirstAttempt,
   type Claimant,
   type CronRecord,
   type JobInput,
@@ -37,6 +39,7 @@ import { CurrentRuns } from './current-runs.js';
 import { RunOwners } from './run-owners.js';
 import { RunTokens } from './run-tokens.js';
 import { SchedulerDriver } from './scheduler-driver.js';
+import { isHandler } from '../declaring/job-options.js';
 
 /** The node is not in the cluster, so no write can succeed. */
 const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUSTER_STORE_NOT_READY'];
@@ -120,14 +123,14 @@ export class CronJob {
     this.machine = createScheduler({
       concurrency: method.concurrency,
       turns: this.turns,
-      slotsMax: health && !method.timing ? () => health.countSlots() : undefined,
+      slotsMax: health && isHandler(method) ? () => health.countSlots() : undefined,
       goesFirst: health && (({ run }) => run !== null && health.doubtsNode(run.node)),
       quarantine: parts.quarantine && {
         enter: (...entry) => this.takeQuarantine(...entry),
         leave: (key) => parts.quarantine.leave(key),
-        holdsBacklog: () => !method.timing && parts.quarantine.holdsBacklog(method.key),
+        holdsBacklog: () => isHandler(method) && parts.quarantine.holdsBacklog(method.key),
       },
-      names: () => (method.timing ? [this.recordKey] : records.keysOf(method.key)),
+      names: () => (isHandler(method) ? records.keysOf(method.key) : [this.recordKey]),
       register: (key) => records.peek(key),
       plan: (record, key) => this.planOf(record, key),
       self: () => ({
@@ -136,9 +139,9 @@ export class CronJob {
         token: this.tokens.readToken(this.wasRunner),
       }),
       leads: () => this.updateRunnerRole(),
-      freesSlotEarly: () => !method.timing && records.index?.isActive === true,
+      freesSlotEarly: () => isHandler(method) && records.index?.isActive === true,
       backlogSince: () => this.share.findBacklogSince(),
-      deferMs: method.timing ? undefined : (key) => this.share.measureDeferral(key),
+      deferMs: isHandler(method) ? (key) => this.share.measureDeferral(key) : undefined,
       isUp: (owner, run) =>
         this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
       delayMs: health && ((record) => this.measureDelay(health, record)),
@@ -158,7 +161,7 @@ export class CronJob {
   get hasRun(): boolean {
     const { records, clock } = this.parts;
     if (this.runs.all.size > 0) return true;
-    if (this.method.timing) return Boolean(records.readable(this.recordKey)?.run);
+    if (!isHandler(this.method)) return Boolean(records.readable(this.recordKey)?.run);
     const { running, dueAt } = records.countsOf(this.method.key);
     return running > 0 || (dueAt <= clock.now() && records.pauseOf(this.method.key)?.until !== Infinity);
   }
@@ -226,7 +229,7 @@ export class CronJob {
   /** Closes the job, and asks the current runs to stop, so that another node repeats them. */
   stop(): void {
     this.close();
-    for (const { run } of this.runs.all.values()) run.abort('moved', leaving());
+    for (const { run } of this.runs.all.values()) run.abort('stopped', leaving());
   }
 
   /** The current runs do not count as completed, however they end. */
@@ -265,9 +268,9 @@ export class CronJob {
   }
 
   private measureDelay(health: MethodHealth, record: CronRecord | undefined): number {
-    if (!this.method.timing) return health.measureDelay(record);
+    if (isHandler(this.method)) return health.measureDelay(record);
     // A retry is no run that a shutdown has handed over, so it is not bound to the youngest node.
-    const kind = record?.run && record.run.retryAt === undefined ? 'run' : 'tick';
+    const kind = record?.run && !hasDelay(record.run) ? 'run' : 'tick';
     return Math.max(this.findPlacement().delayMs[kind], health.measureJobDelay(record));
   }
 
@@ -306,7 +309,7 @@ export class CronJob {
     const { rules, timing } = this.method;
     if (this.runsForHook && !record?.askedAt && !record?.run?.isManual) return undefined;
     if (timing !== undefined) {
-      // A former record that has just moved must not be made again.
+      // A former record that has just been renamed must not be made again.
       if (key !== this.recordKey || (key !== this.method.key && record === undefined)) return undefined;
       const former = record && !hasPlan(record, timing) ? readFormerInstants(record) : undefined;
       return { ...rules, ...timing, former, waits: readWaits(this.parts.records, key) };
@@ -323,10 +326,10 @@ export class CronJob {
   /** Notes and returns whether this node runs the method. A node that begins to run a handler also begins to read its indexed schedules. */
   private updateRunnerRole(): boolean {
     const { records } = this.parts;
-    const { key, timing, concurrency, rules } = this.method;
+    const { key, concurrency, rules } = this.method;
     const isRunner = this.mayRun();
     if (isRunner && !this.wasRunner) this.tokens.noteRunnerRole();
-    if (isRunner && !this.wasRunner && timing === undefined) {
+    if (isRunner && !this.wasRunner && isHandler(this.method)) {
       this.share.begin();
       records.index?.follow(key, () => ({
         isRunner: this.wasRunner,
@@ -373,7 +376,7 @@ export class CronJob {
 
   private stepRecord(key: string, input: JobInput): void {
     this.driver.step({ type: 'job', name: key, input });
-    if (!this.method.timing && this.parts.records.index?.isActive) this.driver.fillSlots();
+    if (isHandler(this.method) && this.parts.records.index?.isActive) this.driver.fillSlots();
   }
 
   /** An error must not end the process, or the job. */
@@ -428,9 +431,9 @@ export class CronJob {
 
   /** The pause of a handler and a former record are no part of the claimed record, so the claim may have missed them. */
   private isOvertaken({ name: key, run }: Effect<'run'>): boolean {
-    const { timing, key: method } = this.method;
-    if (timing !== undefined) return key !== this.recordKey;
-    return !run.isManual && run.attempt === 1 && this.parts.records.pauseOf(method)?.until === Infinity;
+    const { key: method } = this.method;
+    if (!isHandler(this.method)) return key !== this.recordKey;
+    return !run.isManual && isFirstAttempt(run) && this.parts.records.pauseOf(method)?.until === Infinity;
   }
 }
 

@@ -12,6 +12,7 @@ import {
   type RunEnd,
   type RunResult,
   type KeyTurns,
+  type Lapse,
 } from '@nest-cluster/protocol';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
@@ -30,6 +31,7 @@ import { dataOf, idOf } from '../storing/keys-and-encoding.js';
 import type { Effect, JobListener, JobMethod, JobParts } from './job-parts.js';
 import type { MethodCaller } from './method-caller.js';
 import type { WaitingRuns } from './waiting-runs.js';
+import { isHandler } from '../declaring/job-options.js';
 
 interface OwningJob {
   readonly caller: MethodCaller;
@@ -43,7 +45,7 @@ interface OwningJob {
   runGuarded(key: string, act: () => void): void;
 }
 
-const ABORT_REASONS = {
+const ABORT_TEXTS = {
   cancelled: 'was cancelled',
   takenOver: 'runs on another node now',
   done: 'has succeeded on another node',
@@ -59,7 +61,7 @@ export class CurrentRuns {
   readonly counts = { done: 0, failed: 0, interrupted: 0, missed: 0 };
   /** When this node last gave up a tick. No event says so if its retry came too late. */
   givenUpAt: number | undefined;
-  /** Monotonic time at which the event loop was last seen to turn. */
+  /** Monotonic time at which the event loop was last seen to run. */
   private awakeAt = 0;
   private readonly logger = new TextLogger('ClusterCrons');
   private hasCaughtRefusal = false;
@@ -83,10 +85,8 @@ export class CurrentRuns {
   }
 
   abortRun({ name: key, reason }: Effect<'abort'>): void {
-    const why = ABORT_REASONS[reason];
-    const run = this.all.get(key)?.run;
-    if (run && reason === 'cancelled') run.isCancelled = true;
-    run?.abort('interrupted', new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
+    const why = ABORT_TEXTS[reason];
+    this.all.get(key)?.run.abort(reason, new ClusterError('CLUSTER_STOPPED', `${idOf(key)} ${why}`));
   }
 
   reportDecision({ name: key, change, runs }: Effect<'decided'>): void {
@@ -125,17 +125,17 @@ export class CurrentRuns {
     // The application has said that a final error lies in the work, and not in this node.
     if (result === 'failed' && !isFinal) this.job.health?.noteFailure(key, effect.run, call?.durationMs ?? 0);
     if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
-    const blockedMs = result === 'moved' || result === 'interrupted' ? run.blockedMs : undefined;
-    if (blockedMs) this.parts.quarantine.holdBacklog(key);
-    if (blockedMs !== undefined || outcome.ignored || outcome.thrown)
-      this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, blockedMs));
+    const lapse = result === 'moved' || result === 'interrupted' ? run.lapse : undefined;
+    if (lapse?.type === 'block') this.parts.quarantine.holdBacklog(key);
+    if (lapse || outcome.ignored || outcome.thrown)
+      this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, lapse));
     const retryAfterMs = error instanceof RateLimitError ? error.retryAfterMs : undefined;
     const end = {
       result,
       isFinal,
       call,
       refusal,
-      blockedMs,
+      lapse,
       retryAfterMs,
       ...summarizeError(error, result === 'failed'),
     };
@@ -144,7 +144,7 @@ export class CurrentRuns {
       this.job.runGuarded(key, () => {
         attempt &&= {
           ...attempt,
-          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result, blockedMs),
+          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result, lapse),
         };
       });
     if (result === 'failed' && attempt?.isGivenUp) this.givenUpAt = this.parts.runtime.wall();
@@ -154,7 +154,9 @@ export class CurrentRuns {
 
   private reportEnd(key: string, run: EndedRun | undefined): void {
     if (run?.attempt)
-      this.job.runGuarded(key, () => this.listener.ended?.(this.method.timing ? this.method.key : key, run));
+      this.job.runGuarded(key, () =>
+        this.listener.ended?.(isHandler(this.method) ? key : this.method.key, run),
+      );
   }
 
   private async restAfter(
@@ -196,18 +198,18 @@ export class CurrentRuns {
   private warnOfAbort(
     effect: Effect<'run'>,
     { result, ignored, thrown }: RunOutcome,
-    blockedMs: number | undefined,
+    lapse: Lapse | undefined,
   ): void {
     const job = this.nameRecord(effect.name);
     if (thrown)
       this.logger.warn(
         `the job ${job} counts as interrupted, because its lock was lost before it threw: ${messageOf(thrown)}`,
       );
-    if (result === 'interrupted' && !blockedMs && effect.run.outages)
+    if (result === 'interrupted' && lapse?.type !== 'block' && effect.run.outages)
       this.logger.warn(
         `a lease or lock was late again during the job ${job}, so its abort uses an attempt. Check whether the job overloads the engine, or takes all connections of a pool that it shares with the cluster. If it has a lock with a short ttlMs, raise that`,
       );
-    else if (result === 'interrupted' && blockedMs)
+    else if (result === 'interrupted' && lapse?.type === 'block')
       this.logger.warn(
         `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS). A lock of the method also needs that ttlMs, and on an engine it outlasts no block of 10 s`,
       );
@@ -217,16 +219,12 @@ export class CurrentRuns {
       );
   }
 
-  private isRepeated(
-    { name: key, run, record }: Effect<'run'>,
-    result: RunResult,
-    blockedMs?: number,
-  ): boolean {
+  private isRepeated({ name: key, run, record }: Effect<'run'>, result: RunResult, lapse?: Lapse): boolean {
     const known = this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const current = known?.run?.startedAt === run.startedAt ? known : record;
     const plan = this.job.planOf(current, key);
-    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now(), blockedMs);
+    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now(), lapse);
   }
 
   private reportFailure(effect: Effect<'run'>, error: unknown, isFinal: boolean): void {
@@ -260,6 +258,6 @@ export class CurrentRuns {
 
   /** A job has its present name, also while its record has a former one. */
   private nameRecord(key: string): string {
-    return idOf(this.method.timing ? this.method.key : key);
+    return idOf(isHandler(this.method) ? key : this.method.key);
   }
 }

@@ -4,9 +4,10 @@
  */
 import {
   isLastAttempt,
-  isMovedAhead,
+  isRescheduledAhead,
   isSameClaim,
   withWaitNote,
+  isFirstAttempt,
   type CronRecord,
   type JobRegister,
   type KeyTurns,
@@ -18,6 +19,7 @@ import { pauseKeyOf } from '../storing/keys-and-encoding.js';
 import type { JobMethod, JobParts } from './job-parts.js';
 import { findWaitStart, planLongWait } from './refusals.js';
 import type { WaitingRuns } from './waiting-runs.js';
+import { isHandler } from '../declaring/job-options.js';
 
 /** A shorter wait is not noted, in milliseconds. It may be just the request for a lock that is free. */
 const NOTE_MS = 250;
@@ -87,7 +89,7 @@ export class GatedClaim {
     if (!note && !wasTaken) return undefined;
     return Promise.all([
       note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.peekCurrent(key),
-      wasTaken && !method.timing ? records.peekCurrent(pauseKeyOf(method.key)) : undefined,
+      wasTaken && isHandler(method) ? records.peekCurrent(pauseKeyOf(method.key)) : undefined,
     ]).then(
       ([register, pause]) => {
         if (wasTaken)
@@ -98,19 +100,19 @@ export class GatedClaim {
     );
   }
 
-  /** How the run ends if a call has cancelled or paused its work since the claim, or has moved it to a later time. Otherwise undefined. */
-  findWithdrawal(): 'notStarted' | 'postponed' | undefined {
+  /** Why the run ends if a call has cancelled or paused its work since the claim, or has set it to a later time. Otherwise undefined. */
+  findWithdrawal(): 'tickWithdrawn' | 'withdrawn' | undefined {
     const { name: key, run, record } = this.claimed;
     const copy = this.current?.record ?? this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const known = copy && isSameClaim(copy.run, run) ? copy : record;
-    if (known.isCancelled || known.run?.isCancelled) return 'postponed';
+    if (known.isCancelled || known.run?.isCancelled) return 'withdrawn';
     if (run.isManual || known.askedAt !== null) return undefined;
     const isPaused =
       !this.ignoresPause && (known.isPaused || (this.current?.isHandlerPaused ?? this.isHandlerPaused));
-    if (!isPaused && !isMovedAhead(record, known, this.parts.clock.now())) return undefined;
+    if (!isPaused && !isRescheduledAhead(record, known, this.parts.clock.now())) return undefined;
     // A first attempt becomes a due tick again, to which `missed` and `threshold` apply. A later one becomes a retry that waits.
-    return run.attempt === 1 ? 'notStarted' : 'postponed';
+    return isFirstAttempt(run) ? 'tickWithdrawn' : 'withdrawn';
   }
 
   endWait(): void {

@@ -1,6 +1,6 @@
 /** One call of a job's method: its signal, its timeout, and what its end means. The first cause of an abort decides. */
 import { getEventListeners } from 'node:events';
-import { ClusterError, type MethodCall, type RunResult } from '@nest-cluster/protocol';
+import { ClusterError, type MethodCall, type RunResult, type Lapse } from '@nest-cluster/protocol';
 import { pause, TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
 import { isAbortOf } from '../../application-call.js';
 import { LeasedWork } from '../../lease-signal.js';
@@ -11,6 +11,7 @@ import { PostponeError } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
+import { ABORT_RESULTS, type AbortReason } from './abort-reasons.js';
 
 export interface RunOutcome {
   readonly result: RunResult;
@@ -25,8 +26,7 @@ export interface RunOutcome {
 
 /** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
 const GRACE_MS = 1_000;
-/** What a throw means after the loss of a lock (C19). */
-const LOSS_RESULTS = { limit: 'failed', gone: 'failed', stopped: 'moved' } as const;
+const LOSS_REASONS = { limit: 'lockLost', gone: 'lockLost', stopped: 'stopped' } as const;
 
 export class JobRun {
   /**
@@ -37,8 +37,8 @@ export class JobRun {
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
   isCancelled = false;
-  /** Set if a late lease, session or lock has aborted the run. It is 0 unless a block of the event loop was the cause. */
-  blockedMs: number | undefined;
+  /** Set if a late lease, session or lock has aborted the run. */
+  lapse: Lapse | undefined;
   /** The method has returned, and not thrown. */
   hasReturned = false;
   /** The method has read the signal of its tick. */
@@ -91,9 +91,10 @@ export class JobRun {
     };
   }
 
-  abort(result: Exclude<RunResult, 'done'>, error: unknown): void {
+  abort(reason: AbortReason, error: unknown): void {
+    if (reason === 'cancelled') this.isCancelled = true;
     if (this.aborted !== undefined) return;
-    this.aborted = { result, error };
+    this.aborted = { result: ABORT_RESULTS[reason], error };
     this.abortSignal(error);
     this.rejectWait?.(error);
     this.stopWatch?.();
@@ -114,7 +115,7 @@ export class JobRun {
 
   /** Gives the run up if its method has not begun, so that a node which stops leaves it to another one. */
   withdraw(error: unknown): void {
-    if (this.isAtGate) this.abort('moved', error);
+    if (this.isAtGate) this.abort('stopped', error);
   }
 
   /** Resolves after this time, or when the run is aborted. */
@@ -152,12 +153,12 @@ export class JobRun {
     return timeoutMs > TIMER_MAX_MS ? call() : this.limitTime(call(), timeoutMs);
   }
 
-  /** The wait of a decorator ends with the run. `signal` is that of the tick. `judgeLate` returns the result after a late renewal. */
+  /** The wait of a decorator ends with the run. `signal` is that of the tick. `judgeLate` returns the reason of an abort after a late renewal. */
   async passGate(
     gate: Gate,
     wait: GateWait,
     signal: AbortSignal,
-    judgeLate: () => RunResult,
+    judgeLate: () => AbortReason,
   ): Promise<unknown> {
     const { signal: given, waitMs } = gate.options ?? {};
     let isOpen = false;
@@ -171,10 +172,10 @@ export class JobRun {
       ...(longMs && { waitMs: longMs }),
     };
     const open = (): void => {
-      const result = this.gated?.findWithdrawal();
-      if (result)
+      const reason = this.gated?.findWithdrawal();
+      if (reason)
         this.abort(
-          result,
+          reason,
           new ClusterError('CLUSTER_STOPPED', 'the work was cancelled, paused or moved to a later time'),
         );
       signal.throwIfAborted();
@@ -183,13 +184,13 @@ export class JobRun {
       this.isAtGate = false;
       this.endWait();
     };
-    // The release of a lock waits out an outage, and must not turn a success into a timeout.
+    // The release of a lock waits out an outage, and must not make a timeout of a success.
     const close = (): void => void (this.waitingSince ??= this.runtime.mono());
     const hold: GateControl['hold'] = (review) => {
       (this.lockReviews ??= []).push(review);
       return (error, cause) => {
         this.lockLoss ??= {
-          result: cause === 'late' ? judgeLate() : LOSS_RESULTS[cause],
+          result: ABORT_RESULTS[cause === 'late' ? judgeLate() : LOSS_REASONS[cause]],
           error,
           isLate: cause === 'late',
         };
@@ -220,7 +221,7 @@ export class JobRun {
     const { lockLoss, controller } = this;
     if (lockLoss === undefined) return { result: 'failed', error };
     // A combined signal hides that the method has seen the abort. That matters only for a run that would be repeated.
-    const mayHaveObeyed = this.blockedMs === undefined ? this.hasSeenAbort : this.hasGivenSignal;
+    const mayHaveObeyed = this.lapse === undefined ? this.hasSeenAbort : this.hasGivenSignal;
     const isAbort = isAbortOf(controller.signal, error);
     const isOwn =
       lockLoss.result === 'failed' || (lockLoss.isLate && !mayHaveObeyed)
@@ -234,7 +235,7 @@ export class JobRun {
     return this.gated?.confirmClaim(wasTaken)?.then((isConfirmed) => {
       if (!isConfirmed)
         this.abort(
-          'postponed',
+          'unconfirmed',
           new ClusterError('CLUSTER_STOPPED', 'the claim of the run could not be confirmed'),
         );
       return this.runtime.mono() - since;
@@ -266,7 +267,7 @@ export class JobRun {
       'CLUSTER_CALL_TIMEOUT',
       `the run did not end within ${timeoutMs} ms (timeoutMs)`,
     );
-    this.abort('failed', error);
+    this.abort('timeout', error);
     await settlesWithin(GRACE_MS, outcome, runtime);
     return this.aborted ?? { result: 'failed', error };
   }

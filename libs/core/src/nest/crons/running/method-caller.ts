@@ -2,6 +2,7 @@
 import {
   ClusterError,
   definitionOfRun,
+  wasPostponed,
   type CronRun,
   type Placement,
   type SchedulerEffect,
@@ -68,7 +69,7 @@ export class MethodCaller {
           const abortIfLost = (): void => {
             if (!lease.aborted) return;
             const stepsDown = !leadership.isSuspended && leadership.holds(token);
-            if (stepsDown) run.abort('moved', lease.reason);
+            if (stepsDown) run.abort('stopped', lease.reason);
             else if (!run.isAborted) run.abort(this.judgeLate(run, effect.name, effect.run), lease.reason);
           };
           run.stopWatch = watchLease(lease, abortIfLost);
@@ -91,18 +92,17 @@ export class MethodCaller {
   }
 
   /** A late lease, session or lock uses no attempt, unless the run itself seems to be the cause (C18). */
-  private judgeLate(run: JobRun, key: string, claim: CronRun): 'interrupted' | 'moved' {
-    if (this.method.rules.guarantee === 'atMostOnce') return 'interrupted';
+  private judgeLate(run: JobRun, key: string, claim: CronRun): 'lapse' | 'countedLapse' {
+    if (this.method.rules.guarantee === 'atMostOnce') return 'countedLapse';
     const { quarantine, runtime } = this.parts;
     // A block from before the run must not count for its threshold.
-    run.blockedMs = Math.min(
-      quarantine?.loop.measureBlock() ?? 0,
-      Math.ceil(runtime.mono() - run.claimedAt) + 1,
-    );
-    const isSuspect = run.blockedMs
-      ? claim.blocks && quarantine.isAlone(key)
-      : (claim.outages ?? 0) >= OUTAGES_MAX;
-    return isSuspect ? 'interrupted' : 'moved';
+    const ms = Math.min(quarantine?.loop.measureBlock() ?? 0, Math.ceil(runtime.mono() - run.claimedAt) + 1);
+    run.lapse = ms === 0 ? { type: 'outage' } : { type: 'block', ms };
+    const isSuspect =
+      run.lapse.type === 'block'
+        ? claim.blocks && quarantine.isAlone(key)
+        : (claim.outages ?? 0) >= OUTAGES_MAX;
+    return isSuspect ? 'countedLapse' : 'lapse';
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
@@ -111,8 +111,7 @@ export class MethodCaller {
     watchGates(this.method.declaration, tick, (gate, wait) =>
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),
     );
-    if (!isManual && run.postponedAt === undefined)
-      this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
+    if (!isManual && !wasPostponed(run)) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
     const handle = (): unknown => endOf(this.method.handle(tick), tick);
     if (!isTracing()) return handle();
     // The name of a schedule is data of the application.

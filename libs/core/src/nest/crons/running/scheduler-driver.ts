@@ -30,7 +30,7 @@ export class SchedulerDriver {
     this.job.stepped(now);
   }
 
-  /** Fills free slots at the end of this turn of the event loop, so that the claims reach the index in one request with the results. */
+  /** Fills free slots at the end of this pass of the event loop, so that the claims reach the index in one request with the results. */
   fillSlots(): void {
     if (this.isFilling || this.timer?.at !== 0) return;
     this.isFilling = true;

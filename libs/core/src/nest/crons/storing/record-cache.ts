@@ -3,12 +3,13 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   ClusterError,
   SCHEDULES_MAX,
+  givenUpAt,
+  isClaimed,
   type CronRecord,
   type EndedRun,
   type HandlerPause,
   type JobOutcome,
   type JobRegister,
-  givenUpAt,
 } from '@nest-cluster/protocol';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import { asError, messageOf } from '../../../ports/unknown-value.js';
@@ -24,7 +25,7 @@ import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { IndexedSchedules } from './indexed/indexed-schedules.js';
 import type { TransactionStep } from './indexed/transaction-calls.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
-import { MovingRecords } from './moving-records.js';
+import { MigratingRecords } from './migrating-records.js';
 import { RegisterRecords, type RecordListener, type RecordStore, type WritePurpose } from './record-store.js';
 import {
   decoded,
@@ -49,8 +50,8 @@ const MORE_ROOM =
   "set schedules: 'indexed' (CLUSTER_SCHEDULES) on all nodes, with PostgreSQL or Redis as the engine";
 /** Each conflict means that another write has succeeded. */
 const CONFLICTS_MAX = 1_000;
-/** Interval at which the leader moves records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
-const MOVE_MS = 330;
+/** Interval at which the leader migrates records to or from an engine, in milliseconds. It is out of step with ticks, which would conflict. */
+const MIGRATION_MS = 330;
 
 @Injectable()
 export class RecordCache {
@@ -70,9 +71,9 @@ export class RecordCache {
   private bytes = 0;
   private store: RecordStore;
   private engine: ReservedStore | undefined;
-  /** Set if the records move between the registers and an engine. */
-  private shared: MovingRecords | undefined;
-  private moving: AbortController | undefined;
+  /** Set if the records migrate between the registers and an engine. */
+  private shared: MigratingRecords | undefined;
+  private migrating: AbortController | undefined;
 
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
@@ -94,10 +95,10 @@ export class RecordCache {
         this.store = schedules ? index.open(records.engine, schedules, open, learn) : open(learn);
       },
       enter: () => {
-        this.moving = new AbortController();
-        if (this.shared) void this.keepMoving(this.shared, this.moving.signal);
+        this.migrating = new AbortController();
+        if (this.shared) void this.keepMigrating(this.shared, this.migrating.signal);
       },
-      release: () => this.moving?.abort(),
+      release: () => this.migrating?.abort(),
     });
   }
 
@@ -139,7 +140,7 @@ export class RecordCache {
     return this.known.get(method)?.keys() ?? [];
   }
 
-  /** The key of a job's record. A record under a former name stays in use until it has moved, so all versions share it (C11). */
+  /** The key of a job's record. A record under a former name stays in use until it is renamed, so all versions share it (C11). */
   findKey(key: string, formerKeys: readonly string[] = []): string {
     return formerKeys.find((former) => this.known.has(former)) ?? key;
   }
@@ -239,11 +240,11 @@ export class RecordCache {
   }
 
   /** Gives the record of a job another key. It stays where it is if it has a run, or if it changes meanwhile. */
-  async move(from: string, to: string): Promise<void> {
-    // Read first: if another node completes the move meanwhile, the write fails.
+  async rename(from: string, to: string): Promise<void> {
+    // Read first: if another node completes the rename meanwhile, the write fails.
     const target = await this.readCurrent(to);
     const source = await this.readCurrent(from);
-    if (source === undefined || source.record.run?.owner) return;
+    if (source === undefined || isClaimed(source.record.run)) return;
     const token = Math.max(source.record.token ?? 0, target?.record.token ?? 0);
     const { type } = await this.write(to, { ...source.record, token }, target?.revision);
     if (type === 'done') await this.write(from, null, source.revision);
@@ -271,7 +272,7 @@ export class RecordCache {
   ): RecordStore {
     this.engine = engine;
     if (isShared) {
-      this.shared = new MovingRecords(engine, this.decisions, () => this.cluster.protocol, learn);
+      this.shared = new MigratingRecords(engine, this.decisions, () => this.cluster.protocol, learn);
       return new LongNameRecords(this.shared, this.shared.registers, this.shared.engine);
     }
     return new HashedRecords(engine, learn);
@@ -292,11 +293,11 @@ export class RecordCache {
     }
   }
 
-  private async keepMoving(store: MovingRecords, signal: AbortSignal): Promise<void> {
+  private async keepMigrating(store: MigratingRecords, signal: AbortSignal): Promise<void> {
     let hasFailed = false;
     while (!signal.aborted) {
       try {
-        if (this.cluster.self.leader) await store.move();
+        if (this.cluster.self.leader) await store.migrate();
         hasFailed = false;
       } catch (error) {
         if (!hasFailed && !signal.aborted)
@@ -305,7 +306,7 @@ export class RecordCache {
           );
         hasFailed = true;
       }
-      await pause(MOVE_MS, signal, inBackground(this.runtime));
+      await pause(MIGRATION_MS, signal, inBackground(this.runtime));
     }
   }
 

@@ -1,5 +1,5 @@
 /** What an import makes of a saved record and the one that the cluster has (R10). */
-import { dropTicks, ticksBetween, type CronRecord } from '@nest-cluster/protocol';
+import { dropTicks, ticksBetween, isClaimed, type CronRecord } from '@nest-cluster/protocol';
 import type { Existing } from '../../store/backup/backup-options.js';
 import { readFormerInstants } from '../timing/recurrence.js';
 
@@ -33,7 +33,7 @@ export function restoreRecord(
     return {
       ...saved,
       token,
-      run: run?.owner ? { ...run, isReplaced: true, ...(isCancelled && { isCancelled }) } : saved.run,
+      run: isClaimed(run) ? { ...run, isReplaced: true, ...(isCancelled && { isCancelled }) } : saved.run,
     };
   if (!hasBegun || ((run ?? askedAt) === null && saved.upTo > current.upTo)) return { ...saved, token };
   const merged = {

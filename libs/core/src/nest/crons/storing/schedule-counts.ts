@@ -6,6 +6,7 @@ import {
   restore,
   takeEarliest,
   waitingSinceOf,
+  isClaimed,
   type CronRecord,
 } from '@nest-cluster/protocol';
 
@@ -57,7 +58,7 @@ export class ScheduleCounts {
     const at = record ? waitingSinceOf(record) : Infinity;
     this.delete(key);
     this.due.set(key, at);
-    if (record?.run?.owner) this.running.add(key);
+    if (isClaimed(record?.run)) this.running.add(key);
     if (record === undefined || isFailing(record)) this.failing.add(key);
     if (this.failing.has(key) && (record && givenUpAt(record)) === undefined) this.stillFailing.add(key);
     if (at === before || !(at < Infinity)) return;

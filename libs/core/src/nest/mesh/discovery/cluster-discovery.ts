@@ -14,7 +14,7 @@ import { StrategyRunner } from './strategy-runner.js';
 import { ClusterWarnings, REJECTED_MS } from '../../warnings/warnings.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { RUNTIME } from '../../tokens.js';
-import { TurnBudget } from '../../turn-budget.js';
+import { LoopBudget } from '../../loop-budget.js';
 import { TextLogger } from '../../text-logger.js';
 
 /** First and longest delay after errors, in milliseconds (D2). */
@@ -65,7 +65,7 @@ export interface DiscoveryTask {
  */
 @Injectable()
 export class ClusterDiscovery {
-  private readonly turn: TurnBudget;
+  private readonly turn: LoopBudget;
   private readonly logger = new TextLogger('ClusterDiscovery');
   private readonly rejected: Partial<Record<StrategyRejection, number>> = {};
   private task: DiscoveryTask | undefined;
@@ -85,7 +85,7 @@ export class ClusterDiscovery {
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    this.turn = new TurnBudget(runtime);
+    this.turn = new LoopBudget(runtime);
   }
 
   /** One entry per strategy; none before the start. */

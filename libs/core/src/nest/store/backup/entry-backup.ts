@@ -10,7 +10,7 @@ import {
   storedBytes,
 } from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../../planes/index.js';
-import { inTurns } from '../../../ports/in-turns.js';
+import { inSlices } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { RUNTIME } from '../../tokens.js';
 import { ChosenWrites } from '../chosen-writes.js';
@@ -52,7 +52,7 @@ export class EntryBackup {
   async keys(isChosen: (key: string) => boolean): Promise<ReadonlySet<string>> {
     const keys = new Set<string>();
     for (const table of [this.conditional, this.access.readable(), this.conditional])
-      await inTurns(table.entries(), this.runtime, ([key]) => isChosen(key) && keys.add(key));
+      await inSlices(table.entries(), this.runtime, ([key]) => isChosen(key) && keys.add(key));
     return keys;
   }
 
@@ -72,7 +72,7 @@ export class EntryBackup {
 
   async room(): Promise<Room> {
     let cachedBytes = 0;
-    await inTurns(this.access.readable().entries(), this.runtime, ([key, { byteLength }]) => {
+    await inSlices(this.access.readable().entries(), this.runtime, ([key, { byteLength }]) => {
       // A script that imports has no cache of its own.
       if (key.startsWith(CACHE_PREFIX) || this.budget.kindOf(key) === 'cache')
         cachedBytes += storedBytes(key, byteLength);
@@ -80,7 +80,7 @@ export class EntryBackup {
     const bytes = Math.max(0, this.budget.bytes - cachedBytes);
     const room: Room = { bytes, cachedBytes, budget: 0, registerBytes: 0, registers: new Map() };
     for (const space of ['store', 'schedule', 'cron', 'lock'])
-      await inTurns(this.conditional.decisions.registers.entries(space), this.runtime, ([key, { value }]) =>
+      await inSlices(this.conditional.decisions.registers.entries(space), this.runtime, ([key, { value }]) =>
         addRegister(room, `${space}:${key}`, value),
       );
     return room;

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@nest-cluster/protocol';
-import { nextTurn } from '../../../ports/in-turns.js';
+import { yieldToLoop } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { isRecord, messageOf } from '../../../ports/unknown-value.js';
 import { Checksums } from './checksums.js';
@@ -56,7 +56,7 @@ export async function* writeExport(
     if (++count % BATCH_ITEMS !== 0 && text.length < BATCH_CHARS) continue;
     yield text;
     text = '';
-    await nextTurn(runtime);
+    await yieldToLoop(runtime);
   }
   yield `${text}${JSON.stringify({ type: 'end', count, ...checksums.finish() })}\n`;
 }
@@ -76,7 +76,7 @@ export async function* readExport(
         if (parser.add(record) === 'job' && options.areJobsUnlimited?.()) splitter.exempt(record);
         if (parser.isBatchFull) yield parser.takeBatch();
       }
-      await nextTurn(runtime);
+      await yieldToLoop(runtime);
     }
   } catch (cause) {
     throw cause instanceof ClusterError ? cause : invalidFile(`cannot be read: ${messageOf(cause)}`, cause);

@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
-import { inBatches } from '../../../ports/in-turns.js';
+import { inBatches } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';

@@ -4,7 +4,7 @@
  */
 import type { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import { withAnySignal } from '../../../ports/abort.js';
-import { nextTurn } from '../../../ports/in-turns.js';
+import { yieldToLoop } from '../../../ports/in-slices.js';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine } from '../../../ports/store-engine.js';
 import type { StorePeers } from '../../../ports/store-provider.js';
@@ -33,7 +33,7 @@ export class MirrorCleaner {
       const results = await Promise.allSettled(due.map(([key, revision]) => this.delete(key, revision)));
       // Repeated later. The probe of the feed logs that the system does not respond.
       const hasFailed = results.some(({ status }) => status === 'rejected');
-      if (!hasFailed && mirror.nextExpiry <= runtime.wall()) await nextTurn(runtime);
+      if (!hasFailed && mirror.nextExpiry <= runtime.wall()) await yieldToLoop(runtime);
       else await this.awaitExpiry(signal);
     }
   }

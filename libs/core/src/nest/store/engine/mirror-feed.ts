@@ -24,7 +24,7 @@ import { CombinedRequests } from './combined-requests.js';
 import { isReserved, RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
 import { Witness } from './witness.js';
 import { TextLogger } from '../../text-logger.js';
-import { inTurns } from '../../../ports/in-turns.js';
+import { inSlices } from '../../../ports/in-slices.js';
 
 /** Delay after a failure, in milliseconds. Doubles with each further one. */
 const RETRY_MS = { min: 50, max: 2_000 };
@@ -230,8 +230,8 @@ export class MirrorFeed {
         signal,
       ));
     if (complete && (head?.era === undefined || head.era !== complete.era)) mirror.history++;
-    await inTurns(this.reserved.replace(reserved), runtime, () => signal.throwIfAborted());
-    await inTurns(mirror.replace(listed, revision, runtime.wall()), runtime, () => signal.throwIfAborted());
+    await inSlices(this.reserved.replace(reserved), runtime, () => signal.throwIfAborted());
+    await inSlices(mirror.replace(listed, revision, runtime.wall()), runtime, () => signal.throwIfAborted());
     if (signal.aborted) return;
     for (const loss of losses ?? []) this.listener.lost(loss);
     this.witness?.noteList();

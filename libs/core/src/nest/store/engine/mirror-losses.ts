@@ -1,5 +1,5 @@
 /** Compares a new list of the entries with the copy of this node, to find what the engine has lost (S13). */
-import { inTurns } from '../../../ports/in-turns.js';
+import { inSlices } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from '../../../ports/store-engine.js';
 import type { StoreLoss } from '../../../ports/store-provider.js';
@@ -48,7 +48,7 @@ export async function findLosses(
     if (found === undefined) missing.set(key, known ?? 0);
     else if (isOlder(known, found)) lost.add(key);
   };
-  await inTurns(mirror.all(), runtime, ([key, entry]) => {
+  await inSlices(mirror.all(), runtime, ([key, entry]) => {
     const found = listed.entries.get(key);
     if (found !== undefined || !mayHaveExpired(entry, now)) compare(key, entry.revision, found?.revision);
     if (found?.revision !== entry.revision || entry.value instanceof UnreadableValue) return;
@@ -56,11 +56,11 @@ export async function findLosses(
     if (isSame(entry.value, found.value)) proven = Math.max(proven, entry.revision);
     else lost.add(key);
   });
-  await inTurns(listed.entries, runtime, ([key, entry]) => {
+  await inSlices(listed.entries, runtime, ([key, entry]) => {
     const isNew = mirror.get(key) === undefined && !(entry.value instanceof UnreadableValue);
     if (isNew && !mayHaveExpired(entry, runtime.wall())) compare(key, undefined, entry.revision);
   });
-  await inTurns(new Set([...reserved.revisions.keys(), ...listed.reserved.keys()]), runtime, (key) => {
+  await inSlices(new Set([...reserved.revisions.keys(), ...listed.reserved.keys()]), runtime, (key) => {
     const [known, found] = [reserved.revisions.get(key), listed.reserved.get(key)];
     if (isTicket(key)) return;
     if (!isWitness(key)) compare(key, known, found?.revision);

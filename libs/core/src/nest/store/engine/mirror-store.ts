@@ -36,7 +36,7 @@ import { Refusals } from '../../../planes/refusals.js';
 import { isReserved, RESERVED_PREFIX, ReservedEntries } from './reserved-entries.js';
 import { UpdateTurns } from './update-turns.js';
 import { TextLogger } from '../../text-logger.js';
-import { inBatches, inTurns } from '../../../ports/in-turns.js';
+import { inBatches, inSlices } from '../../../ports/in-slices.js';
 
 /** Number of keys that `clear` deletes at the same time. */
 const CLEARED_AT_ONCE = 64;
@@ -196,7 +196,7 @@ export class MirrorStore implements StoreProvider {
 
   async clear(ack: AckLevel): Promise<void> {
     const keys: string[] = [];
-    await inTurns(this.entries(), this.runtime, ([key]) => outlastsClear(key) || keys.push(key));
+    await inSlices(this.entries(), this.runtime, ([key]) => outlastsClear(key) || keys.push(key));
     await inBatches(keys, CLEARED_AT_ONCE, this.runtime, (key) => this.delete(key, 'quorum'));
     if (ack === 'all') await this.awaitCopies();
   }

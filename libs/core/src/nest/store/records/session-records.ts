@@ -6,7 +6,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { invariant } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import type { EngineRecords } from '../../../ports/engine-records.js';
-import { inBatches } from '../../../ports/in-turns.js';
+import { inBatches } from '../../../ports/in-slices.js';
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry, StoreRevision } from '../../../ports/store-provider.js';
 import { codeOf } from '../../../ports/unknown-value.js';

@@ -164,7 +164,7 @@ async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCount
 }
 
 async function deleteFirst(requests: IndexRequests, query: DueQuery): Promise<number> {
-  const [rows = []] = await requests.inTurn(() =>
+  const [rows = []] = await requests.enqueue(() =>
     requests.ask((index, signal) => index.due([query], signal)),
   );
   const outcomes = await Promise.all(

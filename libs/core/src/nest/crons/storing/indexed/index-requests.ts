@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@nest-cluster/protocol';
 import { RequestTimeouts } from '../../../../planes/request-timeouts.js';
-import { nextTurn } from '../../../../ports/in-turns.js';
+import { yieldToLoop } from '../../../../ports/in-slices.js';
 import { inBackground, type Runtime } from '../../../../ports/runtime.js';
 import type {
   IndexedSchedule,
@@ -68,16 +68,19 @@ export class IndexRequests {
     (ids) => this.readAll(ids),
     BATCH_MAX,
   );
-  private readonly moves = new CombinedRequests<ScheduleMove, ReadonlySet<ScheduleMove>>(async (moves) => {
-    const results = await this.ask(
-      (index, signal) => index.adopt(moves, signal),
-      'schedules may not have moved',
-    );
-    return new Set(moves.filter((_, at) => results[at]));
-  }, BATCH_MAX);
+  private readonly migrations = new CombinedRequests<ScheduleMove, ReadonlySet<ScheduleMove>>(
+    async (migrations) => {
+      const results = await this.ask(
+        (index, signal) => index.adopt(migrations, signal),
+        'schedules may not have moved',
+      );
+      return new Set(migrations.filter((_, at) => results[at]));
+    },
+    BATCH_MAX,
+  );
   private readonly waiting: Waiting[] = [];
   private isSending = false;
-  private lastTurn: Promise<unknown> = Promise.resolve();
+  private lastQueued: Promise<unknown> = Promise.resolve();
   private revision: number;
 
   constructor(
@@ -109,9 +112,9 @@ export class IndexRequests {
   }
 
   /** No batch of writes is under way while `act` runs. */
-  inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
-    const result = this.lastTurn.then(act);
-    this.lastTurn = result.catch(() => undefined);
+  enqueue<Result>(act: () => Promise<Result>): Promise<Result> {
+    const result = this.lastQueued.then(act);
+    this.lastQueued = result.catch(() => undefined);
     return result;
   }
 
@@ -130,20 +133,20 @@ export class IndexRequests {
     });
   }
 
-  async move(move: ScheduleMove): Promise<boolean> {
+  async migrate(migration: ScheduleMove): Promise<boolean> {
     this.settings.checkWriter();
-    return (await this.moves.request(move)).has(move);
+    return (await this.migrations.request(migration)).has(migration);
   }
 
   /** Reports a loss even if this node writes no schedule. `hasSchedules`: the index has some, so its loss would matter. */
   async checkWitness(hasSchedules: boolean): Promise<void> {
     if (hasSchedules && !this.witness.isInUse) this.witness.noteSchedules();
-    if (this.witness.isInUse) await this.inTurn(() => this.send([]));
+    if (this.witness.isInUse) await this.enqueue(() => this.send([]));
   }
 
   /** Writes the witness after a write that was in no batch, so that its loss is reported too. */
   witnessWrite(): Promise<void> {
-    return this.inTurn(() => {
+    return this.enqueue(() => {
       this.witness.noteSchedules();
       return this.send([]);
     });
@@ -158,8 +161,8 @@ export class IndexRequests {
     this.timeouts.clock.beginWait();
     while (this.waiting.length > 0) {
       // Callers that have just got an answer can take part in the next batch.
-      await nextTurn(this.settings.runtime);
-      await this.inTurn(async () => {
+      await yieldToLoop(this.settings.runtime);
+      await this.enqueue(async () => {
         const batch = this.takeBatch();
         try {
           if (batch.length > 0) await this.send(batch);

@@ -58,7 +58,7 @@ export class IndexSwitch {
     if (begins) await requests.ask((index, signal) => index.counts(1, signal));
     if (begins || options.role === 'member') await records.writeMarker();
     if (!this.isPrepared && options.role !== 'observer') await this.preparation.start();
-    if (leads) await records.moveAll();
+    if (leads) await records.migrateAll();
   }
 
   /** Prepares for transactions as soon as the marker has arrived. The regular task repeats this, and reports a failure. */
@@ -105,7 +105,7 @@ export class IndexSwitch {
     if (!this.isPrepared) await this.preparation.wait();
     if (!this.isPrepared && !(await this.awaitSwitch())) throw this.explainNoSwitch();
     if (!this.isPrepared) await this.preparation.wait();
-    await Promise.all(keys.map((key) => this.parts.records.moveEntry(key)));
+    await Promise.all(keys.map((key) => this.parts.records.migrateEntry(key)));
   }
 
   private get leads(): boolean {
@@ -113,7 +113,7 @@ export class IndexSwitch {
     return cluster.self.leader && cluster.hasJoined && cluster.state !== 'red';
   }
 
-  /** A new cluster has no schedule that a hidden node could miss. What such a node writes later moves like any late entry. */
+  /** A new cluster has no schedule that a hidden node could miss. What such a node writes later migrates like any late entry. */
   private get mayFound(): boolean {
     const { cluster, options, rollout } = this.parts;
     return (

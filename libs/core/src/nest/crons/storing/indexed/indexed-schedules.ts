@@ -25,7 +25,7 @@ import { IndexSwitch, OPTION } from './index-switch.js';
 import { IndexedRecords } from './indexed-records.js';
 import { canPark } from './keys/bays.js';
 import { storedOf } from './rows.js';
-import { RunnerTurns } from './runner-turns.js';
+import { HeadStarts } from './head-starts.js';
 import { SwitchedRecords } from './switched-records.js';
 import { noTransactions, TransactionCalls, type TransactionStep } from './transaction-calls.js';
 import { WakeUps } from './wake-ups.js';
@@ -144,7 +144,7 @@ export class IndexedSchedules {
     const switched = (): void => this.noteSwitch(window, wakeUps);
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
     const switching = new IndexSwitch({ engine, requests, records, rollout, cluster, options, hasLeft });
-    const turns = new RunnerTurns(
+    const headStarts = new HeadStarts(
       requests,
       now,
       (handler) => this.parksRows(handler),
@@ -156,13 +156,13 @@ export class IndexedSchedules {
     const transactions = new TransactionCalls({
       requests,
       order,
-      turns,
+      headStarts,
       announce: (id, { state, dueAt, revision }) => {
         if (state === 'waiting' && dueAt <= now() + COMMIT_MS)
           wakeUps.wakeForCommit(id.slice(0, id.indexOf('/')), revision);
       },
       awaitIndex: (keys) => switching.awaitIndex(keys),
-      storeIn: (call) => records.withMoves(indexed.storeIn(call)),
+      storeIn: (call) => records.migrateOnAccess(indexed.storeIn(call)),
     });
     this.opened = { engine, wakeUps, requests, window, indexed, records, switching, transactions };
     if (this.isChosen || this.options.role !== 'member') this.rollout.agree();
@@ -181,7 +181,7 @@ export class IndexedSchedules {
       );
   }
 
-  /** Moves a schedule that this node cannot run to a later time. The scheduler asks again if the write fails. */
+  /** Puts a schedule that this node cannot run off to a later time. The scheduler asks again if the write fails. */
   postpone(key: string): void {
     const revision = this.opened?.window.revisionOf(idOf(key));
     if (revision !== undefined && isScheduleKey(key))
@@ -222,7 +222,7 @@ export class IndexedSchedules {
   ): AsyncGenerator<readonly [key: string, stored: StoredRecord]> {
     if (this.opened === undefined) return;
     const { records, requests } = this.opened;
-    await records.awaitMoves(this.options.role !== 'observer');
+    await records.awaitMigration(this.options.role !== 'observer');
     const [prefix, before] = handler === undefined ? ['', undefined] : [`${handler}/`, `${handler}0`];
     for (let from = after > prefix ? after : prefix, left = limit; left > 0;) {
       const query = { after: from, before, onlyFailing, limit: Math.min(left, BATCH_MAX) };

@@ -1,5 +1,12 @@
 /** Records as rows of the index. A row has the bytes of an entry, and says when the runner of its handler must look at it. */
-import { givenUpAt, reviewAtOf, waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
+import {
+  givenUpAt,
+  reviewAtOf,
+  waitingSinceOf,
+  isClaimed,
+  isTakenOver,
+  type CronRecord,
+} from '@nest-cluster/protocol';
 import type { IndexedSchedule, ScheduleRow } from '../../../../ports/schedule-index.js';
 import { bytesOfValue, valueOfBytes } from '../engine-records.js';
 import { decoded, encoded, type StoredRecord } from '../keys-and-encoding.js';
@@ -10,7 +17,7 @@ export const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function rowOf(record: CronRecord, revision: number, value = encoded(record)): ScheduleRow {
   const failedAt = record.report ? undefined : givenUpAt(record);
-  const state = record.run?.owner ? 'running' : failedAt === undefined ? 'waiting' : 'givenUp';
+  const state = isClaimed(record.run) ? 'running' : failedAt === undefined ? 'waiting' : 'givenUp';
   const dueAt = Math.min(Math.max(Math.floor(failedAt ?? sortTimeOf(record)), 0), NEVER) || 0;
   return { revision, state, dueAt, isFailing: isFailing(record), bytes: bytesOfValue(value) };
 }
@@ -41,10 +48,10 @@ export function readableOf(row: IndexedSchedule): StoredRecord {
  * sorted by the tick that follows them.
  */
 function sortTimeOf(record: CronRecord): number {
-  const { run, isCancelled, isPaused, history, askedAt, nextAt } = record;
+  const { run, isCancelled, isPaused, askedAt, nextAt } = record;
   // A schedule for the time 0 is like any other that is due.
-  if (!run?.owner) return Math.max(reviewAtOf(record), Number(askedAt === null && (nextAt ?? 1) <= 0));
-  // The node of the interrupted attempt may still work on it.
-  const isTakenOver = run.attempt > 1 && history?.[0]?.result === 'interrupted';
-  return isCancelled || isPaused || isTakenOver || run.doneBy || run.isReplaced ? 0 : waitingSinceOf(record);
+  if (!isClaimed(run)) return Math.max(reviewAtOf(record), Number(askedAt === null && (nextAt ?? 1) <= 0));
+  return isCancelled || isPaused || isTakenOver(run, record) || run.doneBy || run.isReplaced
+    ? 0
+    : waitingSinceOf(record);
 }

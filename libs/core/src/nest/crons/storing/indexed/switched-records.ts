@@ -1,22 +1,23 @@
 /**
  * The switch of the schedules from entries of the store to the index (Q12). It goes one way, and begins with a marker in the store.
  *
- * - A schedule moves in one atomic step, so it is an entry or a row, and a write to its former location fails.
- * - A node that knows the marker first catches up with the store. It then moves the entry of a schedule before it touches the row.
- * - The index reports an entry that the copy of a node lacks, as after a fail-over that has undone its move. That entry moves first, too.
+ * - A schedule migrates in one atomic step, so it is an entry or a row, and a write to its former location fails.
+ * - A node that knows the marker first catches up with the store. It then migrates the entry of a schedule before it touches the row.
+ * - The index reports an entry that the copy of a node lacks, as after a fail-over that has undone its migration. That entry migrates first, too.
  * - A node that does not know the marker trusts only entries that its copy has too, because those are older than the marker. After any other
  *   answer it reads the marker.
  * - Such a node can still create an entry. Its copy has the marker when that write returns, so it takes the entry back and writes the row.
- *   If another node is faster, or if the entry comes from version 0.2, it moves and counts as a call of `schedule()` with its condition.
+ *   If another node is faster, or if the entry comes from version 0.2, it migrates and counts as a call of `schedule()` with its condition.
  */
 import {
   ClusterError,
   emptyRecord,
   scheduledRecord,
   timingOf,
+  isClaimed,
   type CronRecord,
 } from '@nest-cluster/protocol';
-import { inBatches } from '../../../../ports/in-turns.js';
+import { inBatches } from '../../../../ports/in-slices.js';
 import type { RunRow } from '../../../../ports/run-log.js';
 import {
   UNMOVED_REVISION,
@@ -47,7 +48,7 @@ export const NOTICE_KEY = scheduleKeyOf(
   'notice',
 );
 /** Each failed attempt means that another node has written the schedule, or that a transaction holds it. */
-const MOVES_MAX = 5;
+const MIGRATIONS_MAX = 5;
 
 export interface SwitchParts {
   readonly engine: ReservedStore;
@@ -68,7 +69,7 @@ export class SwitchedRecords implements RecordStore {
   /** The revisions of the schedules in this node's copy of the store, by key. */
   private readonly entries = new Map<string, number>();
   private readonly lacking = new Set([MARKER_KEY, NOTICE_KEY]);
-  private readonly moving = new Map<string, Promise<void>>();
+  private readonly migrating = new Map<string, Promise<void>>();
   private caughtUp: Promise<void> | undefined;
 
   constructor(private readonly parts: SwitchParts) {
@@ -79,7 +80,7 @@ export class SwitchedRecords implements RecordStore {
       if (key === MARKER_KEY) this.switchOver();
     });
     this.former = parts.openEntries((key, stored) => this.takeEntry(key, stored));
-    this.indexed = this.withMoves(parts.indexed);
+    this.indexed = this.migrateOnAccess(parts.indexed);
   }
 
   /** This node's copy of the store has schedules. */
@@ -93,7 +94,7 @@ export class SwitchedRecords implements RecordStore {
       const stored = await this.former.read(key);
       if (await this.isBeforeSwitch(key, stored)) return stored;
     }
-    await this.moveEntry(key);
+    await this.migrateEntry(key);
     return this.indexed.read(key);
   }
 
@@ -124,7 +125,7 @@ export class SwitchedRecords implements RecordStore {
     const written = this.isSwitched ? undefined : await this.writeEntry(key, record, revision);
     if (written) return written;
     // A claim or a result changes a row, which the index compares itself.
-    if (purpose === 'call') await this.moveEntry(key);
+    if (purpose === 'call') await this.migrateEntry(key);
     // The revisions of entries are negative.
     if (revision !== undefined && revision < 0)
       return { type: 'conflict', register: await indexed.read(key) };
@@ -151,12 +152,12 @@ export class SwitchedRecords implements RecordStore {
     }
   }
 
-  /** Resolves when the index has all schedules. One that cannot move does not keep the others back. */
-  async moveAll(): Promise<void> {
+  /** Resolves when the index has all schedules. One that cannot migrate does not keep the others back. */
+  async migrateAll(): Promise<void> {
     await this.catchUp();
     let failure: { readonly error: unknown } | undefined;
     await inBatches([...this.entries.keys()], BATCH_MAX, this.parts.requests.settings.runtime, (key) =>
-      this.moveEntry(key).catch((error: unknown) => {
+      this.migrateEntry(key).catch((error: unknown) => {
         if (error instanceof ClusterError && error.code !== 'CLUSTER_BUSY') throw error;
         failure = { error };
       }),
@@ -165,31 +166,31 @@ export class SwitchedRecords implements RecordStore {
   }
 
   /** A list of the index is complete after this. A node that may not write can only say that it is not. */
-  async awaitMoves(mayWrite: boolean): Promise<void> {
-    await (mayWrite ? this.moveAll() : this.catchUp());
+  async awaitMigration(mayWrite: boolean): Promise<void> {
+    await (mayWrite ? this.migrateAll() : this.catchUp());
     if (!mayWrite && this.entries.size > 0)
       throw new ClusterError('CLUSTER_BUSY', 'the schedules are moving to the index; try again in a moment');
   }
 
   /** Resolves when this schedule is no entry any more. */
-  async moveEntry(key: string): Promise<void> {
+  async migrateEntry(key: string): Promise<void> {
     await this.catchUp();
-    if (this.entries.has(key)) await this.joinMove(key);
+    if (this.entries.has(key)) await this.joinMigration(key);
   }
 
-  /** Moves each entry that the index reports instead of a row, and answers with that row. */
-  withMoves(rows: RecordStore): RecordStore {
+  /** Migrates each entry that the index reports instead of a row, and answers with that row. */
+  migrateOnAccess(rows: RecordStore): RecordStore {
     const resolve = async (
       key: string,
       answer: StoredRecord | undefined,
     ): Promise<StoredRecord | undefined> => {
-      for (let stored = answer, moves = 0; moves < MOVES_MAX; moves++) {
+      for (let stored = answer, migrations = 0; migrations < MIGRATIONS_MAX; migrations++) {
         if (stored?.revision !== UNMOVED_REVISION) return stored;
         if (key === NOTICE_KEY) return undefined;
-        await this.joinMove(key);
+        await this.joinMigration(key);
         stored = await rows.read(key);
       }
-      throw cannotMove(key);
+      throw cannotMigrate(key);
     };
     return {
       read: async (key) => resolve(key, await rows.read(key)),
@@ -202,10 +203,11 @@ export class SwitchedRecords implements RecordStore {
     };
   }
 
-  private joinMove(key: string): Promise<void> {
-    const moving = this.moving.get(key) ?? this.keepMoving(key).finally(() => this.moving.delete(key));
-    this.moving.set(key, moving);
-    return moving;
+  private joinMigration(key: string): Promise<void> {
+    const migrating =
+      this.migrating.get(key) ?? this.keepMigrating(key).finally(() => this.migrating.delete(key));
+    this.migrating.set(key, migrating);
+    return migrating;
   }
 
   /** Writes the schedule as an entry of the store. Resolves with undefined if the write belongs into the index. */
@@ -220,9 +222,9 @@ export class SwitchedRecords implements RecordStore {
     if (revision !== undefined || register === undefined || (await this.isBeforeSwitch(key, register)))
       return written;
     if ((await this.former.write(key, null, register.revision)).type === 'done') return undefined;
-    await this.moveEntry(key);
+    await this.migrateEntry(key);
     if (!record?.definition?.keepsFirst) return written;
-    // The move has decided the condition. The caller finds its own definition in the row, or the one that was kept.
+    // The migration has decided the condition. The caller finds its own definition in the row, or the one that was kept.
     const row = await this.indexed.read(key);
     if (row) return { type: 'conflict', register: row };
     throw new ClusterError(
@@ -258,19 +260,20 @@ export class SwitchedRecords implements RecordStore {
     }));
   }
 
-  private async keepMoving(key: string): Promise<void> {
+  private async keepMigrating(key: string): Promise<void> {
     const { engine, requests } = this.parts;
     const id = idOf(key);
-    for (let attempt = 0; attempt < MOVES_MAX; attempt++) {
+    for (let attempt = 0; attempt < MIGRATIONS_MAX; attempt++) {
       const known = this.entries.get(key);
       const [entry, found] = await Promise.all([engine.readReserved(key), requests.read(id)]);
       const current = found?.revision === UNMOVED_REVISION ? undefined : found;
       const row = entry && this.mergeRows(entry.bytes, current);
-      if (entry && row && !(await requests.move({ id, expected: current?.revision, row, entry }))) continue;
+      if (entry && row && !(await requests.migrate({ id, expected: current?.revision, row, entry })))
+        continue;
       if (this.entries.get(key) === known) this.entries.delete(key);
       return;
     }
-    throw cannotMove(key);
+    throw cannotMigrate(key);
   }
 
   private mergeRows(bytes: Uint8Array, current: IndexedSchedule | undefined): ScheduleRow {
@@ -284,7 +287,7 @@ export class SwitchedRecords implements RecordStore {
     }
     if (record?.definition === undefined) return unreadableRow(bytes, revision, 0);
     const former = decoded(storedOf(current))?.record;
-    if (former === undefined || (record.run?.owner && !former.run?.owner))
+    if (former === undefined || (isClaimed(record.run) && !isClaimed(former.run)))
       return rowOf(record, revision, value);
     if (record.definition.keepsFirst && isPending(former)) return rowOf(former, revision);
     const now = this.parts.now();
@@ -301,7 +304,7 @@ export class SwitchedRecords implements RecordStore {
   }
 }
 
-function cannotMove(key: string): ClusterError {
+function cannotMigrate(key: string): ClusterError {
   return new ClusterError(
     'CLUSTER_BUSY',
     `${idOf(key)} cannot move to the index while other calls or a transaction hold it; repeat the call or its transaction`,

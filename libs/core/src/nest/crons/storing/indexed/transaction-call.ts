@@ -1,4 +1,5 @@
 /** One step of a call in a transaction of the application: what it holds, and whom it waits for. */
+import { isClaimed } from '@nest-cluster/protocol';
 import type {
   IndexedSchedule,
   ScheduleRow,
@@ -8,7 +9,7 @@ import type {
 import { UNMOVED_REVISION } from '../../../../ports/schedule-index.js';
 import { decoded, idOf, type Change } from '../keys-and-encoding.js';
 import { rowOf, storedOf } from './rows.js';
-import type { RunnerTurns } from './runner-turns.js';
+import type { HeadStarts } from './head-starts.js';
 
 /** `done`, or what the index has instead of the expected revision. */
 type Outcome = 'done' | IndexedSchedule | undefined;
@@ -19,7 +20,7 @@ export class TransactionCall {
 
   constructor(
     readonly access: ScheduleTransaction,
-    private readonly turns: RunnerTurns,
+    private readonly headStarts: HeadStarts,
     private readonly nextRevision: () => number,
     /** Gets each row that the transaction has written. */
     readonly announce: (id: string, row: ScheduleRow) => void,
@@ -40,11 +41,11 @@ export class TransactionCall {
     items: readonly Item[],
     keepsFirst: boolean,
   ): Promise<readonly Item[]> {
-    const { access, turns } = this;
+    const { access, headStarts } = this;
     if (!access.createMany || !access.replaceMany) return items;
     const rows = new Map<string, ScheduleRow>();
     for (const { key, change } of items) {
-      const record = keepsFirst && turns.isRunnerFirst(idOf(key)) ? undefined : change(undefined);
+      const record = keepsFirst && headStarts.isRunnerFirst(idOf(key)) ? undefined : change(undefined);
       if (record) rows.set(idOf(key), rowOf(record, this.nextRevision()));
     }
     if (rows.size === 0) return items;
@@ -57,9 +58,9 @@ export class TransactionCall {
       const record = decoded(storedOf(found.get(id)))?.record;
       if (record === undefined) return found.has(id) || !rows.has(id);
       const next = change(record);
-      if (keepsFirst) turns.noteCall(id, record, access.transactionId);
+      if (keepsFirst) headStarts.noteCall(id, record, access.transactionId);
       else if (next) replacements.set(id, rowOf(next, this.nextRevision()));
-      return keepsFirst && (next !== undefined || Boolean(record.run?.owner));
+      return keepsFirst && (next !== undefined || isClaimed(record.run));
     });
     if (replacements.size > 0) await access.replaceMany(replacements);
     for (const [id, row] of replacements) this.announce(id, row);
@@ -67,8 +68,8 @@ export class TransactionCall {
   }
 
   private async createOrKeep(id: string, row: ScheduleRow): Promise<Outcome> {
-    const { access, turns } = this;
-    const wait = !this.hasStoodBack && turns.standBack(id, access);
+    const { access, headStarts } = this;
+    const wait = !this.hasStoodBack && headStarts.standBack(id, access);
     if (wait) {
       await wait;
       this.hasStoodBack = true;
@@ -76,8 +77,8 @@ export class TransactionCall {
     const found = (await access.create?.(id, row)) ? 'done' : await access.read(id, 'keepWaiting');
     const isRow = typeof found === 'object' && found.revision !== UNMOVED_REVISION;
     const record = isRow ? decoded(storedOf(found))?.record : undefined;
-    turns.noteCall(id, record, access.transactionId);
+    headStarts.noteCall(id, record, access.transactionId);
     // The call relies on the tick that follows the current run.
-    return record?.run?.owner && record.nextAt !== null ? access.read(id, 'keep') : found;
+    return isClaimed(record?.run) && record.nextAt !== null ? access.read(id, 'keep') : found;
   }
 }

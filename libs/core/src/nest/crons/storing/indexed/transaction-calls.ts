@@ -11,7 +11,7 @@ import { holdsWithin } from '../../../with-timeout.js';
 import type { RecordStore } from '../record-store.js';
 import type { CallOrder } from './call-order.js';
 import type { IndexRequests } from './index-requests.js';
-import type { RunnerTurns } from './runner-turns.js';
+import type { HeadStarts } from './head-starts.js';
 import { TransactionCall } from './transaction-call.js';
 
 /** So many calls with an object of unknown connection run at once. More could miss their deadline behind each other on one connection. */
@@ -28,7 +28,7 @@ export type TransactionStep = <Result>(
 export interface CallParts {
   readonly requests: IndexRequests;
   readonly order: CallOrder;
-  readonly turns: RunnerTurns;
+  readonly headStarts: HeadStarts;
   readonly announce: TransactionCall['announce'];
   /** Resolves when the index stores these schedules; undefined if it does already. */
   readonly awaitIndex: (keys: readonly string[]) => Promise<void> | undefined;
@@ -93,13 +93,13 @@ export class TransactionCalls {
   }
 
   private stepOf(own: Pending): TransactionStep {
-    const { requests, turns, awaitIndex, storeIn, announce } = this.parts;
+    const { requests, headStarts, awaitIndex, storeIn, announce } = this.parts;
     return async (keys, act) => {
       // A first request in the tick of the call saves the one for `bind`.
       const wait = awaitIndex(keys);
       if (wait) await wait;
       requests.settings.checkWriter();
-      const call = new TransactionCall(own.access, turns, () => requests.nextRevision(), announce);
+      const call = new TransactionCall(own.access, headStarts, () => requests.nextRevision(), announce);
       return this.awaitInTime(own, act(storeIn(call), call));
     };
   }

@@ -118,7 +118,7 @@ export class ScheduleWindow {
       if (this.asking.has(handler)) this.expected.set(handler.held.handler, 'some');
       this.asking.add(handler);
     }
-    return this.readInTurn();
+    return this.queueRead();
   }
 
   /** Reads soon, because another node has changed a schedule of this handler that may belong here. */
@@ -191,8 +191,8 @@ export class ScheduleWindow {
   private readSoon(handler: Handler, others = handler.demand().share.count - 1): void {
     if (handler.timer) return;
     const { runtime } = this.requests.settings;
-    const turnMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
-    handler.timer = runtime.background(this.restMs + turnMs, () => {
+    const jitterMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
+    handler.timer = runtime.background(this.restMs + jitterMs, () => {
       handler.timer = undefined;
       this.readQuietly(handler);
     });
@@ -203,11 +203,11 @@ export class ScheduleWindow {
     const name = handler.held.handler;
     this.expected.set(name, isLone && !this.asking.has(handler) ? 'one' : 'some');
     this.asking.add(handler);
-    if (this.next === undefined) this.readInTurn().catch(() => undefined);
+    if (this.next === undefined) this.queueRead().catch(() => undefined);
   }
 
-  private readInTurn(): Promise<void> {
-    return (this.next ??= this.requests.inTurn(async () => {
+  private queueRead(): Promise<void> {
+    return (this.next ??= this.requests.enqueue(async () => {
       this.next = undefined;
       const { expected } = this;
       this.expected = new Map();

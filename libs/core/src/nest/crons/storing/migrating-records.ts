@@ -5,7 +5,7 @@
  * While a register exists, it is the record, and the engine has at most an outdated copy. Only revisions of registers are positive, so
  * each write names the location that it has read.
  */
-import type { CronRecord } from '@nest-cluster/protocol';
+import { isClaimed, type CronRecord } from '@nest-cluster/protocol';
 import type { Decisions } from '../../coordination/decisions.js';
 import type { ReservedStore } from '../../node/node-part.js';
 import { EngineRecords, fitsInEngine } from './engine-records.js';
@@ -14,11 +14,11 @@ import { decoded, isScheduleKey, type StoredRecord } from './keys-and-encoding.j
 
 const ENGINE_PROTOCOL = 6;
 
-export class MovingRecords implements RecordStore {
+export class MigratingRecords implements RecordStore {
   readonly registers: RecordStore;
   readonly engine: RecordStore;
   private readonly inRegisters = new Map<string, StoredRecord>();
-  /** The records of jobs in the engine. Those of schedules never move. */
+  /** The records of jobs in the engine. Those of schedules never migrate. */
   private readonly inEngine = new Map<string, StoredRecord>();
 
   /** `protocol`: the version that all live nodes speak; undefined while that of one is unknown. */
@@ -58,26 +58,26 @@ export class MovingRecords implements RecordStore {
       const { type, register } = await this.registers.write(key, record, revision);
       return { type, register: register ?? (await this.engine.read(key)) };
     }
-    if (this.hasOldNodes) await this.moveToRegisters(key);
+    if (this.hasOldNodes) await this.migrateToRegisters(key);
     // A claim must be sure that it has the record. A result must not need a leader: all nodes may be shutting down.
-    const mustAsk = Boolean(record?.run?.owner) || this.hasOldNodes || this.inRegisters.has(key);
+    const mustAsk = isClaimed(record?.run) || this.hasOldNodes || this.inRegisters.has(key);
     const register = mustAsk ? await this.registers.read(key) : undefined;
     return register ? { type: 'conflict', register } : this.engine.write(key, record, revision);
   }
 
-  /** Moves the records of jobs to where they belong now. One that changes meanwhile stays until the next call. */
-  async move(): Promise<void> {
-    for (const key of this.inRegisters.keys()) if (this.belongsInEngine(key)) await this.moveToEngine(key);
+  /** Migrates the records of jobs to where they belong now. One that changes meanwhile stays until the next call. */
+  async migrate(): Promise<void> {
+    for (const key of this.inRegisters.keys()) if (this.belongsInEngine(key)) await this.migrateToEngine(key);
     for (const key of this.inEngine.keys())
-      if (this.hasOldNodes && !this.inRegisters.has(key)) await this.moveToRegisters(key);
+      if (this.hasOldNodes && !this.inRegisters.has(key)) await this.migrateToRegisters(key);
   }
 
   private belongsInEngine(key: string): boolean {
     return fitsInEngine(key) && (this.protocol() ?? 0) >= ENGINE_PROTOCOL;
   }
 
-  private async moveToEngine(key: string): Promise<void> {
-    // Read first: if another node completes the move meanwhile, the write fails.
+  private async migrateToEngine(key: string): Promise<void> {
+    // Read first: if another node completes the migration meanwhile, the write fails.
     const copy = await this.engine.read(key);
     const current = decoded(await this.registers.read(key));
     if (current === undefined) return;
@@ -85,7 +85,7 @@ export class MovingRecords implements RecordStore {
     if (type === 'done') await this.registers.write(key, null, current.revision);
   }
 
-  private async moveToRegisters(key: string): Promise<void> {
+  private async migrateToRegisters(key: string): Promise<void> {
     const current = decoded(await this.engine.read(key));
     if (current === undefined) return;
     // The new revision stops the writes that are under way.

@@ -10,7 +10,7 @@ const TURN_MS = 5;
 /** After this number of calls, only one in so many reads the clock. It costs as much as a read of the store. */
 const TIMED_CALLS = 16;
 
-export class TurnBudget {
+export class LoopBudget {
   private calls = 0;
   private since = 0;
   /** Set when the budget is used up. All further results wait for it, so they keep their order. */

@@ -4,12 +4,12 @@ import type { Runtime } from './runtime.js';
 const ITEMS_PER_TURN = 2_048;
 
 /** Resolves after the event loop has read its sockets. */
-export function nextTurn(runtime: Pick<Runtime, 'soon'>): Promise<void> {
+export function yieldToLoop(runtime: Pick<Runtime, 'soon'>): Promise<void> {
   return new Promise((resolve) => runtime.soon(resolve));
 }
 
 /** Visits each item. The first ones are visited at once. */
-export async function inTurns<Item>(
+export async function inSlices<Item>(
   items: Iterable<Item>,
   runtime: Pick<Runtime, 'soon'>,
   visit: (item: Item) => void,
@@ -17,7 +17,7 @@ export async function inTurns<Item>(
   let count = 0;
   for (const item of items) {
     visit(item);
-    if (++count % ITEMS_PER_TURN === 0) await nextTurn(runtime);
+    if (++count % ITEMS_PER_TURN === 0) await yieldToLoop(runtime);
   }
 }
 
@@ -29,7 +29,7 @@ export async function inBatches<Item>(
   act: (item: Item) => Promise<unknown>,
 ): Promise<void> {
   for (let start = 0; start < items.length; start += size) {
-    if (start > 0) await nextTurn(runtime);
+    if (start > 0) await yieldToLoop(runtime);
     await Promise.all(items.slice(start, start + size).map((item) => act(item)));
   }
 }

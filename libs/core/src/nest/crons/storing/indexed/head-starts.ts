@@ -1,10 +1,10 @@
 /**
  * A call with `if: 'absent'` that keeps a waiting schedule holds it until its commit, so the run sees what the transaction wrote (Q14).
  * Transactions that overlap would hold it for ever. So when it is overdue, further calls stand back until it has run. Such a time, in which
- * the runner goes first, is a turn. All nodes derive the turns from the due time, and need no message. A turn only delays calls, so a wrong
+ * the runner goes first, is a head start. All nodes derive it from the due time, and need no message. It only delays calls, so a wrong
  * one costs no safety.
  */
-import { waitingSinceOf, type CronRecord } from '@nest-cluster/protocol';
+import { waitingSinceOf, isClaimed, type CronRecord } from '@nest-cluster/protocol';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { holdsWithin, within } from '../../../with-timeout.js';
 import { decoded } from '../keys-and-encoding.js';
@@ -12,8 +12,8 @@ import type { IndexRequests } from './index-requests.js';
 import { BAYS_END } from './keys/bays.js';
 import { storedOf } from './rows.js';
 
-/** Turns begin so long after the due time, and then at the multiples of `every`. In milliseconds. */
-const TURN_MS = { starts: [1_000, 4_000, 8_000], every: 16_000, length: 2_000 };
+/** Head starts begin so long after the due time, and then at the multiples of `every`. In milliseconds. */
+const HEAD_START_MS = { starts: [1_000, 4_000, 8_000], every: 16_000, length: 2_000 };
 /** A runner that leaves a free schedule for this time is full, paused or absent. In milliseconds. */
 const CLAIM_MS = 500;
 /** Without an answer in this time, the calls that stand back may occupy all connections of a pooler. In milliseconds. */
@@ -28,13 +28,13 @@ interface Kept {
   readonly dueAt: number;
   /** The ids of the last transactions that have kept the schedule. */
   readonly holders: (string | undefined)[];
-  /** The time by which the last turn for this schedule ends. */
-  turnUntil: number;
+  /** The time by which the last head start for this schedule ends. */
+  headStartUntil: number;
 }
 
-export class RunnerTurns {
+export class HeadStarts {
   private readonly kept = new Map<string, Kept>();
-  private readonly inTurn = new Set<Kept>();
+  private readonly current = new Set<Kept>();
 
   /** `wake` asks the runner of a handler to read its schedules. */
   constructor(
@@ -48,11 +48,11 @@ export class RunnerTurns {
   noteCall(id: string, record: CronRecord | undefined, transactionId: string | undefined): void {
     const known = this.kept.get(id);
     this.kept.delete(id);
-    if (record === undefined || record.run?.owner) return;
+    if (record === undefined || isClaimed(record.run)) return;
     const kept =
       known?.dueAt === waitingSinceOf(record)
         ? known
-        : { id, dueAt: waitingSinceOf(record), holders: [], turnUntil: 0 };
+        : { id, dueAt: waitingSinceOf(record), holders: [], headStartUntil: 0 };
     if (kept.holders.push(transactionId) > HOLDERS_MAX) kept.holders.shift();
     const [oldest = id] = this.kept.set(id, kept).keys();
     if (this.kept.size > KEPT_MAX) this.kept.delete(oldest);
@@ -61,40 +61,40 @@ export class RunnerTurns {
   /** A call for this schedule would have to stand back. */
   isRunnerFirst(id: string): boolean {
     const kept = this.kept.get(id);
-    return kept !== undefined && (this.inTurn.has(kept) || this.isTurnDue(kept));
+    return kept !== undefined && (this.current.has(kept) || this.isHeadStartDue(kept));
   }
 
   /** Resolves when the runner has had its chance to claim the schedule. Returns false if the call need not wait. */
   standBack(id: string, access: ScheduleTransaction): Promise<void> | false {
     const kept = this.kept.get(id);
     if (kept === undefined) return false;
-    if (this.isTurnDue(kept) && !this.inTurn.has(kept)) {
-      kept.turnUntil = endOfTurn(kept.dueAt, this.now());
-      this.inTurn.add(kept);
+    if (this.isHeadStartDue(kept) && !this.current.has(kept)) {
+      kept.headStartUntil = endOfHeadStart(kept.dueAt, this.now());
+      this.current.add(kept);
       // The regular reads report an engine that fails.
-      void this.watchTurn(kept)
+      void this.watchRunner(kept)
         .catch(() => undefined)
-        .finally(() => this.inTurn.delete(kept));
+        .finally(() => this.current.delete(kept));
     }
-    return this.inTurn.has(kept) && this.awaitRunner(kept, access);
+    return this.current.has(kept) && this.awaitRunner(kept, access);
   }
 
-  private isTurnDue({ dueAt, turnUntil }: Kept): boolean {
-    return endOfTurn(dueAt, this.now()) > Math.max(this.now(), turnUntil);
+  private isHeadStartDue({ dueAt, headStartUntil }: Kept): boolean {
+    return endOfHeadStart(dueAt, this.now()) > Math.max(this.now(), headStartUntil);
   }
 
   private async awaitRunner(kept: Kept, access: ScheduleTransaction): Promise<void> {
     await access.identify?.();
     // The runner waits for the end of such a transaction.
     const isAwaited = (): boolean =>
-      [...this.inTurn].some(({ holders }) => holders.includes(access.transactionId));
+      [...this.current].some(({ holders }) => holders.includes(access.transactionId));
     const { runtime, timeoutMs } = this.requests.settings;
-    const waitMs = Math.min(kept.turnUntil - this.now(), timeoutMs / 2);
-    await holdsWithin(waitMs, () => !this.inTurn.has(kept) || isAwaited(), runtime);
+    const waitMs = Math.min(kept.headStartUntil - this.now(), timeoutMs / 2);
+    await holdsWithin(waitMs, () => !this.current.has(kept) || isAwaited(), runtime);
   }
 
   /** Resolves when the schedule has run, or when it waits for something else than transactions. */
-  private async watchTurn(kept: Kept): Promise<void> {
+  private async watchRunner(kept: Kept): Promise<void> {
     const { requests } = this;
     const inTime = <Answer>(answer: Promise<Answer>): Promise<Answer> =>
       within(ANSWER_MS, answer, () => new Error('no answer'), requests.settings.runtime);
@@ -102,10 +102,10 @@ export class RunnerTurns {
     // The backlog of another key does not keep the runner from this schedule.
     const unparked = this.parksRows(handler) && { after: BAYS_END };
     const query = { handler, state: 'waiting', ...unparked, until: Math.ceil(kept.dueAt), limit: 1 } as const;
-    for (let freeSince = Infinity; this.now() < kept.turnUntil;) {
+    for (let freeSince = Infinity; this.now() < kept.headStartUntil;) {
       const record = decoded(storedOf(await inTime(requests.read(kept.id))))?.record;
       if (record === undefined) return;
-      if (!record.run?.owner) {
+      if (!isClaimed(record.run)) {
         if (waitingSinceOf(record) !== kept.dueAt) return;
         const [[first] = []] = await inTime(requests.ask((index, signal) => index.due([query], signal)));
         freeSince = first ? Math.min(freeSince, this.now()) : Infinity;
@@ -118,9 +118,9 @@ export class RunnerTurns {
   }
 }
 
-/** The end of the last turn that has begun. */
-function endOfTurn(due: number, now: number): number {
-  const { starts, every, length } = TURN_MS;
+/** The end of the last head start that has begun. */
+function endOfHeadStart(due: number, now: number): number {
+  const { starts, every, length } = HEAD_START_MS;
   const age = now - due;
   const start = age >= every ? Math.floor(age / every) * every : starts.findLast((each) => each <= age);
   return start === undefined ? 0 : due + start + length;

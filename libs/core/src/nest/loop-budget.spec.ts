@@ -1,11 +1,11 @@
 import { NODE_RUNTIME } from '../ports/runtime.js';
-import { TurnBudget } from './turn-budget.js';
+import { LoopBudget } from './loop-budget.js';
 
 it('holds results back after a long turn, and keeps their order', async () => {
   let now = 0;
   const seen: unknown[] = [];
   const note = (value: unknown) => void seen.push(value);
-  const budget = new TurnBudget({ ...NODE_RUNTIME, mono: () => now });
+  const budget = new LoopBudget({ ...NODE_RUNTIME, mono: () => now });
   setImmediate(note, 'turn');
   await budget.spend(Promise.resolve(1)).then(note);
   await budget.spend(Promise.resolve(2)).then(note);

@@ -1,0 +1,98 @@
+/** What the end of a run makes of a record that is `running` (C3, C4). `states.ts` names the states. */
+import type { CronPastRun, CronRecord, CronRun, JobPlan, RunEnd } from './cron-record.js';
+import { completeTick, withPastRun, withResult } from './past-runs.js';
+import { planRetry, postponeRun, repeatsFailure, withMove } from './retries.js';
+import { definitionOfRun, isClaimed, isLeaving, isRecurring, isSameAttempt, isWithdrawn } from './states.js';
+
+/** The record after the run has ended. Null if it is to be deleted; undefined if the end changes nothing any more. */
+export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
+  const { run } = record;
+  if (!isSameAttempt(run, end.run)) return endLate(record, end, plan);
+  if (record.isCancelled) return null;
+  const result = end.result === 'interrupted' && isLeaving(run) ? 'moved' : end.result;
+  if (run.doneBy && result !== 'done') return completeTick(record, run, run.doneBy, plan);
+  switch (result) {
+    case 'done':
+      return finishTick(record, run, end, plan);
+    case 'failed':
+      return retryOrGiveUp(record, run, end, plan);
+    case 'postponed':
+      return postponeTick(record, run, end, plan);
+    case 'notStarted':
+      return returnClaim(record, run);
+    case 'interrupted':
+    case 'moved':
+      return interruptRun(record, run, end, result);
+  }
+}
+
+/** A schedule with one tick is deleted, unless a new one has taken its name. Any other record waits for its next tick. */
+function finishTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord | null {
+  if (plan && !isRecurring(plan) && !run.isReplaced) return null;
+  return withResult(withPastRun(record, run, 'done', end), run, 'done', end);
+}
+
+/** The run is `backingOff`. If no attempt follows, the record waits for its next tick, or is `failed` if it has none. */
+function retryOrGiveUp(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
+  const noted = withPastRun(record, run, 'failed', end);
+  if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt))
+    return withResult(noted, run, 'failed', end);
+  return { ...noted, run: planRetry(plan, record, releaseRun(run, end), end) };
+}
+
+/** The run is `postponed` if it was refused, and otherwise `backingOff` without a delay. It gets its attempt back. */
+function postponeTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
+  // A schedule that has replaced this one must not wait for its delay.
+  return {
+    ...record,
+    run: postponeRun(run, isWithdrawn(record, run) ? { endedAt: end.endedAt } : end, plan),
+  };
+}
+
+/** The run gets its attempt back, and has no delay. After a first attempt it is `unbegun`, unless it was `postponed` before. */
+function returnClaim(record: CronRecord, run: CronRun): CronRecord {
+  return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
+}
+
+/** The run is `interrupted`. The attempt of a move does not count for the limit. */
+function interruptRun(
+  record: CronRecord,
+  run: CronRun,
+  end: RunEnd,
+  how: 'interrupted' | 'moved',
+): CronRecord {
+  const left = releaseRun(run, end);
+  const next = how === 'moved' ? withMove(left, end.endedAt, end.lapse) : left;
+  return { ...withPastRun(record, run, how, end), run: next };
+}
+
+function releaseRun(claim: CronRun, { lapse }: RunEnd): CronRun {
+  const { postponedAt: _since, postponedTo: _until, ...run } = claim;
+  const left = { ...run, owner: null };
+  if (lapse?.type === 'block') left.blocks = (run.blocks ?? 0) + 1;
+  if (lapse?.type === 'outage') left.outages = (run.outages ?? 0) + 1;
+  return left;
+}
+
+/**
+ * The node of this run was given up, but only blocked or cut off. Its success still counts, so that the tick is not repeated needlessly
+ * (C3).
+ */
+function endLate(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
+  const { run, last, isCancelled } = record;
+  const { scheduledAt, attempt, node } = end.run;
+  const isPending = run
+    ? run.scheduledAt === scheduledAt && !run.doneBy
+    : last?.scheduledAt === scheduledAt && last.result !== 'done';
+  if (end.result !== 'done' || !isPending || isCancelled || definitionOfRun(record)?.id !== end.definitionId)
+    return undefined;
+  const { history = [], ...rest } = withPastRun(record, end.run, 'done', { endedAt: end.endedAt });
+  const isOutdated = (past: CronPastRun): boolean =>
+    past.scheduledAt === scheduledAt && past.attempt === attempt && past.result === 'interrupted';
+  const noted = { ...rest, history: history.filter((past) => !isOutdated(past)) };
+  const doneBy = { node, endedAt: end.endedAt };
+  // The next tick must wait until the other attempt has ended, because runs must not overlap (C2).
+  return isClaimed(run)
+    ? { ...noted, run: { ...run, doneBy } }
+    : completeTick(noted, run ?? end.run, doneBy, plan);
+}

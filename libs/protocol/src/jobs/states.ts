@@ -1,0 +1,153 @@
+/**
+ * The states of a record and of its run. They are not stored, but follow from the fields. `decide.ts` has the transitions of a record that
+ * this node does not run, and `run-end.ts` those at the end of a run. The calls of the application change a record in any state:
+ * `run()` sets `askedAt`, and `schedule-changes.ts` has the others.
+ */
+import type { Instants } from './cron-instants.js';
+import type { CronRecord, CronRun, HandlerPause, JobPlan, ScheduleDefinition } from './cron-record.js';
+
+/** A run that a node has claimed. */
+export type ClaimedRun = CronRun & { readonly owner: string };
+
+/** The state of a job or a schedule. The first one that fits applies. */
+export type RecordState =
+  /** A node has claimed a run. That node may be down by now. */
+  | { readonly type: 'running'; readonly run: ClaimedRun }
+  /** A tick is still open, and no node has its run. `RunState` says why. */
+  | { readonly type: 'retrying'; readonly run: CronRun }
+  /** A manual run waits for its claim. */
+  | { readonly type: 'requested'; readonly askedAt: number }
+  /** The record or its handler is paused. */
+  | { readonly type: 'paused' }
+  /** The only or last tick of a schedule has failed for good. */
+  | { readonly type: 'failed' }
+  /** The record waits for its next tick. */
+  | { readonly type: 'scheduled' };
+
+/** The state of the run in a record. The first one that fits applies. */
+export type RunState =
+  /** A node has claimed it. */
+  | 'claimed'
+  /** A lock, a limit or the method itself has put it off, which used no attempt. */
+  | 'postponed'
+  /** It waits for `retryAt`: after a throw, or after its node has given it up while it waited for a lock or a limit. */
+  | 'backingOff'
+  /** No attempt has begun. Its node has given the claim back, or a change of the times has kept its tick. */
+  | 'unbegun'
+  /** An attempt was aborted, and its node has recorded that. */
+  | 'interrupted';
+
+export function recordStateOf(record: CronRecord, pause?: HandlerPause): RecordState {
+  const { run, askedAt } = record;
+  if (run !== null)
+    return isReleased(run) ? { type: 'retrying', run } : { type: 'running', run: run as ClaimedRun };
+  if (askedAt !== null) return { type: 'requested', askedAt };
+  if (isOnHold(record, pause)) return { type: 'paused' };
+  return { type: givenUpAt(record) === undefined ? 'scheduled' : 'failed' };
+}
+
+export function runStateOf(run: CronRun): RunState {
+  if (!isReleased(run)) return 'claimed';
+  if (wasPostponed(run)) return 'postponed';
+  if (hasDelay(run)) return 'backingOff';
+  return hasBegun(run) ? 'interrupted' : 'unbegun';
+}
+
+/** Whether there is a run, and a node has it. */
+export function isClaimed<Run extends Pick<CronRun, 'owner'>>(
+  run: Run | null | undefined,
+): run is Run & { readonly owner: string } {
+  return Boolean(run?.owner);
+}
+
+/** Whether there is a run, and no node has it. */
+export function isReleased(run: CronRun | null | undefined): boolean {
+  return run?.owner === null;
+}
+
+/** Whether the run has used an attempt. A claim counts as one until it is given back. */
+export function hasBegun({ attempt = 0 }: Partial<CronRun>): boolean {
+  return attempt > 0;
+}
+
+/** Whether this claim is the first attempt of its tick. */
+export function isFirstAttempt({ attempt }: CronRun): boolean {
+  return attempt === 1;
+}
+
+/** Whether the next attempt has a time, after a throw or a postponement. A claim removes that time. */
+export function hasDelay<Run extends Partial<CronRun>>(
+  run: Run | null | undefined,
+): run is Run & { readonly retryAt: number } {
+  return run?.retryAt !== undefined;
+}
+
+/** Whether this attempt was put off before. Unlike its delay, that outlasts the next claim. */
+export function wasPostponed({ postponedAt }: Partial<CronRun>): boolean {
+  return postponedAt !== undefined;
+}
+
+/** Whether the record waits to repeat a run that threw. */
+export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
+  return hasDelay(run) && hasBegun(run) && askedAt === null;
+}
+
+/** Whether this is a manual run whose method was never called. */
+export function isUnbegunRequest(run: CronRun): boolean {
+  return run.isManual && !hasBegun(run) && run.postponedTo === undefined;
+}
+
+/** Whether this claim repeats an attempt whose node may still work on it. */
+export function isTakenOver(run: ClaimedRun, { history }: CronRecord): boolean {
+  return run.attempt > 1 && history?.[0]?.result === 'interrupted';
+}
+
+/** Whether the owner of this run has begun to shut down. */
+export function isLeaving({ owner, leavingOwner }: CronRun): boolean {
+  return owner === leavingOwner;
+}
+
+/** Whether the method of this run cannot have begun. The note names its owner, because earlier releases copy it into their own claims. */
+export function hasWaitNote({ owner, waitingOwner }: CronRun): boolean {
+  return owner === waitingOwner;
+}
+
+/** Another call has replaced the schedule of this run by one that lacks its tick. */
+export function isWithdrawn(record: CronRecord, run: CronRun): boolean {
+  return Boolean(run.isReplaced && !record.renewedFrom && !run.isStillDue);
+}
+
+/** Whether both are the same attempt of the same node. */
+export function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {
+  return one?.owner === other.owner && one.attempt === other.attempt && one.startedAt === other.startedAt;
+}
+
+/** Like `isSameClaim`, but compares the ticks instead of the times of the claims. */
+export function isSameAttempt(one: CronRun | null, other: CronRun): one is CronRun {
+  return one?.scheduledAt === other.scheduledAt && one.attempt === other.attempt && one.owner === other.owner;
+}
+
+/** Whether the record or its handler is paused. */
+export function isOnHold(record: CronRecord, pause: HandlerPause | undefined): boolean {
+  return record.isPaused || pause?.until === Infinity;
+}
+
+/** Whether the plan is that of a job, or of a schedule with `cron` or `every`. Otherwise it has one tick. */
+export function isRecurring<Plan extends Pick<JobPlan, 'schedule'>>(
+  plan: Plan,
+): plan is Plan & { readonly schedule: Instants } {
+  return plan.schedule !== null;
+}
+
+/** When the only or last tick of this schedule failed for good. Undefined if a run may follow, or if a pause keeps the schedule. */
+export function givenUpAt(record: CronRecord): number | undefined {
+  const { definition, run, askedAt, nextAt, isPaused, last } = record;
+  const isOver = definition !== undefined && run === null && askedAt === null && nextAt === null;
+  const hasSucceeded = definition?.at === null && last?.result === 'done';
+  return isOver && !isPaused && !hasSucceeded ? last?.endedAt : undefined;
+}
+
+/** The schedule whose data the current run receives. */
+export function definitionOfRun(record: CronRecord): ScheduleDefinition | undefined {
+  return record.run?.isReplaced && record.renewedFrom ? record.renewedFrom : record.definition;
+}
