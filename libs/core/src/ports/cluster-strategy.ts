@@ -42,6 +42,8 @@ export interface ClusterStrategy {
   start?(context: StrategyContext): Promise<void> | void;
   /** The node is leaving or stopping. Stop answering and announcing. */
   stop?(): Promise<void> | void;
+  /** @internal What to check, while the strategy lists nothing although it should at least list this node. */
+  explainEmptyList?(): string | undefined;
 }
 
 /** Name and host that the deployment gives a node. */

@@ -24,6 +24,7 @@ import { isRefused } from '../api/api-error.js';
 import { KubernetesApi } from '../api/kubernetes-api.js';
 import { Reflector } from '../api/reflector.js';
 import { ofEndpointSlice, ofPod, type Naming } from './contact-points.js';
+import { adviseOnEmptyList } from './empty-list.js';
 import { nodeNameOf } from './pod-name.js';
 import { readKubernetesSettings, type KubernetesOptions, type KubernetesSettings } from './settings.js';
 
@@ -71,6 +72,11 @@ export class KubernetesStrategy implements ClusterStrategy {
     return (await this.watching?.discover(signal)) ?? [];
   }
 
+  /** Outside a pod, as on a developer's machine, the list need not have this node. */
+  explainEmptyList(): string | undefined {
+    return this.isInPod ? this.watching?.explainEmptyList() : undefined;
+  }
+
   async stop(): Promise<void> {
     const { watching } = this;
     this.watching = undefined;
@@ -83,7 +89,9 @@ class Watching {
   private readonly closing = new AbortController();
   private readonly reflector: Reflector<readonly ContactPoint[]>;
   private running: Promise<void> | undefined;
-  private contacts: readonly ContactPoint[] = [];
+  private readonly advice: string;
+  /** Undefined until the API has answered. */
+  private contacts: readonly ContactPoint[] | undefined;
 
   constructor(
     api: KubernetesApi,
@@ -91,6 +99,7 @@ class Watching {
     private readonly context: StrategyContext,
   ) {
     const { lookup, namespace, selector } = naming;
+    this.advice = adviseOnEmptyList(naming);
     const [path, read] = lookup === 'pods' ? ([PODS, ofPod] as const) : ([SLICES, ofEndpointSlice] as const);
     const troubles = new RequestLog(
       new TextLogger('ClusterKubernetes'),
@@ -118,7 +127,11 @@ class Watching {
     if (!this.reflector.isFresh)
       await withAnySignal([signal, this.closing.signal], (either) => this.reflector.list(either));
     this.running ??= this.reflector.run(this.closing.signal);
-    return this.contacts;
+    return this.contacts ?? [];
+  }
+
+  explainEmptyList(): string | undefined {
+    return this.contacts?.length === 0 ? this.advice : undefined;
   }
 
   async close(): Promise<void> {
@@ -127,7 +140,7 @@ class Watching {
   }
 
   private changed(contacts: readonly ContactPoint[]): void {
-    const isNew = contacts.some((contact) => !this.contacts.includes(contact));
+    const isNew = contacts.some((contact) => !this.contacts?.includes(contact));
     this.contacts = contacts;
     if (isNew && this.running !== undefined && !this.closing.signal.aborted) this.context.found(contacts);
   }

@@ -7,8 +7,8 @@ import type { WithDurations } from '@nest-cluster/core';
 /** Options of `kubernetes()`. An option overrides its variable, and a variable overrides the default. */
 export interface KubernetesOptions {
   /**
-   * Label selector of the objects, such as `app=shop`. Endpoint slices have the labels of their Service, and
-   * `kubernetes.io/service-name`. `CLUSTER_KUBERNETES_SELECTOR`, no default.
+   * Label selector of the Service of the pods, such as `kubernetes.io/service-name=shop`. With the `lookup` `pods`, it
+   * matches the labels of the pods. `CLUSTER_KUBERNETES_SELECTOR`, no default.
    */
   readonly selector?: string;
   /**
@@ -81,7 +81,7 @@ export function readKubernetesSettings(
     given: options[name],
   });
   const selector = at('selector', 'CLUSTER_KUBERNETES_SELECTOR');
-  const selectorRule = 'a label selector, such as app=shop';
+  const selectorRule = 'a label selector, such as kubernetes.io/service-name=shop';
   if (reader.given(selector) === undefined) reader.problem(selector, selectorRule);
   const isSelector = (text: string): boolean => text.trim() !== '' && text.length <= 1_000;
   return {

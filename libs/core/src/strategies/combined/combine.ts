@@ -84,6 +84,10 @@ class CombinedStrategy implements ClusterStrategy {
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
   }
 
+  explainEmptyList(): string | undefined {
+    return this.strategies.map((strategy) => strategy.explainEmptyList?.()).find(Boolean);
+  }
+
   async stop(): Promise<void> {
     this.context = undefined;
     const stopped = await Promise.allSettled(this.parts.map((part) => part.stop()));
