@@ -32,5 +32,6 @@ RUN mkdir /data && chown 1000:1000 /data
 # The user of the base image; by number, so that Kubernetes can see that it is not root.
 USER 1000
 EXPOSE 3000 45893 45894
-# Exec form: node is process 1 and gets SIGTERM itself. It starts no children, so there is nothing to reap.
+# Exec form: node gets SIGTERM itself. As process 1 it ignores that signal while it loads, so run the image with `docker run --init`,
+# or with `shareProcessNamespace` as the manifests do.
 CMD ["node", "--enable-source-maps", "apps/demo/dist/main.js"]

@@ -11,7 +11,7 @@ spec:
     name: demo
   # The state is in the memory of the pods. Three keep a quorum if one restarts while the Kubernetes API is down.
   minReplicas: 3
-  maxReplicas: 12
+  maxReplicas: 10
   metrics:
     - type: Resource
       resource:

@@ -23,7 +23,9 @@ spec:
     spec:
       serviceAccountName: demo
       automountServiceAccountToken: true
-      # A Service called "cluster" would set CLUSTER_PORT to an address.
+      # As process 1, Node would ignore a SIGTERM that comes while it loads.
+      shareProcessNamespace: true
+      # A Service called "cluster" would add variables that look like settings of the cluster.
       enableServiceLinks: false
       # Time for preStop (5 s), the end of leader work (10 s), and leaving.
       terminationGracePeriodSeconds: 30

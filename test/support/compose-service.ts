@@ -17,6 +17,7 @@ import { until } from './until.js';
 const GRACE_MS = 30_000;
 const ENDED_BY_SIGTERM = 143;
 const HOSTS = 16;
+const PROJECT = 'shop';
 /** The host of the DNS server and of clients. */
 const GATEWAY = 1;
 const KEYS = [
@@ -31,11 +32,12 @@ const KEYS = [
   'environment',
 ];
 
-/** Answers for `app` with the names of the files in a folder, and a time to live of 600 s. `DnsServer` is outside the LAN. */
+/** Answers for `app` on the project's network with the names of the files in a folder, and a time to live of 600 s. `DnsServer` is outside the LAN. */
 const DNS = `const socket = require('node:dgram').createSocket('udp4');
+const name = ['app', '${PROJECT}_default'].flatMap((label) => [label.length, ...Buffer.from(label)]);
 socket.on('message', (query, from) => {
   const question = query.subarray(12, query.indexOf(0, 12) + 5);
-  const isApp = question.equals(Buffer.from([3, ...Buffer.from('app'), 0, 0, 1, 0, 1]));
+  const isApp = question.equals(Buffer.from([...name, 0, 0, 1, 0, 1]));
   const addresses = isApp ? require('node:fs').readdirSync(process.env.RUNNING) : [];
   const head = [query[0], query[1], 0x81, 0x80, 0, 1, 0, addresses.length, 0, 0, 0, 0];
   const records = addresses.flatMap((each) => [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, ...each.split('.')]);
@@ -140,7 +142,9 @@ export class ComposeService {
     const saved = parseEnv(readFileSync(join(dirname(this.file), '.env'), 'utf8')) as NodeJS.Dict<string>;
     const env: Record<string, string> = { PATH: '/image/bin:/usr/sbin:/usr/bin:/sbin:/bin', NO_COLOR: '1' };
     for (const [key, value] of Object.entries(this.service.environment))
-      env[key] = `${value}`.replace(/\$\{(\w+):\?.*\}/u, (_, name: string) => saved[name] ?? '');
+      env[key] = `${value}`
+        .replace('${COMPOSE_PROJECT_NAME}', PROJECT)
+        .replace(/\$\{(\w+):\?.*\}/u, (_, name: string) => saved[name] ?? '');
     return env;
   }
 

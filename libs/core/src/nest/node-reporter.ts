@@ -37,7 +37,8 @@ const NAMED_MAX = 8;
 const SURGE_MS = 600_000;
 
 const WHY: Readonly<Record<RejectReason, string>> = {
-  unknownKey: 'unknown key: give all nodes the same CLUSTER_SECRET and CLUSTER_NAME',
+  unknownKey:
+    'unknown key: give all nodes the same CLUSTER_SECRET and CLUSTER_NAME, or keep the nodes of another cluster out of discovery',
   plainText: 'a peer has no secret; give all nodes the same CLUSTER_SECRET',
   tls: 'the TLS handshake with a peer failed',
   certificate: 'the certificate of a peer is not trusted',

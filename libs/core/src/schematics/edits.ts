@@ -49,7 +49,8 @@ export function withShutdownHooks(text: string): string {
 
 const DISCOVERY = {
   gossip: '      CLUSTER_STRATEGY: gossip\n',
-  dns: '      CLUSTER_STRATEGY: dns\n      CLUSTER_DNS_QUERY: app\n',
+  // On a network that projects share, the bare name of the service also lists the containers of the others.
+  dns: '      CLUSTER_STRATEGY: dns\n      CLUSTER_DNS_QUERY: app.${COMPOSE_PROJECT_NAME}_default\n',
 };
 
 /** A Compose file that runs the built application in several containers. */

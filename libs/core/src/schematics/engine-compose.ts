@@ -1,17 +1,20 @@
 /** The Compose file of `nest add` for replicas that talk only to an engine. */
 
+/** On a network that projects share, the bare name of the service may lead to the server of another one. */
+const HOST = 'engine.${COMPOSE_PROJECT_NAME}_default';
+
 const SERVERS = {
   postgres: {
-    url: 'postgres://postgres:development@engine/postgres',
+    url: `postgres://postgres:development@${HOST}/postgres`,
     settings: [
       'image: postgres:17',
       'environment: { POSTGRES_PASSWORD: development, PGDATA: /data/postgres }',
     ],
   },
-  redis: { url: 'redis://engine', settings: ['image: redis:7', 'command: redis-server --appendonly yes'] },
-  nats: { url: 'nats://engine', settings: ['image: nats:2.11', 'command: --jetstream --store_dir /data'] },
+  redis: { url: `redis://${HOST}`, settings: ['image: redis:7', 'command: redis-server --appendonly yes'] },
+  nats: { url: `nats://${HOST}`, settings: ['image: nats:2.11', 'command: --jetstream --store_dir /data'] },
   etcd: {
-    url: 'etcd://engine',
+    url: `etcd://${HOST}`,
     settings: [
       'image: ${ETCD_IMAGE:?name an image of etcd 3.4 or later}',
       'command: etcd --data-dir /data --auto-compaction-retention 1h --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://engine:2379',

@@ -93,6 +93,21 @@ describe('nest add @nest-cluster/core', () => {
     expect(files.get('compose.cluster.yaml')).toContain(expected);
   });
 
+  it.each([
+    ['dns', 'CLUSTER_DNS_QUERY: app'],
+    ['postgres', '@engine'],
+    ['redis', 'redis://engine'],
+    ['nats', 'nats://engine'],
+    ['etcd', 'etcd://engine'],
+  ] as const)(
+    'the Compose file for %s names the network of its project, which may share another one',
+    (strategy, name) => {
+      const files = application();
+      add(files, { strategy });
+      expect(files.get('compose.cluster.yaml')).toContain(`${name}.\${COMPOSE_PROJECT_NAME}_default`);
+    },
+  );
+
   it('warns that MikroORM would drop the tables', () => {
     const { messages } = add(application({ '@mikro-orm/postgresql': '6' }), { strategy: 'auto' });
     expect(messages).toContainEqual(expect.stringContaining(`ignoreSchema: ['nest_cluster']`));
