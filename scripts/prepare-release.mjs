@@ -9,9 +9,7 @@ const CORE = '@nest-cluster/core';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const repository = (process.argv[2] ?? '').replace(/(\.git)?\/?$/, '');
 if (!/^https?:\/\/[^\s/@]+\/[^\s#?()]+$/.test(repository)) {
-  console.error(
-    'Pass the web address of the repository, without credentials: node scripts/prepare-release.mjs https://<host>/<owner>/<name>',
-  );
+  console.error('Pass the web address of the repository, without credentials: https://<host>/<owner>/<name>');
   process.exit(2);
 }
 

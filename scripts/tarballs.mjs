@@ -39,7 +39,7 @@ export function packTarballs({ root, copy, out, names }) {
 }
 
 /** The script of npm. On Windows the command is a batch file, which only a shell can start. */
-function findNpm() {
+export function findNpm() {
   const folders = [dirname(process.execPath), ...(process.env.PATH ?? '').split(delimiter)];
   const installed = folders.flatMap((folder) => [
     join(folder, 'npm'),
@@ -53,7 +53,8 @@ function findNpm() {
   return script;
 }
 
-function copySources(root, copy, names) {
+/** Copies what the build of these libraries needs. */
+export function copySources(root, copy, names) {
   const isSource = (path) => !['node_modules', 'dist'].includes(basename(path));
   for (const part of ['libs', 'scripts', 'tsconfig.base.json'])
     cpSync(join(root, part), join(copy, part), { recursive: true, filter: isSource });

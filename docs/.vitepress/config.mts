@@ -154,7 +154,7 @@ const markdown: MarkdownOptions = {
 export default defineConfig({
   title: 'nest-cluster',
   description:
-    'Clustering for NestJS: members, one leader, a replicated store, locks and messages, without a server.',
+    'Clustering for NestJS: distributed cron, delayed jobs, locks, a leader and a shared store, on PostgreSQL, Redis or no other server.',
   lang: 'en',
   cleanUrls: true,
   lastUpdated: false,

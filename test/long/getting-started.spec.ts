@@ -29,6 +29,9 @@ it(
     const port = await freePorts(3);
     const here = (commands: string) =>
       commands
+        // Once the page installs from npm, the packages must still be those of this checkout.
+        .replace('npm install @nest-cluster/management', `npm install --allow-git=root ${repository}`)
+        .replace('core --strategy', 'core --skip-install --strategy')
         .replace('git+<url of this repository>', repository)
         .replace(/postgres:\/\/\S+/, urlOf(server.port))
         .replace(/\b300([123])\b/g, (_, node: string) => `${port + Number(node) - 1}`);

@@ -1,14 +1,14 @@
-/** The steps of the release workflow publish to a registry on loopback, and a new application on Node 24 installs from it. */
-import { spawn } from 'node:child_process';
+/** The release workflow and the owner's commands publish to a registry on loopback, and a new application on Node 24 installs from it. */
+import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { Scope } from '../integration/engines/nodes.js';
 import { PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { freePort } from '../support/free-port.js';
-import { NPM_SETTINGS } from '../support/installed-application.js';
+import { createRepository, NPM_SETTINGS } from '../support/installed-application.js';
 import { linesOf } from '../support/lines.js';
 import { packedFolder, run } from '../support/packing.js';
 import { until } from '../support/until.js';
@@ -93,7 +93,7 @@ function startProgram(cwd: string, args: readonly string[], env: Variables = {})
 
 /** The registry has no uplink, so it knows only what this test publishes. */
 async function startRegistry(): Promise<string> {
-  const folder = join(workshop, 'registry');
+  const folder = mkdtempSync(join(workshop, 'registry-'));
   cpSync(join(__dirname, 'registry'), folder, { recursive: true });
   run(folder, 'npm', ['ci', '--ignore-scripts'], node24);
   const listen = `127.0.0.1:${await freePort()}`;
@@ -112,6 +112,23 @@ async function startRegistry(): Promise<string> {
   return `http://${listen}/`;
 }
 
+/** Returns the variables with which npm publishes to this registry, and to no other. */
+function logIn(registry: string): Variables {
+  const npmrc = join(workshop, 'publisher.npmrc');
+  writeFileSync(
+    npmrc,
+    `@nest-cluster:registry=${registry}\n${registry.replace('http:', '')}:_authToken=${randomUUID()}\n`,
+  );
+  return {
+    PATH: node24['PATH'] ?? '',
+    CI: 'true',
+    GITHUB_SERVER_URL: 'https://git.example',
+    GITHUB_REPOSITORY: 'owner/name',
+    npm_config_registry: registry,
+    npm_config_userconfig: npmrc,
+  };
+}
+
 /** Runs the steps that follow the build, in a copy that has this build. */
 function publishRelease(registry: string): void {
   const checkout = join(workshop, 'checkout');
@@ -122,19 +139,7 @@ function publishRelease(registry: string): void {
     'cp -r --parents package.json package-lock.json .changeset libs/*/package.json "$0"',
     checkout,
   ]);
-  const npmrc = join(workshop, 'publisher.npmrc');
-  writeFileSync(
-    npmrc,
-    `@nest-cluster:registry=${registry}\n${registry.replace('http:', '')}:_authToken=${randomUUID()}\n`,
-  );
-  const env = {
-    PATH: node24['PATH'] ?? '',
-    CI: 'true',
-    GITHUB_SERVER_URL: 'https://git.example',
-    GITHUB_REPOSITORY: 'owner/name',
-    npm_config_registry: registry,
-    npm_config_userconfig: npmrc,
-  };
+  const env = logIn(registry);
   cpSync(join(ROOT, 'node_modules/.bin/changeset'), join(checkout, 'node_modules/.bin/changeset'));
   // Only a hosted workflow can sign a provenance. The registry in each manifest outranks all settings of this machine.
   run(
@@ -192,6 +197,53 @@ it(
       'the adapter answers',
       async () => (await fetch(`http://127.0.0.1:${PORT}/health/cluster/ready`)).ok,
     );
+  },
+  20 * MINUTES,
+);
+
+it(
+  'the commands of the first publication publish each package, and then tag pages that install from npm',
+  async () => {
+    const registry = await startRegistry();
+    const origin = join(workshop, 'origin');
+    const clone = join(workshop, 'clone');
+    createRepository(origin);
+    run(workshop, 'git', ['clone', origin, clone]);
+    symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
+    writeFileSync(join(clone, '.git/info/exclude'), 'node_modules\n');
+    const env = logIn(registry);
+    const enter = (command: string): string =>
+      execFileSync('bash', ['-c', command], {
+        cwd: clone,
+        env: { ...process.env, ...env },
+        encoding: 'utf8',
+        stdio: 'pipe',
+      }).trim();
+    enter('git checkout -B main && git config user.name test && git config user.email test@localhost');
+    expect(enter('npm config get @nest-cluster:registry')).toBe(registry);
+
+    const [, block = ''] =
+      /```sh\nnpm login\n([^]*?)\n```/.exec(readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8')) ?? [];
+    const [mark = '', commit = '', publish = '', tag = ''] = block
+      .replace('<host>/<owner>/<name>', 'git.example/owner/name')
+      .split('\n');
+    enter(mark);
+    // After the first publication, there is nothing left to commit.
+    enter('echo >> SECURITY.md');
+    expect(() => enter(publish)).toThrow('Commit or remove your changes first');
+    enter(commit);
+    expect(() => enter('node scripts/publish.mjs')).toThrow('Pass the web address');
+    expect(enter(publish)).toContain('+ @nest-cluster/core@');
+    expect(enter(publish)).toMatch(/^All \d+ packages have the version/);
+    enter(tag);
+    expect(enter('git status --porcelain')).toBe('');
+    expect(enter(`git --git-dir ${origin} show "$(git tag)":README.md`)).not.toContain('not published');
+
+    for (const name of readdirSync(join(ROOT, 'libs'))) {
+      const published = (await (await fetch(`${registry}@nest-cluster/${name}/latest`)).json()) as object;
+      expect(published).toMatchObject({ repository: { directory: `libs/${name}` } });
+      expect(published).not.toHaveProperty(['dependencies', '@nest-cluster/core']);
+    }
   },
   20 * MINUTES,
 );

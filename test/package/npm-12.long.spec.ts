@@ -36,10 +36,15 @@ beforeAll(() => {
 
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 
-it("installs with the README's command", () => {
+it("installs from git with the manual's command", () => {
   const repository = createRepository(join(workshop, 'repository'));
   expect(() => run(shop, 'npm', ['install', repository], npm12)).toThrow('EALLOWGIT');
-  run(shop, 'npm', [...readCommand('README.md', /^npm install.*?(?= git\+<)/m), repository], npm12);
+  run(
+    shop,
+    'npm',
+    [...readCommand('docs/start/installation.md', /^npm install.*?(?= git\+<)/m), repository],
+    npm12,
+  );
 });
 
 it("runs the README's example after nest add", async () => {

@@ -1,0 +1,61 @@
+// Rewrites the pages that say that the packages are not published, so that they install from npm: node scripts/mark-published.mjs
+// Run it once, for the first publication, and commit the result before the tag, because the page of each package links to that tag.
+import { readFileSync, writeFileSync } from 'node:fs';
+
+const UNPUBLISHED = /not\s+published\s+yet|not\s+on\s+npm\s+yet|published\s+on\s+npm\s+yet/;
+
+/** @type {Record<string, [RegExp, string][]>} */
+const EDITS = {
+  'README.md': [
+    [/ The packages are not published yet,[^]*?In your application:/, ' In your application:'],
+    [/^npm install --allow-git=root .*\n/m, ''],
+    [/ --skip-install +/, '   '],
+  ],
+  'CHANGELOG.md': [[/ None is published on npm yet\./, '']],
+  'apps/examples/README.md': [
+    [/# the packages are not published yet/, '# the examples use the packages of this checkout'],
+  ],
+  'docs/start/comparison.md': [[/, and it is not on npm yet/, '']],
+  'docs/start/getting-started.md': [
+    [/^npm install --allow-git=root .*/m, 'npm install @nest-cluster/management'],
+    [/ --skip-install/, ''],
+    [/The packages are not published yet,.*\n\n/, ''],
+  ],
+  'docs/start/installation.md': [
+    [
+      /The packages are not published yet,[^]*?\(#packages\)\./,
+      'In a Nest application, [`npx nest add @nest-cluster/core`](#nest-add) installs the module from npm and sets it up. Add other\n' +
+        '[packages](#packages) with `npm install`. To try a commit that is not released, install from git or from tarballs.',
+    ],
+    [/Once the packages are installed, let/, 'Let'],
+    [/(?<=^npx nest add \S+) --skip-install/m, ''],
+    [
+      /Without `--skip-install`,[^.]*\./,
+      'If you have installed from git or from tarballs, add `--skip-install`.',
+    ],
+  ],
+  'libs/core/README.md': [
+    [/The package is not published yet\.[^]*?and run:/, 'In your application, run:'],
+    [/ --skip-install/, ''],
+  ],
+};
+
+// Nothing is written unless each page can be rewritten.
+const rewritten = Object.entries(EDITS).flatMap(([page, edits]) => {
+  const file = new URL(`../${page}`, import.meta.url);
+  const text = readFileSync(file, 'utf8');
+  if (!UNPUBLISHED.test(text)) return [];
+  const [stale] = edits.find(([pattern]) => !pattern.test(text)) ?? [];
+  if (stale !== undefined) {
+    console.error(`${page} no longer has ${stale}. Adjust scripts/mark-published.mjs. No page was changed.`);
+    process.exit(1);
+  }
+  return [
+    { page, file, text: edits.reduce((result, [pattern, next]) => result.replace(pattern, next), text) },
+  ];
+});
+for (const { page, file, text } of rewritten) {
+  writeFileSync(file, text);
+  console.log(`Rewrote ${page}`);
+}
+if (rewritten.length === 0) console.log('The pages already install from npm.');

@@ -1,0 +1,44 @@
+/** `scripts/mark-published.mjs` leaves no page that calls the packages unpublished. It runs on a copy. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const ROOT = join(__dirname, '../..');
+const SCRIPT = 'scripts/mark-published.mjs';
+const PAGES = execFileSync('git', ['ls-files', '*.md', ':!CONTRIBUTING.md'], { cwd: ROOT, encoding: 'utf8' })
+  .trim()
+  .split('\n');
+let copy: string;
+
+const readCopy = (file: string): string => readFileSync(join(copy, file), 'utf8');
+const runScript = () => spawnSync(process.execPath, [join(copy, SCRIPT)], { encoding: 'utf8' });
+
+beforeEach(() => {
+  copy = mkdtempSync(join(tmpdir(), 'nest-cluster-pages-'));
+  for (const file of [SCRIPT, ...PAGES]) cpSync(join(ROOT, file), join(copy, file));
+});
+afterEach(() => rmSync(copy, { recursive: true, force: true }));
+
+it('lets the pages install from npm, and changes nothing in a further run', () => {
+  expect(runScript()).toMatchObject({ status: 0, stderr: '' });
+  const unpublished = /(?:not|none\s+is)\s+(?:yet\s+)?(?:published|on\s+npm)/i;
+  expect(PAGES.filter((page) => unpublished.test(readCopy(page)))).toEqual([]);
+  for (const page of ['README.md', 'docs/start/getting-started.md', 'libs/core/README.md']) {
+    expect(readCopy(page)).toMatch(/^npx nest add @nest-cluster\/core\s/m);
+    expect(readCopy(page)).not.toMatch(/--skip-install|--allow-git/);
+  }
+  const before = PAGES.map(readCopy);
+  expect(runScript().status).toBe(0);
+  expect(PAGES.map(readCopy)).toEqual(before);
+});
+
+it('changes no page if one of them has other words', () => {
+  writeFileSync(join(copy, 'docs/start/installation.md'), 'This is not published yet.\n');
+  const before = PAGES.map(readCopy);
+  expect(runScript()).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('installation.md no longer has'),
+  });
+  expect(PAGES.map(readCopy)).toEqual(before);
+});
