@@ -1,97 +1,71 @@
-// Writes docs/api for the site: one page for each package, with its public names and their docstrings. Reads the compiled
-// declarations.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+// Writes the API reference of the site: a page for each feature of core and for each other package, and their list for the sidebar.
+// node scripts/reference.mjs [folder]
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { listExports, PACKAGES, readManifest } from './reference/declarations.mjs';
+import { DEPRECATED, FEATURES, MODULE } from './reference/features.mjs';
+import { hasExample, writeSection } from './reference/sections.mjs';
 
-const LIBS = fileURLToPath(new URL('../libs', import.meta.url));
-const TARGET = fileURLToPath(new URL('../docs/api', import.meta.url));
-const GROUPS = ['Classes', 'Functions and decorators', 'Types'];
+const DEFAULT_TARGET = fileURLToPath(new URL('../docs/api', import.meta.url));
+const GROUPS = ['Essentials', 'Functions and decorators', 'Classes', 'Types', 'Deprecated'];
 
-const entryOf = (name) => join(LIBS, name, 'dist/index.d.ts');
-const manifestOf = (name) => JSON.parse(readFileSync(join(LIBS, name, 'package.json'), 'utf8'));
-// Applications use the names that core exports from protocol, not protocol itself.
-const packages = readdirSync(LIBS).filter((name) => name !== 'protocol');
-
-/** Reads only our own files, because other types are shown by name. */
-function readDeclarations() {
-  const options = { noLib: true, types: [], module: ts.ModuleKind.ESNext };
-  const host = ts.createCompilerHost(options);
-  host.resolveModuleNameLiterals = (literals, from) =>
-    literals.map(({ text }) => {
-      const [, own] = /^@nest-cluster\/(\w+)$/.exec(text) ?? [];
-      const file = own ? entryOf(own) : resolve(from, '..', text.replace(/\.js$/, '.d.ts'));
-      const isOurs = (own || text.startsWith('.')) && ts.sys.fileExists(file);
-      return { resolvedModule: isOurs ? { resolvedFileName: file, extension: ts.Extension.Dts } : undefined };
-    });
-  return ts.createProgram(packages.map(entryOf), options, host);
-}
-
-const program = readDeclarations();
-const checker = program.getTypeChecker();
-const exportsOf = (name) =>
-  checker
-    .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entryOf(name))))
-    .map((symbol) => (symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol))
-    .filter((symbol) => symbol.declarations !== undefined && !isInternal(symbol));
-const isInternal = (symbol) => symbol?.getJsDocTags(checker).some(({ name }) => name === 'internal') ?? false;
-const isPublic = new Set(packages.flatMap(exportsOf));
-
-/** A class whose constructor needs something that is not exported is injected, not constructed. */
-function isInjected({ parameters }) {
-  return parameters.some(({ type }) => {
-    if (type === undefined || !ts.isTypeReferenceNode(type)) return false;
-    const symbol = checker.getSymbolAtLocation(type.typeName);
-    const target = symbol && symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
-    return target?.declarations !== undefined && !isPublic.has(target);
-  });
-}
-
-function isShown(member) {
-  const { Private, Protected } = ts.ModifierFlags;
-  if ((ts.getCombinedModifierFlags(member) & (Private | Protected)) !== 0) return false;
-  if (member.name !== undefined && ts.isPrivateIdentifier(member.name)) return false;
-  if (ts.isConstructorDeclaration(member)) return !isInjected(member);
-  return !isInternal(member.symbol);
-}
-
-/** The declaration without its docstring, which is the text above it. Members keep theirs. */
-function codeOf(declaration) {
-  const node = ts.isVariableDeclaration(declaration) ? declaration.parent.parent : declaration;
-  let code = node.getText();
-  if (ts.isClassDeclaration(node) || ts.isInterfaceDeclaration(node)) {
-    const head = code.slice(0, node.members.pos - node.getStart());
-    const members = node.members.filter(isShown).map((member) => `\n    ${member.getFullText().trim()}`);
-    code = members.length === 0 ? `${head}}` : `${head}${members.join('')}\n}`;
-  }
-  return code
-    .replace(/^export (?:declare )?/, '')
-    .replace(/\{[^{}]*\}(\??: \w*Options\b)/g, 'options$1')
-    .replace(/^(?: {4})+/gm, (indent) => indent.slice(indent.length / 2));
-}
-
-function groupOf({ flags }) {
+function findGroup(entry) {
+  const { flags } = entry.symbol;
+  if (entry.deprecation !== undefined) return 'Deprecated';
+  if (hasExample(entry)) return 'Essentials';
   if (flags & ts.SymbolFlags.Class) return 'Classes';
   return flags & ts.SymbolFlags.Type ? 'Types' : 'Functions and decorators';
 }
 
-function sectionOf(symbol) {
-  const text = ts.displayPartsToString(symbol.getDocumentationComment(checker));
-  const code = [...new Set(symbol.declarations.map(codeOf))].join('\n');
-  return `### ${symbol.name}\n\n${text}\n\n\`\`\`ts\n${code}\n\`\`\`\n`;
+function findFeature({ file, deprecation }) {
+  if (deprecation !== undefined) return DEPRECATED;
+  // The checkout itself may be in a folder with the name of a feature.
+  const path = file.slice(file.lastIndexOf('/dist/'));
+  return FEATURES.find(({ files }) => files.test(path)) ?? MODULE;
 }
 
-function pageOf(name) {
-  const symbols = exportsOf(name).sort((one, other) => (one.name < other.name ? -1 : 1));
-  const groups = GROUPS.map((group) => ({ group, own: symbols.filter((one) => groupOf(one) === group) }));
-  const parts = groups
-    .filter(({ own }) => own.length > 0)
-    .map(({ group, own }) => `## ${group}\n\n${own.map(sectionOf).join('\n')}`);
-  const { name: title, description } = manifestOf(name);
-  return `---\npageClass: reference\neditLink: false\n---\n\n# ${title}\n\n${description}\n\n${parts.join('\n')}`;
+function listPages() {
+  const core = listExports('core');
+  const ofCore = [MODULE, ...FEATURES, DEPRECATED].map((feature) => ({
+    ...feature,
+    intro: `These names are in \`@nest-cluster/core\`. [The manual](../${feature.guide}.md) has more on this subject.`,
+    entries: core.filter((entry) => findFeature(entry) === feature),
+  }));
+  const ofOthers = PACKAGES.filter((name) => name !== 'core').map((page) => {
+    const { name, description } = readManifest(page);
+    return { page, title: name, intro: description, entries: listExports(page) };
+  });
+  return [...ofCore.slice(0, -1), ...ofOthers, ...ofCore.slice(-1)];
 }
 
-rmSync(TARGET, { recursive: true, force: true });
-mkdirSync(TARGET);
-for (const name of packages) writeFileSync(join(TARGET, `${name}.md`), pageOf(name));
+/** A name that several packages export leads to the first of them. */
+function collectLinks(pages) {
+  const links = new Map();
+  for (const { page, entries } of pages)
+    for (const { name, symbol } of entries.filter(({ deprecation }) => deprecation === undefined))
+      for (const key of [name, symbol]) if (!links.has(key)) links.set(key, `${page}.md#${name}`);
+  return links;
+}
+
+function writePage({ title, intro, entries }, links) {
+  const sorted = entries.toSorted((one, other) => (one.name < other.name ? -1 : 1));
+  const groups = GROUPS.flatMap((group) => {
+    const own = sorted.filter((entry) => findGroup(entry) === group);
+    return own.length === 0 ? [] : [`## ${group}`, ...own.map((entry) => writeSection(entry, links))];
+  });
+  const settings = '---\npageClass: reference\neditLink: false\noutline: [2, 4]\n---';
+  return `${[settings, `# ${title}`, intro, ...groups].join('\n\n')}\n`;
+}
+
+const pages = listPages();
+const links = collectLinks(pages);
+const [, , target = DEFAULT_TARGET] = process.argv;
+if (target === DEFAULT_TARGET) rmSync(target, { recursive: true, force: true });
+mkdirSync(target, { recursive: true });
+for (const each of pages) writeFileSync(join(target, `${each.page}.md`), writePage(each, links));
+writeFileSync(
+  join(target, 'pages.json'),
+  JSON.stringify(pages.map(({ title, page }) => [title, `api/${page}`])),
+);

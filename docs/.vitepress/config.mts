@@ -1,5 +1,5 @@
 // The site: `npm run site` builds it into docs/.vitepress/dist.
-import { readdirSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { defineConfig, type DefaultTheme, type MarkdownOptions } from 'vitepress';
@@ -110,10 +110,8 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
 const itemsOf = (pages: readonly Page[]): DefaultTheme.SidebarItem[] =>
   pages.map(([text, page]) => ({ text, link: `/${page}` }));
 
-/** `scripts/reference.mjs` writes these pages. Core comes first. */
-const packages = readdirSync(join(DOCS, 'api'))
-  .map((file) => file.replace('.md', ''))
-  .sort((one, other) => Number(other === 'core') - Number(one === 'core') || one.localeCompare(other));
+/** `scripts/reference.mjs` writes these pages, and this list. */
+const API = JSON.parse(readFileSync(join(DOCS, 'api/pages.json'), 'utf8')) as readonly Page[];
 
 /** Files outside the site, and folders, are in the repository or the checkout. */
 function targetOf(page: string, href: string): string {
@@ -176,9 +174,13 @@ export default defineConfig({
       { text: 'Operate', link: '/operate/monitoring' },
       { text: 'API', link: '/api/core', activeMatch: '/api/' },
     ],
-    sidebar: [
-      ...Object.entries(SECTIONS).map(([text, pages]) => ({ text, collapsed: false, items: itemsOf(pages) })),
-      { text: 'API', collapsed: true, items: packages.map((name) => ({ text: name, link: `/api/${name}` })) },
-    ],
+    sidebar: {
+      '/api/': [{ text: 'API reference', items: itemsOf(API) }],
+      '/': Object.entries(SECTIONS).map(([text, pages]) => ({
+        text,
+        collapsed: false,
+        items: itemsOf(pages),
+      })),
+    },
   },
 });

@@ -34,7 +34,7 @@ export interface Holders {
 }
 
 /**
- * How a node runs for a lease (V9). `last`: it starts or shuts down, so it runs only if no other node has taken the lease in time.
+ * How a node runs for a lease. `last`: it starts or shuts down, so it runs only if no other node has taken the lease in time.
  * `never`: it would give the lease up at once. Neither ends a current term.
  */
 export type Eagerness = 'normal' | 'last' | 'never';

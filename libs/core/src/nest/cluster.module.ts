@@ -93,6 +93,11 @@ export class ClusterModule {
    * Configures the node by the environment, a strategy, options, or a strategy and options. A strategy is the
    * result of `gossip()` and similar functions, an instance of your own, or a class. Nest instantiates a
    * class with the providers of `imports`.
+   *
+   * @example
+   * ```ts
+   * ClusterModule.forRoot({ engine: process.env['DATABASE_URL'], schedules: 'indexed' });
+   * ```
    */
   static forRoot(options?: WithDurations<ClusterModuleOptions>): DynamicModule;
   /** A strategy and further options. */

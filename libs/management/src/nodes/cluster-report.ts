@@ -86,7 +86,7 @@ export interface ClusterResponse {
   readonly disk?: ClusterDiskStatus | null;
   /** Detected partitions, including recent resolved ones. */
   readonly partitions: readonly PartitionResponse[];
-  /** Current problems of the responding node, oldest first (N7). */
+  /** Current problems of the responding node, oldest first. */
   readonly warnings: readonly ClusterWarning[];
 }
 

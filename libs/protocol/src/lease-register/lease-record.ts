@@ -3,7 +3,7 @@
 /** Tokens are smaller than this, so each is an exact number (L3). */
 export const TOKEN_LIMIT = Number.MAX_SAFE_INTEGER;
 
-/** A node in one run. A restarted node with the same name is a different holder (L4). */
+/** A node in one run. A restarted node with the same name is a different holder. */
 export interface LeaseHolder {
   /** Name of the node. */
   readonly name: string;
@@ -32,7 +32,7 @@ export interface LeaseRecord {
   readonly renewal?: string | undefined;
   /** The text of `LeaseChange.voters`. Undefined if the last change had none. */
   readonly voters?: string | undefined;
-  /** Nodes that talk only to this engine have written it (G7). */
+  /** Nodes that talk only to this engine have written it. */
   readonly excludesMesh?: boolean;
   /** For the register: what it needs to replace this record. */
   readonly source?: unknown;
@@ -50,8 +50,8 @@ export interface LeaseChange {
   readonly token: number;
   /** Time for which others must wait after this change, in milliseconds. */
   readonly durationMs: number;
-  /** The record gets a format that no node of a mesh takes (G7). */
+  /** The record gets a format that no node of a mesh takes. */
   readonly excludesMesh?: boolean;
-  /** The list of voters (V7): about 60 bytes for each. With a register that does not store it, the nodes are counted. */
+  /** The list of voters: about 60 bytes for each. With a register that does not store it, the nodes are counted. */
   readonly voters?: string | undefined;
 }

@@ -28,7 +28,7 @@ export interface Checker {
 
 /** A broken rule. */
 export interface Violation {
-  /** Number of the rule, such as `L1`. */
+  /** The id of the rule, as `docs/internals/rules.md` has it. */
   readonly rule: string;
   /** Description of the violation. */
   readonly what: string;

@@ -157,6 +157,12 @@ export class ClusterBus<Topics extends object = object> {
    * `CLUSTER_NOT_LEADER`. It may have run: `CLUSTER_CALL_TIMEOUT`, `CLUSTER_NODE_DOWN`. It ran and threw:
    * `CLUSTER_HANDLER_FAILED`; `cause` has its message and code. A request to `LEADER` runs as leader work. If
    * there is no leader, it waits for one within `timeoutMs`.
+   *
+   * @example
+   * ```ts
+   * const count = await bus.request(LEADER, 'orders.count');
+   * const basket = await bus.request(keyOf('basket:7'), 'basket.read', { id: 7 });
+   * ```
    */
   request<Topic extends TopicOf<Topics>>(
     target: RequestTarget,

@@ -26,6 +26,18 @@ const CONCURRENCY_MAX = 10_000;
  * Called with a `ClusterMessage` for each message and request with this topic. The result of the method, or
  * of its promise, is the answer to a request. The next message of the same sender waits until the method has
  * ended. `*` in the topic matches any characters. An async iterable or an Observable answers `ClusterBus.stream`.
+ *
+ * @example
+ * ```ts
+ * class Prices {
+ *   constructor(private readonly gateway: PriceGateway) {}
+ *
+ *   \@OnClusterMessage('price.changed')
+ *   notify({ body }: ClusterMessage<{ id: string }>): void {
+ *     this.gateway.notify(body.id);
+ *   }
+ * }
+ * ```
  */
 export function OnClusterMessage(topic: string, options?: MessageHandlerOptions): MethodDecorator {
   return handles(messageSubscription(topic, options));

@@ -1,4 +1,4 @@
-/** The report that acknowledged conditional writes, locks or job records are lost, or may be (V5). */
+/** The report that acknowledged conditional writes, locks or job records are lost, or may be. */
 
 /** A key that two clusters have decided independently. */
 export interface LostDecision {

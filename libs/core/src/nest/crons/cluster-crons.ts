@@ -203,6 +203,12 @@ export class ClusterCrons<Schedules = unknown> {
    * Makes a schedule for the `@OnClusterSchedule()` method of this handler, or replaces the one with the same name. Resolves when the
    * cluster has stored it. Rejects with `CLUSTER_OPTIONS_INVALID`, and with `CLUSTER_BUSY` beyond 10,000 schedules or 8 MiB unless they are indexed.
    * In a bootstrap hook it waits up to five minutes for a leader or the engine. A run that was cancelled gets `CLUSTER_STOPPED` for its own name.
+   *
+   * @example
+   * ```ts
+   * await crons.schedule('release-seat', { name: '12', delay: '15m', data: { seat: '12' } });
+   * await crons.schedule('digest', { name: 'ada', cron: '0 8 * * 1', timeZone: 'Europe/Warsaw' });
+   * ```
    */
   schedule<Data, Handler extends HandlerOf<Schedules> = HandlerOf<Schedules>>(
     handler: Handler,

@@ -112,8 +112,7 @@ export class PartitionHealedEvent {
 }
 
 /**
- * An older process that is still running has this node's name. This node is not a member and keeps retrying
- * (T1).
+ * An older process that is still running has this node's name. This node is not a member and keeps retrying.
  */
 export class NameTakenEvent {
   readonly type = 'nameTaken';

@@ -54,6 +54,19 @@ type Method = (this: object, ...args: unknown[]) => unknown;
  *
  * With a name, the method runs on the leader of the election with this name (`ClusterLeadership.election`). Each
  * name has its own leader, and signal and token are those of `election(name)`.
+ *
+ * @example
+ * ```ts
+ * class Billing {
+ *   constructor(private readonly ledger: Ledger) {}
+ *
+ *   \@Cron('0 3 * * *')
+ *   \@LeaderOnly()
+ *   async closeDay(): Promise<void> {
+ *     await this.ledger.closeDay();
+ *   }
+ * }
+ * ```
  */
 export function LeaderOnly(options?: WithDurations<LeaderOnlyOptions>): MethodDecorator;
 /** Runs the method on the leader of the election with this name only. */

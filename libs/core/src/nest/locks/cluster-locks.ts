@@ -103,6 +103,13 @@ export class ClusterLocks {
   /**
    * Runs the function while this node holds the lock, then releases the lock. Several keys are locked together, without a deadlock.
    * Rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free in time. A returned Observable keeps the lock until it ends.
+   *
+   * @example
+   * ```ts
+   * await locks.run('invoice:42', async ({ signal }) => {
+   *   await fetch('https://billing.example/invoices/42/send', { method: 'POST', signal });
+   * });
+   * ```
    */
   run<Result>(
     key: string | readonly string[],

@@ -27,6 +27,18 @@ const ADVICE: Partial<Record<LeaseLoss, string>> = {
  * Runs the method while this node holds a lock. `key` is one key or several, or a function that returns them for the arguments of the call. The
  * method returns a promise. It rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free within `waitMs` (30,000 ms).
  * A returned Observable keeps the lock until it ends. Without `waitMs`, the run of a job or a schedule is postponed instead of failing.
+ *
+ * @example
+ * ```ts
+ * class Syncs {
+ *   constructor(private readonly shops: Shops) {}
+ *
+ *   \@WithLock((shop: string) => `sync:${shop}`, { waitMs: '10s' })
+ *   async sync(shop: string): Promise<void> {
+ *     await this.shops.sync(shop);
+ *   }
+ * }
+ * ```
  */
 export function WithLock<Args extends never[]>(
   key: string | readonly string[] | ((...args: Args) => string | readonly string[]),

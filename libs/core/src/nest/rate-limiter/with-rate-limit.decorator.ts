@@ -22,6 +22,16 @@ const USE: ProviderUse<ClusterRateLimiter> = {
  * Runs the method when `ClusterRateLimiter.take()` gives it a turn. `key` and `options` may be functions of the call's arguments. The
  * method returns a promise. A returned Observable is subscribed at once, and each further subscription takes another turn.
  * Without `waitMs`, the run of a job or a schedule is postponed instead of failing.
+ *
+ * @example
+ * ```ts
+ * class Quotes {
+ *   \@WithRateLimit('quotes', { limit: 10, intervalMs: '1s' })
+ *   async fetchQuote(symbol: string): Promise<Response> {
+ *     return fetch(`https://quotes.example/${symbol}`);
+ *   }
+ * }
+ * ```
  */
 export function WithRateLimit<KeyArgs extends never[], OptionArgs extends never[]>(
   key: string | ((...args: KeyArgs) => string),

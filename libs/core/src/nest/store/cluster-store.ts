@@ -173,6 +173,11 @@ export class ClusterStore extends ReadableStore {
    * Replaces the value by the result of the function, which gets the current one; undefined without an entry. Repeats this if
    * another node was faster, up to 100 times. Resolves with the new value. Rejects like a conditional `set`. Simultaneous updates of
    * this node to one key share one write. `ttl` is in milliseconds; without it or `keepTtl`, the entry does not expire.
+   *
+   * @example
+   * ```ts
+   * const visits = await store.update<number>('visits', (count = 0) => count + 1);
+   * ```
    */
   update<Value>(
     key: string,

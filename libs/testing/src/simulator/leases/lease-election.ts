@@ -26,7 +26,7 @@ export interface LeaseCandidate {
   cut(isCut: boolean): void;
   /** Pauses its process or machine. */
   halt(): void;
-  /** Resumes it. Messages and timers that became due are handled in any order (T3). */
+  /** Resumes it. Messages and timers that became due are handled in any order. */
   wake(): void | Promise<void>;
 }
 

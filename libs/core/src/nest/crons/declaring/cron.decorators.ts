@@ -28,6 +28,18 @@ declare module '../../events/handler.decorators.js' {
  * the job, and with `@LeaderOnly(name)` the leader of that election. By default, a run that a deploy, a crash or an outage interrupts is
  * repeated, so make the method safe to repeat. Runs overlap only if one ignores its aborted signal. Expression and options may be
  * functions of the instance, which are called when the application starts. Throws `CLUSTER_OPTIONS_INVALID`.
+ *
+ * @example
+ * ```ts
+ * class Invoices {
+ *   constructor(private readonly mailer: Mailer) {}
+ *
+ *   \@ClusterCron('0 2 * * *', { name: 'invoices', timeZone: 'Europe/Warsaw' })
+ *   async send({ id }: ClusterTick): Promise<void> {
+ *     await this.mailer.send('accounting', 'Invoices', { idempotencyKey: id });
+ *   }
+ * }
+ * ```
  */
 export function ClusterCron<Instance>(
   expression: string | ((instance: Instance) => string),
@@ -56,6 +68,18 @@ export function ClusterCron<Instance>(
  * Runs the schedules that `ClusterCrons.schedule()` makes for this handler, on one node as for `@ClusterCron()`. The method receives a
  * `ClusterTick` with `name` and `data`. A run that throws is repeated. The options may be a function of the instance, which is called
  * when the application starts. Throws `CLUSTER_OPTIONS_INVALID` and `CLUSTER_KEY_INVALID`.
+ *
+ * @example
+ * ```ts
+ * class Reservations {
+ *   constructor(private readonly inventory: Inventory) {}
+ *
+ *   \@OnClusterSchedule('release-seat', { attempts: 8, backoffMs: '1m' })
+ *   async release({ data }: ClusterTick<{ seat: string }>): Promise<void> {
+ *     await this.inventory.release(data.seat);
+ *   }
+ * }
+ * ```
  */
 export function OnClusterSchedule<Instance>(
   handler: string,

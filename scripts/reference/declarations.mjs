@@ -1,0 +1,80 @@
+// Finds the public names of the packages in their compiled declarations, and reads their docstrings.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import ts from 'typescript';
+
+const LIBS = fileURLToPath(new URL('../../libs', import.meta.url));
+/** Such as `(Q5, C13)`. They mean nothing to the readers of the reference. */
+const RULES = /\s*\([A-Z]\d+[a-z]?(?:(?:, | and | to )[A-Z]\d+[a-z]?)*\)/g;
+
+const findEntry = (name) => join(LIBS, name, 'dist/index.d.ts');
+export const readManifest = (name) => JSON.parse(readFileSync(join(LIBS, name, 'package.json'), 'utf8'));
+// Applications use the names that core exports from protocol, not protocol itself.
+export const PACKAGES = readdirSync(LIBS).filter((name) => name !== 'protocol');
+
+/** Reads only our own files, because other types are shown by name. */
+function createProgram() {
+  const options = { noLib: true, types: [], module: ts.ModuleKind.ESNext };
+  const host = ts.createCompilerHost(options);
+  host.resolveModuleNameLiterals = (literals, from) =>
+    literals.map(({ text }) => {
+      const [, own] = /^@nest-cluster\/(\w+)$/.exec(text) ?? [];
+      const file = own ? findEntry(own) : resolve(from, '..', text.replace(/\.js$/, '.d.ts'));
+      const isOurs = (own || text.startsWith('.')) && ts.sys.fileExists(file);
+      return { resolvedModule: isOurs ? { resolvedFileName: file, extension: ts.Extension.Dts } : undefined };
+    });
+  return ts.createProgram(PACKAGES.map(findEntry), options, host);
+}
+
+const program = createProgram();
+const checker = program.getTypeChecker();
+
+const resolveAlias = (symbol) =>
+  symbol && symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
+
+/** Returns the symbol that an identifier in a declaration means. */
+export const findSymbol = (identifier) => resolveAlias(checker.getSymbolAtLocation(identifier));
+
+export const dropRules = (text) => text.replace(RULES, '');
+
+/** Returns the parts of a declaration's docstring. `deprecation` is undefined unless it has that tag. */
+export function readDocs(declaration) {
+  const comment = ts.getJSDocCommentsAndTags(declaration).findLast(ts.isJSDoc);
+  const readText = (node) => dropRules(ts.getTextOfJSDocComment(node?.comment) ?? '');
+  const readTags = (name) =>
+    (comment?.tags ?? []).filter(({ tagName }) => tagName.text === name).map(readText);
+  return {
+    text: readText(comment),
+    // TypeScript would read a decorator as a tag, so the docstrings escape it.
+    examples: readTags('example').map((example) => example.replaceAll('\\@', '@')),
+    deprecation: readTags('deprecated')[0],
+    isInternal: readTags('internal').length > 0,
+  };
+}
+
+/** An export may rename a declaration and deprecate that name, on any step of its way. */
+function findDeprecation(exported, target) {
+  for (
+    let step = exported;
+    step && step.flags & ts.SymbolFlags.Alias;
+    step = checker.getImmediateAliasedSymbol(step)
+  ) {
+    const { deprecation } = readDocs(step.declarations[0]);
+    if (deprecation !== undefined) return deprecation;
+  }
+  const all = target.declarations.map((declaration) => readDocs(declaration).deprecation);
+  return all.includes(undefined) ? undefined : all[0];
+}
+
+/** Returns what a package exports, each under the name that users import. */
+export function listExports(name) {
+  const source = program.getSourceFile(findEntry(name));
+  if (source === undefined) throw new Error(`libs/${name} is not compiled. Run npm run build first.`);
+  return checker.getExportsOfModule(checker.getSymbolAtLocation(source)).flatMap((exported) => {
+    const symbol = resolveAlias(exported);
+    if (symbol.declarations === undefined || readDocs(symbol.declarations[0]).isInternal) return [];
+    const file = symbol.declarations[0].getSourceFile().fileName;
+    return [{ name: exported.name, symbol, file, deprecation: findDeprecation(exported, symbol) }];
+  });
+}
