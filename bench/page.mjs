@@ -16,17 +16,34 @@ export const hasSection = (part) => sectionOf(part).test(readFileSync(PAGE, 'utf
 export async function writeSection(part, rows, { quick }) {
   if (rows.length === 0) throw new Error(`${part} has measured nothing, so its figures were not replaced`);
   const { version } = JSON.parse(readFileSync(join(ROOT, 'libs/core/package.json'), 'utf8'));
+  const setup = `release ${version} on ${availableParallelism()} cores (${cpus()[0].model}) with Node ${process.versions.node}`;
+  // The page names its setup once. A table of another setup says so, and a spec then fails until all are measured alike.
+  const note = readFileSync(PAGE, 'utf8').includes(`The figures are those of ${setup}.`)
+    ? ''
+    : ` These figures are those of ${setup}.`;
   const section = `
 
 ${tableOf(rows.filter(({ isNoisy }) => !isNoisy))}
 
-Release ${version}, measured with \`npm run bench -- ${part}${quick ? ' --quick' : ''}\` on ${availableParallelism()} cores (${cpus()[0].model}) with Node ${process.versions.node}.
+Measured with \`npm run bench -- ${part}${quick ? ' --quick' : ''}\`.${note}
 
 `;
   await replaceSection(PAGE, part, section);
+  mergeSetups(setup);
   const page = readFileSync(PAGE, 'utf8');
   const headlines = listHeadlines((name) => sectionOf(name).exec(page)?.[0] ?? '');
   await replaceSection(README, 'headlines', `\n\n${headlines}\n\n`);
+}
+
+/** Once each table is of the new setup, that becomes the setup of the page. */
+function mergeSetups(setup) {
+  const page = readFileSync(PAGE, 'utf8');
+  const note = ` These figures are those of ${setup}.`;
+  if (!page.match(/^Measured with .*/gm).every((line) => line.endsWith(note))) return;
+  writeFileSync(
+    PAGE,
+    page.replaceAll(note, '').replace(/(?<=^The figures are those of ).*/m, () => `${setup}.`),
+  );
 }
 
 /** @type {(file: string, part: string, section: string) => Promise<void>} */

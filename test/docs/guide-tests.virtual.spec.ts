@@ -69,31 +69,6 @@ it('moves the feed to the next leader', async () => {
   expect(disconnect).toHaveBeenCalledTimes(1);
 });
 
-it('elects one leader for the reports', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [Reports, { provide: Ledger, useValue: { warmUp: jest.fn() } }],
-    }),
-  });
-  const leaders = () => cluster.nodes.filter((node) => node.leadership.election('reports').isLeader());
-  await cluster.eventually('a node leads', () => leaders().length > 0);
-  expect(leaders()).toHaveLength(1);
-});
-
-it('shares an entry until it expires', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule] }),
-  });
-  const [one, two] = [cluster.node('node-1').store, cluster.node('node-2').store];
-  await one.set('user:7', { name: 'Ada' }, { ttl: 5_000 });
-  await cluster.eventually('the other node has it', () => two.has('user:7'));
-  await cluster.advance(6_000);
-  expect(await two.get('user:7')).toBeUndefined();
-});
-
 it('changes the price on all nodes', async () => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
@@ -118,20 +93,6 @@ it('reports a node that is cut off', async () => {
   await cluster.eventually('the alert is sent', () =>
     alert.mock.calls.flat().includes('node-3 failed: 2 nodes are up'),
   );
-});
-
-it('passes the tenant to the other nodes', async () => {
-  const write = jest.fn();
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [Orders, { provide: AuditLog, useValue: { write } }],
-    }),
-  });
-  tenants.run('acme', () => cluster.node('node-1').get(Orders).place('42'));
-  await cluster.eventually('all nodes have audited it', () => write.mock.calls.length === 3);
-  expect(write.mock.calls.flat()).toEqual(['acme/42', 'acme/42', 'acme/42']);
 });
 
 it('sends the mail on the worker', async () => {
@@ -205,4 +166,45 @@ it('reaches a subscriber on another node', async () => {
   const next = cluster.node('node-1').get(CommentsResolver).commentAdded().next();
   await cluster.node('node-2').get(CommentsResolver).addComment('hello');
   expect((await next).value).toEqual({ commentAdded: 'hello' });
+});
+
+describe('a test that a guide only describes', () => {
+  it('shares an entry until it expires', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({ imports: [clusterModule] }),
+    });
+    const [one, two] = [cluster.node('node-1').store, cluster.node('node-2').store];
+    await one.set('user:7', { name: 'Ada' }, { ttl: 5_000 });
+    await cluster.eventually('the other node has it', () => two.has('user:7'));
+    await cluster.advance(6_000);
+    expect(await two.get('user:7')).toBeUndefined();
+  });
+
+  it('elects one leader for the reports', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Reports, { provide: Ledger, useValue: { warmUp: jest.fn() } }],
+      }),
+    });
+    const leaders = () => cluster.nodes.filter((node) => node.leadership.election('reports').isLeader());
+    await cluster.eventually('a node leads', () => leaders().length > 0);
+    expect(leaders()).toHaveLength(1);
+  });
+
+  it('passes the tenant to the other nodes', async () => {
+    const write = jest.fn();
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Orders, { provide: AuditLog, useValue: { write } }],
+      }),
+    });
+    tenants.run('acme', () => cluster.node('node-1').get(Orders).place('42'));
+    await cluster.eventually('all nodes have audited it', () => write.mock.calls.length === 3);
+    expect(write.mock.calls.flat()).toEqual(['acme/42', 'acme/42', 'acme/42']);
+  });
 });

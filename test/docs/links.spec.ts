@@ -8,7 +8,7 @@ const ROOT = join(__dirname, '../..');
 const SECTIONS = readdirSync(join(ROOT, 'docs'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !['api', 'node_modules'].includes(entry.name))
   .map(({ name }) => `docs/${name}`);
-const FOLDERS = ['docs', ...SECTIONS, 'deploy', 'apps/examples', 'test', ''];
+const FOLDERS = ['docs', ...SECTIONS, 'deploy', 'apps/examples', 'bench', 'test', ''];
 const pages = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((file) => file.endsWith('.md'))

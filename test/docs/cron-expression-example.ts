@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { CronExpression } from '@nestjs/schedule';
 import { ClusterCron } from '@nest-cluster/core';
-import { Shops } from '../services.js';
+import { Shops } from './services.js';
 
 @Injectable()
 export class Cleanup {

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
-import { Uptime } from '../services.js';
+import { Uptime } from './services.js';
 
 @Injectable()
 export class Heartbeat {
