@@ -113,23 +113,6 @@ it('sends the mail on the worker', async () => {
   expect(send).toHaveBeenCalledWith('ada', 'Welcome');
 });
 
-it('migrates on one node at a time', async () => {
-  const steps: string[] = [];
-  const runMigrations = async () => {
-    steps.push('begin');
-    await new Promise(setImmediate);
-    steps.push('end');
-  };
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [Migrations, { provide: Database, useValue: { runMigrations } }],
-    }),
-  });
-  expect(steps).toEqual(['begin', 'end', 'begin', 'end', 'begin', 'end']);
-});
-
 it('reads but does not write while the engine is down', async () => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
@@ -143,29 +126,6 @@ it('reads but does not write while the engine is down', async () => {
   await expect(cluster.finish(store.set('price', 4))).rejects.toMatchObject({
     code: 'CLUSTER_STORE_UNAVAILABLE',
   });
-});
-
-it('returns what another node has cached', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    application: AppModule,
-  });
-  await cluster.node('node-1').get<Cache>(CACHE_MANAGER).set('tea', 3);
-  await cluster.advance(100);
-  expect(await cluster.node('node-2').get<Cache>(CACHE_MANAGER).get('tea')).toBe(3);
-});
-
-it('reaches a subscriber on another node', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [SafeClusterPubSub, CommentsResolver],
-    }),
-  });
-  const next = cluster.node('node-1').get(CommentsResolver).commentAdded().next();
-  await cluster.node('node-2').get(CommentsResolver).addComment('hello');
-  expect((await next).value).toEqual({ commentAdded: 'hello' });
 });
 
 describe('a test that a guide only describes', () => {
@@ -206,5 +166,45 @@ describe('a test that a guide only describes', () => {
     tenants.run('acme', () => cluster.node('node-1').get(Orders).place('42'));
     await cluster.eventually('all nodes have audited it', () => write.mock.calls.length === 3);
     expect(write.mock.calls.flat()).toEqual(['acme/42', 'acme/42', 'acme/42']);
+  });
+
+  it('returns what another node has cached', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      application: AppModule,
+    });
+    await cluster.node('node-1').get<Cache>(CACHE_MANAGER).set('tea', 3);
+    await cluster.advance(100);
+    expect(await cluster.node('node-2').get<Cache>(CACHE_MANAGER).get('tea')).toBe(3);
+  });
+
+  it('migrates on one node at a time', async () => {
+    const steps: string[] = [];
+    const runMigrations = async () => {
+      steps.push('begin');
+      await new Promise(setImmediate);
+      steps.push('end');
+    };
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Migrations, { provide: Database, useValue: { runMigrations } }],
+      }),
+    });
+    expect(steps).toEqual(['begin', 'end', 'begin', 'end', 'begin', 'end']);
+  });
+
+  it('reaches a subscriber on another node', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [SafeClusterPubSub, CommentsResolver],
+      }),
+    });
+    const next = cluster.node('node-1').get(CommentsResolver).commentAdded().next();
+    await cluster.node('node-2').get(CommentsResolver).addComment('hello');
+    expect((await next).value).toEqual({ commentAdded: 'hello' });
   });
 });

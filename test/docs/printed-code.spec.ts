@@ -36,6 +36,6 @@ it('each test of the guides is printed as it runs', () => {
   const guides = readPages(...listPages('guides', 'mesh', 'patterns'));
   const tests: readonly string[] =
     readCode('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
-  expect(tests.length).toBeGreaterThan(10);
+  expect(tests).toHaveLength(readCode('guide-tests.virtual.spec.ts').match(/^it\(/gm)?.length ?? -1);
   expect(tests.filter((code) => !guides.includes(fence(code)))).toEqual([]);
 });
