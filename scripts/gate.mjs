@@ -1,12 +1,13 @@
 // Runs all that a release must pass, and keeps the results, so that a second call continues an interrupted one.
 //
-// node scripts/gate.mjs [--since <commit>] [--report] [pattern of files]...
+// node scripts/gate.mjs [--tier <name>]... [--since <commit>] [--report] [pattern of files]...
 import { execFileSync, spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { readsSize, SIZES } from './gate-sizes.mjs';
 import { listRuns, listSpecs, NOT_APPLICABLE, writeSeconds } from './test-tiers.mjs';
 
 /** @typedef {{ name: string, commit: string, hasFailed: boolean, seconds: number, skipped: string[] }} Result */
@@ -15,21 +16,18 @@ const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
 const CHECK = 'npm run check';
 /** All seeds follow from the version, so a failure stays until it is mended. `npm run test:long` draws new ones. */
 const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'LEADER', 'SCHEMATHESIS'];
-/** `npm run test:long` runs these campaigns at their full sizes. */
-const SIZES = {
-  BUSY_DAY_SECONDS: '60',
-  CAMPAIGN_SHARE: '0.25',
-  FUZZ_SECONDS: '300',
-  ROLLING_UPDATES: '3',
-  SCHEMATHESIS_SECONDS: '60',
-};
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const file = join(root, 'test-results/gate.jsonl');
 const { values: options, positionals: patterns } = parseArgs({
-  options: { since: { type: 'string' }, report: { type: 'boolean' } },
+  options: { tier: { type: 'string', multiple: true }, since: { type: 'string' }, report: { type: 'boolean' } },
   allowPositionals: true,
 });
+const unknownTier = options.tier?.find((tier) => !TIERS.includes(tier));
+if (unknownTier !== undefined) {
+  console.error(`There is no tier "${unknownTier}". Give --tier one of these: ${TIERS.join(', ')}.`);
+  process.exit(2);
+}
 
 /** @type {(...args: string[]) => string} */
 const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
@@ -40,8 +38,9 @@ const accepted = new Set([since, ...git('rev-list', `${since}..HEAD`).split('\n'
 const { version } = JSON.parse(readFileSync(join(root, 'libs/core/package.json'), 'utf8'));
 const seed = String(1 + parseInt(hash('sha256', version).slice(0, 6), 16));
 const specs = listSpecs();
-const tiers = TIERS.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
-const names = [CHECK, ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name))];
+const chosenTiers = TIERS.filter((tier) => options.tier?.includes(tier) ?? true);
+const tiers = chosenTiers.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
+const names = [...(options.tier ? [] : [CHECK]), ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name))];
 
 /** @type {() => Result[]} */
 function readResults() {
@@ -95,7 +94,7 @@ function runPending() {
       : statusOf(results, name) !== 'passed';
   if (patterns.length > 0 && !names.some(isPending))
     throw new Error(`No file matches ${patterns.join(' or ')}`);
-  if (isPending(CHECK)) runCheck();
+  if (names.includes(CHECK) && isPending(CHECK)) runCheck();
   for (const { tier, runs } of tiers) {
     const pending = runs.map(({ name }) => name).filter(isPending);
     if (pending.length === 0) continue;
@@ -124,14 +123,17 @@ function printReport() {
     console.log(`${columns.join(' ')} ${name}${note}`);
     for (const line of skipped) console.log(`  SKIPPED ${line}`);
   }
+  if (options.tier) console.log(`Only these tiers count: ${chosenTiers.join(', ')}`);
   console.log(`Files: ${countStatuses(results)}`);
   process.exitCode = open.length > 0 ? 1 : 0;
 }
 
+/** The table plans the shards of `npm run test:long`, where a campaign that the gate shortens takes longer. */
 function storeSeconds() {
   const passed = readResults().filter(({ hasFailed, seconds }) => !hasFailed && seconds > 0);
   for (const { tier, runs } of tiers) {
-    const own = passed.filter(({ name }) => runs.some((run) => run.name === name));
+    const whole = runs.filter(({ path }) => tier !== 'long' || !readsSize(path));
+    const own = passed.filter(({ name }) => whole.some((run) => run.name === name));
     writeSeconds(
       tier,
       own.map(({ name, seconds }) => [name, seconds]),

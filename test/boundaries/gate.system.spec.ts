@@ -13,6 +13,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
+interface Outcome {
+  readonly status: number | null;
+  readonly lines: string[];
+}
+
 const ROOT = join(__dirname, '../..');
 const QUICK = 'test/features/a.spec.ts';
 const SLOW = 'test/long/b.spec.ts';
@@ -34,14 +39,18 @@ function commitFiles(files: Readonly<Record<string, string>>): string {
   return git('rev-parse', 'HEAD').slice(0, 8);
 }
 
-function runGate(...args: string[]): { status: number | null; lines: string[] } {
-  const { status, stdout } = spawnSync(process.execPath, ['scripts/gate.mjs', ...args], {
+function runGate(...args: string[]): Outcome {
+  return runGateWith({}, ...args);
+}
+
+function runGateWith(env: Readonly<Record<string, string>>, ...args: string[]): Outcome {
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/gate.mjs', ...args], {
     cwd: folder,
     encoding: 'utf8',
-    env: { PATH: process.env['PATH'] },
+    env: { PATH: process.env['PATH'], ...env },
     timeout: 100_000,
   });
-  return { status, lines: stdout.split('\n').map((line) => line.replace(/ +\d+ s /, ' ').trim()) };
+  return { status, lines: `${stdout}\n${stderr}`.split('\n').map((line) => line.replace(/ +\d+ s /, ' ').trim()) };
 }
 
 const endsWith = (status: number, ...lines: string[]) => ({ status, lines: expect.arrayContaining(lines) });
@@ -111,4 +120,30 @@ it('changes its seeds only with the version', () => {
     .split(' ')
     .map(Number);
   expect([first! > 0, again === first, next === first]).toEqual([true, true, false]);
+}, 300_000);
+
+it('runs and judges only the tiers that it is given', () => {
+  const commit = commitFiles({ [QUICK]: `it('fails', () => expect(1).toBe(2));` });
+  expect(runGate('--tier', 'long')).toEqual(
+    endsWith(0, `passed ${commit} ${SLOW}`, 'Only these tiers count: long', 'Files: 1 passed, 0 failed, 0 skipped, 0 missing'),
+  );
+  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 2 missing'));
+  expect(runGate('--report', '--tier', 'long', '--tier', 'quick')).toEqual(
+    endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 1 missing'),
+  );
+  expect(runGate('--tier', 'slow')).toEqual(
+    endsWith(2, 'There is no tier "slow". Give --tier one of these: quick, virtual, system, timing, long.'),
+  );
+}, 300_000);
+
+it('stores the times that it has measured, except those of the campaigns that it shortens', () => {
+  const campaign = 'test/long/campaign.spec.ts';
+  commitFiles({
+    [campaign]: `it('is short', () => expect(process.env['ROLLING_UPDATES']).toBe('3'));`,
+    'test/seconds.json': JSON.stringify({ [SLOW]: 900, [campaign]: 900 }),
+  });
+  expect(runGateWith({ UPDATE_SECONDS: '1' }, '--tier', 'long').status).toBe(0);
+  const seconds = JSON.parse(readFileSync(join(folder, 'test/seconds.json'), 'utf8')) as Record<string, number>;
+  expect(seconds[campaign]).toBe(900);
+  expect(seconds[SLOW]).toBeLessThan(900);
 }, 300_000);

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readsSize } from '../../scripts/gate-sizes.mjs';
 import { listRuns, packShards, readSeconds, SHARD_SECONDS_MAX, tierOf } from '../../scripts/test-tiers.mjs';
 
 const ROOT = join(__dirname, '../..');
@@ -50,4 +51,13 @@ it('the workflow runs all shards of the long tests, and none takes more than 20 
     shards.map((_, at) => at + 1),
   );
   expect(Math.max(...shards.map(({ seconds }) => seconds))).toBeLessThanOrEqual(SHARD_SECONDS_MAX);
+});
+
+it.each([
+  ['test/long/busy-day.spec.ts', true],
+  ['test/long/fuzz.spec.ts', true],
+  ['test/long/simulation.spec.ts', true],
+  ['test/long/sentry.spec.ts', false],
+])('the gate knows whether it shortens %s, also through imported files', (path, isShortened) => {
+  expect(readsSize(path)).toBe(isShortened);
 });

@@ -1,0 +1,2 @@
+export const SIZES: Readonly<Record<string, string>>;
+export function readsSize(path: string): boolean;
