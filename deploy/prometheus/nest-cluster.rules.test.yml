@@ -81,12 +81,39 @@ tests:
       - { eval_time: 1m15s, alertname: ClusterNoLeader, exp_alerts: [] }
       - eval_time: 2m
         alertname: ClusterNoLeader
-        exp_alerts:
+        exp_alerts: &leaderless
           - exp_labels: { severity: critical, job: app }
             exp_annotations:
               summary: no node leads in app
               description: >-
                 Leader-only work does not run. Look for a lost quorum, or for a leader whose application is blocked.
+
+  - name: the nodes know no leader, which alerts after 30 s
+    interval: 15s
+    input_series:
+      - { series: 'cluster_leader{job="app", instance="a"}', values: '1x4 0x20' }
+      - { series: 'cluster_leader_token{job="app", instance="a"}', values: '7x4 0x20' }
+    alert_rule_test:
+      - { eval_time: 1m45s, alertname: ClusterNoLeader, exp_alerts: *leaderless }
+
+  - name: a node knows a leader that no scrape shows, which alerts 150 s later
+    interval: 15s
+    input_series:
+      - { series: 'cluster_leader{job="app", instance="a"}', values: '1x4 stale' }
+      - { series: 'cluster_leader{job="app", instance="b"}', values: '0x24' }
+      - { series: 'cluster_leader_token{job="app", instance="b"}', values: '7x24' }
+    alert_rule_test:
+      - { eval_time: 3m45s, alertname: ClusterNoLeader, exp_alerts: [] }
+      - { eval_time: 4m15s, alertname: ClusterNoLeader, exp_alerts: *leaderless }
+
+  - name: the first scrape of the leader comes 45 s after that of another node
+    interval: 15s
+    input_series:
+      - { series: 'cluster_leader{job="app", instance="a"}', values: '_ _ _ 1' }
+      - { series: 'cluster_leader{job="app", instance="b"}', values: '0' }
+      - { series: 'cluster_leader_token{job="app", instance="b"}', values: '7' }
+    alert_rule_test:
+      - { eval_time: 30s, alertname: ClusterNoLeader, exp_alerts: [] }
 
   - name: two nodes that disagree on the leader
     interval: 15s
@@ -96,8 +123,8 @@ tests:
       - series: 'cluster_leader_token{job="app", instance="b"}'
         values: '7x24'
     alert_rule_test:
-      - { eval_time: 1m15s, alertname: ClusterLeadersDisagree, exp_alerts: [] }
-      - eval_time: 2m
+      - { eval_time: 4m, alertname: ClusterLeadersDisagree, exp_alerts: [] }
+      - eval_time: 4m15s
         alertname: ClusterLeadersDisagree
         exp_alerts: &disagree
           - exp_labels: { severity: critical, job: app }
@@ -115,7 +142,27 @@ tests:
       - series: 'cluster_leader{job="app", instance="b"}'
         values: '1x24'
     alert_rule_test:
-      - { eval_time: 2m, alertname: ClusterLeadersDisagree, exp_alerts: *disagree }
+      - { eval_time: 3m, alertname: ClusterLeadersDisagree, exp_alerts: *disagree }
+
+  - name: a node stays behind while the others keep changing their leader
+    interval: 15s
+    input_series:
+      - series: 'cluster_leader_token{job="app", instance="a"}'
+        values: '8+1x24'
+      - series: 'cluster_leader_token{job="app", instance="b"}'
+        values: '7x24'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: ClusterLeadersDisagree, exp_alerts: *disagree }
+
+  - name: a removed leader stays visible for two more scrapes, a minute apart
+    interval: 1m
+    input_series:
+      - { series: 'cluster_leader{job="app", instance="a"}', values: '1x4 _ _ stale' }
+      - { series: 'cluster_leader_token{job="app", instance="a"}', values: '7x4 _ _ stale' }
+      - { series: 'cluster_leader{job="app", instance="b"}', values: '0x4 1x5' }
+      - { series: 'cluster_leader_token{job="app", instance="b"}', values: '7x4 8x5' }
+    alert_rule_test:
+      - { eval_time: 6m45s, alertname: ClusterLeadersDisagree, exp_alerts: [] }
 
   - name: a node before 0.6 that restarts often
     interval: 30s

@@ -1,4 +1,5 @@
-# Alert rules for the metrics of @nest-cluster/prometheus. All nodes of one cluster are expected under one `job`.
+# Alert rules for the metrics of @nest-cluster/prometheus. A cluster is the nodes with the same `job` and `namespace`. The label
+# `namespace` may be absent. The rules expect a scrape at least every 60 s.
 # Checked and tested by: promtool check rules nest-cluster.rules.yml; promtool test rules nest-cluster.rules.test.yml
 # The annotation `runbook` is a path in the repository of nest-cluster.
 groups:
@@ -17,7 +18,7 @@ groups:
             quorum are rejected. Look for nodes that are down or cut off.
 
       - alert: ClusterNoMargin
-        expr: max by (job) (cluster_voter_margin) == 0 and max by (job) (max_over_time(cluster_voter_margin[1h])) > 0
+        expr: max by (job, namespace) (cluster_voter_margin) == 0 and max by (job, namespace) (max_over_time(cluster_voter_margin[1h])) > 0
         for: 10m
         labels:
           severity: warning
@@ -26,7 +27,7 @@ groups:
           description: 'The next failure costs the quorum. Start the missing nodes.'
 
       - alert: ClusterDecisionsLost
-        expr: max by (job) (cluster_decisions_lost) == 1
+        expr: max by (job, namespace) (cluster_decisions_lost) == 1
         labels:
           severity: critical
         annotations:
@@ -34,7 +35,13 @@ groups:
           description: 'GET /cluster/losses has the cause, and the dropped values.'
 
       - alert: ClusterNoLeader
-        expr: max by (job) (cluster_leader) == 0
+        # Nodes are scraped at different moments, so the scrapes of a deploy can miss each leader. The other nodes still know it.
+        expr: >-
+          max by (job, namespace) (cluster_leader) == 0
+          unless on (job, namespace) (
+            (cluster_leader_token > 0 unless cluster_leader_token == cluster_leader_token offset 150s)
+            or (cluster_leader_token > 0 and on (job, namespace) max_over_time(cluster_leader[150s]) > 0)
+          )
         for: 30s
         labels:
           severity: critical
@@ -43,9 +50,15 @@ groups:
           description: 'Leader-only work does not run. Look for a lost quorum, or for a leader whose application is blocked.'
 
       - alert: ClusterLeadersDisagree
+        # Prometheus keeps the last values of a removed target for 2.1 intervals, so only a node counts that has held its view for
+        # longer. A longer `for` would not do: in a long deploy, one former leader follows the other.
         expr: >-
-          (sum by (job) (cluster_leader) > 1)
-          or (max by (job) (cluster_leader_token) != min by (job) (cluster_leader_token))
+          sum by (job, namespace) (cluster_leader == cluster_leader offset 150s) > 1
+          or (
+            min by (job, namespace) (cluster_leader_token == cluster_leader_token offset 150s)
+            < max by (job, namespace) (cluster_leader_token offset 150s)
+            and max by (job, namespace) (cluster_leader_token) != min by (job, namespace) (cluster_leader_token)
+          )
         for: 30s
         labels:
           severity: critical
@@ -59,10 +72,10 @@ groups:
         # Nodes that leave do not count, and those that fail together count once. The restarts of one target show a loop that no
         # other node outlives. Nodes before 0.6 have only the start time among the default metrics of prom-client.
         expr: >-
-          max by (job) (
+          max by (job, namespace) (
             changes(cluster_node_failures_total[30m]) - resets(cluster_node_failures_total[30m]) > 3
             or changes(cluster_start_timestamp_seconds[10m]) > 3
-            or (changes(process_start_time_seconds[10m]) > 3 and on (job, instance) count_over_time(cluster_size[10m]))
+            or (changes(process_start_time_seconds[10m]) > 3 and on (job, namespace, instance) count_over_time(cluster_size[10m]))
           )
         labels:
           severity: warning
@@ -71,7 +84,7 @@ groups:
           description: 'Nodes have failed or restarted {{ $value }} times. Look for crashes, bad links, and shutdown hooks that are off.'
 
       - alert: ClusterPartitioned
-        expr: max by (job) (increase(cluster_store_partitions_total[10m])) > 0
+        expr: max by (job, namespace) (increase(cluster_store_partitions_total[10m])) > 0
         labels:
           severity: warning
         annotations:
@@ -80,7 +93,7 @@ groups:
             A partition has ended. With manual recovery, it waits for a choice on the management page.
 
       - alert: ClusterStoreConflicts
-        expr: sum by (job) (increase(cluster_store_conflicts_total[10m])) > 0
+        expr: sum by (job, namespace) (increase(cluster_store_conflicts_total[10m])) > 0
         labels:
           severity: warning
         annotations:
@@ -88,7 +101,7 @@ groups:
           description: 'The conflict resolver was called for values that were written at the same time, or during a partition.'
 
       - alert: ClusterStoreNearlyFull
-        expr: max by (job) (cluster_store_bytes / cluster_store_budget_bytes) > 0.8
+        expr: max by (job, namespace) (cluster_store_bytes / cluster_store_budget_bytes) > 0.8
         for: 1m
         labels:
           severity: warning
@@ -114,7 +127,7 @@ groups:
           description: 'It has not copied the store from another node for two minutes. Look at its log and its links.'
 
       - alert: ClusterLocksLost
-        expr: sum by (job, instance) (increase(cluster_locks_lost_total[10m])) > 0
+        expr: sum by (job, namespace, instance) (increase(cluster_locks_lost_total[10m])) > 0
         labels:
           severity: warning
         annotations:
@@ -134,7 +147,7 @@ groups:
             degraded. A leader that stays blocked loses its lease.
 
       - alert: ClusterFramesRejected
-        expr: sum by (job, instance, reason) (increase(cluster_frames_rejected_total[5m])) > 0
+        expr: sum by (job, namespace, instance, reason) (increase(cluster_frames_rejected_total[5m])) > 0
         labels:
           severity: warning
         annotations:
@@ -142,7 +155,7 @@ groups:
           description: 'The peer has another secret, cluster name or version, or is not a node. The log contains its address.'
 
       - alert: ClusterDiscoveryFails
-        expr: sum by (job, instance, strategy) (increase(cluster_discovery_errors_total[10m])) > 3
+        expr: sum by (job, namespace, instance, strategy) (increase(cluster_discovery_errors_total[10m])) > 3
         labels:
           severity: warning
         annotations:
@@ -153,13 +166,13 @@ groups:
         # A handler, whose name ends with /*, keeps its failed schedules, so only those count that are new or will run again. Nodes
         # before 0.6 cannot tell them apart, so there a run must have failed in about the last hour.
         expr: >-
-          max by (job, name) (cluster_cron_failing{name!~".*/[*]"}) > 0
-          or max by (job, name) (cluster_cron_still_failing_schedules) > 0
-          or (max by (job, name) (cluster_cron_failing) > 0 and max by (job, name) (cluster_cron_given_up) > 0)
-          or max by (job, name) (cluster_cron_failing) > max by (job, name) (max_over_time(cluster_cron_failing[5m] offset 10m))
+          max by (job, namespace, name) (cluster_cron_failing{name!~".*/[*]"}) > 0
+          or max by (job, namespace, name) (cluster_cron_still_failing_schedules) > 0
+          or (max by (job, namespace, name) (cluster_cron_failing) > 0 and max by (job, namespace, name) (cluster_cron_given_up) > 0)
+          or max by (job, namespace, name) (cluster_cron_failing) > max by (job, namespace, name) (max_over_time(cluster_cron_failing[5m] offset 10m))
           or (
-            max by (job, name) (cluster_cron_failing unless cluster_cron_still_failing_schedules) > 0
-            and sum by (job, name) (increase(cluster_cron_runs_total{result="failed"}[70m])) > 0
+            max by (job, namespace, name) (cluster_cron_failing unless cluster_cron_still_failing_schedules) > 0
+            and sum by (job, namespace, name) (increase(cluster_cron_runs_total{result="failed"}[70m])) > 0
           )
         for: 2m
         labels:
@@ -169,7 +182,7 @@ groups:
           description: 'The dashboard and GET /cluster/crons have the errors of its last runs.'
 
       - alert: ClusterJobDelayed
-        expr: max by (job, name) (cluster_cron_waiting_seconds) > 300 unless max by (job, name) (cluster_cron_blocked) > 0
+        expr: max by (job, namespace, name) (cluster_cron_waiting_seconds) > 300 unless max by (job, namespace, name) (cluster_cron_blocked) > 0
         for: 2m
         labels:
           severity: warning
@@ -178,7 +191,7 @@ groups:
           description: 'A run hangs, or the handler has too few places. Set timeoutMs, or raise concurrency.'
 
       - alert: ClusterJobBlocked
-        expr: max by (job, name) (cluster_cron_blocked) > 0
+        expr: max by (job, namespace, name) (cluster_cron_blocked) > 0
         for: 2m
         labels:
           severity: warning
@@ -187,7 +200,7 @@ groups:
           description: 'No node has it, or there is no leader. Cancel it if it was removed.'
 
       - alert: ClusterTickGivenUp
-        expr: max by (job, name) (max_over_time(cluster_cron_given_up[5m])) > 0
+        expr: max by (job, namespace, name) (max_over_time(cluster_cron_given_up[5m])) > 0
         labels:
           severity: warning
         annotations:
@@ -206,7 +219,7 @@ groups:
           runbook: docs/reference/jobs.md#if-one-replica-is-broken
 
       - alert: ClusterDataLost
-        expr: max by (job, code) (cluster_warning{code=~"CLUSTER_STORE_INCOMPLETE|CLUSTER_DECISIONS_LOST"}) > 0
+        expr: max by (job, namespace, code) (cluster_warning{code=~"CLUSTER_STORE_INCOMPLETE|CLUSTER_DECISIONS_LOST"}) > 0
         labels:
           severity: critical
         annotations:
@@ -216,7 +229,7 @@ groups:
 
       - alert: ClusterDataInDoubt
         expr: >-
-          max by (job, code) (
+          max by (job, namespace, code) (
             cluster_warning{code=~"CLUSTER_STORE_UNVERIFIED|CLUSTER_DISK_DAMAGED|CLUSTER_DATA_LEFT_BEHIND"}
             or cluster_warning{code=~"CLUSTER_RESOLVER_FAILED|CLUSTER_ENGINE_SPLIT"}
           ) > 0
@@ -228,7 +241,7 @@ groups:
           runbook: docs/reference/errors.md#warnings-with-a-code
 
       - alert: ClusterHistoryIncomplete
-        expr: max by (job, code) (cluster_warning{code="CLUSTER_HISTORY_INCOMPLETE"}) > 0
+        expr: max by (job, namespace, code) (cluster_warning{code="CLUSTER_HISTORY_INCOMPLETE"}) > 0
         # The warning stays for two minutes after a short outage, which loses no row.
         for: 3m
         labels:
@@ -239,7 +252,7 @@ groups:
           runbook: docs/reference/errors.md#warnings-with-a-code
 
       - alert: ClusterEngineFails
-        expr: max by (job, code) (cluster_warning{code="CLUSTER_ENGINE_FAILED"}) > 0
+        expr: max by (job, namespace, code) (cluster_warning{code="CLUSTER_ENGINE_FAILED"}) > 0
         for: 1m
         labels:
           severity: critical
@@ -250,7 +263,7 @@ groups:
 
       - alert: ClusterWorkStopped
         expr: >-
-          max by (job, code) (
+          max by (job, namespace, code) (
             cluster_warning{code=~"CLUSTER_MAJORITY_LOST|CLUSTER_DECISIONS_BLOCKED|CLUSTER_PARTITION_WAITS"}
             or cluster_warning{code=~"CLUSTER_CALLS_FAILING|CLUSTER_DATA_PORT_UNREACHABLE|CLUSTER_MESH_RUNS"}
             or cluster_warning{code=~"CLUSTER_STORE_FAILED|CLUSTER_STORE_FULL|CLUSTER_DISK_FAILED|CLUSTER_DISK_REFUSED"}
@@ -266,12 +279,12 @@ groups:
       - alert: ClusterWorkWaits
         # Where a job can be named, ClusterJobBlocked or ClusterJobDelayed fires instead.
         expr: >-
-          max by (job, code) (
+          max by (job, namespace, code) (
             cluster_warning{code=~"CLUSTER_FOUNDING_WAITS|CLUSTER_NAME_TAKEN|CLUSTER_OTHER_VERSION"}
             or cluster_warning{code=~"CLUSTER_WORK_HELD|CLUSTER_IMPORT_UNFINISHED|CLUSTER_LIMIT_REACHED"}
             or cluster_warning{code=~"CLUSTER_STORE_LAGS|CLUSTER_CLOCKS_DIFFER|CLUSTER_JOB_NAME_SHARED"}
-            or (cluster_warning{code="CLUSTER_JOB_BLOCKED"} unless on (job) cluster_cron_blocked > 0)
-            or (cluster_warning{code="CLUSTER_JOB_DELAYED"} unless on (job) cluster_cron_waiting_seconds > 300)
+            or (cluster_warning{code="CLUSTER_JOB_BLOCKED"} unless on (job, namespace) cluster_cron_blocked > 0)
+            or (cluster_warning{code="CLUSTER_JOB_DELAYED"} unless on (job, namespace) cluster_cron_waiting_seconds > 300)
           ) > 0
         for: 5m
         labels:

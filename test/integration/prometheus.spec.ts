@@ -110,6 +110,13 @@ describe('the alert rules', () => {
     expect(promtool(['check', 'config', 'prometheus.yml'])).toContain('valid prometheus config');
     expect(promtool(['test', 'rules', 'nest-cluster.rules.test.yml'])).toContain('SUCCESS');
   });
+
+  it('keep namespaces apart wherever they group or match series', () => {
+    const rules = readFileSync(join(DEPLOY, 'prometheus/nest-cluster.rules.yml'), 'utf8');
+    const lists = rules.match(/\b(by|on) ?\(.*?\)/g) ?? [];
+    expect(lists.length).toBeGreaterThan(26);
+    expect(lists.filter((list) => !list.includes('(job, namespace'))).toEqual([]);
+  });
 });
 
 describe('the Grafana dashboard', () => {

@@ -105,10 +105,15 @@ export class Fleet {
       ...this.connect(host, connections),
       ...this.options,
     };
+    const beforeApplicationShutdown = async (): Promise<void> =>
+      this.scrapes.addLastAnswer(name, await registry.metrics());
     const root = {
       module: class Shop {},
       imports: [ClusterModule.forRoot(options), ClusterMetricsModule.forRoot({ registry })],
-      providers: declareJobs((tick) => this.work(tick, name), this.hasRates),
+      providers: [
+        ...declareJobs((tick) => this.work(tick, name), this.hasRates),
+        { provide: 'last scrape', useValue: { beforeApplicationShutdown } },
+      ],
     };
     const app = await this.time.finish(
       NestFactory.createApplicationContext(root, { logger: false, abortOnError: false }),

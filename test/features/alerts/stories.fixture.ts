@@ -50,6 +50,7 @@ export const startEngine: Story = (fleet) => (fleet.engine.isAvailable = true);
 export const hangNightly: Story = (fleet) => slowDown(fleet, 'nightly', 9);
 export const cancelJob: Story = (fleet) => fleet.call((crons) => crons.cancel('rates'));
 export const removeJob = inOrder((fleet) => (fleet.hasRates = false), deploy(1));
+export const addJob = inOrder((fleet) => (fleet.hasRates = true), deploy(1));
 export const holdWork = inOrder((fleet) => (fleet.options = { ...fleet.options, holdWork: true }), scale(4));
 
 export function restartEngine(data: 'kept' | 'empty'): Story {
@@ -71,6 +72,16 @@ export async function restartInPlace(fleet: Fleet): Promise<void> {
     await fleet.stop([replica]);
     await fleet.pass(0.25);
     await fleet.start(replica.name);
+    await fleet.pass(0.25);
+  }
+}
+
+/** Ten steps of a large deploy that happens to stop the leader in each. */
+export async function replaceLeaders(fleet: Fleet): Promise<void> {
+  for (let step = 0; step < 10; step++) {
+    await fleet.start();
+    await fleet.pass(0.25);
+    await fleet.stop([fleet.leader]);
     await fleet.pass(0.25);
   }
 }

@@ -1,5 +1,6 @@
 /** Exactly which of the shipped alerts fire in each story. The series come from running nodes, and promtool evaluates them. */
 import { Fleet } from './fleet.fixture.js';
+import { findAlerts } from './prometheus.fixture.js';
 import * as act from './stories.fixture.js';
 
 /** The alerts without their prefix `Cluster`. One in brackets has ended by the end of the story. Null: the story cannot happen there. */
@@ -70,7 +71,8 @@ describe.each(['a mesh', 'an engine'] as const)('on %s', (backend) => {
       try {
         await fleet.begin(replicas);
         await act.inOrder(...steps)(fleet);
-        const { fired, firing } = fleet.scrapes.findAlerts(story.includes('0.5.0') ? NEW_METRICS : undefined);
+        const ignored = story.includes('0.5.0') ? NEW_METRICS : undefined;
+        const { fired, firing } = findAlerts(fleet.scrapes.listSeries({ labels: 'job="shop"', ignored }));
         expect(fired.map((name) => (firing.includes(name) ? name : `(${name})`)).join(' ')).toBe(alerts);
       } finally {
         await fleet.stop();
