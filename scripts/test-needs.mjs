@@ -70,6 +70,7 @@ const NEEDS = {
   'test/integration/epmd': ['erl', 'epmd'],
   'test/features/alerts/stories': ['promtool'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
+  'test/long/alert-setups': ['promtool'],
   'test/long/compose': ['root', 'ip', 'curl', 'a package registry'],
   'test/long/released-stories': ['the git history', 'tar'],
   'test/long/days': ['the git history', 'tar'],
@@ -83,6 +84,7 @@ const NEEDS = {
   'test/long/registry': ['Linux', 'a package registry', 'initdb'],
   'test/long/runtimes': ['a package registry', 'openssl'],
   'test/long/server-versions': ['Linux', 'micromamba', 'pgbouncer'],
+  'test/long/tracer-setups': ['Linux', 'a package registry', 'initdb', 'redis-server'],
   'test/package/': ['a package registry'],
   'test/package/image': ['root'],
 };
