@@ -20,7 +20,11 @@ const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'LEADER', 'SCHEMATHESIS
 const root = fileURLToPath(new URL('..', import.meta.url));
 const file = join(root, 'test-results/gate.jsonl');
 const { values: options, positionals: patterns } = parseArgs({
-  options: { tier: { type: 'string', multiple: true }, since: { type: 'string' }, report: { type: 'boolean' } },
+  options: {
+    tier: { type: 'string', multiple: true },
+    since: { type: 'string' },
+    report: { type: 'boolean' },
+  },
   allowPositionals: true,
 });
 const unknownTier = options.tier?.find((tier) => !TIERS.includes(tier));
@@ -40,7 +44,10 @@ const seed = String(1 + parseInt(hash('sha256', version).slice(0, 6), 16));
 const specs = listSpecs();
 const chosenTiers = TIERS.filter((tier) => options.tier?.includes(tier) ?? true);
 const tiers = chosenTiers.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
-const names = [...(options.tier ? [] : [CHECK]), ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name))];
+const names = [
+  ...(options.tier ? [] : [CHECK]),
+  ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name)),
+];
 
 /** @type {() => Result[]} */
 function readResults() {

@@ -50,7 +50,10 @@ function runGateWith(env: Readonly<Record<string, string>>, ...args: string[]): 
     env: { PATH: process.env['PATH'], ...env },
     timeout: 100_000,
   });
-  return { status, lines: `${stdout}\n${stderr}`.split('\n').map((line) => line.replace(/ +\d+ s /, ' ').trim()) };
+  return {
+    status,
+    lines: `${stdout}\n${stderr}`.split('\n').map((line) => line.replace(/ +\d+ s /, ' ').trim()),
+  };
 }
 
 const endsWith = (status: number, ...lines: string[]) => ({ status, lines: expect.arrayContaining(lines) });
@@ -125,7 +128,12 @@ it('changes its seeds only with the version', () => {
 it('runs and judges only the tiers that it is given', () => {
   const commit = commitFiles({ [QUICK]: `it('fails', () => expect(1).toBe(2));` });
   expect(runGate('--tier', 'long')).toEqual(
-    endsWith(0, `passed ${commit} ${SLOW}`, 'Only these tiers count: long', 'Files: 1 passed, 0 failed, 0 skipped, 0 missing'),
+    endsWith(
+      0,
+      `passed ${commit} ${SLOW}`,
+      'Only these tiers count: long',
+      'Files: 1 passed, 0 failed, 0 skipped, 0 missing',
+    ),
   );
   expect(runGate('--report')).toEqual(endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 2 missing'));
   expect(runGate('--report', '--tier', 'long', '--tier', 'quick')).toEqual(
@@ -143,7 +151,10 @@ it('stores the times that it has measured, except those of the campaigns that it
     'test/seconds.json': JSON.stringify({ [SLOW]: 900, [campaign]: 900 }),
   });
   expect(runGateWith({ UPDATE_SECONDS: '1' }, '--tier', 'long').status).toBe(0);
-  const seconds = JSON.parse(readFileSync(join(folder, 'test/seconds.json'), 'utf8')) as Record<string, number>;
+  const seconds = JSON.parse(readFileSync(join(folder, 'test/seconds.json'), 'utf8')) as Record<
+    string,
+    number
+  >;
   expect(seconds[campaign]).toBe(900);
   expect(seconds[SLOW]).toBeLessThan(900);
 }, 300_000);

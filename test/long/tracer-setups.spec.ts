@@ -123,7 +123,10 @@ it.each(['ioredis', 'redis'] as const)(
   "the manual's variable for OpenTelemetry without code hides the secrets from %s",
   async (driver) => {
     const [, name = '', value] = /`(OTEL_\w+)=(.+?)`/.exec(readPages('operate/monitoring')) ?? [];
-    const setup = findSetup('opentelemetry').replace(/getNodeAutoInstrumentations\([^]*?\}\)/, 'getNodeAutoInstrumentations()');
+    const setup = findSetup('opentelemetry').replace(
+      /getNodeAutoInstrumentations\([^]*?\}\)/,
+      'getNodeAutoInstrumentations()',
+    );
     expect(setup).toContain('getNodeAutoInstrumentations()');
     expect((await traceLogin('opentelemetry', setup, driver, { [name]: value })).leaked).toEqual([]);
   },

@@ -34,7 +34,9 @@ const app = await NestFactory.create(root, { logger: false, abortOnError: false 
 const [store, crons] = [app.get(nc.ClusterStore), app.get(nc.ClusterCrons)];
 
 const sessions = new ClusterSessions(store);
-app.use(require('express-session')({ store: sessions, secret: 'cookies', resave: false, saveUninitialized: false }));
+app.use(
+  require('express-session')({ store: sessions, secret: 'cookies', resave: false, saveUninitialized: false }),
+);
 const routes = {
   login: async ({ session }) => {
     session.accessToken = token;

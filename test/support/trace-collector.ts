@@ -55,7 +55,8 @@ export class TraceCollector {
     const collect = (_key: string, value: WireSpan | null): unknown => {
       const { name, trace_id, traceId = trace_id, startTimeUnixNano, start_timestamp } = value ?? {};
       const startedAt = start_timestamp ? start_timestamp * 1e3 : Number(startTimeUnixNano) / 1e6;
-      if (name && traceId && startedAt > 0) spans.push({ name, traceId, startedAt, text: JSON.stringify(value) });
+      if (name && traceId && startedAt > 0)
+        spans.push({ name, traceId, startedAt, text: JSON.stringify(value) });
       return value;
     };
     for (const line of this.bodies.flatMap((body) => body.split('\n'))) if (line) JSON.parse(line, collect);

@@ -109,7 +109,9 @@ export function findAlerts(
   });
   const [, result] = output.split('got:');
   if (result === undefined) throw new Error(`promtool has not evaluated the rules: ${output}`);
-  const alerts = [...result.matchAll(/alertname="Cluster(\w+)"(, alertstate="firing")?(?:, \w+="(.*?)")?\}/g)];
+  const alerts = [
+    ...result.matchAll(/alertname="Cluster(\w+)"(, alertstate="firing")?(?:, \w+="(.*?)")?\}/g),
+  ];
   const list = (isFiring: boolean): string[] =>
     alerts
       .filter(([, , state]) => (state !== undefined) === isFiring)
@@ -119,8 +121,12 @@ export function findAlerts(
 }
 
 function readAnswer(text: string): Answer {
-  const lines = [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)].filter(([, name = '']) => WATCHED.has(name));
-  return new Map(lines.map(([, name, labels, value = '']) => [`${name}{${labels ? `${labels},` : ''}`, value]));
+  const lines = [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)].filter(([, name = '']) =>
+    WATCHED.has(name),
+  );
+  return new Map(
+    lines.map(([, name, labels, value = '']) => [`${name}{${labels ? `${labels},` : ''}`, value]),
+  );
 }
 
 function runPromtool(evaluationMs: number, test: object): string {
