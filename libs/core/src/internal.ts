@@ -156,7 +156,7 @@ export {
   readTransaction,
   timesOf,
 } from './nest/crons/declaring/job-options.js';
-export { checkItem, readList } from './nest/crons/declaring/schedule-list.js';
+export { checkItem, encodeData, readList } from './nest/crons/declaring/schedule-list.js';
 export { WaitClock } from './ports/wait-clock.js';
 export { readRunQuery, RUN_CURSOR } from './nest/crons/history/cluster-run.js';
 export { RunCatalog } from './nest/crons/history/run-catalog.js';

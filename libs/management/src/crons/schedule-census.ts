@@ -1,8 +1,8 @@
 /** Counts the schedules in each state. No index knows these states, so the work has a bound, however many pages are open. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
-import type { ClusterCrons } from '@nest-cluster/core';
 import { findCronState, type Runtime } from '@nest-cluster/core/internal';
 import type { CronResponse } from './crons.controller.js';
+import { weighSchedule, type ScheduleSource } from './schedule-previews.js';
 import { SCANNED_AT_ONCE, SCANNED_MAX } from './schedule-search.js';
 
 /** Response to `GET /cluster/schedules/counts`. */
@@ -26,40 +26,54 @@ export class ScheduleCensus {
   private readonly recent = new Map<string | undefined, Promise<ScheduleCountsResponse>>();
 
   constructor(
-    private readonly crons: Pick<ClusterCrons, 'handlers' | 'listSchedules'>,
+    private readonly crons: ScheduleSource,
     private readonly runtime: Pick<Runtime, 'background'>,
   ) {}
 
   countSchedules(handler: string | undefined): Promise<ScheduleCountsResponse> {
     const recent = this.recent.get(handler);
     if (recent) return recent;
-    const counts = this.scanSchedules(handler);
+    const work = { weight: 0 };
+    const counts = this.scanSchedules(handler, work);
     const forget = (): void => void this.recent.delete(handler);
     this.recent.set(handler, counts);
     counts.then(
-      ({ total }) =>
-        total > FRESH_MAX ? this.runtime.background(Math.min(total, SCANNED_MAX), forget) : forget(),
+      () =>
+        work.weight > FRESH_MAX
+          ? this.runtime.background(Math.min(work.weight, SCANNED_MAX), forget)
+          : forget(),
       forget,
     );
     return counts;
   }
 
-  private async scanSchedules(wanted: string | undefined): Promise<ScheduleCountsResponse> {
+  /** Adds the weight of each schedule that it reads to `work`. */
+  private async scanSchedules(
+    wanted: string | undefined,
+    work: { weight: number },
+  ): Promise<ScheduleCountsResponse> {
+    const isLarge = (handler: string | undefined): boolean => this.crons.hasLargeData?.(handler) === true;
     const handlers = this.crons
       .handlers()
       .filter(({ name }) => wanted === undefined || name === wanted)
-      .sort((one, other) => one.schedules - other.schedules);
+      .sort(
+        (one, other) =>
+          Number(isLarge(one.name)) - Number(isLarge(other.name)) || one.schedules - other.schedules,
+      );
     // The numbers of the handlers may be some seconds old.
     const total = handlers.reduce((sum, { schedules }) => sum + schedules, 0);
     const states = { ...NONE };
     const each: { readonly name: string; readonly states: typeof NONE }[] = [];
     let counted = 0;
     // The small handlers come first, so that a large one does not hide them.
-    for (const handler of total > SCANNED_MAX ? handlers.map(({ name }) => name) : [wanted])
+    for (const handler of total > SCANNED_MAX || isLarge(wanted)
+      ? handlers.map(({ name }) => name)
+      : [wanted])
       for (let after: string | undefined = ''; after !== undefined;) {
         const page = await this.crons.listSchedules({ handler, after, limit: SCANNED_AT_ONCE });
         for (const status of page) {
-          if (counted++ === SCANNED_MAX)
+          counted++;
+          if ((work.weight += weighSchedule(status)) > SCANNED_MAX)
             return { total: Math.max(total, counted), states, handlers: each, isPartial: true };
           let own = each.at(-1);
           if (own === undefined || own.name !== status.handler)

@@ -1,6 +1,7 @@
 /** Finds schedules with a bounded amount of work, because there may be millions. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
-import type { ClusterCrons, CronStatus } from '@nest-cluster/core';
+import type { CronStatus } from '@nest-cluster/core';
+import { weighSchedule, type ScheduleSource } from './schedule-previews.js';
 
 export interface ScheduleSearch {
   readonly handler: string | undefined;
@@ -24,19 +25,20 @@ export const SCANNED_AT_ONCE = 500;
 export const SCANNED_MAX = 10_000;
 
 export async function findSchedules(
-  crons: Pick<ClusterCrons, 'listSchedules'>,
+  crons: Pick<ScheduleSource, 'listSchedules'>,
   { handler, failing, prefix, after: from, limit, matches }: ScheduleSearch,
 ): Promise<FoundSchedules> {
   const size = matches ? SCANNED_AT_ONCE : limit + 1;
   const found: CronStatus[] = [];
   let after = from ?? idBefore(prefix);
-  for (let scanned = size; ; scanned += size) {
+  for (let scanned = 0; ;) {
     const page = await crons.listSchedules({ handler, failing, after, limit: size });
     found.push(...page.filter((each) => each.id.startsWith(prefix) && (matches?.(each) ?? true)));
     if (found.length > limit) return { schedules: found.slice(0, limit), last: found[limit - 1]?.id };
     after = page.at(-1)?.id ?? '';
     if (page.length < size || (after > prefix && !after.startsWith(prefix)))
       return { schedules: found, last: undefined };
+    for (const each of page) scanned += weighSchedule(each);
     if (scanned > SCANNED_MAX) return { schedules: found, last: after };
     await yieldToLoop();
   }

@@ -1,5 +1,4 @@
 /** Schedules that were made at run time. */
-import { inspect } from 'node:util';
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus, type ScheduleHandlerStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
@@ -15,6 +14,7 @@ import { scheduleOperations } from '../openapi/operations.js';
 import { encodeCursor } from '../paging/key-page.js';
 import { actionOf, responseOf, type CronResponse } from './crons.controller.js';
 import { ScheduleCensus } from './schedule-census.js';
+import { abridgeData, createScheduleSource, previewOf, type ScheduleSource } from './schedule-previews.js';
 import { findSchedules, type FoundSchedules, type ScheduleSearch } from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
 import { maySeeValues } from '../http/request-access.js';
@@ -32,12 +32,9 @@ export interface SchedulesResponse {
   readonly cursor: string | null;
 }
 
-const DATA_CHARS_MAX = 1_000;
-/** The body of a mail must leave room for the fields after it. */
-const STRING_CHARS_MAX = 200;
-
 @ManagementController('schedules')
 export class SchedulesController {
+  private readonly source: ScheduleSource;
   private readonly census: ScheduleCensus;
 
   constructor(
@@ -47,7 +44,8 @@ export class SchedulesController {
     @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
-    this.census = new ScheduleCensus(crons, runtime);
+    this.source = createScheduleSource(crons, status);
+    this.census = new ScheduleCensus(this.source, runtime);
   }
 
   @Get()
@@ -55,7 +53,7 @@ export class SchedulesController {
   @Operation(scheduleOperations.list)
   async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const search = searchOf(request);
-    const found = await (flagOf(request, 'due') ? this.findDue(search) : findSchedules(this.crons, search));
+    const found = await (flagOf(request, 'due') ? this.findDue(search) : findSchedules(this.source, search));
     const schedules = found.schedules.map((status) => ({
       ...responseOf(status, request),
       at: status.at,
@@ -91,7 +89,11 @@ export class SchedulesController {
     limit,
     matches,
   }: ScheduleSearch): Promise<FoundSchedules> {
-    const due = await this.status.listDue(handler, failing || prefix || matches ? KEYS_PER_PAGE_MAX : limit);
+    const due = await this.status.listDue(
+      handler,
+      failing || prefix || matches ? KEYS_PER_PAGE_MAX : limit,
+      abridgeData,
+    );
     const schedules = due.filter(
       (each) =>
         each.id.startsWith(prefix) && (!failing || each.problem === 'failing') && (matches?.(each) ?? true),
@@ -123,14 +125,4 @@ function searchOf(request: HttpRequest): ScheduleSearch {
     failing: oneOf(request, 'failing', ['true', 'false']) === 'true',
     matches: state || search ? matches : undefined,
   };
-}
-
-function previewOf(data: unknown): string | null {
-  if (data === undefined) return null;
-  const text = inspect(data, {
-    breakLength: Infinity,
-    maxArrayLength: 10,
-    maxStringLength: STRING_CHARS_MAX,
-  });
-  return text.length > DATA_CHARS_MAX ? `${text.slice(0, DATA_CHARS_MAX)}…` : text;
 }

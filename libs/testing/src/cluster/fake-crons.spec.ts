@@ -24,3 +24,13 @@ it('refuses what the cluster refuses', async () => {
   ).rejects.toMatchObject({ code: 'CLUSTER_VALUE_TOO_LARGE' });
   await expect(crons.run('mail', 'a')).rejects.toMatchObject({ code: 'CLUSTER_NO_HANDLER' });
 });
+
+it('takes larger data with scheduleDataBytesMax', async () => {
+  const crons = fakeCrons({ scheduleDataBytesMax: 65_536 });
+  await crons.scheduleMany('mail', [{ name: 'a', delay: 0, data: 'x'.repeat(60_000) }]);
+  expect(crons.createTick('mail', 'a').data).toHaveLength(60_000);
+  await expect(crons.schedule('mail', { name: 'b', delay: 0, data: 'x'.repeat(70_000) })).rejects.toThrow(
+    'exceeds 65536 bytes',
+  );
+  expect(() => fakeCrons({ scheduleDataBytesMax: 2 ** 20 })).toThrow('from 16384 to 262144');
+});

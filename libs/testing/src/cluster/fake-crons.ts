@@ -19,6 +19,7 @@ import {
   checkHandler,
   checkItem,
   checkNames,
+  encodeData,
   jobRecords,
   readCondition,
   readRunQuery,
@@ -45,6 +46,12 @@ export interface FakeCrons<Schedules = unknown> {
   ): ClusterTick<Handler extends keyof Schedules ? Schedules[Handler] : Data>;
 }
 
+/** The options of the module that `fakeCrons()` follows. */
+export interface FakeCronsOptions {
+  /** The largest `data` of a schedule, in bytes. Default 16384. */
+  readonly scheduleDataBytesMax?: number | undefined;
+}
+
 type Made = Pick<CronStatus, 'id' | 'name' | 'expression' | 'timeZone' | 'at' | 'next'> & {
   readonly handler: string;
   readonly data: StoreValue | undefined;
@@ -68,6 +75,17 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
   readonly requested: string[] = [];
   readonly paused = new Set<string>();
   readonly #made = new Map<string, Made>();
+  readonly #dataBytesMax: number;
+
+  constructor({ scheduleDataBytesMax: bytes = jobRecords.DATA_BYTES_MAX }: FakeCronsOptions) {
+    const { DATA_BYTES_MAX: least, LARGE_DATA_BYTES_MAX: most } = jobRecords;
+    if (!Number.isInteger(bytes) || bytes < least || bytes > most)
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        `scheduleDataBytesMax of fakeCrons() must be a whole number from ${least} to ${most}`,
+      );
+    this.#dataBytesMax = bytes;
+  }
 
   get schedules(): ScheduleStatus[] {
     return Array.from(this.#made.values(), (made): ScheduleStatus => {
@@ -97,8 +115,8 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     const { timing, at, after = this.now } = timesOf(handler, schedule, this.now);
     readTransaction('crons.schedule()', options);
     const keepsFirst = readCondition(options);
-    const data =
-      schedule.data === undefined ? undefined : StoreValue.of(schedule.data, jobRecords.DATA_BYTES_MAX);
+    const text = encodeData(handler, schedule, this.#dataBytesMax);
+    const data = text === '' ? undefined : new StoreValue(text);
     const { name } = schedule;
     const id = `${handler}/${name}`;
     if (keepsFirst && this.#made.has(id)) return false;
@@ -125,7 +143,8 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     readTransaction('crons.scheduleMany()', options);
     const keepsFirst = readCondition(options, 'crons.scheduleMany()');
     const all = readList(handler, schedules);
-    for (const [index, schedule] of all.entries()) checkItem(handler, schedule, index, this.now);
+    for (const [index, schedule] of all.entries())
+      checkItem(handler, schedule, index, this.now, this.#dataBytesMax);
     const results = await Promise.all(all.map((schedule) => this.schedule(handler, schedule, options)));
     return keepsFirst ? results.map(Boolean) : undefined;
   }
@@ -239,6 +258,8 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
  * Replaces a `ClusterCrons`, as a constructor argument or as a provider. It checks schedules as the cluster does, and keeps them. It runs
  * nothing, knows no jobs, and does not wait for the commit of a transaction.
  */
-export function fakeCrons<Schedules = unknown>(): FakeCrons<Schedules> & ClusterCrons<Schedules> {
-  return new MemoryCrons() as unknown as FakeCrons<Schedules> & ClusterCrons<Schedules>;
+export function fakeCrons<Schedules = unknown>(
+  options: FakeCronsOptions = {},
+): FakeCrons<Schedules> & ClusterCrons<Schedules> {
+  return new MemoryCrons(options) as unknown as FakeCrons<Schedules> & ClusterCrons<Schedules>;
 }

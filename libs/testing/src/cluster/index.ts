@@ -4,7 +4,7 @@ export {
   type NodesOptions,
 } from './cluster-testing.module.js';
 export { eventually } from './eventually.js';
-export { fakeCrons, type FakeCrons } from './fake-crons.js';
+export { fakeCrons, type FakeCrons, type FakeCronsOptions } from './fake-crons.js';
 export { FakeLeadership, fakeLeadership, type FakeLeadershipOptions } from './fake-leadership.js';
 export { fakeLocks, type FakeLocks } from './fake-locks.js';
 export { fakeRateLimiter, type FakeRateLimiter } from './fake-rate-limiter.js';

@@ -4,9 +4,8 @@ import { inSlices, yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterSchedule } from './declaring/job-options.js';
 import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
-import { BATCH_MAX } from './storing/indexed/index-requests.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
-import { handlerKeyOf, type Change } from './storing/keys-and-encoding.js';
+import { DATA_BYTES_MAX, handlerKeyOf, type Change } from './storing/keys-and-encoding.js';
 
 /** A batch also ends at so many bytes of data. */
 const BYTES_MAX = 1024 * 1024;
@@ -28,6 +27,11 @@ export interface BulkCall {
   readonly keepsFirst: boolean;
   /** The time from which delays count. */
   readonly now: number;
+  readonly dataBytesMax: number;
+  /** Rejects unless the cluster takes large data now. */
+  readonly admitLargeData: () => Promise<void>;
+  /** The most schedules in one request. Those that a batch replaces may be larger than its items. */
+  readonly countBatchRows: () => number;
   readonly prepare: (schedule: ClusterSchedule) => ScheduleChange;
   readonly write: (change: ScheduleChange, step?: TransactionStep) => Promise<unknown>;
 }
@@ -88,7 +92,7 @@ export class BulkCalls {
     try {
       await this.check(call);
       // The other calls of this node must still be admitted.
-      const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
+      const size = Math.min(call.countBatchRows(), Math.ceil(this.writesMax / 2));
       for (const batch of listBatches(call, chosen.values(), size)) {
         const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
           (each) => each.status === 'rejected',
@@ -117,7 +121,7 @@ export class BulkCalls {
       .sort((one, other) => (nameAt(one) < nameAt(other) ? -1 : Number(nameAt(one) > nameAt(other))));
     let hasWritten = false;
     try {
-      for (const batch of listBatches(call, order, BATCH_MAX)) {
+      for (const batch of listBatches(call, order, call.countBatchRows())) {
         const changes = [...batch.keys()];
         const usual = changes.filter(({ creates }) => creates);
         const keys = usual.map(({ key }) => key);
@@ -137,10 +141,12 @@ export class BulkCalls {
     return results;
   }
 
-  private check({ handler, schedules, now }: BulkCall): Promise<void> {
-    return inSlices(schedules.entries(), this.runtime, ([index, schedule]) =>
-      checkItem(handler, schedule, index, now),
-    );
+  private async check({ handler, schedules, now, dataBytesMax, admitLargeData }: BulkCall): Promise<void> {
+    let largest = 0;
+    await inSlices(schedules.entries(), this.runtime, ([index, schedule]) => {
+      largest = Math.max(largest, checkItem(handler, schedule, index, now, dataBytesMax));
+    });
+    if (largest > DATA_BYTES_MAX) await admitLargeData();
   }
 }
 

@@ -115,7 +115,7 @@ export class ClusterCrons<Schedules = unknown> {
       runtime,
       new BulkCalls(runtime, options.store.writesMax),
     );
-    this.maker = new ScheduleMaker(this.writer, records, clock, runtime);
+    this.maker = new ScheduleMaker(this.writer, records, clock, runtime, options.scheduleDataBytesMax);
     this.controls = new JobControls(this.writer, records, status, placement, clock);
   }
 

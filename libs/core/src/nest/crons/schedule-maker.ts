@@ -1,6 +1,7 @@
 /** Makes and replaces schedules. */
 import { ClusterError, scheduledRecord, type CronRecord, renewedRecord } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
+import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { TextLogger } from '../text-logger.js';
 import { describeSpan } from '../tracing/traced.js';
@@ -20,14 +21,19 @@ import type { RecordCache } from './storing/record-cache.js';
 import { idOf, isPending, scheduleKeyOf, handlerKeyOf } from './storing/keys-and-encoding.js';
 import { continueInterval, readFormerInstants } from './timing/recurrence.js';
 
+/** So many handlers get a line about refused data. */
+const OVERSIZED_MAX = 1_000;
+
 export class ScheduleMaker {
   private hasWarned = false;
+  private readonly oversized = new Set<string>();
 
   constructor(
     private readonly writer: CallWriter,
     private readonly records: RecordCache,
     private readonly clock: ClusterClock,
     private readonly runtime: Runtime,
+    private readonly dataBytesMax: number,
   ) {}
 
   async schedule(
@@ -37,15 +43,20 @@ export class ScheduleMaker {
   ): Promise<boolean | void> {
     const transaction = readTransaction('crons.schedule()', options);
     const keepsFirst = readCondition(options);
-    const { key, change, creates, conclude } = this.prepareChange(
-      handler,
-      schedule,
-      keepsFirst,
-      this.clock.now(),
-    );
-    await this.writer.changeRecord(key, change, creates, transaction);
-    const isMade = conclude();
-    return keepsFirst ? isMade : undefined;
+    try {
+      const { key, change, creates, conclude } = this.prepareChange(
+        handler,
+        schedule,
+        keepsFirst,
+        this.clock.now(),
+      );
+      await this.writer.changeRecord(key, change, creates, transaction);
+      const isMade = conclude();
+      return keepsFirst ? isMade : undefined;
+    } catch (error) {
+      this.warnOfSize(handler, error);
+      throw error;
+    }
   }
 
   async scheduleMany(
@@ -63,6 +74,10 @@ export class ScheduleMaker {
       schedules: readList(handler, schedules),
       keepsFirst,
       now,
+      dataBytesMax: this.dataBytesMax,
+      admitLargeData: () =>
+        this.writer.repeatAtStart(handlerKeyOf(handler), () => records.index.admitLargeData(handler)),
+      countBatchRows: () => records.index.countBatchRows(handler),
       prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
       write: ({ key, change, creates }, step) =>
         this.writer.repeatAtStart(key, () => records.change(key, change, creates, step)),
@@ -72,10 +87,15 @@ export class ScheduleMaker {
         (keys, act) => this.writer.repeatAtStart(handlerKeyOf(handler), () => step(keys, act)),
         call,
       );
-    const results = await (transaction && call.schedules.length > 0
-      ? records.index.within(transaction, undefined, storeIn)
-      : bulk.store(call));
-    return keepsFirst ? results : undefined;
+    try {
+      const results = await (transaction && call.schedules.length > 0
+        ? records.index.within(transaction, undefined, storeIn)
+        : bulk.store(call));
+      return keepsFirst ? results : undefined;
+    } catch (error) {
+      this.warnOfSize(handler, error);
+      throw error;
+    }
   }
 
   private prepareChange(
@@ -86,7 +106,7 @@ export class ScheduleMaker {
   ): ScheduleChange {
     const times = timesOf(handler, schedule, calledAt);
     const { timing, at, after } = times;
-    const data = encodeData(schedule);
+    const data = encodeData(handler, schedule, this.dataBytesMax);
     const trace = describeSpan();
     const definition = {
       id: this.runtime.id(),
@@ -138,6 +158,21 @@ export class ScheduleMaker {
       return !isKept;
     };
     return { key, change, creates: calling === undefined, dataBytes: data.length, conclude };
+  }
+
+  /** Code that comes from a queue often ignores a rejection, as with `Promise.allSettled()`. */
+  private warnOfSize(handler: string, error: unknown): void {
+    const { oversized } = this;
+    if (
+      codeOf(error) !== 'CLUSTER_VALUE_TOO_LARGE' ||
+      oversized.has(handler) ||
+      oversized.size >= OVERSIZED_MAX
+    )
+      return;
+    oversized.add(handler);
+    new TextLogger('ClusterCrons').warn(
+      `a schedule of ${handler} was refused for the size of its data, and will not run. This is logged once for each handler: ${messageOf(error)}`,
+    );
   }
 
   private warnOfMemory(): void {

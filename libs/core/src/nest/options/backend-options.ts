@@ -5,6 +5,7 @@ import type { Setting } from '../../ports/setting-reader.js';
 import { unquoted } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import type { ClusterOptions } from './cluster-options.js';
+import { SCHEDULE_DATA_BYTES } from './defaults.js';
 import { OptionReader } from './option-reader.js';
 import { readEngine } from './read-engine.js';
 
@@ -49,7 +50,9 @@ const MESH_FILES = [
 const SESSION_MS = 10_000;
 
 /** The settings that depend on the backend. */
-export interface BackendSettings extends Required<Pick<ClusterOptions, 'sessionMs' | 'locks' | 'schedules'>> {
+export interface BackendSettings extends Required<
+  Pick<ClusterOptions, 'sessionMs' | 'locks' | 'schedules' | 'scheduleDataBytesMax'>
+> {
   /** Decides everything; undefined in a mesh. */
   readonly engine: ClusterEngine | undefined;
   /** Lines for the log about options of the mesh that are set beside an engine. */
@@ -94,7 +97,7 @@ export class BackendReader extends OptionReader {
       engine: readEngine(this),
       sessionMs: this.integer(session, 1_000, 3_600_000, SESSION_MS),
       locks: this.choice(locks, ['exclusive', 'best-effort'], 'exclusive'),
-      schedules: this.choice(this.at('schedules', 'CLUSTER_SCHEDULES'), ['mirrored', 'indexed'], 'mirrored'),
+      ...this.readSchedules(),
       meshDirectory: this.hasEngine ? this.readMeshDirectory() : undefined,
       unusedWithEngine: Array.from(
         this.unused,
@@ -102,6 +105,19 @@ export class BackendReader extends OptionReader {
           `${name} has no effect: it belongs to the mesh, and this node talks only to its engine (CLUSTER_ENGINE)`,
       ),
     };
+  }
+
+  private readSchedules(): Pick<BackendSettings, 'schedules' | 'scheduleDataBytesMax'> {
+    const kind = this.at('schedules', 'CLUSTER_SCHEDULES');
+    const size = this.at('scheduleDataBytesMax', 'CLUSTER_SCHEDULE_DATA_BYTES_MAX');
+    const schedules = this.choice(kind, ['mirrored', 'indexed'], 'mirrored');
+    if (schedules !== 'indexed' && this.given(size) !== undefined)
+      this.problem(
+        size,
+        "left out without schedules: 'indexed' (CLUSTER_SCHEDULES), because only the index holds larger data",
+      );
+    const { usual, largest } = SCHEDULE_DATA_BYTES;
+    return { schedules, scheduleDataBytesMax: this.integer(size, usual, largest, usual) };
   }
 
   private readMeshDirectory(): string | undefined {

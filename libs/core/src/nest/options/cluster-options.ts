@@ -58,6 +58,11 @@ export interface ClusterOptions {
    */
   readonly schedules?: 'mirrored' | 'indexed';
   /**
+   * With `schedules: 'indexed'`, the largest `data` that this node may give to a schedule, up to 262144 bytes (256 KiB). The nodes that
+   * run the schedule do not need it. `CLUSTER_SCHEDULE_DATA_BYTES_MAX`, default 16384.
+   */
+  readonly scheduleDataBytesMax?: number;
+  /**
    * Says how the nodes of a mesh find each other, such as `dns({ query })`. `CLUSTER_STRATEGY` takes the name of a strategy. Default
    * `gossip`.
    */

@@ -31,3 +31,6 @@ export const DEFAULTS = {
   },
   bus: { bodyBytesMax: 1_048_576 },
 } as const;
+
+/** The default and the greatest value of `scheduleDataBytesMax`. */
+export const SCHEDULE_DATA_BYTES = { usual: 16 * 1024, largest: 256 * 1024 } as const;

@@ -136,7 +136,7 @@ export interface ClusterSchedule<Data = unknown> {
   readonly startAt?: Date | number | string;
   /** With `cron` or `every`: no tick is later. The schedule is deleted after its last tick. */
   readonly endAt?: Date | number | string;
-  /** What the handler receives: any value that the store accepts, up to 16 KiB. */
+  /** What the handler receives: any value that the store accepts, up to 16 KiB or `scheduleDataBytesMax`. */
   readonly data?: Data;
 }
 

@@ -3,8 +3,10 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { invalidOption } from '../../options/call-options.js';
-import { DATA_BYTES_MAX } from '../storing/keys-and-encoding.js';
+import { LARGE_DATA_BYTES_MAX } from '../storing/keys-and-encoding.js';
 import { checkHandler, timesOf, type ClusterSchedule } from './job-options.js';
+
+const RAISE_LIMIT = `, or raise scheduleDataBytesMax (CLUSTER_SCHEDULE_DATA_BYTES_MAX) up to ${LARGE_DATA_BYTES_MAX}, which needs schedules: 'indexed'`;
 
 /** `scheduleMany()` has failed outside a transaction after it began to write. `code` is that of the cause. */
 export class ScheduleManyError<Schedule = ClusterSchedule> extends ClusterError {
@@ -27,9 +29,10 @@ export class ScheduleManyError<Schedule = ClusterSchedule> extends ClusterError 
   }
 }
 
-export function encodeData({ data }: ClusterSchedule): string {
-  const advice = 'keep large data in a database, and only its key in the schedule';
-  return data === undefined ? '' : StoreValue.of(data, DATA_BYTES_MAX, advice).text;
+export function encodeData(handler: string, { data }: ClusterSchedule, bytesMax: number): string {
+  if (data === undefined) return '';
+  const advice = `keep large data in a database, and only its key in the schedule of ${handler}`;
+  return StoreValue.of(data, bytesMax, bytesMax < LARGE_DATA_BYTES_MAX ? advice + RAISE_LIMIT : advice).text;
 }
 
 /** Returns a copy, so that the caller may use its array again. */
@@ -44,11 +47,17 @@ export function readList(handler: string, schedules: Iterable<ClusterSchedule>):
   );
 }
 
-/** Throws what `schedule()` would, with the index and the name of the item. */
-export function checkItem(handler: string, schedule: ClusterSchedule, index: number, now: number): void {
+/** Throws what `schedule()` would, with the index and the name of the item. Returns the size of its data. */
+export function checkItem(
+  handler: string,
+  schedule: ClusterSchedule,
+  index: number,
+  now: number,
+  bytesMax: number,
+): number {
   try {
     timesOf(handler, schedule, now);
-    encodeData(schedule);
+    return encodeData(handler, schedule, bytesMax).length;
   } catch (cause) {
     const name = typeof schedule?.name === 'string' ? ` (${schedule.name.slice(0, 100)})` : '';
     throw new ClusterError(

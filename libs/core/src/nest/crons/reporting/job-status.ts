@@ -19,6 +19,7 @@ import { CronJobs } from '../running/cron-jobs.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
 import {
+  countLargeBytes,
   dataOf,
   decoded,
   type StoredRecord,
@@ -118,6 +119,9 @@ export interface ScheduleHandlerStatus {
   readonly waitingSince: number | null;
 }
 
+/** Makes what a list keeps of large data, whose record has about so many bytes. */
+type Abridge = (data: unknown, bytes: number) => unknown;
+
 /** A tick that has waited so long behind other runs is a problem, in milliseconds. */
 export const DELAYED_MS = 300_000;
 /** Work that is so late does not merely wait for an election, in milliseconds. */
@@ -197,6 +201,19 @@ export class JobStatus {
     return page;
   }
 
+  /** Whether the schedules of a handler, or else of any handler, may have large data. */
+  hasLargeData(handler: string | undefined): boolean {
+    return this.records.index.isActive && this.records.index.hasLargeData(handler);
+  }
+
+  /** Like `listSchedules` for indexed schedules, but keeps only what `abridge` makes of large data. */
+  async listAbridged(abridge: Abridge, ...query: Parameters<JobStatus['schedules']>): Promise<CronStatus[]> {
+    const page: CronStatus[] = [];
+    for await (const [key, stored] of this.records.index.list(...query))
+      page.push(this.describeRow(key, stored, abridge));
+    return page;
+  }
+
   /** Asks the store, because the copy of this node may lack a schedule that another node has just made. */
   async readSchedule(key: string): Promise<ScheduleStatus | undefined> {
     try {
@@ -209,14 +226,14 @@ export class JobStatus {
   }
 
   /** The due schedules that have waited longest for their start. */
-  async listDue(handler: string | undefined, limit: number): Promise<CronStatus[]> {
+  async listDue(handler: string | undefined, limit: number, abridge: Abridge): Promise<CronStatus[]> {
     const { index } = this.records;
     const found: CronStatus[] = [];
     for (const { name, isPaused } of this.handlers()) {
       if (isPaused || (handler ?? name) !== name) continue;
       if (index.isActive)
         for (const [key, stored] of await index.listDue(name, limit))
-          found.push(this.describe(key, readable(stored)));
+          found.push(this.describeRow(key, stored, abridge));
       else
         for (const key of this.records.keysOf(handlerKeyOf(name))) {
           const record = this.records.readable(key);
@@ -259,6 +276,13 @@ export class JobStatus {
       key,
       this.records.readable(key === method ? this.placement.findRecordKey(key) : key),
     );
+  }
+
+  private describeRow(key: string, stored: StoredRecord, abridge: Abridge): CronStatus {
+    const record = readable(stored);
+    const status = this.describe(key, record);
+    const bytes = record ? countLargeBytes(record) : 0;
+    return bytes === 0 ? status : { ...status, data: abridge(status.data, bytes) };
   }
 
   private describe(key: string, record: CronRecord | undefined): ScheduleStatus {

@@ -10,7 +10,7 @@ import { StoreBackup, type RecordBackup } from '../../store/backup/store-backup.
 import { NOTICE_KEY } from './indexed/switched-records.js';
 import { RecordCache } from './record-cache.js';
 import {
-  DATA_BYTES_MAX,
+  countLargeBytes,
   dataOf,
   decoded,
   type StoredRecord,
@@ -18,6 +18,8 @@ import {
   idOf,
   isCronRecord,
   isScheduleKey,
+  LARGE_DATA_BYTES_MAX,
+  methodKeyOf,
 } from './keys-and-encoding.js';
 import { restoreRecord } from './restored-record.js';
 
@@ -57,6 +59,8 @@ export class JobBackup implements RecordBackup {
   async prepare(items: readonly Item[]): Promise<void> {
     const { index } = this.records;
     const schedules = items.filter(({ type, key }) => type === 'job' && isScheduleKey(key));
+    for (const item of schedules.filter(hasLargeData))
+      await index.checkLargeData(idOf(methodKeyOf(item.key)));
     if (schedules.length === 0 || !index.isChosen || !(await index.awaitSwitch())) return;
     await Promise.all(schedules.map(async (item) => this.fetched.set(item, await index.read(item.key))));
   }
@@ -154,10 +158,22 @@ function recordOf({ key, value }: Item): CronRecord {
   return { ...record, run: record.run && { ...record.run, owner: null } };
 }
 
+/** The checker reports a damaged item, with its key. */
+function hasLargeData(item: Item): boolean {
+  try {
+    return countLargeBytes(recordOf(item)) > 0;
+  } catch {
+    return false;
+  }
+}
+
 function definitionOf(saved: unknown): object | null {
   if (!isRecord(saved)) return null;
   return {
     ...saved,
-    data: saved['data'] === undefined ? '' : StoreValue.of(saved['data'], DATA_BYTES_MAX).text,
+    data:
+      saved['data'] === undefined
+        ? ''
+        : StoreValue.of(saved['data'], LARGE_DATA_BYTES_MAX, 'no schedule takes more').text,
   };
 }

@@ -12,11 +12,15 @@ import {
 } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import { isRecord } from '../../../ports/unknown-value.js';
+import { SCHEDULE_DATA_BYTES } from '../../options/defaults.js';
 
 /** First parts of the keys. */
 export const RECORD_SPACES = ['cron', 'schedule'] as const;
+/** Large data comes on top of this. */
 export const RECORD_BYTES_MAX = 65_536;
-export const DATA_BYTES_MAX = 16 * 1024;
+/** Data beyond this is large. It needs `scheduleDataBytesMax` and the index (Q16). */
+export const DATA_BYTES_MAX = SCHEDULE_DATA_BYTES.usual;
+export const LARGE_DATA_BYTES_MAX = SCHEDULE_DATA_BYTES.largest;
 
 /** An encoded record. The node that has just written it may keep `record`, which saves it the decoding. */
 export type StoredRecord = Pick<Register, 'value' | 'revision'> & { readonly record?: CronRecord };
@@ -71,8 +75,21 @@ export function idOf(key: string): string {
   return key.slice(key.indexOf(':') + 1);
 }
 
-export function encoded(record: object): string {
-  return StoreValue.of(record, RECORD_BYTES_MAX).text;
+export function encoded(record: Partial<CronRecord>): string {
+  return StoreValue.of(record, RECORD_BYTES_MAX + countLargeBytes(record)).text;
+}
+
+/** The size of a record's data if that is large, and otherwise 0. A run that has scheduled its own name keeps its former data too. */
+export function countLargeBytes({ definition, renewedFrom }: Partial<CronRecord>): number {
+  const [present, former] = [definition?.data.length ?? 0, renewedFrom?.data.length ?? 0];
+  return Math.max(present, former) > DATA_BYTES_MAX ? present + former : 0;
+}
+
+/** Other changes of a schedule that has large data, such as its pause, are never refused. */
+export function bringsLargeData(record: CronRecord, current: CronRecord | undefined): boolean {
+  const { definition } = record;
+  if (current === undefined) return countLargeBytes(record) > 0;
+  return countLargeBytes({ definition }) > 0 && definition?.id !== current.definition?.id;
 }
 
 /** Throws if the value is no record. */

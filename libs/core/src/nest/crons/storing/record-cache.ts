@@ -28,6 +28,7 @@ import { HashedRecords, LongNameRecords } from './long-name-records.js';
 import { MigratingRecords } from './migrating-records.js';
 import { RegisterRecords, type RecordListener, type RecordStore, type WritePurpose } from './record-store.js';
 import {
+  bringsLargeData,
   decoded,
   handlerKeyOf,
   idOf,
@@ -222,6 +223,8 @@ export class RecordCache {
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
       const record = change(current?.record);
       if (record === undefined) return undefined;
+      if (record !== null && bringsLargeData(record, current?.record))
+        await this.index.admitLargeData(idOf(methodKeyOf(key)));
       if (record !== null && this.index.isChosen && !this.hasRoom(key, record))
         await this.index.awaitSwitch();
       while (record !== null && !this.hasRoom(key, record) && (this.evicting || this.givenUp.size > 0))

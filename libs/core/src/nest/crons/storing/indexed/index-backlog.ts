@@ -65,7 +65,7 @@ export class IndexBacklog {
 
   private async readWaits(requests: IndexRequests, asked: readonly DueQuery[]): Promise<void> {
     const before = this.seen;
-    const queries = asked.map((query) => ({
+    const queries = requests.large.limitQueries(asked).map((query) => ({
       ...query,
       known: new Map(before.get(query.handler)?.map(({ id, revision }) => [id, revision])),
     }));
@@ -100,7 +100,9 @@ export class IndexBacklog {
       const [count = 0] = await requests.ask(
         async (index, signal) =>
           index.countDue?.([{ ...query, limit: COUNTED_MAX }], signal) ??
-          (await index.due([{ ...query, limit: READ_MAX }], signal)).map(({ length }) => length),
+          (
+            await index.due([{ ...query, limit: requests.large.limitRows(query.handler, READ_MAX) }], signal)
+          ).map(({ length }) => length),
       );
       counted.set(query.handler, count);
       restMs += REST_MS.handler + Math.min(count, COUNTED_MAX) * REST_MS.row;

@@ -150,12 +150,13 @@ export class IndexCounts {
 
 async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCounts): Promise<void> {
   let deleted = 0;
-  for (let left = givenUp - GIVEN_UP_MAX; left > 0; left -= BATCH_MAX)
+  const size = requests.large.limitRows(handler, BATCH_MAX);
+  for (let left = givenUp - GIVEN_UP_MAX; left > 0; left -= size)
     deleted += await deleteFirst(requests, {
       handler,
       state: 'givenUp',
       until: NEVER,
-      limit: Math.min(left, BATCH_MAX),
+      limit: Math.min(left, size),
     });
   if (deleted > 0)
     new TextLogger('ClusterCrons').warn(

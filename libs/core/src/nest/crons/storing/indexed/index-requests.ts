@@ -16,11 +16,14 @@ import type {
 import { messageOf } from '../../../../ports/unknown-value.js';
 import { CombinedRequests } from '../../../store/engine/combined-requests.js';
 import type { Refusals } from '../../../../planes/refusals.js';
-import type { StoredRecord } from '../keys-and-encoding.js';
+import { RECORD_BYTES_MAX, type StoredRecord } from '../keys-and-encoding.js';
+import type { LargeHandlers } from './large-handlers.js';
 import { WriteWitness } from './write-witness.js';
 
 /** Most schedules in one request. */
 export const BATCH_MAX = 256;
+/** A batch of writes also ends when its rows that exceed `RECORD_BYTES_MAX` have so many bytes. */
+const LARGE_BATCH_BYTES = 4 * 1024 * 1024;
 
 /** `held`: an open transaction has written the schedule, or another node does so in this moment. */
 export type WriteOutcome =
@@ -86,6 +89,7 @@ export class IndexRequests {
   constructor(
     readonly index: ScheduleIndex,
     readonly settings: IndexSettings,
+    readonly large: LargeHandlers,
   ) {
     const { engine, timeoutMs, runtime, reportLoss } = settings;
     this.timeouts = new RequestTimeouts(timeoutMs, engine, inBackground(runtime));
@@ -184,9 +188,13 @@ export class IndexRequests {
       reject(this.unavailable(`${write.id} was not written`, `earlier requests took over ${timeoutMs} ms`));
     const batch = new Map<string, Waiting>();
     const later: Waiting[] = [];
-    for (const each of this.waiting.splice(0, BATCH_MAX))
-      if (batch.has(each.write.id)) later.push(each);
+    let largeBytes = 0;
+    for (const each of this.waiting.splice(0, BATCH_MAX)) {
+      if (batch.has(each.write.id) || largeBytes >= LARGE_BATCH_BYTES) later.push(each);
       else batch.set(each.write.id, each);
+      const bytes = each.write.row?.bytes.length ?? 0;
+      if (bytes > RECORD_BYTES_MAX) largeBytes += bytes;
+    }
     this.waiting.unshift(...later);
     return [...batch.values()];
   }
@@ -240,8 +248,10 @@ export class IndexRequests {
   }
 
   private async readAll(ids: readonly string[]): Promise<ReadonlyMap<string, IndexedSchedule>> {
-    const found = await this.ask((index, signal) => index.read(ids, signal));
-    return new Map(found.map((schedule) => [schedule.id, schedule]));
+    const found = new Map<string, IndexedSchedule>();
+    for (const part of this.large.splitIds(ids))
+      for (const row of await this.ask((index, signal) => index.read(part, signal))) found.set(row.id, row);
+    return found;
   }
 
   private unavailable(consequence: string, cause: unknown): ClusterError {

@@ -2,9 +2,13 @@
 import type { EphemeralEntries, EphemeralSpace } from '../../../../planes/index.js';
 import type { Cluster } from '../../../cluster.js';
 
+/** What a node announces if it can run schedules with large data (Q16). Releases before 0.7 announce `true`, and read no value. */
+const RUNS_LARGE_DATA = 1;
+
 export class IndexRollout {
   private readonly space: EphemeralSpace;
-  private readonly agreeing = new Set<string>();
+  /** Whether each of these incarnations can run schedules with large data. */
+  private readonly agreeing = new Map<string, boolean>();
   /** The nodes that had not agreed at the last check, and at the one before. */
   private lackingBefore: readonly (readonly string[])[] = [[], []];
 
@@ -14,8 +18,8 @@ export class IndexRollout {
     agreed: () => void,
   ) {
     this.space = entries.space('index', {
-      written: ({ node }) => {
-        this.agreeing.add(node.incarnation);
+      written: ({ node, value }) => {
+        this.agreeing.set(node.incarnation, value.peek() !== true);
         agreed();
       },
       deleted: ({ node }) => void this.agreeing.delete(node.incarnation),
@@ -35,7 +39,14 @@ export class IndexRollout {
    * Announces that the switch need not wait for this node. It has the option, has found the marker, or is no member and would follow it.
    */
   agree(): void {
-    this.space.write('', true);
+    this.space.write('', RUNS_LARGE_DATA);
+  }
+
+  /** The names of the live nodes that have agreed, but cannot run schedules with large data. */
+  findOlder(): readonly string[] {
+    return this.cluster.nodes
+      .filter(({ up, incarnation }) => up && this.agreeing.get(incarnation) === false)
+      .map(({ name }) => name);
   }
 
   /** The names of the other live nodes that have not agreed. */

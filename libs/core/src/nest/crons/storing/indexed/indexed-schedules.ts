@@ -1,5 +1,6 @@
 /** Connects the index of the schedules with the life of this node: when it switches, what it reads regularly, and what it reports. */
 import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError } from '@nest-cluster/protocol';
 import { EphemeralEntries } from '../../../../planes/index.js';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../../../ports/runtime.js';
 import type { ScheduleIndex, ScheduleWrite } from '../../../../ports/schedule-index.js';
@@ -15,7 +16,13 @@ import { TextLogger } from '../../../text-logger.js';
 import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../../tokens.js';
 import { ClusterWarnings } from '../../../warnings/warnings.js';
 import type { RecordListener, RecordStore } from '../record-store.js';
-import { handlerKeyOf, idOf, isScheduleKey, type StoredRecord } from '../keys-and-encoding.js';
+import {
+  DATA_BYTES_MAX,
+  handlerKeyOf,
+  idOf,
+  isScheduleKey,
+  type StoredRecord,
+} from '../keys-and-encoding.js';
 import { COMMIT_MS } from './arrivals.js';
 import { CallOrder } from './call-order.js';
 import { IndexCounts } from './index-counts.js';
@@ -24,6 +31,7 @@ import { IndexRollout } from './index-rollout.js';
 import { IndexSwitch, OPTION } from './index-switch.js';
 import { IndexedRecords } from './indexed-records.js';
 import { canPark } from './keys/bays.js';
+import { LARGE_ROWS_MAX, LargeHandlers } from './large-handlers.js';
 import { storedOf } from './rows.js';
 import { HeadStarts } from './head-starts.js';
 import { SwitchedRecords } from './switched-records.js';
@@ -127,14 +135,18 @@ export class IndexedSchedules {
     changed: RecordListener,
   ): RecordStore {
     const now = (): number => this.clock.now();
-    const requests = new IndexRequests(index, {
-      engine: this.backend,
-      timeoutMs: this.options.store.writeTimeoutMs,
-      runtime: this.runtime,
-      checkWriter: () => engine.checkWriter(),
-      reportLoss: () => this.reportLoss(),
-      refusals: engine.watchRefusals('write schedules'),
-    });
+    const requests = new IndexRequests(
+      index,
+      {
+        engine: this.backend,
+        timeoutMs: this.options.store.writeTimeoutMs,
+        runtime: this.runtime,
+        checkWriter: () => engine.checkWriter(),
+        reportLoss: () => this.reportLoss(),
+        refusals: engine.watchRefusals('write schedules'),
+      },
+      new LargeHandlers(engine),
+    );
     const window = new ScheduleWindow(requests, this.cluster, now, changed);
     const { rollout, cluster, options, order, bus, runtime } = this;
     const hasLeft = (): boolean => this.life === undefined;
@@ -198,6 +210,34 @@ export class IndexedSchedules {
     return (await this.opened?.switching.awaitSwitch()) === true;
   }
 
+  /** Whether the schedules of a handler, or else of any handler, may have large data. */
+  hasLargeData(handler: string | undefined): boolean {
+    return this.opened?.requests.large.has(handler) === true;
+  }
+
+  /** The most schedules of a handler, or else of all handlers, in one request. */
+  countBatchRows(handler: string | undefined): number {
+    return this.hasLargeData(handler) ? LARGE_ROWS_MAX : BATCH_MAX;
+  }
+
+  /** Rejects unless all nodes can run a schedule with large data (Q16). */
+  async checkLargeData(handler: string): Promise<void> {
+    const obstacle = this.opened
+      ? await this.opened.switching.findObstacleToLargeData()
+      : `${this.backend} has no index; use PostgreSQL or Redis as the engine (CLUSTER_ENGINE), with ${OPTION}`;
+    if (obstacle !== undefined)
+      throw new ClusterError(
+        'CLUSTER_VALUE_TOO_LARGE',
+        `the data of a schedule of ${handler} exceeds ${DATA_BYTES_MAX} bytes, and ${obstacle}`,
+      );
+  }
+
+  /** Must come before a write that gives a schedule large data. */
+  async admitLargeData(handler: string): Promise<void> {
+    await this.checkLargeData(handler);
+    this.opened?.requests.large.markHandler(handler);
+  }
+
   /** Makes a call for one schedule outside a transaction. */
   runInOrder<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
     return this.order.run(key, undefined, () => this.opened?.switching.awaitOrigin()?.then(call) ?? call());
@@ -225,7 +265,7 @@ export class IndexedSchedules {
     await records.awaitMigration(this.options.role !== 'observer');
     const [prefix, before] = handler === undefined ? ['', undefined] : [`${handler}/`, `${handler}0`];
     for (let from = after > prefix ? after : prefix, left = limit; left > 0;) {
-      const query = { after: from, before, onlyFailing, limit: Math.min(left, BATCH_MAX) };
+      const query = { after: from, before, onlyFailing, limit: Math.min(left, this.countBatchRows(handler)) };
       const rows = await requests.ask((index, signal) => index.page(query, signal));
       for (const row of rows) {
         from = row.id;
@@ -244,7 +284,7 @@ export class IndexedSchedules {
       handler,
       state: 'waiting',
       until: Math.floor(this.clock.now()),
-      limit,
+      limit: this.opened?.requests.large.limitRows(handler, limit) ?? limit,
       includesHeld: true,
     } as const;
     const [rows = []] =

@@ -66,17 +66,19 @@ export class BacklogSorter {
 
   /** `hasBacklog`: there may be unparked rows that are for this node to sort. `bays`: those that are known to have rows. */
   async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>, isOnlyRunner: boolean): Promise<void> {
-    const { held, mixedBay, pageSize } = this;
+    const { held, mixedBay } = this;
+    const rowsMax = this.requests.large.limitRows(held.handler, PAGE.max);
+    const pageSize = Math.min(this.pageSize, rowsMax);
     const [mono, now] = [held.all.mono(), Math.floor(held.all.now())];
     if (!hasBacklog) this.seen.clear();
-    if (mono < this.lookAt || this.parking.size >= PAGE.max / 2 || (!hasBacklog && mixedBay === undefined))
+    if (mono < this.lookAt || this.parking.size >= rowsMax / 2 || (!hasBacklog && mixedBay === undefined))
       return;
     this.lookAt = mono + REST_MS;
     this.mixedBay = undefined;
     // This has a slow pace, because nodes with different key functions undo each other's work.
     if (mixedBay !== undefined)
       await this.parkRows(
-        queryBay(held.handler, mixedBay, PAGE.max, now),
+        queryBay(held.handler, mixedBay, rowsMax, now),
         (_id, key) => bayOf(key) !== mixedBay,
       );
     if (!hasBacklog) return;

@@ -4,7 +4,7 @@
  * mistake here changes only the order.
  */
 import { isUrgent, reviewAtOf } from '@nest-cluster/protocol';
-import { handlerKeyOf, idOf, RECORD_BYTES_MAX } from '../../keys-and-encoding.js';
+import { handlerKeyOf, idOf } from '../../keys-and-encoding.js';
 import type { IndexRequests } from '../index-requests.js';
 import { readableOf } from '../rows.js';
 import type { Demand, HandlerKeys, Question } from '../window/demand.js';
@@ -94,7 +94,7 @@ export class ParkedRows {
     const { freeSlots, share } = demand();
     if (this.hasAsked && this.hasRows) {
       const pace = [...turns.listKeys()].reduce((sum, key) => sum + turns.measurePace(key), 0);
-      const stock = Math.min(pace - turns.runsMax - held.waiting.size, held.all.freeBytes / RECORD_BYTES_MAX);
+      const stock = Math.min(pace - turns.runsMax - held.waiting.size, held.freeRows);
       await this.takeRows(freeSlots + Math.max(0, Math.floor(stock)));
     }
     // Several nodes would park the same rows.

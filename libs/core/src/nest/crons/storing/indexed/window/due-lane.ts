@@ -72,7 +72,7 @@ export class DueLane {
   admits(dueAt: number): boolean {
     const { covered, held } = this;
     if (covered === undefined || dueAt > covered.until) return false;
-    if (this.size >= covered.limit || held.all.freeBytes <= 0) this.fullSince ??= held.all.now();
+    if (this.size >= covered.limit || held.freeBytes <= 0) this.fullSince ??= held.all.now();
     return this.fullSince === undefined;
   }
 
@@ -111,7 +111,7 @@ export class DueLane {
   private askForFirst({ freeSlots }: Demand, stock: number, until: number, now: number): Question {
     const { held, state } = this;
     // Rows that are due and do not begin in a free slot must not keep out the others.
-    const stuck = freeSlots > 0 && held.all.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
+    const stuck = freeSlots > 0 && held.freeBytes > 0 ? this.listOlder(HORIZON_MS).length : 0;
     const limit = Math.max(this.size, freeSlots + Math.min(stock + stuck, SPARE));
     const known = held.listRevisions(state);
     const take = (rows: readonly IndexedSchedule[]): void => {
@@ -165,7 +165,7 @@ export class DueLane {
     let entered = 0;
     all.backlogSince = this.backlogSince;
     for (const row of rows) {
-      if (entered >= freeSlots && row.bytes.length > all.freeBytes) break;
+      if (entered >= freeSlots && row.bytes.length > this.held.freeBytes) break;
       this.held.put(this.state, row);
       entered++;
     }

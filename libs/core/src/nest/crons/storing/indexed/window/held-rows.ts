@@ -1,14 +1,24 @@
 /** The rows of one handler that this node holds. Each is in one state, and each change reaches the copy of the records. */
 import type { IndexedSchedule, ScheduleState } from '../../../../../ports/schedule-index.js';
 import type { RecordListener } from '../../record-store.js';
-import { handlerKeyOf, type StoredRecord } from '../../keys-and-encoding.js';
+import {
+  handlerKeyOf,
+  LARGE_DATA_BYTES_MAX,
+  RECORD_BYTES_MAX,
+  type StoredRecord,
+} from '../../keys-and-encoding.js';
+import type { LargeHandlers } from '../large-handlers.js';
 import { storedOf } from '../rows.js';
+
+/** Handlers with large data have a budget of their own, so that they take no stock from the others. */
+type Budget = 'usual' | 'large';
 
 export interface HeldRow {
   readonly state: ScheduleState;
   readonly revision: number;
   /** What the row takes of the memory budget. A run needs its row anyway, so that takes nothing. */
   readonly bytes: number;
+  readonly budget: Budget;
   /** Monotonic time at which this node received the row. */
   readonly since: number;
   /** The incarnation that has claimed the schedule. */
@@ -17,8 +27,9 @@ export interface HeldRow {
 
 /** What all handlers have in common. */
 export interface Holdings {
-  /** What is left of the budget. */
-  freeBytes: number;
+  /** What is left of each budget. */
+  readonly freeBytes: Record<Budget, number>;
+  readonly large: Pick<LargeHandlers, 'has'>;
   /** Set while schedules enter that have waited outside since this time. */
   backlogSince: number | undefined;
   readonly mono: () => number;
@@ -35,6 +46,20 @@ export class HeldRows {
     readonly handler: string,
     readonly all: Holdings,
   ) {}
+
+  /** What is left of this handler's budget. */
+  get freeBytes(): number {
+    return this.all.freeBytes[this.budget];
+  }
+
+  /** So many more rows fit. The size of a row is known only after the read. */
+  get freeRows(): number {
+    return this.freeBytes / (this.budget === 'large' ? LARGE_DATA_BYTES_MAX : RECORD_BYTES_MAX);
+  }
+
+  private get budget(): Budget {
+    return this.all.large.has(this.handler) ? 'large' : 'usual';
+  }
 
   find(id: string): HeldRow | undefined {
     return this.running.get(id) ?? this.waiting.get(id) ?? this.givenUp.get(id);
@@ -53,8 +78,9 @@ export class HeldRows {
     if (former) this.release(id, former);
     const bytes = state === 'running' ? 0 : row.bytes.length;
     const owner = stored?.record?.run?.owner ?? undefined;
-    this[state].set(id, { state, revision, bytes, since: this.all.mono(), owner });
-    this.all.freeBytes -= bytes;
+    const { budget } = this;
+    this[state].set(id, { state, revision, bytes, budget, since: this.all.mono(), owner });
+    this.all.freeBytes[budget] -= bytes;
     if (former?.revision !== revision) this.all.changed(handlerKeyOf(id), stored ?? storedOf(row));
   }
 
@@ -71,8 +97,8 @@ export class HeldRows {
     for (const id of this[state].keys()) if (!found.has(id)) this.remove(id);
   }
 
-  private release(id: string, { state, bytes }: HeldRow): void {
+  private release(id: string, { state, bytes, budget }: HeldRow): void {
     this[state].delete(id);
-    this.all.freeBytes += bytes;
+    this.all.freeBytes[budget] += bytes;
   }
 }

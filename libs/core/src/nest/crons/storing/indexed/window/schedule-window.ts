@@ -12,7 +12,6 @@ import {
 } from '../../../../../ports/schedule-index.js';
 import type { Cluster } from '../../../../cluster.js';
 import type { RecordListener } from '../../record-store.js';
-import { RECORD_BYTES_MAX } from '../../keys-and-encoding.js';
 import type { IndexRequests, WriteOutcome } from '../index-requests.js';
 import { readUnparked } from '../keys/bays.js';
 import { ParkedRows } from '../keys/parked-rows.js';
@@ -23,7 +22,7 @@ import { HeldRows, type Holdings } from './held-rows.js';
 import { countUnreserved, reservationAt } from './reservations.js';
 import { RunningLane, type Owners } from './running-lane.js';
 
-/** The most that all handlers together hold, beside the schedules for their slots. */
+/** The most that all handlers of one budget together hold, beside the schedules for their slots. */
 const BYTES_MAX = 16 * 1024 * 1024;
 /**
  * After a read, a message causes the next one only after the time `read`, and a further one for each `row`. Nodes that run a handler side
@@ -69,7 +68,8 @@ export class ScheduleWindow {
     changed: RecordListener,
   ) {
     const { mono } = requests.settings.runtime;
-    this.holdings = { freeBytes: BYTES_MAX, backlogSince: undefined, mono, now, changed };
+    const freeBytes = { usual: BYTES_MAX, large: BYTES_MAX };
+    this.holdings = { freeBytes, large: requests.large, backlogSince: undefined, mono, now, changed };
     requests.observe = (write, outcome) => this.takeOutcome(write, outcome);
   }
 
@@ -167,7 +167,7 @@ export class ScheduleWindow {
     this.requests.read(id).then(
       (row) => {
         const stored = row && readableOf(row);
-        if (!row || !stored?.record || handler.held.find(id) || row.bytes.length > this.holdings.freeBytes)
+        if (!row || !stored?.record || handler.held.find(id) || row.bytes.length > handler.held.freeBytes)
           return;
         if (awaitsRetry(stored.record) && demand.takesRetry(stored.record))
           handler.held.put('waiting', row, stored);
@@ -232,10 +232,9 @@ export class ScheduleWindow {
 
   private gatherQuestions(handlers: readonly Handler[]): readonly Question[] {
     if (handlers.some(({ checksRuns }) => checksRuns)) this.updateOwners();
-    // The size of a row is known only after the read.
-    const allowance = Math.ceil(this.holdings.freeBytes / RECORD_BYTES_MAX / handlers.length);
     return handlers.flatMap((handler) => {
       const { waiting, givenUp, running, checksRuns } = handler;
+      const allowance = Math.ceil(handler.held.freeRows / handlers.length);
       const demand = handler.demand();
       handler.checksRuns = false;
       return [
