@@ -105,7 +105,7 @@ describe("transactions with if: 'absent' (Q14)", () => {
 
   it('fail if no call stands back', async () => {
     jest
-      .spyOn(findMethods(cronsAt(0), 'records.index.opened.transactions.parts.turns'), 'standBack')
+      .spyOn(findMethods(cronsAt(0), 'records.index.opened.transactions.parts.headStarts'), 'standBack')
       .mockReturnValue(false);
     expect(await overlap()).toEqual(['the schedule was starved']);
   });
