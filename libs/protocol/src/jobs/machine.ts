@@ -1,6 +1,6 @@
 /**
- * One job on one node as a state machine, which claims each tick before it runs it (C2 to C5). Its record is a register of the cluster. The
- * driver encodes the record, executes the writes, and runs the method.
+ * The inputs and effects with which one node claims, runs and records the ticks of a record (C2 to C5). The driver encodes the record,
+ * executes the writes, and runs the method. The states of the record itself are in `states.ts`.
  */
 import type { Instant } from '../instant.js';
 import type { EndedRun } from './ended-runs.js';

@@ -1,7 +1,11 @@
 /**
  * The states of a record and of its run. They are not stored, but follow from the fields. `decide.ts` has the transitions of a record that
- * this node does not run, and `run-end.ts` those at the end of a run. The calls of the application change a record in any state:
- * `run()` sets `askedAt`, and `schedule-changes.ts` has the others.
+ * this node does not run, and `run-end.ts` those at the end of a run. The application's calls (`schedule-changes.ts`) work in any state:
+ *
+ *   run()              sets `askedAt`
+ *   pause(), resume()  set and clear `isPaused`
+ *   cancel()           deletes the record. If it is `running`, it sets `isCancelled`, and the end of the run deletes it
+ *   schedule()         replaces the times and the data. A claimed run goes on with `isReplaced`
  */
 import type { Instants } from './cron-instants.js';
 import type { CronRecord, CronRun, HandlerPause, JobPlan, ScheduleDefinition } from './cron-record.js';
@@ -30,7 +34,7 @@ export type RunState =
   | 'claimed'
   /** A lock, a limit or the method itself has put it off, which used no attempt. */
   | 'postponed'
-  /** It waits for `retryAt`: after a throw, or after its node has given it up while it waited for a lock or a limit. */
+  /** It waits for `retryAt` after a throw. So does a run whose node has stopped before the method began. */
   | 'backingOff'
   /** No attempt has begun. Its node has given the claim back, or a change of the times has kept its tick. */
   | 'unbegun'
@@ -87,7 +91,7 @@ export function wasPostponed({ postponedAt }: Partial<CronRun>): boolean {
   return postponedAt !== undefined;
 }
 
-/** Whether the record waits to repeat a run that threw. */
+/** Whether the record waits for the time of an attempt that is not the first. */
 export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
   return hasDelay(run) && hasBegun(run) && askedAt === null;
 }
