@@ -119,3 +119,27 @@ it.each([
     `Snapshots.compute(). ${reason}Snapshots depends on Rates -> REQUEST, which is request-scoped.`,
   );
 });
+
+it.each([true, false])('warns once of a dependency with durable: %s', async (durable) => {
+  @Injectable({ scope: Scope.REQUEST })
+  class Accounts {
+    constructor(@Inject('pool') readonly pool: unknown) {}
+  }
+  @Injectable()
+  class Statements {
+    constructor(@Inject(Accounts) readonly accounts: Accounts) {}
+    @OnClusterSchedule('snapshot')
+    write(): void {}
+  }
+  const pool = { provide: 'pool', scope: Scope.REQUEST, durable, useFactory: () => ({}) };
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    nodes: 1,
+    logger: { log() {}, error() {}, warn: (line: string) => warnings.push(line) },
+    module: (node) => ({ imports: [node], providers: [pool, Accounts, Statements] }),
+  });
+  await runSchedules(cluster, 'ada', 'bob');
+  expect(warnings.filter((line) => line.includes('durable'))).toEqual(
+    durable ? [expect.stringContaining('Statements.write() needs the durable provider pool')] : [],
+  );
+});

@@ -12,6 +12,12 @@ export type Difference = {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    // A time that had just passed failed the run, although the same time as a Date postponed it.
+    releases: ['0.6.0'],
+    tests: [/postponed-runs.virtual: a PostponeError refuses -1/],
+    corrected: '`PostponeError` takes a negative duration as it takes a `Date` in the past.',
+  },
+  {
     // The same guess took a restart of the workers for such a deploy, and dropped their ticks.
     releases: ['0.3.0'],
     tests: [/job-deploys: .*had it disabled, by their (pod names|commands)/],

@@ -67,6 +67,11 @@ export function isAmbiguousNumber(value: unknown): boolean {
   return typeof value === 'string' && /^[+-]?[1-9]\d{0,2}[.,]\d{3}\s*[a-z]*$/i.test(unquoted(value));
 }
 
+/** A text such as `120`, whose unit its reader must guess. */
+export function isBareNumber(value: unknown): boolean {
+  return typeof value === 'string' && numberOf(value) !== undefined;
+}
+
 /** Months and years have no fixed length. `1M` is a month in libraries for dates, but a minute for `numberOf`. */
 export function namesMonths(value: unknown): boolean {
   if (typeof value !== 'string') return false;

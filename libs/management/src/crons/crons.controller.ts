@@ -35,6 +35,8 @@ export interface CronResponse {
     readonly attempt: number;
     /** Since when it has waited for the lock, permit or rate limit of its method. */
     readonly postponedAt?: number;
+    /** The method itself has postponed the run until then. */
+    readonly postponedTo?: number;
   } | null;
   /** The last run that has ended; null before the first one. */
   readonly last: CronStatus['last'];
@@ -120,6 +122,7 @@ export function responseOf(status: CronStatus, request: HttpRequest): CronRespon
     startedAt: running.startedAt,
     attempt: running.attempt,
     ...(running.postponedAt !== undefined && { postponedAt: running.postponedAt }),
+    ...(running.postponedTo !== undefined && { postponedTo: running.postponedTo }),
   };
   return {
     name,

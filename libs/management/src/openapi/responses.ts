@@ -325,7 +325,7 @@ const cronProperties = {
   running: orNull(
     withOptional(
       object({ node: text(), scheduledAt: milliseconds, startedAt: milliseconds, attempt: whole() }),
-      { postponedAt: milliseconds },
+      { postponedAt: milliseconds, postponedTo: milliseconds },
     ),
   ),
   last: orNull(object(runEnd)),

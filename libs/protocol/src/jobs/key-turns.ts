@@ -7,7 +7,7 @@ import type { CronRecord } from './cron-record.js';
 /** The end of a run counts as recent for one to two such times, in milliseconds. */
 const RECENT_MS = 250;
 /** The longest rest of a key, in milliseconds. Its limit may be raised or reset meanwhile. */
-const REST_MAX_MS = 30_000;
+export const REST_MAX_MS = 30_000;
 /** The rate limits of so many keys are remembered. */
 const LIMITS_MAX = 4_096;
 

@@ -37,6 +37,8 @@ export interface JobOffer {
   readonly hasKeys?: boolean | undefined;
   /** Recent runs have waited for a lock or rate limit whose key depends on their schedule. */
   readonly waitsForKey?: boolean | undefined;
+  /** A `concurrencyKey` has recently rested on this runner for its rate limit, so due schedules without a run are no block. */
+  readonly hasRestingKey?: boolean | undefined;
   /** For how many milliseconds the node keeps the runs of the method. */
   readonly keepRunsMs?: number | undefined;
   /** How the runs of a method with `runOn: 'any'` go on this node. Unset while no node fails. */

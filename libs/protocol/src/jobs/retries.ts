@@ -74,11 +74,12 @@ export function postponeRun(
   const timed = wasPostponed(run) ? next : restartLateness(plan, next, retryAt);
   if (timed.lateFrom !== null || !mayBeDropped || left.retryAt <= postponedAt + (plan.lateMs ?? Infinity))
     return timed;
-  // Beyond a threshold that does not apply, the waits are spaced and limited like attempts.
+  // Beyond a threshold that does not apply, the waits are spaced and limited like attempts. No space outlasts the next tick.
+  const spacedAt = Math.min(retryAt ?? 0, plan.schedule.next(endedAt));
   const waited = { ...timed, lateWaits: lateWaits + 1 };
   return {
     ...waited,
-    retryAt: isTooLate(plan, waited, endedAt) ? endedAt : Math.max(left.retryAt, retryAt ?? 0),
+    retryAt: isTooLate(plan, waited, endedAt) ? endedAt : Math.max(left.retryAt, spacedAt),
   };
 }
 

@@ -96,6 +96,16 @@ export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
   return hasDelay(run) && hasBegun(run) && askedAt === null;
 }
 
+/** Whether the last delay of this run is one that its method has asked for. */
+export function hasOwnDelay(run: CronRun): boolean {
+  return hasDelay(run) && run.retryAt === run.postponedTo;
+}
+
+/** Whether a schedule for one time has a run ahead, whatever its past runs were. */
+export function awaitsOnlyTick({ definition, askedAt, nextAt }: CronRecord): boolean {
+  return typeof definition?.at === 'number' && (askedAt !== null || typeof nextAt === 'number');
+}
+
 /** Whether this is a manual run whose method was never called. */
 export function isUnbegunRequest(run: CronRun): boolean {
   return run.isManual && !hasBegun(run) && run.postponedTo === undefined;

@@ -59,7 +59,8 @@ export class JobControls {
         `${name} is a handler; pass the name of its schedule, too`,
       );
     const calling = this.writer.callingRun(key);
-    if (calling && !calling.signal.aborted) calling.run.ownsSchedule = false;
+    // A lost lock aborts the signal too, but takes no right to the schedule.
+    if (calling && (!calling.signal.aborted || !calling.run.isAborted)) calling.run.ownsSchedule = false;
     const record = await this.writer
       .changeRecord(
         key,

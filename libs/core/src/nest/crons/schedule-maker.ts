@@ -135,6 +135,7 @@ export class ScheduleMaker {
         return notePastTicks(next, record, times);
       }
       const renewed = renewedRecord(record, calling.claim, continued, definition, now, former, from);
+      if (renewed?.renewedFrom) calling.run.hasChangedData = renewed.renewedFrom.data !== data;
       if (renewed) return notePastTicks(renewed, record, times);
       if (record?.run?.isReplaced && !record.isCancelled) {
         new TextLogger('ClusterCrons').log(

@@ -26,7 +26,7 @@ import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
 import { watchFactory, watchLazyModules, type InstanceWrapper } from './late-providers.js';
-import { explainScope, findResolver } from './scoped-classes.js';
+import { explainScope, findDurable, findResolver } from './scoped-classes.js';
 
 /** A decorated method, and its object. */
 export interface HandlerTarget {
@@ -258,6 +258,11 @@ export class HandlerExplorer implements HandlerInstances {
           );
           continue;
         }
+        const durable = findDurable(wrapper);
+        if (durable !== undefined)
+          this.logger.warn(
+            `${label} needs the durable provider ${durable}, which is built anew for each run, because no ContextIdStrategy is asked. Keep what runs must share, such as a pool, in a singleton`,
+          );
         const handle = async (tick: Partial<Abortable>): Promise<unknown> => {
           const own = await resolve(tick);
           // A slow factory may have outlasted the right to this run.

@@ -22,17 +22,28 @@ export function findResolver(wrapper: InstanceWrapper): ResolveScoped | undefine
 
 /** Says why the class is no singleton. */
 export function explainScope(wrapper: InstanceWrapper): string {
-  const path = findScopedPath(wrapper, new Set())?.map(({ name }) => String(name)) ?? [];
+  const path =
+    findPath(wrapper, ({ scope }) => scope === Scope.REQUEST)?.map(({ name }) => String(name)) ?? [];
   if (path.length > 1) return `${path[0]} depends on ${path.slice(1).join(' -> ')}, which is request-scoped`;
   return `${String(wrapper.name)} is ${wrapper.isTransient ? 'transient' : 'request-scoped'}`;
 }
 
-function findScopedPath(wrapper: InstanceWrapper, seen: Set<InstanceWrapper>): InstanceWrapper[] | undefined {
-  if (wrapper.scope === Scope.REQUEST) return [wrapper];
+/** The name of a durable provider among the class and its dependencies. No `ContextIdStrategy` is asked for a run. */
+export function findDurable(wrapper: InstanceWrapper): string | undefined {
+  const found = findPath(wrapper, (each) => each.durable === true && !each.isDependencyTreeStatic())?.at(-1);
+  return found && String(found.name);
+}
+
+function findPath(
+  wrapper: InstanceWrapper,
+  isWanted: (wrapper: InstanceWrapper) => boolean,
+  seen = new Set<InstanceWrapper>(),
+): InstanceWrapper[] | undefined {
+  if (isWanted(wrapper)) return [wrapper];
   seen.add(wrapper);
   const properties = wrapper.getPropertiesMetadata()?.map((property) => property.wrapper);
   for (const next of [wrapper.getCtorMetadata(), properties, wrapper.getEnhancersMetadata()].flat()) {
-    const path = next && !seen.has(next) && findScopedPath(next, seen);
+    const path = next && !seen.has(next) && findPath(next, isWanted, seen);
     if (path) return [wrapper, ...path];
   }
   return undefined;

@@ -21,6 +21,7 @@ import { RateQueue } from './rate-queue.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { OWN_EVENTS } from '../tokens.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
+import { MissedTurns } from './missed-turns.js';
 
 /** The answer of `tryTake()`. */
 export interface RateLimitResult {
@@ -57,6 +58,7 @@ const CALLS_MAX = REGISTER_DEFAULTS.callsMax / 2;
 export class ClusterRateLimiter {
   private readonly calls = new TransientMap<number, RateCall>();
   private readonly queues = new TransientMap<string, RateQueue>();
+  private readonly missed = new MissedTurns();
   private readonly counts = { allowed: 0, refused: 0, failed: 0 };
   private readonly waits = new Samples();
   private lastId = 0;
@@ -155,7 +157,8 @@ export class ClusterRateLimiter {
   private findQueue({ key, localRate }: RateRequest): RateQueue {
     const { queues, entries, decisions } = this;
     const name = `${localRate ? 'local' : 'shared'} ${key}`;
-    const queue = queues.get(name) ?? new RateQueue(entries, decisions.runtime, () => queues.delete(name));
+    const queue =
+      queues.get(name) ?? new RateQueue(entries, decisions.runtime, this.missed, () => queues.delete(name));
     queues.set(name, queue);
     return queue;
   }

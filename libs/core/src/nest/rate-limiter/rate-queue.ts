@@ -1,5 +1,6 @@
 /** The calls of this node for one key. The queue carries out one plan at a time, and gives each turn to a call when it is due. */
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { MissedTurns } from './missed-turns.js';
 import type { RateCall, Turn } from './rate-call.js';
 import { isUndecided, type RateEntries } from './rate-entries.js';
 import type { RateRequest } from './rate-options.js';
@@ -26,6 +27,7 @@ export class RateQueue {
   constructor(
     private readonly entries: RateEntries,
     private readonly runtime: Runtime,
+    private readonly missed: MissedTurns,
     private readonly onEmpty: () => void,
   ) {}
 
@@ -162,10 +164,14 @@ export class RateQueue {
       });
       this.turnTimers.add(cancel);
     } else if (call.isLate(turn, now) || this.entries.isPaused(call.request.key)) {
+      if (!this.entries.isPaused(call.request.key)) this.missed.noteMissed(call.request.key, now.mono);
       call.missTurn(answerMs, now.mono);
       this.wake();
-    } else if (this.calls.has(call)) call.answer(0);
-    else this.passOn(call.request.cost);
+    } else {
+      this.missed.noteMet();
+      if (this.calls.has(call)) call.answer(0);
+      else this.passOn(call.request.cost);
+    }
   }
 
   /** Under overload the oldest call is about to time out, so most turns go to another call than they were reserved for (Z7). */

@@ -17,7 +17,7 @@ type Handler = Pick<
 /** Empty unless it is late. */
 export function explainDelay(job: Job, handler: Handler | undefined, now: number): string {
   const { state, nodes, running } = job;
-  if (state === 'retrying' && running?.postponedAt !== undefined)
+  if (state === 'retrying' && running?.postponedAt !== undefined && running.postponedTo !== job.next)
     return `It has waited for the lock, permit or rate limit of its method for ${duration(now - running.postponedAt)}.`;
   const dueAt = job.next ?? (state === 'paused' || state === 'retrying' ? job.at : undefined);
   const isLate = (dueAt ?? Infinity) < now - LATE_MS || (state === 'blocked' && handler === undefined);

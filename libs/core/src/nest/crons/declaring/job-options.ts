@@ -232,7 +232,7 @@ const SCHEDULE_FIELDS = listNames<ClusterSchedule>({
 const CALL_OPTIONS = listNames<ScheduleCallOptions>({ if: true, transaction: true });
 const BACKOFF_MS = 1_000;
 const EVERY_MIN_MS = 1_000;
-const SPAN_MAX_MS = 10 * 366 * 86_400_000;
+export const SPAN_MAX_MS = 10 * 366 * 86_400_000;
 /** A `startAt` that is so recent was meant as now, and its tick still runs, in milliseconds. */
 const JUST_NOW_MS = 5_000;
 /** The former names must fit into one ephemeral entry. */
@@ -242,6 +242,8 @@ const NAME_BYTES_MAX = 256;
 /** A smaller `at` is seconds since 1970, or a delay. It would run at once. */
 const AT_MIN = 1e11;
 const AT_MAX = Date.UTC(9999, 11, 31);
+const INSTANT_RULE =
+  'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z';
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
 
 /** Whether the method runs schedules. Otherwise it is a job. */
@@ -337,6 +339,12 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
   if (isDelayed || !isUnset(at)) {
     if ((startAt ?? endAt) !== undefined) throw refuse('runs once, so it takes no startAt and no endAt');
     const timing = { expression: '', timeZone: 'UTC', schedule: null };
+    if (isDelayed && (numberOf(delay, 'milliseconds') ?? 0) < 0)
+      throw invalidOption(
+        `delay of ${whose}`,
+        delay,
+        'at least 0 ms; for a time that may have passed, use at',
+      );
     if (isDelayed) return { timing, at: Math.ceil(now) + readSpan(`delay of ${whose}`, delay, 0, 'at') };
     return { timing, at: instantOf(`at of ${whose}`, at) };
   }
@@ -482,14 +490,10 @@ function zoneOf(whose: string, { timeZone, utcOffset }: Partial<ClusterCronOptio
   return zoneOfOffset(minutes);
 }
 
-export function instantOf(name: string, at: ClusterSchedule['at']): number {
+export function instantOf(name: string, at: ClusterSchedule['at'], rule = INSTANT_RULE): number {
   const instant = typeof at === 'string' ? parsedTime(unquoted(at)) : Math.ceil(Number(at));
   if (instant >= AT_MIN && instant <= AT_MAX) return instant;
-  throw invalidOption(
-    name,
-    at,
-    'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z',
-  );
+  throw invalidOption(name, at, rule);
 }
 
 /** `Date.parse` alone reads a time without an offset by the zone of this host, and 30 February as a day in March. */

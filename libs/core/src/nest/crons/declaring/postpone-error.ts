@@ -1,6 +1,9 @@
 import { types } from 'node:util';
 import type { Duration } from '../../../ports/duration-options.js';
-import { instantOf, readSpan } from './job-options.js';
+import { isBareNumber, numberOf } from '../../../ports/typed-value.js';
+import { instantOf, readSpan, SPAN_MAX_MS } from './job-options.js';
+
+const withoutUnit = new WeakSet<PostponeError>();
 
 /** A job or a handler of schedules throws this error to run the same tick later. That uses no attempt, and is no failure. */
 export class PostponeError extends Error {
@@ -8,11 +11,22 @@ export class PostponeError extends Error {
   /** The time of the next run, or the milliseconds until then. */
   readonly until: Date | number;
 
-  /** Takes a duration such as `'60s'`, or a `Date`. Throws `CLUSTER_OPTIONS_INVALID` for anything else. */
+  /** Takes a duration such as `'60s'`, or a `Date`. A time that has passed lasts 100 ms. Throws `CLUSTER_OPTIONS_INVALID` for anything else. */
   constructor(until: Duration | Date) {
     super('the run is postponed');
+    const ms = numberOf(until, 'milliseconds') ?? 0;
+    // `resetAt - Date.now()` is negative if that time has just passed. Far below, it has mixed seconds with milliseconds.
+    const hasPassed = ms < 0 && ms >= -SPAN_MAX_MS;
     this.until = types.isDate(until)
-      ? new Date(instantOf('the time of a PostponeError', until))
-      : readSpan('the duration of a PostponeError', until, 0, 'a Date');
+      ? new Date(
+          instantOf('the time of a PostponeError', until, 'a valid Date, such as new Date(seconds * 1000)'),
+        )
+      : readSpan('the duration of a PostponeError', hasPassed ? 0 : until, 0, 'a Date');
+    if (isBareNumber(until)) withoutUnit.add(this);
   }
+}
+
+/** Whether the duration was a text such as `120`, which usually comes from a header with seconds. */
+export function lacksUnit(error: PostponeError): boolean {
+  return withoutUnit.has(error);
 }

@@ -16,7 +16,9 @@ export class OfferAnnouncer {
     private readonly method: JobSettings & Pick<JobOffer, 'label' | 'source'>,
     private readonly placement: Pick<JobPlacement, 'offer'>,
     private readonly health: MethodHealth | undefined,
-    private readonly findWaits: (now: number) => Pick<JobOffer, 'waitingSince' | 'waitsForKey' | 'awaitedMs'>,
+    private readonly findWaits: (
+      now: number,
+    ) => Pick<JobOffer, 'waitingSince' | 'waitsForKey' | 'hasRestingKey' | 'awaitedMs'>,
     private readonly findGivenUpAt: () => number | undefined,
   ) {}
 

@@ -7,6 +7,9 @@ import {
   waitingSinceOf,
   isClaimed,
   isReleased,
+  awaitsOnlyTick,
+  hasOwnDelay,
+  wasPostponed,
   type CronEnd,
   type CronPastRun,
   type CronRecord,
@@ -30,6 +33,7 @@ import {
   UnreadableRecord,
 } from '../storing/keys-and-encoding.js';
 import { isFailing } from '../storing/schedule-counts.js';
+import { findWaitStart } from '../running/refusals.js';
 
 /**
  * `failing`: three runs in a row have failed, or a tick was given up after its attempts. `blocked`: work waits, and no node runs it.
@@ -39,7 +43,8 @@ export type CronProblem = 'failing' | 'blocked' | 'delayed';
 
 /**
  * `scheduled`: it waits for its tick, or for a free slot. `retrying`: it waits for another attempt, or was postponed by its lock or rate
- * limit. `failed`: its last run has failed. `blocked`: no node runs it.
+ * limit. `failed`: its last run has failed. A recurring schedule then still has its next tick, and one for a single time has no run ahead.
+ * `blocked`: no node runs it.
  */
 export type CronState = 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
 
@@ -157,9 +162,11 @@ export class JobStatus {
         const isPaused = this.records.pauseOf(method)?.until === Infinity;
         const announced = counts.schedules > 0 ? this.findAnnouncedWait(method) : Infinity;
         const waitingSince = this.sinceDue(method, Math.min(earliest, announced));
-        // Schedules may be overdue because they wait for a slot.
+        // Schedules may be overdue because they wait for a slot, or because their key rests for its rate limit.
         const isStuck =
-          counts.running === 0 && (this.sinceDue(method, earliest) ?? Infinity) < now - OVERDUE_MS;
+          counts.running === 0 &&
+          !this.placement.offersOf(method).some(({ hasRestingKey }) => hasRestingKey) &&
+          (this.sinceDue(method, earliest) ?? Infinity) < now - OVERDUE_MS;
         const isBlocked = isStuck || (counts.schedules > 0 && nodes.length === 0 && !isPaused);
         const own = this.local.all.get(method);
         const runners =
@@ -302,7 +309,7 @@ export class JobStatus {
     // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
     const isSwitchedOff = isDisabled && (record === undefined || (record.disabledAt ?? -Infinity) >= upTo);
     const tick = own?.timing?.schedule?.next(Math.max(this.clock.now(), upTo)) ?? record?.nextAt ?? null;
-    return withState({
+    const status: CronStatus = {
       id: idOf(key),
       name: key === method ? idOf(key) : key.slice(method.length + 1),
       handler: key === method ? null : idOf(method),
@@ -323,7 +330,8 @@ export class JobStatus {
         isSwitchedOff && key === method ? null : this.problemOf(key, record, nodes.length > 0, waitingSince),
       succeededAt,
       missed,
-    });
+    };
+    return withState(status, record !== undefined && awaitsOnlyTick(record));
   }
 
   private problemOf(
@@ -346,7 +354,9 @@ export class JobStatus {
 
   private findRunWait(key: string, { run, isPaused }: CronRecord): number {
     if (run === null || isPaused) return Infinity;
-    return isReleased(run) ? (run.postponedAt ?? Infinity) : this.findAnnouncedWait(key);
+    if (!isReleased(run)) return this.findAnnouncedWait(key);
+    if (!wasPostponed(run)) return Infinity;
+    return hasOwnDelay(run) ? (run.postponedTo ?? Infinity) : findWaitStart(run);
   }
 
   /** Returns since when work for this time has been due, or null if it is not due yet. The pause of a handler is no wait. */
@@ -403,11 +413,15 @@ export class JobStatus {
   }
 }
 
-export function withState(status: CronStatus): ScheduleStatus {
-  return Object.assign(status, { state: findCronState(status) });
+export function withState(status: CronStatus, hasRunAhead = false): ScheduleStatus {
+  const state = findCronState(status);
+  return Object.assign(status, { state: state === 'failed' && hasRunAhead ? 'scheduled' : state });
 }
 
-export function findCronState({ problem, isDisabled, isPaused, running, failures }: CronStatus): CronState {
+/** The status of a mock may lack its state. */
+export function findCronState(status: CronStatus): CronState {
+  const { state, problem, isDisabled, isPaused, running, failures } = status;
+  if (state !== undefined) return state;
   if (problem === 'blocked') return 'blocked';
   if (isClaimed(running)) return 'running';
   if (isDisabled) return 'disabled';

@@ -114,6 +114,7 @@ export class CronJob {
       (now) => ({
         waitingSince: this.waiting.findEarliest(now),
         waitsForKey: now < this.waiting.keyedUntil || undefined,
+        hasRestingKey: (this.wasRunner && now < this.waiting.restingUntil) || undefined,
         awaitedMs: this.owners.awaitsBlocks
           ? this.owners.shareWaits(parts.placement.offersOf(method.key))
           : undefined,

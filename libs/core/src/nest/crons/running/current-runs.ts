@@ -5,6 +5,7 @@ import {
   definitionOfRun,
   describeAttempt,
   repeatsRun,
+  REST_MAX_MS,
   type CronRecord,
   type EndedRun,
   type JobInput,
@@ -24,7 +25,7 @@ import { inCleanContext } from '../../../ports/clean-context.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { TextLogger } from '../../text-logger.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
-import { PostponeError } from '../declaring/postpone-error.js';
+import { PostponeError, lacksUnit } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { MethodHealth } from '../placing/method-health.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
@@ -45,6 +46,8 @@ interface OwningJob {
   runGuarded(key: string, act: () => void): void;
 }
 
+type Trap = 'refusal' | 'data' | 'unit';
+
 const ABORT_TEXTS = {
   cancelled: 'was cancelled',
   takenOver: 'runs on another node now',
@@ -64,7 +67,8 @@ export class CurrentRuns {
   /** Monotonic time at which the event loop was last seen to run. */
   private awakeAt = 0;
   private readonly logger = new TextLogger('ClusterCrons');
-  private hasCaughtRefusal = false;
+  /** The traps of which this method has warned. */
+  private readonly warned = new Set<Trap>();
 
   constructor(
     private readonly method: JobMethod,
@@ -105,7 +109,7 @@ export class CurrentRuns {
     this.parts.quarantine?.loop.beginRun();
     const ended = inCleanContext(() => this.work(run, effect));
     this.all.set(key, { run, ended });
-    const outcome = this.readPostponement(await ended);
+    const outcome = this.readPostponement(await ended, run);
     this.parts.quarantine?.loop.endRun();
     const call = run.measureCall();
     const refusal = outcome.refusal
@@ -168,19 +172,24 @@ export class CurrentRuns {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
     this.job.waiting.noteWait(key, findWaitStart(claim), clock.now() + delayMs);
-    if (run.hasReturned && !this.hasCaughtRefusal)
+    if (run.hasReturned && this.isFirstWarning('refusal'))
       this.logger.warn(
         `a decorator of ${this.method.label} has caught the refusal of its lock or rate limit, and the run is repeated all the same. If that decorator does the work in another way, set waitMs on @WithLock() or @WithRateLimit()`,
       );
-    this.hasCaughtRefusal ||= run.hasReturned;
     const at = clock.now();
     if (refusal.gate.hasOwnKey) this.job.waiting.noteKeyedWait(at + delayMs);
-    if (gated?.sharesLimit) this.job.turns?.restKeyOf(key, delayMs, runtime.mono());
+    if (gated?.sharesLimit && delayMs > 0) {
+      this.job.turns?.restKeyOf(key, delayMs, runtime.mono());
+      this.job.waiting.noteRest(at + Math.min(delayMs, REST_MAX_MS));
+    }
     await run.rest(restMs);
     return { at, delayMs };
   }
 
-  private readPostponement(outcome: RunOutcome): RunOutcome & { readonly wish?: RunEnd['refusal'] } {
+  private readPostponement(
+    outcome: RunOutcome,
+    run: JobRun,
+  ): RunOutcome & { readonly wish?: RunEnd['refusal'] } {
     const { error } = outcome;
     if (!(error instanceof PostponeError)) return outcome;
     if (this.method.rules.guarantee === 'atMostOnce') {
@@ -190,9 +199,21 @@ export class CurrentRuns {
         error: new ClusterError('CLUSTER_HANDLER_INVALID', message, { cause: error }),
       };
     }
+    if (run.hasChangedData && this.isFirstWarning('data'))
+      this.logger.warn(
+        `${this.method.label} has replaced the data of its schedule and then thrown PostponeError, so its tick is repeated with the old data. To go on with the new data, schedule it with a delay, and return`,
+      );
+    if (lacksUnit(error) && this.isFirstWarning('unit'))
+      this.logger.warn(
+        `${this.method.label} has given PostponeError a text without a unit, which means milliseconds. Append the unit, such as s for the seconds of a Retry-After header`,
+      );
     const at = this.parts.clock.now();
     const ms = typeof error.until === 'number' ? error.until : error.until.getTime() - at;
     return { result: 'postponed', wish: { at, delayMs: Math.max(ms, POSTPONED_MIN_MS), isOwn: true } };
+  }
+
+  private isFirstWarning(trap: Trap): boolean {
+    return this.warned.size < this.warned.add(trap).size;
   }
 
   private warnOfAbort(

@@ -41,6 +41,8 @@ export class JobRun {
   lapse: Lapse | undefined;
   /** The method has returned, and not thrown. */
   hasReturned = false;
+  /** The method has scheduled its own name with other data, which a repetition of this tick does not get. */
+  hasChangedData = false;
   /** The method has read the signal of its tick. */
   hasGivenSignal = false;
   readonly claimedAt: number;

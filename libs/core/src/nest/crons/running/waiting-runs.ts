@@ -12,6 +12,8 @@ export class WaitingRuns {
   contendedUntil = -Infinity;
   /** Until this time, runs count as waiting for a lock or limit whose key depends on their schedule. */
   keyedUntil = -Infinity;
+  /** Until this time, a key counts as resting for its rate limit. */
+  restingUntil = -Infinity;
   private readonly waits = new Map<string, { readonly since: number; readonly until: number }>();
 
   /** The note ends soon after `dueAt`, because another node may begin the tick. */
@@ -23,6 +25,10 @@ export class WaitingRuns {
 
   noteKeyedWait(endsAt: number): void {
     this.keyedUntil = Math.max(this.keyedUntil, endsAt + WAITING_MS);
+  }
+
+  noteRest(endsAt: number): void {
+    this.restingUntil = Math.max(this.restingUntil, endsAt + WAITING_MS);
   }
 
   endWait(key: string): void {

@@ -1,0 +1,121 @@
+/** A wait that the application has asked for raises no alarm, and its traps are logged (C13). */
+import {
+  ClusterCron,
+  ClusterCrons,
+  ClusterLeadership,
+  ClusterLocks,
+  ClusterRateLimiter,
+  LeaderOnly,
+  OnClusterSchedule,
+  PostponeError,
+  WithLock,
+  WithRateLimit,
+} from '@nest-cluster/core';
+import { BacklogStage } from './backlog.fixture.js';
+
+let stage: BacklogStage;
+const logged = (text: string) => stage.lines.filter((line) => line.includes(text));
+const ownCrons = () => stage.leader.get(ClusterCrons);
+const tenantOf = ({ data }: { data: string }) => data;
+
+beforeEach(() => void (stage = new BacklogStage('the index')));
+afterEach(() => stage.cluster.close());
+
+it('a resting key blocks nothing, until no node runs the handler', async () => {
+  const limited = [
+    OnClusterSchedule('mail', { concurrencyKey: tenantOf, concurrencyPerKey: 2 }),
+    WithRateLimit(tenantOf, { limit: 10, intervalMs: 1_000 }),
+    LeaderOnly(),
+  ];
+  stage.nodes = ['shop@a', 'shop@b'];
+  await stage.startWith(...limited);
+  await stage.giveFollowers([]);
+  const other = stage.cluster.nodes.find((node) => node !== stage.leader)!;
+  await stage.cluster.finish(other.get(ClusterRateLimiter).pause('ada', 3_600_000));
+  await stage.add(40, { delay: 0, data: 'ada' });
+  await stage.cluster.advance(150_000);
+  expect(logged('CLUSTER_JOB_BLOCKED')).toEqual([]);
+  void stage.leader.get(ClusterLeadership).stepDown();
+  await stage.until(() => stage.leader === other && stage.warnings('CLUSTER_JOB_BLOCKED').length === 2);
+});
+
+it('a postponed job is not delayed until its time, and then is if its lock stays taken', async () => {
+  stage.nodes = ['shop@a'];
+  await stage.startWith(ClusterCron('0 0 1 1 *', { name: 'import' }), WithLock('api'));
+  stage.work = () => Promise.reject(new PostponeError('6m'));
+  await stage.call((crons) => crons.run('import'));
+  await stage.until(() => stage.ticks.length === 1);
+  await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  await stage.cluster.advance(350_000);
+  expect(stage.crons.list()).toMatchObject([{ state: 'retrying', waitingSince: null, problem: null }]);
+  await stage.cluster.advance(280_000);
+  expect(logged('CLUSTER_JOB_DELAYED')).toEqual([]);
+  await stage.until(() => stage.warnings('CLUSTER_JOB_DELAYED')[0]?.includes('waiting for the lock'));
+});
+
+it.each([-200, '-5s'] as const)(
+  'a postponement by %s lasts as long as one for a past date',
+  async (until) => {
+    await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
+    stage.work = () => stage.ticks.length === 1 && Promise.reject(new PostponeError(until));
+    await stage.add(1);
+    await stage.until(() => stage.ticks.length === 2);
+    expect([stage.ticks[1]!.at - stage.ticks[0]!.at >= 100, stage.ticks[1]!.attempt]).toEqual([true, 1]);
+  },
+);
+
+it('a negative delay is refused with the advice to use at', async () => {
+  await stage.startWith(OnClusterSchedule('mail'));
+  await expect(stage.add(1, { delay: -50 })).rejects.toThrow('for a time that may have passed, use at');
+});
+
+it.each([
+  ['2000', 1],
+  ['2s', 0],
+  [2_000, 0],
+])('a postponement by %j is logged %d times', async (until, lines) => {
+  await stage.startWith(OnClusterSchedule('mail'));
+  stage.work = () => Promise.reject(new PostponeError(until as number));
+  await stage.add(2);
+  await stage.cluster.advance(5_000);
+  expect([stage.ticks.length, logged('a text without a unit').length]).toEqual([6, lines]);
+});
+
+it.each([
+  ['other data', 'new', 1],
+  ['the same data', 'old', 0],
+])('a run that schedules itself with %s and then postpones is logged', async (_what, data, lines) => {
+  await stage.startWith(OnClusterSchedule('mail'));
+  stage.work = async ({ name }) => {
+    await ownCrons().schedule('mail', { name, delay: '1h', data });
+    throw new PostponeError('2s');
+  };
+  await stage.add(1, { delay: 0, data: 'old' });
+  await stage.cluster.advance(5_000);
+  expect(stage.ticks.map((tick) => tick.data)).toEqual(['old', 'old', 'old']);
+  expect(logged('repeated with the old data')).toHaveLength(lines);
+});
+
+it('a run that has lost only its lock can cancel its schedule and make the next one', async () => {
+  await stage.startWith(OnClusterSchedule('mail'), WithLock('feed', { holdMaxMs: '3s' }));
+  stage.work = async ({ name }) => {
+    await new Promise<void>((wake) => stage.leader.cluster.runtime.after(5_000, wake));
+    await ownCrons().cancel('mail', name);
+    await ownCrons().schedule('mail', { name, delay: '1s' });
+  };
+  await stage.add(1);
+  await stage.until(() => stage.ticks.length === 3);
+  expect(logged('was not scheduled again')).toEqual([]);
+});
+
+it('one busy lock holds up no later tick for a backoff', async () => {
+  stage.nodes = ['shop@a'];
+  await stage.startWith(ClusterCron('* * * * *', { backoffMs: '10m', threshold: '30s' }), WithLock('api'));
+  await stage.cluster.advance(59_000 - (stage.cluster.now % 60_000));
+  const lock = await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  const before = stage.ticks.length;
+  await stage.cluster.advance(46_000);
+  await stage.cluster.finish(lock!.release());
+  await stage.cluster.advance(200_000);
+  expect(stage.ticks.length - before).toBe(5);
+});
