@@ -16,6 +16,7 @@ import { benchHistory } from './jobs/history.mjs';
 import { benchIdle } from './jobs/idle.mjs';
 import { benchOrders } from './jobs/orders.mjs';
 import { benchBulk, benchDelay, benchLone, benchRuns } from './jobs/queues.mjs';
+import { benchCancel } from './jobs/cancel.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchKeys, benchTenants } from './jobs/tenants.mjs';
 import { benchLimits } from './limits/main.mjs';
@@ -41,6 +42,7 @@ const BENCHES = {
   keys: benchKeys,
   orders: benchOrders,
   stored: benchStored,
+  cancel: benchCancel,
   distant: benchDistant,
   routes: benchRoutes,
   requests: benchRequests,
@@ -80,7 +82,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, requests, distant, application and calls;
+  --only <pattern>   only these rows of runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock

@@ -48,6 +48,15 @@ serve({
   addTimers: ({ count, dueAt, lanes = 64 }) =>
     callLoad((at) => scheduler.addTimer(timerOf(dueAt, at)), { count, lanes }),
   addBatches,
+  async fillCampaign(count) {
+    const since = performance.now();
+    await scheduler.fillCampaign(count);
+    return performance.now() - since;
+  },
+  async cancelCampaign() {
+    const since = performance.now();
+    return { cancelled: await scheduler.cancelCampaign(), cancelMs: performance.now() - since };
+  },
   addForTenant: async (tenant) =>
     void (await scheduler.addTimer({ name: tenant, dueAt: Date.now(), tenant })),
   /** Resolves with the most memory that the process has had, in megabytes. */

@@ -6,6 +6,7 @@ import { Receipts } from './printed/bull-after.js';
 import { Catalogue } from './printed/job-locked.js';
 import { Contacts } from './printed/limited-handler.js';
 import { Invitations, Mailer } from './printed/limited-service.js';
+import { Webhooks } from './printed/retried-webhooks.js';
 import { Audit } from './printed/run-ended.js';
 import { Reminders } from './printed/run-history.js';
 import { Exports } from './printed/tenant-turns.js';
@@ -41,6 +42,18 @@ it('a limited handler spreads its calls', async () => {
   await cluster.finish(crons.scheduleMany('sync-contact', schedules));
   await cluster.eventually('all contacts are sent', () => times.length === 4);
   expect(Math.max(...times) - Math.min(...times)).toBeGreaterThanOrEqual(300);
+});
+
+it('a webhook is retried after half a minute if its host is down, and not after an answer', async () => {
+  const times: number[] = [];
+  jest.spyOn(globalThis, 'fetch').mockImplementation(async () => {
+    if (times.push(cluster.now) === 1) throw new TypeError('fetch failed');
+    return new Response(null, { status: 410 });
+  });
+  const crons = await startNode(Webhooks);
+  await cluster.finish(crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }));
+  await cluster.advance(90_000);
+  expect(times.map((at) => Math.floor((at - times[0]!) / 10_000))).toEqual([0, 3]);
 });
 
 it('a tenant with a backlog takes two slots, and another tenant does not wait for it', async () => {

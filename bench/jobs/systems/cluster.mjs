@@ -52,6 +52,12 @@ export async function open({ hasTicks, isWorker, noteRun, concurrency = CONCURRE
     addBatch: (all, transaction) => crons.scheduleMany('timers', all.map(scheduleOf), { transaction }),
     // Earlier builds have only `list`.
     hasTimers: async () => (await (crons.listSchedules ?? crons.list).call(crons, { limit: 1 })).length > 0,
+    fillCampaign: (count) =>
+      crons.scheduleMany(
+        'campaign',
+        Array.from({ length: count }, (_, at) => ({ name: `mail-${at}`, delay: '1d' })),
+      ),
+    cancelCampaign: () => crons.cancelAll('campaign'),
     pause: () => crons.pauseHandler('timers'),
     resume: () => crons.resumeHandler('timers'),
     close: () => app.close(),

@@ -132,7 +132,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a retry has no delay': {
     file: RETRIES,
-    from: 'now + backoffOf(plan, countedAttempts(run))',
+    from: 'now + (delayMs ?? backoffOf(plan, countedAttempts(run)))',
     to: 'PLANTED ? now : $&',
     fault: 'a retry does not wait',
     seed: 13,

@@ -77,6 +77,7 @@ export {
   type RunQuery,
 } from './crons/history/cluster-run.js';
 export { ScheduleManyError } from './crons/declaring/schedule-list.js';
+export type { RetryFunction } from './crons/declaring/retry-option.js';
 export { PostponeError } from './crons/declaring/postpone-error.js';
 export { UnrecoverableError } from './crons/declaring/unrecoverable-error.js';
 export {

@@ -253,12 +253,14 @@ export interface RunEnd {
   readonly error: string | null;
   /** The stack of that error, without its message. */
   readonly stack?: string | undefined;
-  /** The error says that another attempt is useless. */
+  /** The error or the option `retry` says that no attempt is to follow. */
   readonly isFinal?: boolean | undefined;
   /** When a lock, a limit or the method itself (`isOwn`) refused the postponed run, and how long after its end it is due again. */
   readonly refusal?: { readonly at: number; readonly delayMs: number; readonly isOwn?: boolean } | undefined;
   /** The error says that a retry is useless for so many milliseconds. */
   readonly retryAfterMs?: number | undefined;
+  /** The delay that the option `retry` has chosen, in milliseconds. It replaces the backoff and `retryAfterMs`. */
+  readonly delayMs?: number | undefined;
   /** Set if a late lease, session or lock has aborted the run. */
   readonly lapse?: Lapse | undefined;
   /** When the run ended, in milliseconds since 1970. */

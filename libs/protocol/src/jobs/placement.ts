@@ -45,6 +45,8 @@ export interface JobOffer {
   readonly health?: RunnerHealth | undefined;
   /** With `succeeds`, the failing nodes whose ticks have then succeeded here. Unset without retries, and in releases before 0.6. */
   readonly rescued?: readonly string[] | undefined;
+  /** The option `retry` has given up the last failure on this node, so no other node can rescue its tick. */
+  readonly givesUp?: boolean | undefined;
   /** The minute in which this node last gave up a tick of the handler. Other nodes report it, because a worker may have no metrics. */
   readonly givenUpAt?: number | undefined;
   /** Since when a claimed tick has waited on this node: for the lock, permit or rate limit of its method, or to run alone. */

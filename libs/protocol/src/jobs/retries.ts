@@ -1,5 +1,5 @@
 /** Whether a tick gets another attempt, when that is due, and whether it must run alone (C15, C16). */
-import type { CronRecord, CronRun, JobDecision, JobPlan, Lapse, RunEnd, RunResult } from './cron-record.js';
+import type { CronRecord, CronRun, JobDecision, JobPlan, Lapse, RunEnd } from './cron-record.js';
 import { ATTEMPTS, isTooLate, ON_TIME_MS, restartLateness } from './lateness.js';
 import { hasBegun, hasDelay, isRecurring, isWithdrawn, wasPostponed } from './states.js';
 
@@ -23,10 +23,10 @@ export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run
 }
 
 /** Whether the current run of the record gets another attempt if it throws at this time. */
-export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): boolean {
+export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number, delayMs?: number): boolean {
   const { run, isCancelled } = record;
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
-  const next = withBackoff(plan, run, now);
+  const next = withBackoff(plan, run, now, delayMs);
   return hasRetry(plan, run) && !isTooLate(plan, next, next.retryAt);
 }
 
@@ -34,12 +34,11 @@ export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number): 
 export function repeatsRun(
   plan: JobPlan,
   record: CronRecord,
-  result: RunResult,
+  { result, lapse, delayMs }: Pick<RunEnd, 'result' | 'lapse' | 'delayMs'>,
   now: number,
-  lapse?: Lapse,
 ): boolean {
   const { run, isCancelled } = record;
-  if (result === 'failed') return repeatsFailure(plan, record, now);
+  if (result === 'failed') return repeatsFailure(plan, record, now, delayMs);
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
   const left = result === 'moved' ? withMove(run, now, lapse) : run;
   return !isLastAttempt(plan, left) && !isTooLate(plan, left, now);
@@ -47,7 +46,8 @@ export function repeatsRun(
 
 /** The run after an attempt that threw. The time that its error names applies if it is later than the backoff, and costs no tick. */
 export function planRetry(plan: JobPlan, record: CronRecord, run: CronRun, end: RunEnd): CronRun {
-  const retry = withBackoff(plan, run, end.endedAt);
+  const retry = withBackoff(plan, run, end.endedAt, end.delayMs);
+  if (end.delayMs !== undefined) return retry;
   const retryAt = end.endedAt + Math.min(end.retryAfterMs ?? 0, BACKOFF_MAX_MS);
   const waitsLonger =
     retryAt > retry.retryAt &&
@@ -113,8 +113,13 @@ export function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDeci
 }
 
 /** The run after an attempt that threw at this time. */
-function withBackoff(plan: JobPlan, run: CronRun, now: number): CronRun & { readonly retryAt: number } {
-  const retryAt = now + backoffOf(plan, countedAttempts(run));
+function withBackoff(
+  plan: JobPlan,
+  run: CronRun,
+  now: number,
+  delayMs?: number,
+): CronRun & { readonly retryAt: number } {
+  const retryAt = now + (delayMs ?? backoffOf(plan, countedAttempts(run)));
   return { ...(countedAttempts(run) > 1 ? run : restartLateness(plan, run, retryAt)), retryAt };
 }
 

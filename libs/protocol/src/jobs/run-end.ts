@@ -35,7 +35,7 @@ function finishTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPla
 /** The run is `backingOff`. If no attempt follows, the record waits for its next tick, or is `failed` if it has none. */
 function retryOrGiveUp(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
   const noted = withPastRun(record, run, 'failed', end);
-  if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt))
+  if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt, end.delayMs))
     return withResult(noted, run, 'failed', end);
   return { ...noted, run: planRetry(plan, record, releaseRun(run, end), end) };
 }

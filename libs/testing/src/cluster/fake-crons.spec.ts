@@ -34,3 +34,12 @@ it('takes larger data with scheduleDataBytesMax', async () => {
   );
   expect(() => fakeCrons({ scheduleDataBytesMax: 2 ** 20 })).toThrow('from 16384 to 262144');
 });
+
+it('empties a handler, and keeps its pause', async () => {
+  const crons = fakeCrons();
+  for (const handler of ['mail', 'sms']) await crons.schedule(handler, { name: 'a', delay: 0 });
+  await crons.pauseHandler('mail');
+  expect([await crons.cancelAll('mail'), await crons.cancelAll('mail')]).toEqual([1, 0]);
+  await crons.schedule('mail', { name: 'b', delay: 0 });
+  expect(crons.schedules).toMatchObject([{ id: 'mail/b', isPaused: true }, { id: 'sms/a' }]);
+});

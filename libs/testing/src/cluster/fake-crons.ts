@@ -160,6 +160,13 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     return this.#made.delete(`${handler}/${name}`) ? 'cancelled' : 'absent';
   }
 
+  async cancelAll(handler: string): Promise<number> {
+    checkHandler(handler);
+    const own = [...this.#made.values()].filter((made) => made.handler === handler);
+    for (const { name } of own) await this.cancel(handler, name);
+    return own.length;
+  }
+
   async run(name: string, schedule?: string): Promise<void> {
     this.requested.push(this.#findId(name, schedule));
   }

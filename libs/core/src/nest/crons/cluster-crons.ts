@@ -17,12 +17,14 @@ import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { LoopBudget } from '../loop-budget.js';
 import { CallWriter } from './call-writer.js';
+import { HandlerSweep } from './handler-sweep.js';
 import { JobControls, recordKeyOf } from './job-controls.js';
 import { ScheduleMaker } from './schedule-maker.js';
 import { BulkCalls } from './bulk-calls.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
   type ScheduleTransactionOptions,
+  checkHandler,
   checkNames,
   whole,
   type ClusterSchedule,
@@ -102,9 +104,9 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(LeaderCrons) private readonly leaderCrons: LeaderCrons,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(LocalNode) node: LocalNode,
-    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RunSearch) private readonly history: RunSearch,
-    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RunEraser) private readonly eraser: RunEraser,
   ) {
     this.budget = new LoopBudget(runtime);
@@ -253,6 +255,20 @@ export class ClusterCrons<Schedules = unknown> {
     options?: ScheduleTransactionOptions,
   ): Promise<CancelResult> {
     return this.budget.run(() => this.controls.cancel(name, schedule, options));
+  }
+
+  /**
+   * Deletes all schedules of a handler, and resolves with their number. Those that run or that a transaction holds stay, and so may those
+   * that are made or changed during the call. After an error, some may be deleted, and the call is safe to repeat.
+   */
+  cancelAll(handler: HandlerOf<Schedules>): Promise<number> {
+    return this.budget.run(async () => {
+      checkHandler(handler);
+      const key = handlerKeyOf(handler);
+      await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
+      const { records, clock, runtime, options } = this;
+      return new HandlerSweep(handler, records, clock, runtime, options.store.writesMax).cancelAll();
+    });
   }
 
   /**

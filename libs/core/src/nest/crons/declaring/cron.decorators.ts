@@ -85,7 +85,7 @@ export function OnClusterSchedule<Instance>(
   handler: string,
   options?: ClusterScheduleOptions | ((instance: Instance) => ClusterScheduleOptions),
 ): MethodDecorator;
-/** Runs the schedules of this handler, with a `concurrencyKey` whose parameter is annotated as `{ data: Data }`. */
+/** Runs the schedules of this handler, with a `concurrencyKey` or `retry` whose parameter is annotated as `{ data: Data }`. */
 export function OnClusterSchedule<Instance>(
   handler: string,
   // oxlint-disable-next-line typescript/unified-signatures -- A union would leave a parameter without an annotation untyped.

@@ -21,6 +21,7 @@ import {
 import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
+import { readRetry, type RetryFunction } from './retry-option.js';
 
 /** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */
 export interface ClusterRunOptions {
@@ -37,7 +38,7 @@ export interface ClusterRunOptions {
   readonly guarantee?: CronGuarantee;
   /**
    * One tick runs at most this many times. A run uses up an attempt if it throws, times out or loses its node, but not if its node
-   * shuts down. Default 5. `@ClusterCron()` repeats a run that throws only if you set `attempts` or `backoffMs`.
+   * shuts down. Default 5. `@ClusterCron()` repeats a run that throws only if you set `attempts`, `backoffMs` or `retry`.
    */
   readonly attempts?: number;
   /** Delay after the first run that throws, in milliseconds. It doubles with each further one, up to an hour. Default 1 s. */
@@ -69,6 +70,8 @@ export interface ClusterCronOptions extends ClusterRunOptions {
    * 150 ms, so on an engine no tick waits for an election.
    */
   readonly runOn?: 'leader' | 'any';
+  /** What follows a throw or a timeout. True retries with the backoff, false gives the tick up, and a function decides. Default: see `attempts`. */
+  readonly retry?: boolean | RetryFunction;
   /** Time zone of the expression, such as `Europe/Warsaw`. Default `UTC`. */
   readonly timeZone?: string;
   /** Instead of `timeZone`: minutes ahead of UTC. Default: `timeZone` applies. */
@@ -93,6 +96,8 @@ export interface ClusterCronOptions extends ClusterRunOptions {
 export interface ClusterScheduleOptions<Data = unknown> extends ClusterRunOptions {
   /** `leader` (default): one node runs all schedules of the handler. `any`: each node that has the handler runs some of them. */
   readonly runOn?: 'leader' | 'any';
+  /** What follows a throw or a timeout. False gives the tick up, and a function decides. A crash still repeats it. Default true. */
+  readonly retry?: boolean | RetryFunction<Data>;
   /** A node runs at most this many schedules of the handler at the same time. It may be up to 1,000. Default 10. */
   readonly concurrency?: number;
   /**
@@ -174,6 +179,7 @@ export interface JobSettings {
   readonly concurrency: number;
   readonly concurrencyKey?: ClusterScheduleOptions['concurrencyKey'] | undefined;
   readonly concurrencyPerKey?: number | undefined;
+  readonly retry?: boolean | RetryFunction | undefined;
   readonly timeoutMs: number;
   readonly initialDelayMs: number;
   /** Undefined: the option of the module applies. */
@@ -209,6 +215,7 @@ const CRON_OPTIONS = listNames<Omit<ClusterCronOptions, (typeof ALWAYS_TRUE)[num
   initialDelay: true,
   formerNames: true,
   runOn: true,
+  retry: true,
 });
 const HANDLER_OPTIONS = listNames<ClusterScheduleOptions>({
   ...RUN_OPTIONS,
@@ -217,6 +224,7 @@ const HANDLER_OPTIONS = listNames<ClusterScheduleOptions>({
   concurrencyPerKey: true,
   keepFailedMs: true,
   runOn: true,
+  retry: true,
 });
 const SCHEDULE_FIELDS = listNames<ClusterSchedule>({
   name: true,
@@ -456,9 +464,9 @@ export function checkHandler(handler: string): void {
 
 function runSettingsOf(
   whose: string,
-  options: ClusterRunOptions,
+  options: ClusterRunOptions & Pick<ClusterCronOptions, 'retry'>,
   backoffMs: number | undefined,
-): Pick<JobSettings, 'rules' | 'timeoutMs' | 'isDisabled' | 'keepRunsMs'> {
+): Pick<JobSettings, 'rules' | 'retry' | 'timeoutMs' | 'isDisabled' | 'keepRunsMs'> {
   const rules = {
     missed: choice(`missed of ${whose}`, options.missed ?? 'once', MISSED),
     guarantee: choice(`guarantee of ${whose}`, options.guarantee ?? 'atLeastOnce', GUARANTEES),
@@ -472,8 +480,11 @@ function runSettingsOf(
   if (isDisabled === undefined)
     throw invalidOption(`disabled of ${whose}`, options.disabled, 'true or false');
   noteShortHistory(`keepRunsMs of ${whose}`, options.keepRunsMs);
+  const retry = readRetry(whose, options.retry, rules.guarantee === 'atMostOnce');
+  if (retry) rules.backoffMs ??= BACKOFF_MS;
   return {
     rules,
+    retry,
     isDisabled,
     keepRunsMs: duration(`keepRunsMs of ${whose}`, options.keepRunsMs, 0),
     timeoutMs: duration(`timeoutMs of ${whose}`, options.timeoutMs, 1) ?? Infinity,

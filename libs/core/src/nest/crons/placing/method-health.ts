@@ -24,6 +24,8 @@ const ANNOUNCED_MS = 3_000;
 
 export class MethodHealth {
   current: RunnerHealth | undefined;
+  /** The option `retry` has given up the last failure. */
+  givesUp = false;
   private readonly streak: FailureStreak;
   /** The nodes whose failed ticks have succeeded here, each with the monotonic time of the last one. */
   private readonly rescued = new Map<string, number>();
@@ -51,7 +53,8 @@ export class MethodHealth {
     if (this.current !== undefined) this.update();
   }
 
-  noteFailure(key: string, run: CronRun, workedMs: number): void {
+  noteFailure(key: string, run: CronRun, workedMs: number, givesUp: boolean): void {
+    this.givesUp = givesUp;
     this.keepsReserve ||=
       this.current === 'failsAlone' && isLastAttempt(this.plan, { ...run, attempt: run.attempt + 1 });
     this.streak.noteFailure(`${key} ${run.scheduledAt}`, workedMs, this.mono());

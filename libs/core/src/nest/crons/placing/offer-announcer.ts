@@ -29,6 +29,7 @@ export class OfferAnnouncer {
     this.health?.update();
     const all = {
       health: this.health?.current,
+      givesUp: this.health?.current === 'failsAlone' && this.health.givesUp,
       rescued: this.health?.listRescued(),
       givenUpAt: isHandler(this.method) ? Math.floor((this.findGivenUpAt() ?? 0) / MINUTE_MS) * MINUTE_MS : 0,
       ...this.findWaits(wall),

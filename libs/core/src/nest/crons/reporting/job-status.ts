@@ -14,6 +14,7 @@ import {
   type CronPastRun,
   type CronRecord,
   type CronRun,
+  type NodeOffer,
 } from '@nest-cluster/protocol';
 import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
@@ -265,12 +266,14 @@ export class JobStatus {
   /** The names of the nodes on which the runs of a method keep failing, although they succeed on others. */
   listBrokenNodes(method: string): string[] {
     const offers = this.placement.offersOf(method);
-    const isOutdone = (name: string): boolean =>
-      offers.some(({ health, rescued }) => health === 'succeeds' && (rescued?.includes(name) ?? true));
-    const names = offers.flatMap(({ health, node }): string[] =>
-      health === 'failsAlone' ? [node.name] : [],
-    );
-    return names.filter(isOutdone).sort();
+    const isOutdone = ({ node, givesUp }: NodeOffer): boolean =>
+      offers.some(
+        ({ health, rescued }) => health === 'succeeds' && (givesUp || (rescued?.includes(node.name) ?? true)),
+      );
+    return offers
+      .filter((offer) => offer.health === 'failsAlone' && isOutdone(offer))
+      .map(({ node }) => node.name)
+      .sort();
   }
 
   isOffered(method: string): boolean {

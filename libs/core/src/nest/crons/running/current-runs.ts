@@ -11,7 +11,6 @@ import {
   type JobInput,
   type JobPlan,
   type RunEnd,
-  type RunResult,
   type KeyTurns,
   type Lapse,
 } from '@nest-cluster/protocol';
@@ -33,6 +32,7 @@ import type { Effect, JobListener, JobMethod, JobParts } from './job-parts.js';
 import type { MethodCaller } from './method-caller.js';
 import type { WaitingRuns } from './waiting-runs.js';
 import { isHandler } from '../declaring/job-options.js';
+import { RetryChoice } from './retry-choice.js';
 
 interface OwningJob {
   readonly caller: MethodCaller;
@@ -67,6 +67,7 @@ export class CurrentRuns {
   /** Monotonic time at which the event loop was last seen to run. */
   private awakeAt = 0;
   private readonly logger = new TextLogger('ClusterCrons');
+  private readonly retryChoice: RetryChoice;
   /** The traps of which this method has warned. */
   private readonly warned = new Set<Trap>();
 
@@ -75,7 +76,9 @@ export class CurrentRuns {
     private readonly parts: JobParts,
     private readonly listener: JobListener,
     private readonly job: OwningJob,
-  ) {}
+  ) {
+    this.retryChoice = new RetryChoice(method);
+  }
 
   /** Resolves when the methods that run now have ended. */
   async awaitMethods(): Promise<void> {
@@ -124,11 +127,15 @@ export class CurrentRuns {
     if (result !== 'notStarted' && result !== 'postponed')
       this.counts[result === 'moved' ? 'interrupted' : result]++;
     if (!outcome.refusal) this.job.waiting.endWait(key);
-    const isFinal = isUnrecoverable(error);
     if (result === 'done') this.job.health?.noteSuccess(effect.record);
-    // The application has said that a final error lies in the work, and not in this node.
-    if (result === 'failed' && !isFinal) this.job.health?.noteFailure(key, effect.run, call?.durationMs ?? 0);
-    if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isFinal));
+    const choice =
+      result === 'failed' ? this.judgeFailure(effect, run, error, call?.durationMs ?? 0) : undefined;
+    const isFinal = choice === false;
+    const delayMs = isFinal ? undefined : choice;
+    if (result === 'failed')
+      this.job.runGuarded(key, () =>
+        this.reportFailure(effect, error, !isFinal && this.isRepeated(effect, { result, delayMs })),
+      );
     const lapse = result === 'moved' || result === 'interrupted' ? run.lapse : undefined;
     if (lapse?.type === 'block') this.parts.quarantine.holdBacklog(key);
     if (lapse || outcome.ignored || outcome.thrown)
@@ -141,6 +148,7 @@ export class CurrentRuns {
       refusal,
       lapse,
       retryAfterMs,
+      delayMs,
       ...summarizeError(error, result === 'failed'),
     };
     let attempt = describeAttempt({ run: effect.run, ...end });
@@ -148,12 +156,26 @@ export class CurrentRuns {
       this.job.runGuarded(key, () => {
         attempt &&= {
           ...attempt,
-          isGivenUp: (isFinal && result === 'failed') || !this.isRepeated(effect, result, lapse),
+          isGivenUp: isFinal || !this.isRepeated(effect, end),
         };
       });
     if (result === 'failed' && attempt?.isGivenUp) this.givenUpAt = this.parts.runtime.wall();
     this.job.stepRecord(key, { type: 'ended', ...end });
     this.reportEnd(key, attempt);
+  }
+
+  /** Returns the delay that the application has chosen, or false if it gives the tick up. */
+  private judgeFailure(
+    { name: key, run: claim }: Effect<'run'>,
+    run: JobRun,
+    error: unknown,
+    workedMs: number,
+  ): number | false | undefined {
+    // The application has said that this error lies in the work, and not in this node.
+    if (isUnrecoverable(error)) return false;
+    const choice = this.retryChoice.chooseDelay(error, run.tick);
+    this.job.health?.noteFailure(key, claim, workedMs, choice === false);
+    return choice;
   }
 
   private reportEnd(key: string, run: EndedRun | undefined): void {
@@ -234,24 +256,26 @@ export class CurrentRuns {
       this.logger.warn(
         `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS). A lock of the method also needs that ttlMs, and on an engine it outlasts no block of 10 s`,
       );
-    else if (result === 'done' && ignored && this.isRepeated(effect, ignored.result))
+    else if (result === 'done' && ignored && this.isRepeated(effect, ignored))
       this.logger.warn(
         `the job ${job} has returned after its signal was aborted (${messageOf(ignored.error)}), so its tick counts as done. If it stops early, it must throw to be repeated: call signal.throwIfAborted()`,
       );
   }
 
-  private isRepeated({ name: key, run, record }: Effect<'run'>, result: RunResult, lapse?: Lapse): boolean {
+  private isRepeated(
+    { name: key, run, record }: Effect<'run'>,
+    end: Pick<RunEnd, 'result' | 'lapse' | 'delayMs'>,
+  ): boolean {
     const known = this.parts.records.readable(key);
     // The copy of this node may be older than the claim.
     const current = known?.run?.startedAt === run.startedAt ? known : record;
     const plan = this.job.planOf(current, key);
-    return plan !== undefined && repeatsRun(plan, current, result, this.parts.clock.now(), lapse);
+    return plan !== undefined && repeatsRun(plan, current, end, this.parts.clock.now());
   }
 
-  private reportFailure(effect: Effect<'run'>, error: unknown, isFinal: boolean): void {
+  private reportFailure(effect: Effect<'run'>, error: unknown, isRepeated: boolean): void {
     const { name: key, run, record } = effect;
     const { runtime } = this.parts;
-    const isRepeated = !isFinal && this.isRepeated(effect, 'failed');
     const data = dataOf({ definition: definitionOfRun(record) });
     this.listener.threw(
       new CronFailedEvent(

@@ -8,6 +8,7 @@ import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
 import type { Gate, GateControl, GateWait } from '../../method-gate.js';
 import { PostponeError } from '../declaring/postpone-error.js';
+import type { ClusterTick } from '../declaring/tick-and-events.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
@@ -47,6 +48,8 @@ export class JobRun {
   hasGivenSignal = false;
   readonly claimedAt: number;
   traceId: string | null = null;
+  /** What the method has received. */
+  tick: ClusterTick | undefined;
   private calledAt: number | undefined;
   private readonly controller = new AbortController();
   private aborted: RunOutcome | undefined;

@@ -106,7 +106,7 @@ export class MethodCaller {
   }
 
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
-    const tick = createTick(this.method.key, key, record, run, work);
+    const tick = (work.run.tick = createTick(this.method.key, key, record, run, work));
     const { job, scheduledAt, isManual } = tick;
     watchGates(this.method.declaration, tick, (gate, wait) =>
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),

@@ -242,6 +242,23 @@ export class RecordCache {
     throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
   }
 
+  /** Deletes the record in this revision. If a transaction holds it, the answer is a conflict without a record. */
+  sweep(key: string, revision: number, record: CronRecord | undefined): ReturnType<RecordCache['write']> {
+    return this.write(
+      key,
+      null,
+      revision,
+      this.index.isActive ? 'sweep' : 'call',
+      record && this.history.describeDeletion(record),
+    );
+  }
+
+  /** Resolves when this node can list each schedule of the handler that was acknowledged before, on any node. */
+  async catchUp(method: string): Promise<void> {
+    // The changes of a mesh's leader arrive before its answer.
+    await (this.engine ? this.access.catchUp() : this.peekCurrent(pauseKeyOf(method)));
+  }
+
   /** Gives the record of a job another key. It stays where it is if it has a run, or if it changes meanwhile. */
   async rename(from: string, to: string): Promise<void> {
     // Read first: if another node completes the rename meanwhile, the write fails.

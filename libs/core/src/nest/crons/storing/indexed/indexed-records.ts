@@ -48,7 +48,7 @@ export class IndexedRecords implements RecordStore {
         return { type: 'done', register, history: outcome.hasStoredRuns ? 'stored' : undefined };
       }
       // A claim that waited would keep a slot. The schedule comes back into the window when it is free.
-      if (purpose === 'claim') return { type: 'conflict', register: undefined };
+      if (purpose === 'claim' || purpose === 'sweep') return { type: 'conflict', register: undefined };
       if (runtime.mono() + waitMs > deadline)
         throw new ClusterError(
           'CLUSTER_BUSY',

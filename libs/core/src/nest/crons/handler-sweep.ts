@@ -1,0 +1,102 @@
+/** One call of `cancelAll()`. It holds one page at a time, and deletes each record only in the revision that it has judged (Q17). */
+import { ClusterError, isClaimed, type CronRecord } from '@nest-cluster/protocol';
+import { yieldToLoop } from '../../ports/in-slices.js';
+import type { Runtime } from '../../ports/runtime.js';
+import type { ClusterClock } from '../coordination/cluster-clock.js';
+import { BATCH_MAX } from './storing/indexed/index-requests.js';
+import { decoded, handlerKeyOf, UnreadableRecord } from './storing/keys-and-encoding.js';
+import type { RecordCache } from './storing/record-cache.js';
+
+/** A record without its `record` cannot be read. */
+type Found = { readonly revision: number; readonly record?: CronRecord } | undefined;
+
+/** The clocks of the nodes may differ by so many milliseconds before an earlier schedule looks like a later one. */
+const SKEW_MS = 5_000;
+/** After passing so many later schedules, the call cannot expect to reach the end. */
+const PASSED_MAX = 1_000_000;
+/** Each conflict means that a call or a run has changed the schedule meanwhile. */
+const CONFLICTS_MAX = 100;
+
+export class HandlerSweep {
+  private cancelled = 0;
+  private passed = 0;
+  private readonly startedAt: number;
+
+  constructor(
+    private readonly handler: string,
+    private readonly records: RecordCache,
+    private readonly clock: ClusterClock,
+    private readonly runtime: Runtime,
+    private readonly writesMax: number,
+  ) {
+    this.startedAt = clock.now();
+  }
+
+  /** Resolves with the number of deleted schedules. */
+  async cancelAll(): Promise<number> {
+    // The other calls of this node must still be admitted.
+    const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
+    const batch = new Map<string, Found>();
+    for await (const [key, found] of this.listRecords()) {
+      if (!this.isLater(found?.record)) batch.set(key, found);
+      else if (++this.passed > PASSED_MAX)
+        throw this.explainBusy('others add schedules faster than it reads them');
+      if (batch.size === size) await this.deleteBatch(batch);
+    }
+    await this.deleteBatch(batch);
+    return this.cancelled;
+  }
+
+  private async *listRecords(): AsyncGenerator<readonly [key: string, found: Found]> {
+    const { records, handler } = this;
+    if (records.index.isActive)
+      for await (const [key, stored] of records.index.list(handler, false, '', Infinity))
+        yield [key, orRevision(() => decoded(stored))];
+    else {
+      // A switch to the index empties the copy, so the revisions are taken at once.
+      const keys = Array.from(records.keysOf(handlerKeyOf(handler)));
+      yield* keys.map((key) => [key, orRevision(() => records.peek(key))] as const);
+    }
+  }
+
+  /** Deleting is slower than adding, so the call would never end if it also deleted what is made meanwhile. */
+  private isLater(record: CronRecord | undefined): boolean {
+    const madeAt = (record?.definition?.at === null ? record.createdAt : record?.upTo) ?? 0;
+    return madeAt > this.startedAt + SKEW_MS && madeAt < this.clock.now() + SKEW_MS;
+  }
+
+  private async deleteBatch(batch: Map<string, Found>): Promise<void> {
+    const results = await Promise.allSettled(
+      Array.from(batch, ([key, found]) => this.deleteRecord(key, found)),
+    );
+    batch.clear();
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    await yieldToLoop(this.runtime);
+  }
+
+  private async deleteRecord(key: string, listed: Found): Promise<void> {
+    let found = listed;
+    for (let conflicts = 0; found !== undefined && !isClaimed(found.record?.run); conflicts++) {
+      if (conflicts === CONFLICTS_MAX) throw this.explainBusy('other calls keep changing a schedule');
+      const { type, register } = await this.records.sweep(key, found.revision, found.record);
+      if (type === 'done') return void this.cancelled++;
+      found = register;
+    }
+  }
+
+  private explainBusy(cause: string): ClusterError {
+    return new ClusterError(
+      'CLUSTER_BUSY',
+      `crons.cancelAll() has stopped after ${this.cancelled} schedules of ${this.handler}, because ${cause}; repeat it when they have stopped`,
+    );
+  }
+}
+
+function orRevision(read: () => Found): Found {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof UnreadableRecord) return { revision: error.revision };
+    throw error;
+  }
+}

@@ -1,0 +1,109 @@
+/** `cancelAll()` empties a handler, and leaves what runs (Q17). */
+import { ClusterCrons, OnClusterSchedule } from '@nest-cluster/core';
+import { MemoryTransaction } from '@nest-cluster/testing';
+import { aborted } from '../jobs/jobs.fixture.js';
+import { BacklogStage } from './backlog.fixture.js';
+
+let stage: BacklogStage;
+const names = async () =>
+  (await stage.call((crons) => crons.listSchedules({ limit: 10_000 }))).map(({ id }) => id);
+const followerCrons = () => stage.cluster.nodes.find((node) => node !== stage.leader)!.get(ClusterCrons);
+const cancelAll = () => stage.cluster.finish(followerCrons().cancelAll('mail'));
+const many = (count: number, prefix: string, delay: number | string = '1h') =>
+  Array.from({ length: count }, (_, at) => ({ name: prefix + String(at).padStart(4, '0'), delay }));
+
+type Sweep = (key: string, revision: number) => Promise<{ register?: { revision: number } }>;
+const findCache = () => Object.getPrototypeOf(Reflect.get(stage.crons, 'records')) as { sweep: Sweep };
+
+/** Each deletion waits for two seconds after its schedule was listed. The mutant repeats it after a conflict, whatever the record says. */
+function delaySweeps(isMutant = false): void {
+  const { sweep } = findCache();
+  jest.spyOn(findCache(), 'sweep').mockImplementation(async function (this: object, ...args) {
+    await new Promise<void>((wake) => stage.leader.cluster.runtime.after(2_000, wake));
+    const answer = await sweep.apply(this, args);
+    return isMutant && answer.register ? sweep.call(this, args[0], answer.register.revision) : answer;
+  });
+}
+
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await stage.cluster.close();
+});
+
+describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) => {
+  beforeEach(() => void (stage = new BacklogStage(setup)));
+
+  it('deletes schedules in each state but running, and keeps the pause and other handlers', async () => {
+    const retry = (_: unknown, { name }: { name: string }) => name === 'retrying0' && '1h';
+    await stage.startWith(OnClusterSchedule('mail', { retry, keepRunsMs: '1h' }));
+    stage.work = (tick) => (tick.name === 'running0' ? aborted(tick) : Promise.reject(new Error('down')));
+    for (const name of ['running', 'retrying', 'failed']) await stage.add(1, { delay: 0 }, name);
+    await stage.add(2, { every: '1h' }, 'recurring');
+    await stage.cluster.advance(2_000);
+    await stage.call((crons) => crons.pause('mail', 'recurring1'));
+    await stage.call((crons) => crons.pauseHandler('mail'));
+    for (const other of ['mail-', 'mail0'])
+      await stage.call((crons) => crons.scheduleMany(other, many(1, 'n')));
+    await stage.cluster.finish(stage.leader.get(ClusterCrons).scheduleMany('mail', many(600, 'n')));
+    expect([await cancelAll(), await cancelAll()]).toEqual([604, 0]);
+    await stage.cluster.advance(3_000);
+    expect(await names()).toEqual(['mail-/n0000', 'mail/running0', 'mail0/n0000']);
+    expect(stage.ticks.filter(({ signal }) => signal.aborted)).toEqual([]);
+    expect(stage.crons.handlers()[0]).toMatchObject({ name: 'mail', isPaused: true });
+    const { runs } = await stage.call((crons) => crons.listRuns({ result: 'cancelled', limit: 1 }));
+    expect(runs).toHaveLength(1);
+  });
+
+  it.each([
+    ['leaves the schedules that are claimed meanwhile', false, 15],
+    ['a mutant deletes them', true, 20],
+  ])('%s', async (_what, isMutant, count) => {
+    await stage.startWith(OnClusterSchedule('mail', { concurrency: 5 }));
+    stage.work = aborted;
+    await stage.add(20, { delay: 1_000 });
+    delaySweeps(isMutant);
+    expect([await cancelAll(), (await names()).length, stage.ticks.length]).toEqual([count, 20 - count, 5]);
+  });
+});
+
+describe('with the index', () => {
+  beforeEach(() => void (stage = new BacklogStage('the index')));
+
+  it.each([{}, { if: 'absent' as const }])(
+    'skips a schedule that a transaction holds with %j',
+    async (options) => {
+      await stage.startWith(OnClusterSchedule('mail'));
+      await stage.add(3, { delay: '1h' });
+      const transaction = new MemoryTransaction();
+      await stage.call((crons) =>
+        crons.schedule('mail', { name: 'n1', delay: '2h' }, { ...options, transaction }),
+      );
+      const since = stage.cluster.now;
+      expect([await cancelAll(), stage.cluster.now - since < 1_000]).toEqual([2, true]);
+      await transaction.commit();
+      expect(await names()).toEqual(['mail/n1']);
+    },
+  );
+
+  it('ends while others add faster than it deletes', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.call((crons) => crons.scheduleMany('mail', [...many(600, 'a'), ...many(10, 'z')]));
+    const { runtime } = stage.leader.cluster;
+    delaySweeps();
+    let round = 1_000;
+    const stop = runtime.every(1_000, () => void stage.crons.scheduleMany('mail', many(300, `m${round++}`)));
+    const cancelled = await cancelAll().finally(stop);
+    await stage.cluster.advance(1_000);
+    expect(cancelled).toBeGreaterThanOrEqual(610);
+    expect((await names()).filter((id) => !id.startsWith('mail/m'))).toEqual([]);
+  });
+
+  it('rejects in an outage, and a second call deletes the rest', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.call((crons) => crons.scheduleMany('mail', many(1_000, 'n')));
+    jest.spyOn(findCache(), 'sweep').mockRejectedValueOnce(new Error('away'));
+    await expect(cancelAll()).rejects.toThrow('away');
+    const left = (await names()).length;
+    expect([left < 1_000, await cancelAll(), await names()]).toEqual([true, left, []]);
+  });
+});
