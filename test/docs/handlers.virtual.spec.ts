@@ -51,7 +51,9 @@ it('a webhook is retried after half a minute if its host is down, and not after 
     return new Response(null, { status: 410 });
   });
   const crons = await startNode(Webhooks);
-  await cluster.finish(crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }));
+  await cluster.finish(
+    crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }),
+  );
   await cluster.advance(90_000);
   expect(times.map((at) => Math.floor((at - times[0]!) / 10_000))).toEqual([0, 3]);
 });

@@ -35,7 +35,7 @@ it('a resting key blocks nothing, until no node runs the handler', async () => {
   await stage.add(40, { delay: 0, data: 'ada' });
   await stage.cluster.advance(150_000);
   expect(logged('CLUSTER_JOB_BLOCKED')).toEqual([]);
-  void stage.leader.get(ClusterLeadership).stepDown();
+  stage.leader.get(ClusterLeadership).stepDown();
   await stage.until(() => stage.leader === other && stage.warnings('CLUSTER_JOB_BLOCKED').length === 2);
 });
 

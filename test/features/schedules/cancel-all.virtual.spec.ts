@@ -80,7 +80,7 @@ describe('with the index', () => {
       );
       const since = stage.cluster.now;
       expect([await cancelAll(), stage.cluster.now - since < 1_000]).toEqual([2, true]);
-      await transaction.commit();
+      transaction.commit();
       expect(await names()).toEqual(['mail/n1']);
     },
   );

@@ -76,6 +76,7 @@ function seriesOf({ plan }: CronRecord): string {
   return plan.replace(/ (from|until) \S+/g, '');
 }
 
+/** Whether this time is one of the instants. */
 export function hasTick(instants: Instants | null, at: number): boolean {
   return instants?.next(at - 1) === at;
 }

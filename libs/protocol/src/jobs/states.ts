@@ -41,6 +41,7 @@ export type RunState =
   /** An attempt was aborted, and its node has recorded that. */
   | 'interrupted';
 
+/** `pause` is the last one of the record's handler. */
 export function recordStateOf(record: CronRecord, pause?: HandlerPause): RecordState {
   const { run, askedAt } = record;
   if (run !== null)
@@ -50,6 +51,7 @@ export function recordStateOf(record: CronRecord, pause?: HandlerPause): RecordS
   return { type: givenUpAt(record) === undefined ? 'scheduled' : 'failed' };
 }
 
+/** Only a `claimed` run belongs to a `running` record. The others belong to one that is `retrying`. */
 export function runStateOf(run: CronRun): RunState {
   if (!isReleased(run)) return 'claimed';
   if (wasPostponed(run)) return 'postponed';
