@@ -70,4 +70,10 @@ export const DIFFERENCES: readonly Difference[] = [
     tests: [/job-rules.virtual: .*all runs of a crashed node are repeated together/],
     internal: 'Its mutant replaces a method of the quarantine, which has another name now.',
   },
+  {
+    releases: ['0.5.0', '0.6.0'],
+    tests: [/schedule-transactions.virtual: .*fail if no call stands back/],
+    internal:
+      'Its mutant finds the head starts of the runner by a private field, which has another name now.',
+  },
 ];
