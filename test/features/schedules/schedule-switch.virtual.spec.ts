@@ -147,7 +147,7 @@ describe('the switch to indexed schedules', () => {
 
   it.each([
     ['trusts a missing entry', 'isBeforeSwitch', true],
-    ['leaves the entries where they are', 'moveEntry', undefined],
+    ['leaves the entries where they are', 'migrateEntry', undefined],
   ])('fails if a node %s', async (_, method, result) => {
     const mutate = (methods: Methods): void => void jest.spyOn(methods, method).mockResolvedValue(result);
     expect(await runSwitch(undefined, mutate)).not.toEqual([]);
