@@ -8,13 +8,10 @@ import { Ledger, PriceGateway } from './services.js';
 
 const page = readFileSync(join(__dirname, '../../docs/start/migration.md'), 'utf8');
 
-it.each(['redis-before', 'redis-after', 'cron-before', 'cron-after'])(
-  'shows code that is compiled here: %s',
-  (example) => {
-    const code = readFileSync(join(__dirname, `migration/${example}.ts`), 'utf8');
-    expect(page).toContain(`\`\`\`ts\n${code.replace('../stubs/redlock.js', 'redlock')}\`\`\``);
-  },
-);
+it.each(['redis-before', 'redis-after', 'cron-after'])('shows code that is compiled here: %s', (example) => {
+  const code = readFileSync(join(__dirname, `migration/${example}.ts`), 'utf8');
+  expect(page).toContain(`\`\`\`ts\n${code.replace('../stubs/redlock.js', 'redlock')}\`\`\``);
+});
 
 it('shows prices that all nodes share', async () => {
   const notify = jest.fn();

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCron } from '@nest-cluster/core';
-import { Bank } from '../services.js';
+import { Bank } from './services.js';
 
 @Injectable()
 export class ExchangeRates {

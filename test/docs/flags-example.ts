@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { OnStoreDeleted, OnStoreWritten, StoreDeletedEvent, StoreWrittenEvent } from '@nest-cluster/core';
-import { AuditLog } from '../services.js';
+import { AuditLog } from './services.js';
 
 @Injectable()
 export class FlagChanges {
