@@ -126,7 +126,7 @@ export class Decisions {
     throw new ClusterError(
       'CLUSTER_NOT_STARTED',
       this.node.state === 'new'
-        ? 'this node is not in the cluster yet, because it joins after onModuleInit; use locks and conditional writes in onApplicationBootstrap or later'
+        ? 'this node is not in the cluster yet, because it joins after onModuleInit; use schedules, locks and conditional writes in onApplicationBootstrap or later'
         : 'this node is not in the cluster, because it has left or its application has stopped',
     );
   }

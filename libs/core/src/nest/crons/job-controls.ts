@@ -11,6 +11,7 @@ import { checkKey } from '../../planes/index.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { noteUnknown } from '../options/call-options.js';
 import type { CallWriter } from './call-writer.js';
+import { SCHEDULE_HINTS } from './declaring/bull-hints.js';
 import {
   checkHandler,
   checkNames,
@@ -41,7 +42,7 @@ export class JobControls {
 
   async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
     const transaction = readTransaction('crons.cancel()', options);
-    noteUnknown('crons.cancel()', options, ['transaction']);
+    noteUnknown('crons.cancel()', options, ['transaction'], SCHEDULE_HINTS);
     if (transaction && schedule === undefined)
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',

@@ -15,21 +15,27 @@ const logged = new Set<string>();
 /** The compiler demands each option of the type here, and no other. */
 export type Names<Options> = Readonly<Record<keyof Options, true>>;
 
+/** What to do instead, by the name of an option that another library has. */
+export type Hints = ReadonlyMap<string, string>;
+
 export function listNames<Options>(names: Names<Options>): readonly string[] {
   return Object.keys(names);
 }
 
 /** Logs each unknown option of a call once. It is no error: programs pass objects with further fields. */
-export function noteUnknown(call: string, options: unknown, known: readonly string[]): void {
+export function noteUnknown(call: string, options: unknown, known: readonly string[], hints?: Hints): void {
   if (options === undefined || options === null) return;
   if (!isRecord(options)) {
     if (isNew(call))
       logger.warn(`the options of ${call} have no effect: pass an object with ${known.join(', ')}`);
     return;
   }
-  for (const name in options)
-    if (!known.includes(name) && options[name] !== undefined && isNew(`${call} ${name}`))
-      logger.warn(`${name} has no effect: it is not an option of ${call}${didYouMean(name, known)}`);
+  for (const name in options) {
+    if (known.includes(name) || options[name] === undefined || !isNew(`${call} ${name}`)) continue;
+    const hint = hints?.get(name);
+    const advice = hint === undefined ? didYouMean(name, known) : `; ${hint}`;
+    logger.warn(`${name} has no effect: it is not an option of ${call}${advice}`);
+  }
 }
 
 /** The text `'false'` is false. What is neither true nor false is logged once, and counts as JavaScript takes it. */

@@ -4,7 +4,7 @@ import { checkKey } from '../../planes/index.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
-import { checkedMs, invalidOption, noteUnknown } from '../options/call-options.js';
+import { checkedMs, invalidOption, noteUnknown, type Hints } from '../options/call-options.js';
 import type { Rate } from './rate-state.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
@@ -36,6 +36,13 @@ export interface RateRequest {
 }
 
 export const RATE_OPTIONS = ['limit', 'intervalMs', 'burst', 'cost', 'waitMs', 'localLimit', 'signal'];
+/** For the options of Bull's `limiter`. */
+const BULL_HINTS: Hints = new Map([
+  ['max', 'set limit, and burst to let calls begin together'],
+  ['duration', 'set intervalMs'],
+  ['groupKey', 'pass a function as the key'],
+  ['bounceBack', 'leave it out, because a call waits for its turn'],
+]);
 const WAIT_MS = 30_000;
 const YEAR_MS = 366 * 24 * 3_600_000;
 
@@ -43,7 +50,7 @@ export function rateRequestOf(key: string, options: WithDurations<RateLimitOptio
   checkRateKey(key);
   if (!isRecord(options as unknown))
     throw invalidOption('the rate', options, 'an object such as { limit: 10, intervalMs: 1_000 }');
-  noteUnknown('a rate limit', options, RATE_OPTIONS);
+  noteUnknown('a rate limit', options, RATE_OPTIONS, BULL_HINTS);
   const { limit, localLimit, waitMs = WAIT_MS, signal } = options;
   const intervalMs = checkedMs('intervalMs', options.intervalMs, 1, YEAR_MS);
   const burst = checkedAmount('burst', options.burst ?? 1);

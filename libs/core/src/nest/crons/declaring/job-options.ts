@@ -22,6 +22,7 @@ import { scheduleOf, zoneOfOffset } from '../timing/cron-expression.js';
 import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
 import { readRetry, type RetryFunction } from './retry-option.js';
+import { HANDLER_HINTS, JOB_HINTS, SCHEDULE_HINTS } from './bull-hints.js';
 
 /** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */
 export interface ClusterRunOptions {
@@ -268,7 +269,7 @@ export function jobSettingsOf(
   checkKey(name, STORE_DEFAULTS.keyBytesMax);
   const whose = `the job ${name}`;
   const holding = ALWAYS_TRUE.filter((option) => flagOf(Reflect.get(options, option)) !== false);
-  noteUnknown(whose, options, [...CRON_OPTIONS, ...holding]);
+  noteUnknown(whose, options, [...CRON_OPTIONS, ...holding], JOB_HINTS);
   if (expression instanceof Date)
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
@@ -298,7 +299,7 @@ export function jobSettingsOf(
 export function handlerSettingsOf(handler: string, options: ClusterScheduleOptions): JobSettings {
   checkHandler(handler);
   const whose = `the handler ${handler}`;
-  noteUnknown(whose, options, HANDLER_OPTIONS);
+  noteUnknown(whose, options, HANDLER_OPTIONS, HANDLER_HINTS);
   const concurrencyKey = options.concurrencyKey ?? undefined;
   const concurrencyPerKey = whole(`concurrencyPerKey of ${whose}`, options.concurrencyPerKey, 1, 1_000);
   if (typeof concurrencyKey !== 'function' && (concurrencyKey ?? concurrencyPerKey) !== undefined)
@@ -331,7 +332,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
       'a text, as in { name, at } or { name, cron }',
     );
   checkNames(handler, schedule.name);
-  noteUnknown('crons.schedule()', schedule, SCHEDULE_FIELDS);
+  noteUnknown('crons.schedule()', schedule, SCHEDULE_FIELDS, SCHEDULE_HINTS);
   const { name, at, delay, cron, every } = schedule;
   const whose = `the schedule ${handler}/${name}`;
   const refuse = (why: string): ClusterError =>
@@ -370,7 +371,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
 
 /** Whether the call keeps a schedule that exists. */
 export function readCondition(options: ScheduleCallOptions | undefined, call = 'crons.schedule()'): boolean {
-  noteUnknown(call, options, CALL_OPTIONS);
+  noteUnknown(call, options, CALL_OPTIONS, SCHEDULE_HINTS);
   return !isUnset(options?.if) && choice(`if of ${call}`, options?.if, ['absent']) === 'absent';
 }
 
