@@ -77,6 +77,7 @@ const NEEDS = {
   'test/long/days-on-servers': ['Linux', 'initdb', 'redis-server'],
   'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
   'test/long/disk': ['SQLite', 'a package registry'],
+  'test/long/from-bull': ['a package registry', 'initdb', 'redis-server'],
   'test/long/fuzz': ['Linux'],
   'test/long/getting-started': ['a package registry', 'initdb'],
   'test/long/only-postgres': ['a package registry', 'initdb'],

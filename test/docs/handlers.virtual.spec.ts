@@ -1,8 +1,7 @@
-/** The examples of limits, of the history and of the move from Bull do what their pages say. */
+/** The examples of limits and of the history do what their pages say. */
 import type { Provider, Type } from '@nestjs/common';
 import { ClusterCrons, ClusterLocks, ClusterRateLimiter } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { Receipts } from './printed/bull-after.js';
 import { Catalogue } from './printed/job-locked.js';
 import { Contacts } from './printed/limited-handler.js';
 import { Invitations, Mailer } from './printed/limited-service.js';
@@ -107,13 +106,4 @@ it('a run is reported, found and erased', async () => {
   expect(await cluster.finish(get(Reminders).findLastReminder('ada'))).toBeDefined();
   await cluster.finish(get(Reminders).forgetUser('ada'));
   expect(await cluster.finish(get(Reminders).findLastReminder('ada'))).toBeUndefined();
-});
-
-it('the former queue keeps the first receipt of an order', async () => {
-  const crons = await startNode(Receipts);
-  await cluster.finish(crons.pauseHandler('receipt'));
-  for (const to of ['ada', 'bob']) await cluster.finish(get(Receipts).request('7', to));
-  await cluster.finish(crons.resumeHandler('receipt'));
-  await cluster.advance(3_000);
-  expect(get(Receipts).sent).toEqual(['ada']);
 });

@@ -13,6 +13,26 @@ it.each(['redis-before', 'redis-after', 'cron-after'])('shows code that is compi
   expect(page).toContain(`\`\`\`ts\n${code.replace('../stubs/redlock.js', 'redlock')}\`\`\``);
 });
 
+it('shows a set with a key for each member', async () => {
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node] }),
+  });
+  try {
+    const [one, other] = [cluster.node('node-1').store, cluster.node('node-2').store];
+    await Promise.all([
+      one.set('online:ada', true),
+      other.set('online:ada', true),
+      other.set('online:bob', true),
+    ]);
+    await one.delete('online:bob');
+    await cluster.advance(1_000);
+    expect([...other.keys('online:*')]).toEqual(['online:ada']);
+  } finally {
+    await cluster.close();
+  }
+});
+
 it('shows prices that all nodes share', async () => {
   const notify = jest.fn();
   const cluster = await ClusterTestingModule.start({

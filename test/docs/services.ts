@@ -53,6 +53,12 @@ export abstract class SearchIndex {
 export abstract class Shops {
   abstract sync(shop: string): Promise<void>;
   abstract removeOldCarts(): Promise<void>;
+  /** Resolves with true after the last page. */
+  abstract importPage(shop: string, page: number): Promise<boolean>;
+}
+
+export abstract class Tasks {
+  abstract run(kind: string, id: string): Promise<void>;
 }
 
 export abstract class PriceGateway {

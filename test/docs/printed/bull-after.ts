@@ -1,22 +1,21 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
+import { Smtp } from '../services.js';
 
 @Injectable()
 export class Receipts {
-  readonly sent: string[] = [];
-
-  constructor(private readonly crons: ClusterCrons) {}
+  constructor(
+    private readonly crons: ClusterCrons,
+    private readonly smtp: Smtp,
+  ) {}
 
   async request(order: string, to: string): Promise<void> {
-    await this.crons.schedule(
-      'receipt',
-      { name: `order-${order}`, delay: 0, data: { to } },
-      { if: 'absent' },
-    );
+    const schedule = { name: `order-${order}`, delay: 0, data: { to } };
+    await this.crons.schedule('receipt', schedule, { if: 'absent' });
   }
 
-  @OnClusterSchedule('receipt', { runOn: 'any', concurrency: 5, attempts: 8, backoffMs: '1m' })
+  @OnClusterSchedule('receipt', { runOn: 'any', concurrency: 5, retry: false })
   async send({ data }: ClusterTick<{ to: string }>): Promise<void> {
-    this.sent.push(data.to);
+    await this.smtp.send(data.to);
   }
 }
