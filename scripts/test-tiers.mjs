@@ -25,7 +25,8 @@ const TIER_OF_FOLDER = {
   package: 'system',
   long: 'long',
 };
-const QUICK_FOLDERS = /^((libs|apps)\/[^/]*\/src|test\/(boundaries|chaos|days|docs|features|smoke))\//;
+const QUICK_FOLDERS =
+  /^((libs|apps)\/[^/]*\/src|test\/(boundaries|chaos|days|docs|features|platforms|smoke))\//;
 
 /**
  * A name such as `locks.long.spec.ts` overrides the tier of its folder. The path is relative to the root, and has slashes.

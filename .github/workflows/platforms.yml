@@ -1,0 +1,40 @@
+# Runs the shipped Dockerfiles, Compose files and manifests on Docker and on kind, each night.
+name: platforms
+
+on:
+  schedule:
+    - cron: '47 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        setups: [compose, kubernetes]
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    env:
+      PLATFORMS_DOCKER_HOST: unix:///var/run/docker.sock
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+      - run: npm ci
+      # The runner has Docker, kubectl and kind.
+      - if: matrix.setups == 'kubernetes'
+        run: |
+          kind create cluster --name platforms --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+          echo "PLATFORMS_KUBECONFIG=$RUNNER_TEMP/kubeconfig" >> "$GITHUB_ENV"
+      - run: npm run test:platforms -- ${{ matrix.setups }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ matrix.setups }}
+          path: test-results/platforms
