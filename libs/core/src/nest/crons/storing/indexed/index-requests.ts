@@ -22,6 +22,8 @@ import { WriteWitness } from './write-witness.js';
 
 /** Most schedules in one request. */
 export const BATCH_MAX = 256;
+/** A batch takes so many further writes if they only park small rows. A statement and the reads after it cost as much as hundreds of those. */
+export const PARKING = { rowsMax: 1_024, rowBytesMax: 1_024 } as const;
 /** A batch of writes also ends when its rows that exceed `RECORD_BYTES_MAX` have so many bytes. */
 const LARGE_BATCH_BYTES = 4 * 1024 * 1024;
 
@@ -189,7 +191,9 @@ export class IndexRequests {
     const batch = new Map<string, Waiting>();
     const later: Waiting[] = [];
     let largeBytes = 0;
-    for (const each of this.waiting.splice(0, BATCH_MAX)) {
+    let size = BATCH_MAX;
+    while (size < BATCH_MAX + PARKING.rowsMax && parksSmallRow(this.waiting[size]?.write)) size++;
+    for (const each of this.waiting.splice(0, size)) {
       if (batch.has(each.write.id) || largeBytes >= LARGE_BATCH_BYTES) later.push(each);
       else batch.set(each.write.id, each);
       const bytes = each.write.row?.bytes.length ?? 0;
@@ -261,4 +265,11 @@ export class IndexRequests {
       { cause },
     );
   }
+}
+
+/** Only parking keeps the revision. */
+function parksSmallRow(write: ScheduleWrite | undefined): boolean {
+  return (
+    !!write?.row && write.row.revision === write.expected && write.row.bytes.length <= PARKING.rowBytesMax
+  );
 }

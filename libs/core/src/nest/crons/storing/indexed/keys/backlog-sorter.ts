@@ -5,12 +5,12 @@
 import { hashText, type JobRegister, type KeyTurns } from '@nest-cluster/protocol';
 import type { DueQuery } from '../../../../../ports/schedule-index.js';
 import { handlerKeyOf } from '../../keys-and-encoding.js';
-import type { IndexRequests } from '../index-requests.js';
+import { PARKING, type IndexRequests } from '../index-requests.js';
 import { readableOf, rowOf } from '../rows.js';
 import type { HeldRows } from '../window/held-rows.js';
 import { bayOf, BAYS_END, queryBay, sortTimeIn } from './bays.js';
 
-/** The rows of one look. It grows by `factor` while it finds rows to park. */
+/** The rows of one look. It grows by `factor` while it finds rows to park. Small rows may exceed `max`, up to one batch of writes. */
 const PAGE = { min: 16, max: 512, factor: 8 };
 /** The time after a look that has found little, in milliseconds. It ends before the next regular read. */
 const REST_MS = 900;
@@ -25,6 +25,8 @@ export class BacklogSorter {
   /** The last record of each key in the present backlog, by the hash of the key. */
   private readonly seen = new Map<number, string>();
   private pageSize = PAGE.min;
+  /** The last page had only small rows, and no write has failed since, as a slow engine might let a large batch do. */
+  private mayExceedMax = false;
   private lookAt = 0;
 
   /** `parked` is called for each row that has reached its bay. */
@@ -51,7 +53,8 @@ export class BacklogSorter {
       .catch(() => undefined)
       .then((outcome) => {
         this.parking.delete(id);
-        if (outcome?.type === 'done') this.parked(bay);
+        if (outcome === undefined) this.mayExceedMax = false;
+        else if (outcome.type === 'done') this.parked(bay);
       });
   }
 
@@ -67,8 +70,12 @@ export class BacklogSorter {
   /** `hasBacklog`: there may be unparked rows that are for this node to sort. `bays`: those that are known to have rows. */
   async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>, isOnlyRunner: boolean): Promise<void> {
     const { held, mixedBay } = this;
-    const rowsMax = this.requests.large.limitRows(held.handler, PAGE.max);
-    const pageSize = Math.min(this.pageSize, rowsMax);
+    const { large } = this.requests;
+    const rowsMax = large.limitRows(held.handler, PAGE.max);
+    const pageSize = Math.min(
+      this.pageSize,
+      large.limitRows(held.handler, this.mayExceedMax ? PARKING.rowsMax : PAGE.max),
+    );
     const [mono, now] = [held.all.mono(), Math.floor(held.all.now())];
     if (!hasBacklog) this.seen.clear();
     if (mono < this.lookAt || this.parking.size >= rowsMax / 2 || (!hasBacklog && mixedBay === undefined))
@@ -95,12 +102,13 @@ export class BacklogSorter {
       },
       (id, key) => this.noteRow(handlerKeyOf(id), key) || bays.has(bayOf(key)),
     );
-    this.pageSize = Math.min(Math.max(count * PAGE.factor, PAGE.min), PAGE.max);
+    this.pageSize = Math.max(count * PAGE.factor, PAGE.min);
     if (count * PAGE.factor >= pageSize) this.lookAt = 0;
   }
 
   private async parkRows(query: DueQuery, mustWait: (id: string, key: string) => boolean): Promise<number> {
     const [rows = []] = await this.requests.ask((index, signal) => index.due([query], signal));
+    this.mayExceedMax = rows.every(({ bytes }) => bytes.length <= PARKING.rowBytesMax);
     const before = this.parking.size;
     for (const row of rows) {
       if (query.known?.has(row.id)) continue;
