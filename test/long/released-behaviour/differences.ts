@@ -72,8 +72,10 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     releases: ['0.5.0', '0.6.0'],
-    tests: [/schedule-transactions.virtual: .*fail if no call stands back/],
-    internal:
-      'Its mutant finds the head starts of the runner by a private field, which has another name now.',
+    tests: [
+      /schedule-transactions.virtual: .*fail if no call stands back/,
+      /schedule-switch.virtual: .*fails if a node leaves the entries where they are/,
+    ],
+    internal: 'Their mutants name a private field and a private method, which have other names now.',
   },
 ];

@@ -85,6 +85,7 @@ function decideOpenRun(step: Step, run: CronRun): JobDecision {
   if (isOnHold(record, plan.pause) && record.askedAt === null && !isUnbegunRequest(run))
     return wait(Infinity);
   const left = isLeaving(run) ? withMove(run, Math.min(run.lateFrom ?? now, now)) : run;
+  // This changes no state. It only marks a claim that must run alone.
   return withQuarantine(plan, run, decideAttempt(step, left));
 }
 

@@ -40,7 +40,7 @@ function retryOrGiveUp(record: CronRecord, run: CronRun, end: RunEnd, plan?: Job
   return { ...noted, run: planRetry(plan, record, releaseRun(run, end), end) };
 }
 
-/** The run is `postponed` if it was refused, and otherwise `backingOff` without a delay. It gets its attempt back. */
+/** The run is `postponed` if a lock, a limit or its method has put it off, and otherwise `backingOff` until now. It gets its attempt back. */
 function postponeTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
   // A schedule that has replaced this one must not wait for its delay.
   return {
