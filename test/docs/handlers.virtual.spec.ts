@@ -43,18 +43,18 @@ it('a limited handler spreads its calls', async () => {
   expect(Math.max(...times) - Math.min(...times)).toBeGreaterThanOrEqual(300);
 });
 
-it('a webhook is retried after half a minute if its host is down, and not after an answer', async () => {
+it('a webhook is retried after its Retry-After, and otherwise after its backoff', async () => {
   const times: number[] = [];
   jest.spyOn(globalThis, 'fetch').mockImplementation(async () => {
-    if (times.push(cluster.now) === 1) throw new TypeError('fetch failed');
-    return new Response(null, { status: 410 });
+    const status = [429, 503][times.push(cluster.now) - 1];
+    return new Response(null, { status, headers: { 'Retry-After': '30' } });
   });
   const crons = await startNode(Webhooks);
   await cluster.finish(
     crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }),
   );
   await cluster.advance(90_000);
-  expect(times.map((at) => Math.floor((at - times[0]!) / 10_000))).toEqual([0, 3]);
+  expect(times.map((at) => Math.round((at - times[0]!) / 1_000))).toEqual([0, 30, 32]);
 });
 
 it('a tenant with a backlog takes two slots, and another tenant does not wait for it', async () => {

@@ -1,14 +1,20 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
 
+class Busy extends Error {
+  constructor(readonly seconds: string) {
+    super('the receiver is busy');
+  }
+}
+
 @Injectable()
 export class Webhooks {
   @OnClusterSchedule('webhook', {
-    attempts: 10,
-    retry: (error) => (error instanceof TypeError ? 30_000 + Math.random() * 5_000 : false),
+    retry: (error) => (error instanceof Busy ? `${error.seconds}s` : undefined),
   })
   async deliver({ data, signal }: ClusterTick<{ url: string }>): Promise<void> {
-    const response = await fetch(data.url, { method: 'POST', signal }); // TypeError if the host is down
-    if (!response.ok) throw new Error(`the receiver answered ${response.status}`);
+    const { ok, status, headers } = await fetch(data.url, { method: 'POST', signal });
+    if (status === 429) throw new Busy(headers.get('Retry-After') ?? '60');
+    if (!ok) throw new Error(`the receiver answered ${status}`);
   }
 }

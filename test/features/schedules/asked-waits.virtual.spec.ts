@@ -119,3 +119,13 @@ it('one busy lock holds up no later tick for a backoff', async () => {
   await stage.cluster.advance(200_000);
   expect(stage.ticks.length - before).toBe(5);
 });
+
+it('a tick outlasts a lock that is busy beyond the last tick of its day', async () => {
+  stage.nodes = ['shop@a'];
+  await stage.startWith(ClusterCron('1-5 0 * * *', { backoffMs: '10m', threshold: '30s' }), WithLock('api'));
+  const lock = await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  await stage.cluster.advance(480_000);
+  await stage.cluster.finish(lock!.release());
+  await stage.cluster.advance(600_000);
+  expect(stage.ticks).toHaveLength(1);
+});

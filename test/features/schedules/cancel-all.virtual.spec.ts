@@ -79,11 +79,32 @@ describe('with the index', () => {
         crons.schedule('mail', { name: 'n1', delay: '2h' }, { ...options, transaction }),
       );
       const since = stage.cluster.now;
-      expect([await cancelAll(), stage.cluster.now - since < 1_000]).toEqual([2, true]);
+      expect([await cancelAll(), stage.cluster.now - since < 2_000]).toEqual([2, true]);
       transaction.commit();
       expect(await names()).toEqual(['mail/n1']);
     },
   );
+
+  it('deletes a schedule that is held only for a moment', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.add(3, { delay: '1h' });
+    const transaction = new MemoryTransaction();
+    await stage.call((crons) =>
+      crons.schedule('mail', { name: 'n1', delay: 0 }, { if: 'absent', transaction }),
+    );
+    stage.leader.cluster.runtime.after(300, () => transaction.commit());
+    expect([await cancelAll(), await names()]).toEqual([3, []]);
+  });
+
+  it.each(['n0', { transaction: {} }])('refuses the further argument %j', async (surplus) => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.add(1, { delay: '1h' });
+    const call = stage.call(
+      (crons) => Reflect.apply(crons.cancelAll.bind(crons), undefined, ['mail', surplus]) as Promise<number>,
+    );
+    await expect(call).rejects.toThrow('takes only a handler');
+    expect(await names()).toEqual(['mail/n0']);
+  });
 
   it('ends while others add faster than it deletes', async () => {
     await stage.startWith(OnClusterSchedule('mail'));

@@ -46,6 +46,11 @@ async function fail(more = {}): Promise<void> {
   await add(throws(new Error('down')), 4_000, more);
   await act(crons.run('mail', 'a1'));
 }
+async function replaceAndFail(): Promise<void> {
+  await add(throws(new Error('down')));
+  work = () => crons.schedule('mail', { name: 'a1', delay: '1d' }).then(throws(new Error('down')));
+  await act(crons.run('mail', 'a1'));
+}
 const fill = () => add(hang, 2_000, { name: 'b' });
 
 const SITUATIONS = {
@@ -71,11 +76,8 @@ const SITUATIONS = {
       .then(fill)
       .then(() => act(crons.run('mail', 'a1'))),
   'failed, and replaced': () => fail().then(() => add(hang, 2_000, { delay: '1d' })),
-  'replaced by a run that fails': async () => {
-    await add(throws(new Error('down')));
-    work = () => crons.schedule('mail', { name: 'a1', delay: '1d' }).then(throws(new Error('down')));
-    await act(crons.run('mail', 'a1'));
-  },
+  'replaced by a run that fails': replaceAndFail,
+  'the same, in a pause of its handler': () => replaceAndFail().then(() => act(crons.pauseHandler('mail'))),
   'recurring, last tick failed': () => fail({ delay: undefined, every: '1d', startAt: time.now + 1_000 }),
   paused: () => add(hang, 0, { delay: 5_000 }).then(() => act(crons.pause('mail', 'a1'), LONG_MS)),
   'its handler is paused': () => act(crons.pauseHandler('mail')).then(() => add(hang, LONG_MS)),
@@ -98,6 +100,7 @@ const TABLE: [keyof typeof SITUATIONS, state: string, problem: string | null, fa
   ['failed, and run() waits',             'scheduled', 'failing', 2, 'failing', /^$/],
   ['failed, and replaced',                'scheduled', null,      0, '',        /^$/],
   ['replaced by a run that fails',        'scheduled', 'failing', 1, 'failing', /^$/],
+  ['the same, in a pause of its handler', 'paused',    'failing', 1, 'failing', /^$/],
   ['recurring, last tick failed',         'failed',    'failing', 2, 'failing', /^$/],
   ['paused',                              'paused',    null,      0, '',        /It is paused/],
   ['its handler is paused',               'paused',    null,      0, '',        /handler mail is paused/],

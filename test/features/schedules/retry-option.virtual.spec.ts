@@ -1,6 +1,7 @@
 /** The option `retry` decides what follows a throw or a timeout. */
 import {
   ClusterCron,
+  ClusterCrons,
   ClusterEvents,
   OnClusterSchedule,
   PostponeError,
@@ -119,6 +120,23 @@ describe.each([
     await stage.cluster.eventually('the last run', () => stage.ticks.length === 4, 120_000);
     await stage.cluster.advance(5_000);
     expect([stage.ticks.length, retry.mock.calls]).toEqual([4, []]);
+  });
+
+  it('a first delay beyond the threshold applies after a lost node too', async () => {
+    await stage.startWith(OnClusterSchedule('mail', { retry: () => '5m', threshold: '2m' }));
+    stage.work = () =>
+      stage.ticks.length === 1 ? new Promise(() => undefined) : Promise.reject(new Error('down'));
+    await stage.add(1);
+    await stage.until(() => stage.ticks.length === 1);
+    const lost = stage.ticks[0]!.node;
+    stage.cluster.split(
+      [lost],
+      stage.nodes.filter((name) => name !== lost),
+    );
+    await stage.cluster.eventually('the second run', () => stage.ticks.length === 2, 120_000);
+    await stage.cluster.advance(1_000);
+    const crons = stage.cluster.node(stage.ticks[1]!.node).get(ClusterCrons);
+    expect((await stage.cluster.finish(crons.getSchedule('mail', 'n0')))?.state).toBe('retrying');
   });
 
   it.each([

@@ -76,7 +76,11 @@ export function postponeRun(
     return timed;
   // Beyond a threshold that does not apply, the waits are spaced and limited like attempts. No space outlasts the next tick.
   const spacedAt = Math.min(retryAt ?? 0, plan.schedule.next(endedAt));
-  const waited = { ...timed, lateWaits: lateWaits + 1 };
+  // A space that was cut short counts only after the time that all of them could have lasted, so the tick is not dropped sooner.
+  const { attempts = ATTEMPTS } = plan;
+  const isCounted =
+    spacedAt === (retryAt ?? 0) || endedAt > postponedAt + attempts * backoffOf(plan, attempts);
+  const waited = { ...timed, lateWaits: lateWaits + Number(isCounted) };
   return {
     ...waited,
     retryAt: isTooLate(plan, waited, endedAt) ? endedAt : Math.max(left.retryAt, spacedAt),
@@ -120,7 +124,9 @@ function withBackoff(
   delayMs?: number,
 ): CronRun & { readonly retryAt: number } {
   const retryAt = now + (delayMs ?? backoffOf(plan, countedAttempts(run)));
-  return { ...(countedAttempts(run) > 1 ? run : restartLateness(plan, run, retryAt)), retryAt };
+  // `isTooLate()` knows that a backoff outlasts the threshold, but not that a chosen delay does. So earlier crashes must not hide that.
+  const crashes = (delayMs ?? 0) >= (plan.lateMs ?? Infinity) ? (run.crashes ?? 0) : 0;
+  return { ...(countedAttempts(run) - crashes > 1 ? run : restartLateness(plan, run, retryAt)), retryAt };
 }
 
 function backoffOf({ backoffMs = 0 }: JobPlan, attempts: number): number {

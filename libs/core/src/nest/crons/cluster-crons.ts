@@ -261,9 +261,16 @@ export class ClusterCrons<Schedules = unknown> {
    * Deletes all schedules of a handler, and resolves with their number. Those that run or that a transaction holds stay, and so may those
    * that are made or changed during the call. After an error, some may be deleted, and the call is safe to repeat.
    */
-  cancelAll(handler: HandlerOf<Schedules>): Promise<number> {
+  cancelAll(handler: HandlerOf<Schedules>): Promise<number>;
+  cancelAll(handler: string, surplus?: unknown): Promise<number> {
     return this.budget.run(async () => {
       checkHandler(handler);
+      // A name or a transaction must not be ignored while everything is deleted. A call through `map()` gets an index here.
+      if (surplus !== undefined && typeof surplus !== 'number')
+        throw new ClusterError(
+          'CLUSTER_OPTIONS_INVALID',
+          'crons.cancelAll() takes only a handler; for one schedule, or in a transaction, call crons.cancel()',
+        );
       const key = handlerKeyOf(handler);
       await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
       const { records, clock, runtime, options } = this;

@@ -4,16 +4,14 @@ import { flagOf, numberOf } from '../../../ports/typed-value.js';
 import { isUnset, noteInvalid } from '../../options/call-options.js';
 import type { ClusterTick } from './tick-and-events.js';
 
-/** A method, so that an application can annotate the parameters with its own types. */
-interface RetryMethod<Data> {
-  retry(this: void, error: unknown, tick: ClusterTick<Data>): number | string | false | undefined;
-}
-
 /**
  * Decides what follows a run that has thrown or timed out. It returns the delay in milliseconds or as a text such as `30s`, false to give
  * the tick up, or undefined for the backoff. It must not be asynchronous.
  */
-export type RetryFunction<Data = unknown> = RetryMethod<Data>['retry'];
+export type RetryFunction<Data = unknown> = {
+  // A method, so that an application can annotate the parameters with its own types.
+  retry(this: void, error: unknown, tick: ClusterTick<Data>): number | string | false | undefined;
+}['retry'];
 
 /** Returns undefined if the option is not set. Another value is only logged, because it never stopped a program. */
 export function readRetry(

@@ -334,7 +334,12 @@ export class JobStatus {
       succeededAt,
       missed,
     };
-    return withState(status, record !== undefined && awaitsOnlyTick(record));
+    const state = findCronState(status);
+    if (state !== 'failed' || !record || !awaitsOnlyTick(record)) return Object.assign(status, { state });
+    // Only a manual run begins during a pause.
+    return Object.assign(status, {
+      state: isPaused && record.askedAt === null ? 'paused' : 'scheduled',
+    } as const);
   }
 
   private problemOf(
@@ -416,9 +421,8 @@ export class JobStatus {
   }
 }
 
-export function withState(status: CronStatus, hasRunAhead = false): ScheduleStatus {
-  const state = findCronState(status);
-  return Object.assign(status, { state: state === 'failed' && hasRunAhead ? 'scheduled' : state });
+export function withState(status: CronStatus): ScheduleStatus {
+  return Object.assign(status, { state: findCronState(status) });
 }
 
 /** The status of a mock may lack its state. */

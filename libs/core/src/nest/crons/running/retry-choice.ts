@@ -39,5 +39,7 @@ function readDelay(chosen: unknown): number | false | undefined {
   if (isBareNumber(chosen)) throw new TypeError(`it returned the text ${inspect(chosen)} without a unit`);
   const ms = namesMonths(chosen) ? NaN : (numberOf(chosen, 'milliseconds') ?? NaN);
   if (ms <= SPAN_MAX_MS) return Math.max(0, Math.ceil(ms));
-  throw new TypeError(`it returned ${shorten(inspect(chosen))}, which is no delay of up to ten years`);
+  throw new TypeError(
+    `it returned ${shorten(inspect(chosen))}, which is ${ms > SPAN_MAX_MS ? 'over ten years' : 'no delay'}`,
+  );
 }

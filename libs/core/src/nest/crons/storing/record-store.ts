@@ -15,7 +15,7 @@ export interface Written {
 /** Called for each change of this node's copy. */
 export type RecordListener = (key: string, stored: StoredRecord | undefined) => void;
 
-/** Who waits for a write: the application, a run that has ended, a tick, or `cancelAll()`. The last two wait for no transaction. */
+/** Who waits for a write: the application, a run that has ended, a tick, or `cancelAll()`. The last two give way to a transaction. */
 export type WritePurpose = 'call' | 'result' | 'claim' | 'sweep';
 
 export interface RecordStore {
