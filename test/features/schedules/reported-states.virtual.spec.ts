@@ -13,7 +13,6 @@ import {
 import type { SchedulesResponse } from '@nest-cluster/management';
 import { ClusterMetricsModule } from '@nest-cluster/prometheus';
 import { MemoryEngine } from '@nest-cluster/testing';
-import { explainDelay } from '../../../libs/management/src/page/client/lateness.js';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { startNodes, type ManagedNode } from '../../support/management-app.js';
 import { answered, time } from '../../support/virtual-nodes.js';
@@ -85,27 +84,27 @@ const SITUATIONS = {
   'no node has its handler': () => act(crons.schedule('typo', { name: 'a1', delay: 0 })),
 };
 
-/** `state` is that of `getSchedule()`, the lists, REST and the dashboard. `alerts` are those whose metric is raised, like their warnings. */
+/** `state` is that of `getSchedule()`, the lists and REST, which the dashboard prints. `alerts` are those whose metric is raised, like their warnings. */
 // prettier-ignore
-const TABLE: [keyof typeof SITUATIONS, state: string, problem: string | null, failures: number, alerts: string, hint: RegExp][] = [
-  ['not due',                             'scheduled', null,      0, '',        /^$/],
-  ['running',                             'running',   null,      0, '',        /^$/],
-  ['behind a run',                        'scheduled', null,      0, '',        /waits for a free place/],
-  ['long behind a run',                   'scheduled', 'delayed', 0, 'delayed', /waits for a free place/],
-  ['in its backoff',                      'retrying',  null,      1, '',        /^$/],
-  ['postponed by its method',             'retrying',  null,      0, '',        /^$/],
-  ['postponed, then refused by its lock', 'running',   null,      0, 'delayed', /^$/],
-  ['its key rests',                       'retrying',  null,      0, '',        /waited for the lock, permit or rate limit/],
-  ['failed for good',                     'failed',    'failing', 2, 'failing', /^$/],
-  ['failed, and run() waits',             'scheduled', 'failing', 2, 'failing', /^$/],
-  ['failed, and replaced',                'scheduled', null,      0, '',        /^$/],
-  ['replaced by a run that fails',        'scheduled', 'failing', 1, 'failing', /^$/],
-  ['the same, in a pause of its handler', 'paused',    'failing', 1, 'failing', /^$/],
-  ['recurring, last tick failed',         'failed',    'failing', 2, 'failing', /^$/],
-  ['paused',                              'paused',    null,      0, '',        /It is paused/],
-  ['its handler is paused',               'paused',    null,      0, '',        /handler mail is paused/],
-  ['failed, and its handler is paused',   'failed',    'failing', 2, 'failing', /^$/],
-  ['no node has its handler',             'blocked',   'blocked', 0, 'blocked', /No node has its method/],
+const TABLE: [keyof typeof SITUATIONS, state: string, problem: string | null, failures: number, alerts: string][] = [
+  ['not due',                             'scheduled', null,      0, ''],
+  ['running',                             'running',   null,      0, ''],
+  ['behind a run',                        'scheduled', null,      0, ''],
+  ['long behind a run',                   'scheduled', 'delayed', 0, 'delayed'],
+  ['in its backoff',                      'retrying',  null,      1, ''],
+  ['postponed by its method',             'retrying',  null,      0, ''],
+  ['postponed, then refused by its lock', 'running',   null,      0, 'delayed'],
+  ['its key rests',                       'retrying',  null,      0, ''],
+  ['failed for good',                     'failed',    'failing', 2, 'failing'],
+  ['failed, and run() waits',             'scheduled', 'failing', 2, 'failing'],
+  ['failed, and replaced',                'scheduled', null,      0, ''],
+  ['replaced by a run that fails',        'scheduled', 'failing', 1, 'failing'],
+  ['the same, in a pause of its handler', 'paused',    'failing', 1, 'failing'],
+  ['recurring, last tick failed',         'failed',    'failing', 2, 'failing'],
+  ['paused',                              'paused',    null,      0, ''],
+  ['its handler is paused',               'paused',    null,      0, ''],
+  ['failed, and its handler is paused',   'failed',    'failing', 2, 'failing'],
+  ['no node has its handler',             'blocked',   'blocked', 0, 'blocked'],
 ];
 
 async function readAlerts(): Promise<string> {
@@ -128,53 +127,48 @@ describe.each([
   ['the index', ''],
   ['a mesh', ' (long)'],
 ])('with %s%s', (setup) => {
-  it.each(TABLE)(
-    'a schedule that is %j says %s',
-    async (situation, state, problem, failures, alerts, hint) => {
-      registry = new Registry();
-      const engine = new MemoryEngine({ runtime: time.runtime });
-      [node] = (await time.finish(
-        startNodes(1, 'express', {
-          cluster: setup === 'the index' ? { engine, schedules: 'indexed' } : {},
-          imports: [{ module: Mail, providers: [Mail] }, ClusterMetricsModule.forRoot({ registry })],
-        }),
-      )) as [ManagedNode];
-      crons = node.app.get(ClusterCrons);
-      await time.advance(3_000);
-      await SITUATIONS[situation]();
-      // The counts of the index lag.
-      await time.advance(15_000);
+  it.each(TABLE)('a schedule that is %j says %s', async (situation, state, problem, failures, alerts) => {
+    registry = new Registry();
+    const engine = new MemoryEngine({ runtime: time.runtime });
+    [node] = (await time.finish(
+      startNodes(1, 'express', {
+        cluster: setup === 'the index' ? { engine, schedules: 'indexed' } : {},
+        imports: [{ module: Mail, providers: [Mail] }, ClusterMetricsModule.forRoot({ registry })],
+      }),
+    )) as [ManagedNode];
+    crons = node.app.get(ClusterCrons);
+    await time.advance(3_000);
+    await SITUATIONS[situation]();
+    // The counts of the index lag.
+    await time.advance(15_000);
 
-      const handler = state === 'blocked' ? 'typo' : 'mail';
-      const status = await time.finish(crons.getSchedule(handler, 'a1'));
-      const [listed] = await time.finish(crons.listSchedules({ handler }));
-      const failing = await time.finish(crons.listSchedules({ failing: true }));
-      const api = new DocumentedApi(node.origin, node.document);
-      const { text } = await answered(
-        api.call('GET', `/cluster/schedules?handler=${handler}&state=${state}`),
-      );
-      const { schedules, handlers } = JSON.parse(text) as SchedulesResponse;
-      const own = handlers.find(({ name }) => name === handler);
-      const warnings = node.cluster.warnings.map(({ code }) =>
-        /^CLUSTER_JOB_(.*)/.exec(code)?.[1]?.toLowerCase(),
-      );
-      expect({
-        states: [status?.state, listed?.state, schedules[0]?.name === `${handler}/a1` && schedules[0].state],
-        problem: status?.problem,
-        failures: status?.failures,
-        failing: [failing.length, own?.failing],
-        isBlocked: own?.isBlocked,
-        alerts: [await readAlerts(), warnings.filter(Boolean).join()],
-        hint: schedules[0] && explainDelay(schedules[0], own, time.now),
-      }).toEqual({
-        states: [state, state, state],
-        problem,
-        failures,
-        failing: Array(2).fill(Number(problem === 'failing')),
-        isBlocked: alerts === 'blocked',
-        alerts: [alerts, alerts],
-        hint: expect.stringMatching(hint),
-      });
-    },
-  );
+    const handler = state === 'blocked' ? 'typo' : 'mail';
+    const status = await time.finish(crons.getSchedule(handler, 'a1'));
+    const [listed] = await time.finish(crons.listSchedules({ handler }));
+    const failing = await time.finish(crons.listSchedules({ failing: true }));
+    const api = new DocumentedApi(node.origin, node.document);
+    const { text } = await answered(api.call('GET', `/cluster/schedules?handler=${handler}&state=${state}`));
+    const { schedules, handlers } = JSON.parse(text) as SchedulesResponse;
+    const own = handlers.find(({ name }) => name === handler);
+    const warnings = node.cluster.warnings.map(({ code }) =>
+      /^CLUSTER_JOB_(.*)/.exec(code)?.[1]?.toLowerCase(),
+    );
+    expect({
+      states: [status?.state, listed?.state, schedules[0]?.name === `${handler}/a1` && schedules[0].state],
+      problem: status?.problem,
+      failures: status?.failures,
+      failing: [failing.length, own?.failing],
+      isBlocked: own?.isBlocked,
+      alerts: [await readAlerts(), warnings.filter(Boolean).join()],
+      isOwnWait: schedules[0]?.running?.postponedTo === schedules[0]?.next,
+    }).toEqual({
+      states: [state, state, state],
+      problem,
+      failures,
+      failing: Array(2).fill(Number(problem === 'failing')),
+      isBlocked: alerts === 'blocked',
+      alerts: [alerts, alerts],
+      isOwnWait: situation === 'postponed by its method',
+    });
+  });
 });

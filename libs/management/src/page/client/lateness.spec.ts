@@ -14,6 +14,12 @@ it.each([
     { state: 'retrying', next: 61_000, running: { ...RUN, postponedAt: 0 } },
     {},
   ],
+  [/^$/, { state: 'retrying', next: 61_000, running: { ...RUN, postponedAt: 0, postponedTo: 61_000 } }, {}],
+  [
+    /rate limit of its method/,
+    { state: 'retrying', next: 61_000, running: { ...RUN, postponedAt: 0, postponedTo: 9 } },
+    {},
+  ],
   [/No node has its method/, { state: 'blocked', nodes: [] }, {}],
   [/mail is paused/, { state: 'paused', paused: true, next: null }, { isPaused: true }],
   [/No node takes it/, {}, { runners: [] }],
