@@ -152,6 +152,7 @@ export { readCronFields } from './nest/crons/timing/cron-fields.js';
 export {
   checkHandler,
   checkNames,
+  checkOnlyHandler,
   readCondition,
   readTransaction,
   timesOf,

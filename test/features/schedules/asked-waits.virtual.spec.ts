@@ -129,3 +129,17 @@ it('a tick outlasts a lock that is busy beyond the last tick of its day', async 
   await stage.cluster.advance(600_000);
   expect(stage.ticks).toHaveLength(1);
 });
+
+it.each([
+  ['its own postponement', true],
+  ['its lock', false],
+])('a tick that is stuck by %s is dropped after about the sum of its backoffs', async (_what, isOwn) => {
+  stage.nodes = ['shop@a'];
+  const options = { attempts: 3, backoffMs: '2m', threshold: '30s' };
+  await stage.startWith(ClusterCron('* * * * *', options), WithLock('api'));
+  stage.work = () => Promise.reject(new PostponeError('45s'));
+  if (!isOwn) await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  await stage.cluster.advance(360_000);
+  expect([stage.crons.list()[0]?.missed, stage.ticks.length]).toEqual([0, isOwn ? 2 : 0]);
+  await stage.cluster.eventually('it is dropped', () => stage.crons.list()[0]?.missed, 300_000);
+});

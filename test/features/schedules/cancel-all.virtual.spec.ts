@@ -85,18 +85,33 @@ describe('with the index', () => {
     },
   );
 
-  it('deletes a schedule that is held only for a moment', async () => {
+  it.each([
+    ['deletes a schedule that is held for a moment', { if: 'absent' as const }, []],
+    ['leaves one that a transaction replaces in that moment', {}, ['mail/n1']],
+  ])('%s', async (_what, options, left) => {
     await stage.startWith(OnClusterSchedule('mail'));
     await stage.add(3, { delay: '1h' });
     const transaction = new MemoryTransaction();
     await stage.call((crons) =>
-      crons.schedule('mail', { name: 'n1', delay: 0 }, { if: 'absent', transaction }),
+      crons.schedule('mail', { name: 'n1', delay: '2h' }, { ...options, transaction }),
     );
     stage.leader.cluster.runtime.after(300, () => transaction.commit());
-    expect([await cancelAll(), await names()]).toEqual([3, []]);
+    expect([await cancelAll(), await names()]).toEqual([3 - left.length, left]);
   });
 
-  it.each(['n0', { transaction: {} }])('refuses the further argument %j', async (surplus) => {
+  it('waits once for the held schedules of many pages', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    const all = many(1_500, 'n');
+    await stage.call((crons) => crons.scheduleMany('mail', all));
+    const transaction = new MemoryTransaction();
+    const held = all.filter((_, at) => at % 250 === 0);
+    await stage.call((crons) => crons.scheduleMany('mail', held, { transaction }));
+    const since = stage.cluster.now;
+    expect([await cancelAll(), stage.cluster.now - since < 2_000]).toEqual([1_494, true]);
+    transaction.commit();
+  });
+
+  it.each(['n0', 42, { transaction: {} }])('refuses the further argument %j', async (surplus) => {
     await stage.startWith(OnClusterSchedule('mail'));
     await stage.add(1, { delay: '1h' });
     const call = stage.call(

@@ -74,12 +74,10 @@ export function postponeRun(
   const timed = wasPostponed(run) ? next : restartLateness(plan, next, retryAt);
   if (timed.lateFrom !== null || !mayBeDropped || left.retryAt <= postponedAt + (plan.lateMs ?? Infinity))
     return timed;
-  // Beyond a threshold that does not apply, the waits are spaced and limited like attempts. No space outlasts the next tick.
-  const spacedAt = Math.min(retryAt ?? 0, plan.schedule.next(endedAt));
-  // A space that was cut short counts only after the time that all of them could have lasted, so the tick is not dropped sooner.
-  const { attempts = ATTEMPTS } = plan;
-  const isCounted =
-    spacedAt === (retryAt ?? 0) || endedAt > postponedAt + attempts * backoffOf(plan, attempts);
+  // Beyond a threshold that does not apply, the waits are spaced and limited like attempts. A refused run also asks at each later tick.
+  const spacedAt = Math.min(retryAt ?? 0, refusal.isOwn ? Infinity : plan.schedule.next(endedAt));
+  // Such a short space counts only after the time of all full ones, so that the tick is not dropped sooner.
+  const isCounted = spacedAt === (retryAt ?? 0) || endedAt > postponedAt + sumBackoffs(plan);
   const waited = { ...timed, lateWaits: lateWaits + Number(isCounted) };
   return {
     ...waited,
@@ -132,6 +130,12 @@ function withBackoff(
 function backoffOf({ backoffMs = 0 }: JobPlan, attempts: number): number {
   const doubled = backoffMs * 2 ** Math.min(attempts - 1, 32);
   return Math.max(backoffMs, Math.min(doubled, BACKOFF_MAX_MS));
+}
+
+function sumBackoffs(plan: JobPlan): number {
+  let sum = 0;
+  for (let attempt = 1; attempt < (plan.attempts ?? ATTEMPTS); attempt++) sum += backoffOf(plan, attempt);
+  return sum;
 }
 
 function hasRetry(plan: JobPlan, run: CronRun): boolean {

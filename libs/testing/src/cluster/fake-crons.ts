@@ -19,6 +19,7 @@ import {
   checkHandler,
   checkItem,
   checkNames,
+  checkOnlyHandler,
   encodeData,
   jobRecords,
   readCondition,
@@ -160,8 +161,8 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     return this.#made.delete(`${handler}/${name}`) ? 'cancelled' : 'absent';
   }
 
-  async cancelAll(handler: string): Promise<number> {
-    checkHandler(handler);
+  async cancelAll(handler: string, ...surplus: readonly unknown[]): Promise<number> {
+    checkOnlyHandler(handler, surplus);
     const own = [...this.#made.values()].filter((made) => made.handler === handler);
     for (const { name } of own) await this.cancel(handler, name);
     return own.length;
@@ -268,5 +269,5 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
 export function fakeCrons<Schedules = unknown>(
   options: FakeCronsOptions = {},
 ): FakeCrons<Schedules> & ClusterCrons<Schedules> {
-  return new MemoryCrons(options) as unknown as FakeCrons<Schedules> & ClusterCrons<Schedules>;
+  return new MemoryCrons(options ?? {}) as unknown as FakeCrons<Schedules> & ClusterCrons<Schedules>;
 }

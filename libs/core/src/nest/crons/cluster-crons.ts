@@ -24,8 +24,8 @@ import { BulkCalls } from './bulk-calls.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
   type ScheduleTransactionOptions,
-  checkHandler,
   checkNames,
+  checkOnlyHandler,
   whole,
   type ClusterSchedule,
   type ScheduleCallOptions,
@@ -262,15 +262,9 @@ export class ClusterCrons<Schedules = unknown> {
    * that are made or changed during the call. After an error, some may be deleted, and the call is safe to repeat.
    */
   cancelAll(handler: HandlerOf<Schedules>): Promise<number>;
-  cancelAll(handler: string, surplus?: unknown): Promise<number> {
+  cancelAll(handler: string, ...surplus: readonly unknown[]): Promise<number> {
     return this.budget.run(async () => {
-      checkHandler(handler);
-      // A name or a transaction must not be ignored while everything is deleted. A call through `map()` gets an index here.
-      if (surplus !== undefined && typeof surplus !== 'number')
-        throw new ClusterError(
-          'CLUSTER_OPTIONS_INVALID',
-          'crons.cancelAll() takes only a handler; for one schedule, or in a transaction, call crons.cancel()',
-        );
+      checkOnlyHandler(handler, surplus);
       const key = handlerKeyOf(handler);
       await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
       const { records, clock, runtime, options } = this;

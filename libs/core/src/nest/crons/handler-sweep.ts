@@ -3,12 +3,14 @@ import { ClusterError, isClaimed, type CronRecord } from '@nest-cluster/protocol
 import { yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
-import { BATCH_MAX } from './storing/indexed/index-requests.js';
 import { decoded, handlerKeyOf, UnreadableRecord } from './storing/keys-and-encoding.js';
 import type { RecordCache } from './storing/record-cache.js';
 
 /** A record without its `record` cannot be read. */
-type Found = { readonly revision: number; readonly record?: CronRecord } | undefined;
+interface Found {
+  readonly revision: number;
+  readonly record?: CronRecord;
+}
 
 /** The clocks of the nodes may differ by so many milliseconds before an earlier schedule looks like a later one. */
 const SKEW_MS = 5_000;
@@ -16,10 +18,13 @@ const SKEW_MS = 5_000;
 const PASSED_MAX = 1_000_000;
 /** Each conflict means that a call or a run has changed the schedule meanwhile. */
 const CONFLICTS_MAX = 100;
+/** The reads of workers hold rows for a moment too. So held rows are tried again after each of these times, in milliseconds. */
+const HELD_MS = [20, 100, 300, 600];
 
 export class HandlerSweep {
   private cancelled = 0;
   private passed = 0;
+  private readonly held = new Map<string, Found>();
   private readonly startedAt: number;
 
   constructor(
@@ -35,19 +40,22 @@ export class HandlerSweep {
   /** Resolves with the number of deleted schedules. */
   async cancelAll(): Promise<number> {
     // The other calls of this node must still be admitted.
-    const size = Math.min(BATCH_MAX, Math.ceil(this.writesMax / 2));
+    const size = Math.min(this.records.index.countBatchRows(this.handler), Math.ceil(this.writesMax / 2));
     const batch = new Map<string, Found>();
     for await (const [key, found] of this.listRecords()) {
-      if (!this.isLater(found?.record)) batch.set(key, found);
+      if (found === undefined) continue;
+      if (!this.isLater(found.record)) batch.set(key, found);
       else if (++this.passed > PASSED_MAX)
         throw this.explainBusy('others add schedules faster than it reads them');
-      if (batch.size === size) await this.deleteBatch(batch);
+      if (batch.size === size) await this.deleteBatch(batch, true);
+      if (this.held.size >= size) await this.retryHeld();
     }
-    await this.deleteBatch(batch);
+    await this.deleteBatch(batch, true);
+    await this.retryHeld();
     return this.cancelled;
   }
 
-  private async *listRecords(): AsyncGenerator<readonly [key: string, found: Found]> {
+  private async *listRecords(): AsyncGenerator<readonly [key: string, found: Found | undefined]> {
     const { records, handler } = this;
     if (records.index.isActive)
       for await (const [key, stored] of records.index.list(handler, false, '', Infinity))
@@ -65,22 +73,34 @@ export class HandlerSweep {
     return madeAt > this.startedAt + SKEW_MS && madeAt < this.clock.now() + SKEW_MS;
   }
 
-  private async deleteBatch(batch: Map<string, Found>): Promise<void> {
-    const results = await Promise.allSettled(
-      Array.from(batch, ([key, found]) => this.deleteRecord(key, found)),
-    );
+  /** A row that has changed meanwhile stays, because a transaction may have replaced it. So does one that is still held. */
+  private async retryHeld(): Promise<void> {
+    for (const ms of HELD_MS) {
+      if (this.held.size === 0) return;
+      await new Promise<void>((resolve) => this.runtime.after(ms, resolve));
+      await this.deleteBatch(this.held, false);
+    }
+    this.held.clear();
+  }
+
+  private async deleteBatch(batch: Map<string, Found>, followsChanges: boolean): Promise<void> {
+    const taken = [...batch];
     batch.clear();
+    const results = await Promise.allSettled(
+      taken.map(([key, found]) => this.deleteRecord(key, found, followsChanges)),
+    );
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     await yieldToLoop(this.runtime);
   }
 
-  private async deleteRecord(key: string, listed: Found): Promise<void> {
-    let found = listed;
+  private async deleteRecord(key: string, listed: Found, followsChanges: boolean): Promise<void> {
+    let found: Found | undefined = listed;
     for (let conflicts = 0; found !== undefined && !isClaimed(found.record?.run); conflicts++) {
       if (conflicts === CONFLICTS_MAX) throw this.explainBusy('other calls keep changing a schedule');
-      const { type, register } = await this.records.sweep(key, found.revision, found.record);
+      const { type, register, isHeld } = await this.records.sweep(key, found.revision, found.record);
       if (type === 'done') return void this.cancelled++;
-      found = register;
+      if (isHeld) return void this.held.set(key, found);
+      found = followsChanges ? orRevision(() => decoded(register)) : undefined;
     }
   }
 
@@ -92,7 +112,7 @@ export class HandlerSweep {
   }
 }
 
-function orRevision(read: () => Found): Found {
+function orRevision(read: () => Found | undefined): Found | undefined {
   try {
     return read();
   } catch (error) {

@@ -463,6 +463,16 @@ export function checkHandler(handler: string): void {
     );
 }
 
+/** `cancelAll()` must not ignore a name or a transaction, and delete everything. */
+export function checkOnlyHandler(handler: string, surplus: readonly unknown[]): void {
+  checkHandler(handler);
+  if (surplus.some((each) => each !== undefined))
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      'crons.cancelAll() takes only a handler; for one schedule, or in a transaction, call crons.cancel()',
+    );
+}
+
 function runSettingsOf(
   whose: string,
   options: ClusterRunOptions & Pick<ClusterCronOptions, 'retry'>,

@@ -26,7 +26,13 @@ import { IndexedSchedules } from './indexed/indexed-schedules.js';
 import type { TransactionStep } from './indexed/transaction-calls.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
 import { MigratingRecords } from './migrating-records.js';
-import { RegisterRecords, type RecordListener, type RecordStore, type WritePurpose } from './record-store.js';
+import {
+  RegisterRecords,
+  type RecordListener,
+  type RecordStore,
+  type WritePurpose,
+  type Written,
+} from './record-store.js';
 import {
   bringsLargeData,
   decoded,
@@ -242,14 +248,11 @@ export class RecordCache {
     throw new ClusterError('CLUSTER_BUSY', `too many calls change ${idOf(key)} at once; nothing was written`);
   }
 
-  /** Deletes the record in this revision. If a transaction holds it, the answer is a conflict without a record. */
-  sweep(key: string, revision: number, record: CronRecord | undefined): ReturnType<RecordCache['write']> {
-    return this.write(
-      key,
-      null,
-      revision,
-      this.index.isActive ? 'sweep' : 'call',
-      record && this.history.describeDeletion(record),
+  /** Deletes the record in this revision, and waits for no transaction. */
+  sweep(key: string, revision: number, record: CronRecord | undefined): Promise<Written> {
+    const purpose = this.index.isActive ? 'sweep' : 'call';
+    return this.history.writeWithRuns(key, record ? this.history.describeDeletion(record) : [], (rows) =>
+      this.store.write(key, null, revision, purpose, rows),
     );
   }
 

@@ -8,6 +8,8 @@ export interface Written {
   readonly type: 'done' | 'conflict';
   /** The record after the operation. */
   readonly register: StoredRecord | undefined;
+  /** A sweep has found the record unchanged, but held. */
+  readonly isHeld?: boolean;
   /** What became of the `runs` of the write. Undefined: they are left to the caller. */
   readonly history?: 'stored' | 'dropped' | undefined;
 }

@@ -11,8 +11,6 @@ import type { TransactionCall } from './transaction-call.js';
 
 /** Delay before a write to a held schedule is tried again, in milliseconds. It doubles with each attempt. */
 const HELD_MS = { min: 10, max: 500 };
-/** The reads of workers hold rows for a moment too, so `cancelAll()` skips only one that stays held for so many milliseconds. */
-const SWEEP_MS = 1_000;
 /** So many calls for held schedules are tried again at once, because each slows down the batch that other calls are in. */
 const RETRIES_MAX = 16;
 /** A schedule that this node cannot run leaves the window for this time, in milliseconds. */
@@ -40,8 +38,7 @@ export class IndexedRecords implements RecordStore {
   ): Promise<Written> {
     const { runtime, timeoutMs } = this.requests.settings;
     const [write, register] = this.prepare(key, record, revision, runs);
-    const since = runtime.mono();
-    const deadline = since + timeoutMs;
+    const deadline = runtime.mono() + timeoutMs;
     for (let waitMs = HELD_MS.min; ; waitMs = Math.min(2 * waitMs, HELD_MS.max)) {
       const send = (): Promise<WriteOutcome> => this.requests.write(write, register);
       const outcome = await (purpose === 'call' && waitMs > HELD_MS.min ? this.retries.run(send) : send());
@@ -52,9 +49,8 @@ export class IndexedRecords implements RecordStore {
       }
       // A claim that waited would keep a slot. The schedule comes back into the window when it is free.
       if (purpose === 'claim') return { type: 'conflict', register: undefined };
-      if (purpose === 'sweep' && runtime.mono() >= since + SWEEP_MS)
-        return { type: 'conflict', register: undefined };
-      if (purpose !== 'sweep' && runtime.mono() + waitMs > deadline)
+      if (purpose === 'sweep') return { type: 'conflict', register: undefined, isHeld: true };
+      if (runtime.mono() + waitMs > deadline)
         throw new ClusterError(
           'CLUSTER_BUSY',
           `an open transaction has held ${write.id} for ${timeoutMs} ms, so nothing was written; inside that transaction, pass it as { transaction }`,

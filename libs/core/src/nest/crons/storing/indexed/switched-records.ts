@@ -198,7 +198,7 @@ export class SwitchedRecords implements RecordStore {
         const written = await rows.write(key, record, revision, purpose, runs);
         return written.type === 'done'
           ? written
-          : { type: 'conflict', register: await resolve(key, written.register) };
+          : { ...written, register: await resolve(key, written.register) };
       },
     };
   }
