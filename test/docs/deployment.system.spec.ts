@@ -58,7 +58,7 @@ suite('the settings in docs/deploy/platforms.md', () => {
   const addresses = ['10.0.0.7:45893', '10.0.0.8:45893'];
 
   it.each([
-    ['Docker Compose', 'shop', 'A', ['10.0.0.7', '10.0.0.8'], addresses],
+    ['Docker Compose', 'shop.shop_default', 'A', ['10.0.0.7', '10.0.0.8'], addresses],
     ['Docker Swarm', 'tasks.shop', 'A', ['10.0.0.7', '10.0.0.8'], addresses],
     ['Render', 'shop-discovery', 'A', ['10.0.0.7', '10.0.0.8'], addresses],
     ['Amazon ECS with Cloud Map', 'shop.shop', 'A', ['10.0.0.7', '10.0.0.8'], addresses],
