@@ -66,6 +66,11 @@ export const DIFFERENCES: readonly Difference[] = [
     internal: "They look for today's names in the old manual.",
   },
   {
+    releases: ['0.5.0', '0.6.0'],
+    tests: [/options: lists every option with a variable/],
+    internal: "It looks for today's options in the old manual.",
+  },
+  {
     releases: ['0.5.0'],
     tests: [/job-rules.virtual: .*all runs of a crashed node are repeated together/],
     internal: 'Its mutant replaces a method of the quarantine, which has another name now.',
