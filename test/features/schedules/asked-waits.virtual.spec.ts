@@ -143,3 +143,29 @@ it.each([
   expect([stage.crons.list()[0]?.missed, stage.ticks.length]).toEqual([0, isOwn ? 2 : 0]);
   await stage.cluster.eventually('it is dropped', () => stage.crons.list()[0]?.missed, 300_000);
 });
+
+it('the backoffs of a tick begin after its own postponement', async () => {
+  stage.nodes = ['shop@a'];
+  const options = { attempts: 3, backoffMs: '2m', threshold: '30s' };
+  await stage.startWith(ClusterCron('* * * * *', options), WithLock('api'));
+  stage.work = () => stage.ticks.length === 1 && Promise.reject(new PostponeError('7m'));
+  await stage.cluster.eventually('it has run', () => stage.ticks.length === 1, 70_000);
+  await stage.cluster.advance(415_000);
+  const lock = await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  await stage.cluster.advance(120_000);
+  await stage.cluster.finish(lock!.release());
+  await stage.cluster.eventually('it has run again', () => stage.ticks.length > 1, 240_000);
+  expect(stage.ticks[1]?.scheduledAt).toEqual(stage.ticks[0]?.scheduledAt);
+});
+
+it('the backoffs of a tick begin after its threshold', async () => {
+  stage.nodes = ['shop@a'];
+  const options = { attempts: 2, backoffMs: '6m', threshold: '5m', missed: 'each' as const };
+  await stage.startWith(ClusterCron('* * * * *', options), WithLock('api'));
+  const first = stage.cluster.now + 60_000 - (stage.cluster.now % 60_000);
+  const lock = await stage.cluster.finish(stage.leader.get(ClusterLocks).acquire('api'));
+  await stage.cluster.advance(first - stage.cluster.now + 540_000);
+  await stage.cluster.finish(lock!.release());
+  await stage.cluster.eventually('it has run', () => stage.ticks.length > 0, 180_000);
+  expect(Number(stage.ticks[0]?.scheduledAt)).toBe(first);
+});

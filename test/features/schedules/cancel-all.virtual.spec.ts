@@ -99,6 +99,23 @@ describe('with the index', () => {
     expect([await cancelAll(), await names()]).toEqual([3 - left.length, left]);
   });
 
+  it('deletes a recurring schedule that was held, and has run since', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.call((crons) => crons.schedule('mail', { name: 'poll', every: '3s' }));
+    const transaction = new MemoryTransaction();
+    await stage.call((crons) =>
+      crons.schedule('mail', { name: 'poll', delay: '2h' }, { if: 'absent', transaction }),
+    );
+    const { sweep } = findCache();
+    jest.spyOn(findCache(), 'sweep').mockImplementationOnce(async function (this: object, ...args) {
+      const answer = await sweep.apply(this, args);
+      transaction.commit();
+      await new Promise<void>((wake) => stage.leader.cluster.runtime.after(4_000, wake));
+      return answer;
+    });
+    expect([await cancelAll(), stage.ticks.length, await names()]).toEqual([1, 1, []]);
+  });
+
   it('waits once for the held schedules of many pages', async () => {
     await stage.startWith(OnClusterSchedule('mail'));
     const all = many(1_500, 'n');

@@ -77,7 +77,8 @@ export function postponeRun(
   // Beyond a threshold that does not apply, the waits are spaced and limited like attempts. A refused run also asks at each later tick.
   const spacedAt = Math.min(retryAt ?? 0, refusal.isOwn ? Infinity : plan.schedule.next(endedAt));
   // Such a short space counts only after the time of all full ones, so that the tick is not dropped sooner.
-  const isCounted = spacedAt === (retryAt ?? 0) || endedAt > postponedAt + sumBackoffs(plan);
+  const spacedFrom = Math.max(postponedAt + (plan.lateMs ?? 0), run.postponedTo ?? 0);
+  const isCounted = spacedAt === (retryAt ?? 0) || endedAt > spacedFrom + sumBackoffs(plan);
   const waited = { ...timed, lateWaits: lateWaits + Number(isCounted) };
   return {
     ...waited,

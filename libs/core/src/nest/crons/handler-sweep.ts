@@ -73,7 +73,7 @@ export class HandlerSweep {
     return madeAt > this.startedAt + SKEW_MS && madeAt < this.clock.now() + SKEW_MS;
   }
 
-  /** A row that has changed meanwhile stays, because a transaction may have replaced it. So does one that is still held. */
+  /** A schedule that its transaction has replaced stays, and so does one that is still held. */
   private async retryHeld(): Promise<void> {
     for (const ms of HELD_MS) {
       if (this.held.size === 0) return;
@@ -83,24 +83,25 @@ export class HandlerSweep {
     this.held.clear();
   }
 
-  private async deleteBatch(batch: Map<string, Found>, followsChanges: boolean): Promise<void> {
+  private async deleteBatch(batch: Map<string, Found>, deletesReplaced: boolean): Promise<void> {
     const taken = [...batch];
     batch.clear();
     const results = await Promise.allSettled(
-      taken.map(([key, found]) => this.deleteRecord(key, found, followsChanges)),
+      taken.map(([key, found]) => this.deleteRecord(key, found, deletesReplaced)),
     );
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     await yieldToLoop(this.runtime);
   }
 
-  private async deleteRecord(key: string, listed: Found, followsChanges: boolean): Promise<void> {
+  private async deleteRecord(key: string, listed: Found, deletesReplaced: boolean): Promise<void> {
     let found: Found | undefined = listed;
     for (let conflicts = 0; found !== undefined && !isClaimed(found.record?.run); conflicts++) {
       if (conflicts === CONFLICTS_MAX) throw this.explainBusy('other calls keep changing a schedule');
       const { type, register, isHeld } = await this.records.sweep(key, found.revision, found.record);
       if (type === 'done') return void this.cancelled++;
       if (isHeld) return void this.held.set(key, found);
-      found = followsChanges ? orRevision(() => decoded(register)) : undefined;
+      found = orRevision(() => decoded(register));
+      if (!deletesReplaced && found?.record?.definition?.id !== listed.record?.definition?.id) return;
     }
   }
 
