@@ -61,19 +61,8 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
       .get(keyOf(run))
       ?.some((row) => isAttempt(journal, row, run) && results.includes(row.result));
     if (!found && results.every((result) => run.dueAt >= findKeptSince(journal, review, run, result)))
-      yield {
-        fault: 'the history lacks a run',
-        evidence: run,
-        excuse: isLostUnseen(journal, run) ? 'lostWrites' : undefined,
-      };
+      yield { fault: 'the history lacks a run', evidence: run };
   }
-}
-
-/** Only its own node can tell that a failover has lost a run, and that node has ended before the engine was back. */
-function isLostUnseen(journal: Journal, run: Note<'began'>): boolean {
-  const failover = journal.list('forgot').find(({ since, at }) => since <= run.at && run.at <= at);
-  const outage = journal.list('disturbed').find(({ how, at }) => how === 'outage' && at === failover?.at);
-  return outage !== undefined && journal.findExit(run.pid) <= outage.until;
 }
 
 function* findMissingDrops(journal: Journal, review: Note<'reviewed'>): Findings {

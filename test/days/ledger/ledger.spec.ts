@@ -169,31 +169,6 @@ it.each([
   expect(judge(lines)).toEqual(faults);
 });
 
-it.each([
-  [9_000, 19, 'lostWrites'],
-  [9_000, 21, 'the history lacks a run'],
-  [12_000, 19, 'the history lacks a run'],
-])(
-  'judges a missing run if the engine forgot from %d ms on, and its node ended at %d s',
-  (since, exit, verdict) => {
-    const keptSince = {
-      'billing done': 0,
-      'billing failed': 0,
-      'billing interrupted': 0,
-      'billing cancelled': 0,
-    };
-    const lines: Line[] = [
-      [10, { ...began, job: 'billing' }],
-      [11, { ...ended, job: 'billing' }],
-      [13, { type: 'disturbed', how: 'outage', until: 20_000 }, 0],
-      [13, { type: 'forgot', since }, 0],
-      [exit, { type: 'exited', how: 'vanish' }],
-      [60, { type: 'reviewed', since: 60_000, runs: [], keptSince }],
-    ];
-    expect(judge(lines)).toEqual([verdict]);
-  },
-);
-
 it('accepts a merged or repeated tick if the story has a cause', () => {
   expect(judge([cut, [22, missed]], ['report'])).toEqual([]);
   expect(judge([cut, ...ran, [12, interrupted], [13, { ...began, run: 'b' }]], ['report'])).toEqual([]);
