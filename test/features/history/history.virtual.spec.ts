@@ -346,6 +346,61 @@ describe('the history beside indexed schedules', () => {
   });
 });
 
+describe.each(SETUPS.slice(1))(
+  'the history on %s after a crash of all nodes (H2)',
+  (setup, backend, options) => {
+    async function startBoth(): Promise<void> {
+      stage = new JobStage({ backend });
+      const report = ClusterCron('0 0 1 6 *', { name: 'report', keepRunsMs: '1d' });
+      await stage.start(() => [...handlerWith()(), [report]], options);
+      await stage.cluster.advance(5_000);
+    }
+    const runBoth = async () => {
+      await schedule('lost');
+      await stage.call((crons) => crons.run('report'));
+      await stage.cluster.advance(2_000);
+    };
+    async function crashAll(meanwhile = (): void => undefined): Promise<void> {
+      const { cluster } = stage;
+      cluster.engine.isAvailable = false;
+      await Promise.all(cluster.nodes.map((node) => node.stop()));
+      meanwhile();
+      cluster.engine.isAvailable = true;
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+      await cluster.advance(40_000);
+    }
+
+    it('is not complete for the time that a fail-over has lost meanwhile', async () => {
+      await startBoth();
+      const failOver = stage.cluster.engine.cutReplica();
+      await runBoth();
+      await crashAll(failOver);
+      expect(stage.ticks).toHaveLength(2);
+      for (const query of [{ handler: 'remind' }, { handler: 'report' }]) {
+        const { runs, keptSince } = await list(query);
+        expect([runs, keptSince! > stage.ticks[1]!.at]).toEqual([[], true]);
+      }
+    });
+
+    it.each([
+      ['has not restarted', (): void => undefined],
+      ['has restarted two minutes earlier', (): void => stage.cluster.engine.restart()],
+    ])('stays complete if the engine %s', async (_name, disturb) => {
+      await startBoth();
+      await runBoth();
+      await stage.cluster.advance(30_000);
+      disturb();
+      await stage.cluster.advance(120_000);
+      await crashAll();
+      const queries = [{ handler: 'report' }, ...(setup === 'the index' ? [{ handler: 'remind' }] : [])];
+      for (const query of queries) {
+        const { runs, keptSince } = await list(query);
+        expect([runs.length, keptSince! <= stage.ticks[0]!.at]).toEqual([1, true]);
+      }
+    });
+  },
+);
+
 it.each(SETUPS)(
   'a lone node on %s stops at once, and has its last runs after the restart',
   async (_, backend, options) => {

@@ -24,6 +24,8 @@ export interface ReservedStore {
     subscribe(listener: (key: string, entry: StoreEngineEntry | undefined) => void): void;
   };
   readonly isReady: boolean;
+  /** The era of this node's copy, if the engine reports one. It changes whenever writes may have been lost. */
+  readonly era: string | undefined;
   /** Throws unless this node may write now. */
   checkWriter(): void;
   /** `task` completes the warning "this node cannot". */

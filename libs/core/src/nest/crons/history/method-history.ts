@@ -17,6 +17,10 @@ export interface MethodHistory {
   readonly renamedUntil?: number;
   /** Earlier runs may be missing, whatever their age. */
   readonly since: ByResult<number>;
+  /** The era of the engine that a leader has seen last. */
+  readonly era?: string;
+  /** When a leader saw that era begin. Each writer must notice its own lost runs, so this stays until all have had the time. */
+  readonly doubtedBefore?: number | undefined;
   /** The hashes of the names that were deleted last. Their earlier runs may still be on their way from another node. */
   readonly erased?: readonly (readonly [name: string, before: number])[];
   /** Compressed lines, because the errors of a method repeat. */
@@ -57,6 +61,19 @@ export function withSettings(history: MethodHistory, offered: readonly number[],
 export function withRename(history: MethodHistory, isDeclared: boolean, now: number): MethodHistory {
   if (isDeclared === (history.renamedUntil === Infinity)) return history;
   return { ...history, renamedUntil: isDeclared ? Infinity : now };
+}
+
+/** A new era begins a doubt. It ends here if it has begun before `settledAt`. */
+export function withEra(
+  history: MethodHistory,
+  era: string | undefined,
+  now: number,
+  settledAt: number,
+): MethodHistory {
+  if (era === undefined) return history;
+  if (history.era === undefined) return { ...history, era };
+  if (history.era !== era) return { ...history, era, doubtedBefore: now };
+  return (history.doubtedBefore ?? Infinity) < settledAt ? { ...history, doubtedBefore: undefined } : history;
 }
 
 export function listRecent(

@@ -8,6 +8,7 @@ import { StoreValue } from '../../../planes/index.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { LocalNode } from '../../node/local-node.js';
+import type { ReservedStore } from '../../node/node-part.js';
 import { EngineRecords } from '../storing/engine-records.js';
 import { RegisterRecords, type RecordListener } from '../storing/record-store.js';
 import type { StoredRecord } from '../storing/keys-and-encoding.js';
@@ -27,6 +28,7 @@ export class RunCatalog {
   private readonly stored = new Map<string, StoredRecord>();
   private readonly histories = new Map<string, MethodHistory>();
   private store: RegisterRecords | EngineRecords;
+  private engine: ReservedStore | undefined;
   /** Called when the copy gets a history that it did not have. */
   added: () => void = () => undefined;
 
@@ -35,6 +37,7 @@ export class RunCatalog {
     this.store = new RegisterRecords(decisions, learn, [SPACE]);
     node.register('catalog of runs', {
       bound: ({ records }) => {
+        this.engine = records?.engine;
         if (records) this.store = new EngineRecords(records.engine, learn, [SPACE]);
       },
     });
@@ -43,6 +46,11 @@ export class RunCatalog {
   /** The incarnations that may have runs which are not stored yet. */
   get writers(): readonly string[] {
     return readWriters(this.stored.get(WRITERS_KEY)) ?? [];
+  }
+
+  /** The era of the engine that keeps the catalog, if it has one. */
+  get era(): string | undefined {
+    return this.engine?.era;
   }
 
   list(): MethodHistory[] {

@@ -1,6 +1,7 @@
 /**
  * Finds out that a node has ended with runs that it had not stored (H2). Each node enters a list in the catalog, and leaves it when it
- * shuts down with nothing waiting. So the list also tells of a crash of all nodes.
+ * shuts down with nothing waiting. So the list also tells of a crash of all nodes. A node that has crashed around a fail-over
+ * of the engine cannot say which of its runs were lost, so all that began before are in doubt.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { describeClaim, historyOf, isUp, withTickEnd } from '@nest-cluster/protocol';
@@ -9,7 +10,7 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { OWN_CLUSTER } from '../../tokens.js';
 import { RecordCache } from '../storing/record-cache.js';
 import { isScheduleKey } from '../storing/keys-and-encoding.js';
-import { withGap, type MethodHistory } from './method-history.js';
+import { withEra, withGap, type MethodHistory } from './method-history.js';
 import { RunCatalog } from './run-catalog.js';
 import { RunKeeper } from './run-keeper.js';
 import { RunLogAccess } from './run-log-access.js';
@@ -18,6 +19,8 @@ import { RunLogAccess } from './run-log-access.js';
 const RECORDED_MAX = 20;
 /** A run that was lost in a crash has ended at most so long before the next runs of its job were recorded, in milliseconds. */
 const NOTICE_MS = 120_000;
+/** A writer that is still up so long after a fail-over has noticed what that has lost, in milliseconds. */
+const DOUBT_MS = 60_000;
 
 @Injectable()
 export class RunWriters {
@@ -35,7 +38,9 @@ export class RunWriters {
 
   /** A writer is gone, and the history of this method does not show yet what it may have lost. */
   mayLackRuns(method: string): boolean {
-    return !this.isAtomic(method) && this.listGone().length > 0;
+    if (this.listGone().length === 0) return false;
+    const history = this.catalog.find(method);
+    return !this.isAtomic(method) || (history && this.noteEra(history).doubtedBefore) !== undefined;
   }
 
   enterList(): Promise<void> {
@@ -53,9 +58,12 @@ export class RunWriters {
     const gone = this.listGone();
     const crashed = gone.filter((writer) => this.suspects.includes(writer));
     this.suspects = gone;
+    for (const { method } of this.catalog.list())
+      await this.catalog.change(method, (current) => current && this.noteEra(current));
     if (crashed.length === 0) return;
     for (const history of this.catalog.list()) {
-      const { method } = history;
+      const { method, doubtedBefore = 0 } = history;
+      await this.catalog.change(method, (current) => current && withGap(current, doubtedBefore));
       if (this.isAtomic(method)) continue;
       const before = isScheduleKey(method) ? this.clock.now() : this.restoreRuns(history);
       // A record only counts its missed ticks, so their rows cannot be restored.
@@ -67,6 +75,11 @@ export class RunWriters {
     }
     await this.keeper.flush();
     for (const writer of crashed) await this.catalog.setWriter(writer, false);
+  }
+
+  private noteEra(history: MethodHistory): MethodHistory {
+    const now = this.clock.now();
+    return withEra(history, this.catalog.era, now, this.listGone().length > 0 ? 0 : now - DOUBT_MS);
   }
 
   /** Adds the runs in the record of a job that the history lacks. Returns the time before which others may be missing. */

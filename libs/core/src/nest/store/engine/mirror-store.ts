@@ -266,6 +266,10 @@ export class MirrorStore implements StoreProvider {
     },
   };
 
+  get era(): string | undefined {
+    return this.running?.feed.era;
+  }
+
   isAt(revision: number): boolean {
     return this.running?.feed.isAt(revision) ?? false;
   }
