@@ -37,7 +37,7 @@ function countMostWithin(ms: number, times: readonly number[]): number {
 }
 
 it.each(['mesh', 'engine'])(
-  'the server sees no more than the rate and the permits on the %s (Z3, Z6)',
+  'the server sees no more than the rate and the permits on the %s (Z3, Z6) (timed)',
   async (backend) => {
     const server = startProcess('counting-server.mjs');
     const read = (): Promise<Counts> => server.ask('counts');
