@@ -13,13 +13,20 @@ class Routes {
 Get('plain')(Routes.prototype, 'plain', Object.getOwnPropertyDescriptor(Routes.prototype, 'plain'));
 Controller()(Routes);
 
-const { BENCH_PLATFORM: platform, CLUSTER_ENGINE: engine } = process.env;
+const { BENCH_PLATFORM: platform, BENCH_IDLE_MB: idleMb, CLUSTER_ENGINE: engine } = process.env;
 const { [`${platform}Adapter`]: Adapter } = await import(`@nestjs/platform-${platform.toLowerCase()}`);
 const imports = engine ? [(await import('@nest-cluster/core')).ClusterModule.forRoot()] : [];
 const root = { module: class App {}, imports, controllers: [Routes] };
 const app = await NestFactory.create(root, new Adapter(), { logger: ['error'] });
 await app.listen(0, '127.0.0.1');
 
-serve({ peakMb: () => process.resourceUsage().maxRSS / 1_024 });
+// V8 lets garbage grow in proportion to the live heap, whoever holds that.
+const idle = [];
+const heapMb = () => (globalThis.gc(), process.memoryUsage().heapUsed / 2 ** 20);
+if (idleMb)
+  for (const goal = heapMb() + Number(idleMb); heapMb() < goal;)
+    idle.push(Array.from({ length: 10_000 }, (_, at) => ({ at, name: `object ${at}` })));
+
+serve({ peakMb: () => process.resourceUsage().maxRSS / 1_024, countIdle: () => idle.length });
 process.once('disconnect', () => process.exit(0));
 process.send({ port: app.getHttpServer().address().port });
