@@ -6,6 +6,7 @@ import {
   Injectable,
   Scope,
   type DynamicModule,
+  type INestApplication,
   type Type,
 } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
@@ -290,7 +291,8 @@ describe('a single node', () => {
       destroyed();
     };
     const providers = [{ provide: 'late', useValue: { beforeApplicationShutdown } }];
-    const app = await NestFactory.create(root({ controllers: [Shop], providers }), adapter(), QUIET);
+    const module = root({ controllers: [Shop], providers });
+    const app = await NestFactory.create<INestApplication>(module, adapter(), QUIET);
     await time.finish(app.init());
     await app.listen(0, '127.0.0.1');
     await time.eventually('it is green', () => app.get(Cluster).state === 'green');

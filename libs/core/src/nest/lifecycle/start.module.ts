@@ -19,8 +19,10 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
   ) {
+    // Nest 12.8 sorts by `hooksPriority` first, which global modules get. Earlier versions sort only by `distance`.
     for (const module of modules.values())
-      if (module.metatype === ClusterStartModule) module.distance = Infinity;
+      if (module.metatype === ClusterStartModule)
+        Object.assign(module, { distance: Infinity, hooksPriority: Infinity });
   }
 
   onModuleInit(): void {
