@@ -16,7 +16,7 @@ it('contains code that is compiled here', () => {
   expect(README).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 
-it('shows a job that runs once, and a listener that acts only on the leader', async () => {
+it('shows a job that runs once, and a listener that sees each other replica at a cold start', async () => {
   const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
@@ -24,13 +24,11 @@ it('shows a job that runs once, and a listener that acts only on the leader', as
     application: AppModule,
   });
   try {
-    printed.mockClear();
-    await cluster.advance(2_000);
-    const follower = cluster.nodes.find((node) => node !== cluster.leader);
-    await follower?.stop();
-    await follower?.start();
-    await cluster.advance(2_000);
-    expect(printed.mock.calls).toEqual([['sending the invoices'], [`${follower?.name} has joined`]]);
+    await cluster.advance(4_000);
+    expect(printed.mock.calls.flat().sort()).toEqual([
+      ...cluster.nodes.flatMap(({ name }) => [`${name} is up`, `${name} is up`]),
+      'sending the invoices',
+    ]);
   } finally {
     await cluster.close();
     printed.mockRestore();

@@ -1,5 +1,5 @@
 import { Injectable, Module } from '@nestjs/common';
-import { ClusterCron, ClusterModule, LeaderOnly, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
+import { ClusterCron, ClusterModule, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
 
 @Injectable()
 export class Shop {
@@ -8,10 +8,9 @@ export class Shop {
     console.log('sending the invoices');
   }
 
-  @OnNodeUp()
-  @LeaderOnly() // each replica gets the event, and only the leader acts on it
-  welcome({ node }: NodeUpEvent): void {
-    console.log(`${node.name} has joined`);
+  @OnNodeUp() // on each replica, also for those that were running before it
+  logReplica({ node }: NodeUpEvent): void {
+    console.log(`${node.name} is up`);
   }
 }
 
