@@ -1,5 +1,5 @@
 /**
- * The health example of `docs/operate/monitoring.md` compiles in an application that emits declarations, like
+ * The health example of `docs/guides/health.md` compiles in an application that emits declarations, like
  * generated ones.
  */
 import { readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import ts from 'typescript';
 const EXAMPLE = join(__dirname, 'health-example.ts');
 
 it('contains code that is compiled here', () => {
-  const page = readFileSync(join(__dirname, '../../docs/operate/monitoring.md'), 'utf8');
+  const page = readFileSync(join(__dirname, '../../docs/guides/health.md'), 'utf8');
   expect(page).toContain(`\`\`\`ts\n${readFileSync(EXAMPLE, 'utf8')}\`\`\``);
 });
 

@@ -1,4 +1,4 @@
-/** The module of `docs/patterns/only-postgres.md` on two replicas, with the real BullMQ and without a client for Redis. */
+/** The module of `docs/patterns/bullmq.md` on two replicas, with the real BullMQ and without a client for Redis. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { io, type Socket } from 'socket.io-client';
 import { buildApplication } from '../application/build.js';
-import { readPages } from '../docs/pages.js';
+import { readBlocks } from '../docs/pages.js';
 import { describePostgres, execute, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { until } from '../support/until.js';
 
@@ -14,7 +14,7 @@ const SETUP_MS = 480_000;
 const REPLICAS = 2;
 
 function build(): string {
-  const [, code = ''] = /```ts\n([^]*?)```/.exec(readPages('patterns/only-postgres')) ?? [];
+  const [code = ''] = readBlocks('patterns/bullmq', 'Only PostgreSQL');
   const sources = mkdtempSync(join(tmpdir(), 'only-postgres-'));
   try {
     cpSync(join(__dirname, '../application/only-postgres/src'), sources, { recursive: true });

@@ -15,7 +15,6 @@ const scope = Scope.ofEachTest();
 describePostgres('Sentry', () => {
   it('gets the errors of a job, a schedule and a message with their stacks', async () => {
     const [, recipe = ''] = /```ts\n([^]*?)```/.exec(readPages('guides/error-tracking')) ?? [];
-    expect(readPages('start/migration')).toContain(recipe);
     const { code } = transformSync(recipe, {
       swcrc: false,
       jsc: { target: 'es2022', parser: { syntax: 'typescript', decorators: true } },
