@@ -11,9 +11,9 @@ import { Alerts } from './events-example.js';
 import { CommentsResolver } from './graphql-example.js';
 import { Prices } from './messages-example.js';
 import { Migrations } from './migrations-example.js';
-import { Feed } from './poller-example.js';
+import { Poller } from './poller-example.js';
 import { Reservations } from './schedules-example.js';
-import { AuditLog, Exchange, Inventory, Ledger, Mailer, Pager } from './services.js';
+import { AuditLog, Inventory, Ledger, Mailer, Outbox, Pager } from './services.js';
 import { Wallets } from './wallets-example.js';
 import { Signups, WelcomeMails } from './workers-example.js';
 
@@ -54,19 +54,21 @@ it('releases a seat that was not paid', async () => {
   expect(release.mock.calls).toEqual([['12']]);
 });
 
-it('moves the feed to the next leader', async () => {
-  const [connect, disconnect] = [jest.fn(), jest.fn()];
+it('hands the cursor to the next leader', async () => {
+  const listAfter = jest.fn().mockResolvedValueOnce([7]).mockResolvedValue([]);
+  const outbox = { listAfter, claim: async () => true, sendAndMark: jest.fn() };
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
     module: (clusterModule) => ({
       imports: [clusterModule],
-      providers: [Feed, { provide: Exchange, useValue: { connect, disconnect } }],
+      providers: [Poller, { provide: Outbox, useValue: outbox }],
     }),
   });
-  expect(connect).toHaveBeenCalledTimes(1);
+  await cluster.eventually('the mail is sent', () => outbox.sendAndMark.mock.calls.length > 0);
+  listAfter.mockClear();
   await cluster.leader?.stop();
-  await cluster.eventually('the next leader connects', () => connect.mock.calls.length === 2);
-  expect(disconnect).toHaveBeenCalledTimes(1);
+  await cluster.eventually('the next leader polls', () => listAfter.mock.calls.length > 0);
+  expect(listAfter).toHaveBeenCalledWith(7, expect.any(AbortSignal));
 });
 
 it('changes the price on all nodes', async () => {

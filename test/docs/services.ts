@@ -32,9 +32,10 @@ export abstract class Ledger {
   abstract warmUp(): Promise<void>;
 }
 
-export abstract class Exchange {
-  abstract connect(): void;
-  abstract disconnect(): void;
+export abstract class Outbox {
+  abstract listAfter(cursor: number, signal: AbortSignal): Promise<number[]>;
+  abstract claim(id: number, token: number): Promise<boolean>;
+  abstract sendAndMark(id: number): Promise<void>;
 }
 
 export abstract class Inventory {

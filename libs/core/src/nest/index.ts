@@ -147,6 +147,7 @@ export {
   OnStoreDisconnected,
   OnStoreReady,
   OnStoreWritten,
+  type LeaderWorkOptions,
 } from './events/handler.decorators.js';
 export { CLUSTER_OPTIONS } from './tokens.js';
 export type { HandlerOf, ScheduleDecorator, ScheduleOf } from './crons/declaring/typed-schedules.js';

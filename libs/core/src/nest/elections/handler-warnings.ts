@@ -14,6 +14,7 @@ import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { findSharedEvent } from '../leadership/term-reports.js';
+import { WorkRetries } from '../leadership/work-retries.js';
 
 /** Aborted work ends within this time, in milliseconds. */
 const STUCK_MS = 20_000;
@@ -31,6 +32,7 @@ export class HandlerWarnings {
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
+    @Inject(WorkRetries) private readonly retries: WorkRetries,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(OWN_EVENTS) events: ClusterEvents,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
@@ -80,11 +82,13 @@ export class HandlerWarnings {
   private watchStart(event: LeadershipAcquiredEvent | ElectionAcquiredEvent): void {
     const election = 'election' in event ? event.election : undefined;
     this.reviewLater(election, () => {
-      for (const { label, pattern, queue } of this.handlers)
-        if (election === undefined || keyMatcher(pattern)(election))
+      for (const handler of this.handlers)
+        if (election === undefined || keyMatcher(handler.pattern)(election))
           this.raiseWarning(
-            `this node leads ${election ?? 'the cluster'}, but ${label} has not begun, because its earlier call still runs. Make it end on its signal. A handler of several elections must start its work without awaiting it`,
-            () => queue.isWaiting(event) && !event.signal.aborted,
+            `this node leads ${election ?? 'the cluster'}, but ${handler.label} has not begun, because its earlier call still runs. Make it end on its signal. A handler of several elections must start its work without awaiting it, or have { retry: true }`,
+            () =>
+              (handler.queue.isWaiting(event) || this.retries.isWaiting(handler, event)) &&
+              !event.signal.aborted,
           );
     });
   }
@@ -92,8 +96,12 @@ export class HandlerWarnings {
   /** The call is not repeated, because it may have done a part of its work. */
   private warnOfFailure(label: string, error: unknown, event: ClusterEvent): void {
     if (event.type !== 'leadershipAcquired' && event.type !== 'electionAcquired') return;
+    const decorator =
+      'election' in event
+        ? '@OnElectionAcquired(pattern, { retry: true })'
+        : '@OnLeadershipAcquired({ retry: true })';
     this.raiseWarning(
-      `this node leads ${'election' in event ? event.election : 'the cluster'}, but ${label} has failed and is not called again in this term. Catch its errors, and call stepDown() or restart this node. The error was: ${messageOf(error)}`,
+      `this node leads ${'election' in event ? event.election : 'the cluster'}, but ${label} has failed and is not called again in this term. Catch its errors or use ${decorator}, and call stepDown() or restart this node. The error was: ${messageOf(error)}`,
       () => !event.signal.aborted,
     );
   }

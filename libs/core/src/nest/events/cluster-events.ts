@@ -86,10 +86,8 @@ export class ClusterEvents {
     if (!listeners.has(listener)) {
       // The key of the map guarantees that only events of this type reach the listener.
       const handle = listener as (event: ClusterEvent) => unknown;
-      const deliver = (event: ClusterEvent): unknown => {
-        const call = type === '*' ? undefined : this.calls.get(event);
-        return call ? call(handle, event, label) : handle(event);
-      };
+      const deliver = (event: ClusterEvent): unknown =>
+        type === '*' ? handle(event) : this.callListener(handle, event, label);
       listeners.set(listener, new Delivery(deliver, this.deliveryListener(label, type)));
     }
     return () => this.unsubscribe(type, listener);
@@ -115,6 +113,12 @@ export class ClusterEvents {
   /** @internal */
   findQueue(type: ListenedType, listener: AnyListener): Delivery<ClusterEvent> | undefined {
     return this.listeners.get(type)?.get(listener);
+  }
+
+  /** @internal Calls one listener in the way that the emitter of the event has asked for. */
+  callListener(handle: (event: ClusterEvent) => unknown, event: ClusterEvent, label: string): unknown {
+    const call = this.calls.get(event);
+    return call ? call(handle, event, label) : handle(event);
   }
 
   /** @internal Delivers the event after those that are being delivered. `call` applies to the listeners of just this type. */

@@ -7,6 +7,8 @@ import { ClusterError } from '@nest-cluster/protocol';
 import type { ListenedType } from './cluster-events.js';
 import { HANDLER_INSTANCES } from '../tokens.js';
 import { declareMethod, markOf } from '../methods.js';
+import { flagOption, listNames, noteUnknown } from '../options/call-options.js';
+import { isRecord } from '../../ports/unknown-value.js';
 
 const HANDLES = 'nest-cluster:handles';
 const BUILT = Symbol('reports an instance with handlers');
@@ -23,7 +25,19 @@ export interface HandlerKinds {
 export interface EventSubscription {
   readonly type: ListenedType;
   readonly pattern?: string;
+  readonly retry?: boolean;
 }
+
+/** Options of `@OnLeadershipAcquired()` and `@OnElectionAcquired()`. */
+export interface LeaderWorkOptions {
+  /**
+   * If the method throws or rejects, or its Observable fails, the signal of that call aborts. While this node leads, the method is then
+   * called again with a new signal, after a delay that doubles from 1 to 30 s. A call that returns is not repeated. Default false.
+   */
+  readonly retry?: boolean;
+}
+
+const WORK_OPTIONS = listNames<LeaderWorkOptions>({ retry: true });
 
 /** A decorator that compiles only on methods of this type. */
 export type DecoratorFor<Method> = (target: object, key: string | symbol, method: { value?: Method }) => void;
@@ -54,7 +68,12 @@ export const OnClusterStateChanged = (): MethodDecorator => handles({ type: 'sta
 export const OnLeaderChanged = (): MethodDecorator => handles({ type: 'leaderChanged' });
 
 /** This node became the leader: `LeadershipAcquiredEvent`. */
-export const OnLeadershipAcquired = (): MethodDecorator => handles({ type: 'leadershipAcquired' });
+export function OnLeadershipAcquired(): MethodDecorator;
+/** This node became the leader. With `{ retry: true }`, a method that fails is called again while this node leads. */
+export function OnLeadershipAcquired(options: LeaderWorkOptions | undefined): MethodDecorator;
+export function OnLeadershipAcquired(options?: LeaderWorkOptions): MethodDecorator {
+  return handles({ type: 'leadershipAcquired', ...readWorkOptions('@OnLeadershipAcquired()', options) });
+}
 
 /** This node stopped leading: `LeadershipLostEvent`. */
 export const OnLeadershipLost = (): MethodDecorator => handles({ type: 'leadershipLost' });
@@ -63,8 +82,25 @@ export const OnLeadershipLost = (): MethodDecorator => handles({ type: 'leadersh
  * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
  * every election.
  */
-export const OnElectionAcquired = (pattern?: string): MethodDecorator =>
-  handles({ type: 'electionAcquired', pattern });
+export function OnElectionAcquired(pattern?: string): MethodDecorator;
+/**
+ * This node became the leader of an election by name. With `{ retry: true }`, a method that fails is called again while this node leads
+ * that election, and the calls for different elections run at the same time.
+ */
+export function OnElectionAcquired(
+  pattern: string | undefined,
+  options: LeaderWorkOptions | undefined,
+): MethodDecorator;
+export function OnElectionAcquired(pattern?: string, options?: LeaderWorkOptions | number): MethodDecorator {
+  if (isRecord(pattern) && 'retry' in pattern)
+    throw new ClusterError(
+      'CLUSTER_HANDLER_INVALID',
+      "@OnElectionAcquired() takes its options after the pattern; write @OnElectionAcquired('*', { retry: true })",
+    );
+  // `names.map(OnElectionAcquired)` passes an index.
+  const given = typeof options === 'number' ? undefined : options;
+  return handles({ type: 'electionAcquired', pattern, ...readWorkOptions('@OnElectionAcquired()', given) });
+}
 
 /** This node stopped leading an election by name: `ElectionLostEvent`. Pattern as for `@OnElectionAcquired`. */
 export const OnElectionLost = (pattern?: string): MethodDecorator =>
@@ -141,6 +177,11 @@ function reportInstances(prototype: object): void {
   });
   Inject(HANDLER_INSTANCES)(prototype, BUILT);
   Optional()(prototype, BUILT);
+}
+
+function readWorkOptions(decorator: string, options: LeaderWorkOptions | undefined): LeaderWorkOptions {
+  noteUnknown(decorator, options, WORK_OPTIONS);
+  return flagOption(`retry of ${decorator}`, options?.retry, false) ? { retry: true } : {};
 }
 
 function isGenerator(method: object): boolean {

@@ -52,11 +52,15 @@ type Connect<Kind> = (
 ) => () => void;
 
 /** A decorated method that is connected to the events. */
-export interface EventHandler extends EventSubscription {
+export interface EventHandler extends EventSubscription, HandlerTarget {
   readonly label: string;
-  readonly method: object;
   readonly queue: Delivery<ClusterEvent>;
+  /** The interceptor gets each matching event in place of the method. */
+  intercept(interceptor: Interceptor): void;
 }
+
+/** `next` calls the method. The queue waits for what the interceptor returns. */
+type Interceptor = (event: ClusterEvent, next: (event: ClusterEvent) => unknown) => unknown;
 
 /** Sees what the application consists of. */
 export interface Inspector {
@@ -311,11 +315,17 @@ export class HandlerExplorer implements HandlerInstances {
   }
 
   private subscribeTo(
-    { type, pattern }: EventSubscription,
+    subscription: EventSubscription,
     label: string,
-    handle: Handler['handle'],
-    { method }: HandlerTarget,
+    callMethod: Handler['handle'],
+    target: HandlerTarget,
   ): () => void {
+    const { type, pattern } = subscription;
+    let handle: (event: ClusterEvent) => unknown = callMethod;
+    const intercept = (interceptor: Interceptor): void => {
+      const next = handle;
+      handle = (event) => interceptor(event, next);
+    };
     const matches = keyMatcher(pattern);
     const listener = (event: ClusterEvent) => {
       const subject = subjectOf(event);
@@ -325,8 +335,8 @@ export class HandlerExplorer implements HandlerInstances {
     };
     const end = this.events.subscribe(type, listener, label);
     const queue = this.events.findQueue(type, listener);
-    if (queue)
-      for (const inspector of this.inspectors) inspector.handler?.({ type, pattern, label, method, queue });
+    const handler = queue && { ...subscription, ...target, label, queue, intercept };
+    if (handler) for (const inspector of this.inspectors) inspector.handler?.(handler);
     return end;
   }
 }

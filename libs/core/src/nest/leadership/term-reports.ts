@@ -121,12 +121,16 @@ export class TermReports {
   }
 }
 
-/** All handlers share one event, so each gets a copy that notes who reads the signal. A proxy could not be posted to a thread. */
+/** All handlers share one event, so each gets a copy that notes who reads the signal. */
 function watchSignal<Event extends object>(event: Event, handler: TermHandler): Event {
-  const get = (): unknown => {
+  return replaceSignal(event, () => {
     handler.hasSignal = true;
     return Reflect.get(event, 'signal');
-  };
+  });
+}
+
+/** A copy of the event whose signal comes from `get`. A proxy could not be posted to a thread. */
+export function replaceSignal<Event extends object>(event: Event, get: () => unknown): Event {
   const view = Object.create(Reflect.getPrototypeOf(event), {
     ...Object.getOwnPropertyDescriptors(event),
     signal: { enumerable: true, get },
