@@ -10,7 +10,16 @@ import { bundlePrograms } from './bundle-programs.mjs';
 import { prepareSqlite } from './sqlite.mjs';
 import { packTarballs } from './tarballs.mjs';
 import { missingFor } from './test-needs.mjs';
-import { listRuns, listSpecs, LONG, NOT_APPLICABLE, packShards, TIMED, writeSeconds } from './test-tiers.mjs';
+import {
+  listRuns,
+  listSpecs,
+  LONG,
+  NOT_APPLICABLE,
+  packShards,
+  tierOf,
+  TIMED,
+  writeSeconds,
+} from './test-tiers.mjs';
 
 const CORES = availableParallelism();
 /**
@@ -174,10 +183,23 @@ function reportSeconds(seconds) {
   if (process.env.UPDATE_SECONDS !== undefined) writeSeconds(tier, seconds);
 }
 
+/** Bundling takes longer than most single specs, and programs also run without it. Like Jest, this takes the words as patterns of paths. */
+function startsManyProcesses(words) {
+  const patterns = words.filter((word) => !word.startsWith('-'));
+  const heavy = listSpecs().filter((path) => ['system', 'long'].includes(tierOf(path)));
+  try {
+    return (
+      patterns.length === 0 || heavy.some((path) => patterns.some((word) => RegExp(word, 'i').test(path)))
+    );
+  } catch {
+    return true;
+  }
+}
+
 const needsDisks =
   own.length > 0 ? own.some((part) => part.includes('disk')) : !['quick', 'virtual'].includes(tier);
 if (needsDisks) prepareSqlite();
-process.env.PROGRAM_BUNDLES = await bundlePrograms();
+if (own.length === 0 || startsManyProcesses(own)) process.env.PROGRAM_BUNDLES = await bundlePrograms();
 const results = await (own.length > 0 ? runOwn() : runTier());
 reportSeconds(results.flatMap(({ files }) => files.map(({ name, seconds }) => [name, seconds])));
 rmSync(reports, { recursive: true, force: true });
