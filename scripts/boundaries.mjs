@@ -17,6 +17,8 @@ const SKIPPED = new Set(['node_modules', 'dist', 'coverage', 'test-results']);
 const FOR_SPECS = [
   'jest',
   '@jest/globals',
+  // Reads YAML.
+  '@kubernetes/client-node',
   '@nestjs/platform-fastify',
   '@nestjs/event-emitter',
   '@nestjs/schedule',

@@ -7,6 +7,13 @@ spec:
     metadata: { labels: { app: shop } }
     spec:
       shareProcessNamespace: true # lets SIGTERM end a pod that still loads
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: { matchLabels: { app: shop } }
       containers:
         - name: shop
           image: shop:1.0.0
@@ -20,11 +27,16 @@ spec:
             - name: CLUSTER_MANAGEMENT_TOKEN
               valueFrom: { secretKeyRef: { name: shop, key: management-token } }
           resources: { requests: { cpu: 250m, memory: 256Mi } }
-          readinessProbe: { httpGet: { path: /health/cluster/ready, port: 3000 } }
-          livenessProbe: { httpGet: { path: /health/cluster/live, port: 3000 } }
+          readinessProbe:
+            httpGet: { path: /health/cluster/ready, port: 3000 }
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: { path: /health/cluster/live, port: 3000 }
+            timeoutSeconds: 5
           startupProbe: # allows two minutes for the start, including migrations
             httpGet: { path: /health/cluster/live, port: 3000 }
             periodSeconds: 2
+            timeoutSeconds: 5
             failureThreshold: 60
           lifecycle: { preStop: { exec: { command: [sleep, '5'] } } }
 ---

@@ -1,6 +1,6 @@
 /** `nest add @nest-cluster/core` in new applications of the Nest CLI. They are built and tested, and one node of each starts. */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Scope } from '../integration/engines/nodes.js';
@@ -64,6 +64,38 @@ it.each(['11', '12'])(
     await useLeader(shop, { GOSSIP_PORT: `${await freePort()}`, CLUSTER_BIND: '127.0.0.1' }, async (get) => {
       await until('it is ready', async () => (await get('/health/cluster/ready')).ok);
       expect(await (await get('/metrics')).text()).toContain('cluster_');
+    });
+  },
+  10 * MINUTES,
+);
+
+it(
+  'a new application of Nest 11 gets all that a StatefulSet needs, and still runs alone',
+  async () => {
+    const shop = createApplication('pods', '11', [], []);
+    packInto(workshop, ['protocol', 'core', 'disk', 'terminus', 'management']);
+    const main = join(shop, 'src/main.ts');
+    writeFileSync(
+      main,
+      readFileSync(main, 'utf8').replace('await app.listen', "app.setGlobalPrefix('api');\n  $&"),
+    );
+    run(shop, 'npx', [
+      ...ADD,
+      '--strategy',
+      'statefulset',
+      '--management',
+      '--image',
+      'registry.example/pods:2',
+    ]);
+    run(shop, 'npm', ['run', 'build']);
+    run(shop, 'npm', ['run', 'test:e2e']);
+    const manifest = readFileSync(join(shop, 'k8s/base/statefulset.yaml'), 'utf8');
+    expect(manifest).toContain('image: registry.example/pods:2\n');
+    const probes = manifest.match(/(?<= path: )\/\S+/g) ?? [];
+    expect(probes).toHaveLength(3);
+    await useLeader(shop, { GOSSIP_PORT: `${await freePort()}`, CLUSTER_BIND: '127.0.0.1' }, async (get) => {
+      for (const path of probes) await until(`${path} succeeds`, async () => (await get(path)).ok);
+      expect((await get('/api/cluster')).status).toBe(401);
     });
   },
   10 * MINUTES,

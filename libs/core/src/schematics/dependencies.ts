@@ -1,4 +1,6 @@
 /** The dependencies that `nest add` adds. Our packages come from where the application has core from. */
+import { posix, resolve } from 'node:path';
+
 export type Dependencies = Readonly<Record<string, string>>;
 
 const SCOPE = '@nest-cluster/';
@@ -33,32 +35,65 @@ export function missingFor(
 ): Dependencies {
   const lacks = (name: string): boolean => present[name] === undefined;
   const core = present[`${SCOPE}core`];
-  const isFromGit = core === undefined && !lacks('nest-cluster');
   const needed = CORE_TARBALL.test(core ?? '') ? [`${SCOPE}protocol`, ...packages] : packages;
-  const own = isFromGit
+  const own = isFromGit(present)
     ? []
-    : needed.filter(lacks).map((name) => [name, beside(core, name, exists)] as const);
+    : needed.filter(lacks).map((name) => [name, beside(core, name)] as const);
+  const unpacked = own.filter(([, source]) => findTarballs(present) !== undefined && !exists(pathOf(source)));
+  const [first] = unpacked;
+  if (first !== undefined) {
+    const [path, names] = [pathOf(first[1]), unpacked.map(([name]) => name)];
+    throw new Error(
+      `${path} does not exist. Create it with ${packCommand(names, posix.dirname(path))} in the nest-cluster repository, and run nest add again`,
+    );
+  }
   const clients = packages.flatMap((name) => Object.entries(CLIENTS[name] ?? {}));
   return Object.fromEntries([...own, ...clients.filter(([name]) => lacks(name))]);
 }
 
+export function isFromGit(present: Dependencies): boolean {
+  return present[`${SCOPE}core`] === undefined && present['nest-cluster'] !== undefined;
+}
+
+/** The folder of our tarballs, if the application installs them from files. */
+export function findTarballs(present: Dependencies): string | undefined {
+  const core = present[`${SCOPE}core`] ?? '';
+  const isFile = CORE_TARBALL.test(core) && !/^https?:/u.test(core);
+  return isFile ? posix.dirname(posix.normalize(pathOf(core))) : undefined;
+}
+
+/** The command that writes the tarballs of our packages among `names` into a folder of the application. */
+export function packCommand(names: readonly string[], folder: string): string {
+  const ours = new Set(
+    names.filter((name) => name.startsWith(SCOPE)).map((name) => name.slice(SCOPE.length)),
+  );
+  const out = resolve(folder);
+  return `npm run pack -- ${[...ours].join(' ')} --out ${/^[\w./:\\-]+$/u.test(out) ? out : `"${out}"`}`;
+}
+
+/** The version of Terminus that belongs to the application's Nest. */
+export function terminusFor(present: Dependencies): Dependencies {
+  return { '@nestjs/terminus': majorOf(present['@nestjs/core']) === 11 ? '^11.0.0' : '^12.0.0' };
+}
+
+function majorOf(range = ''): number {
+  return Number(/^[~^]?(\d+)/u.exec(range)?.[1]);
+}
+
+function pathOf(source: string): string {
+  return source.replace(/^file:/u, '');
+}
+
 /** npm picks the latest Terminus for Nest 11, too. It is an ES module, so the tests would fail once the root module imports it. */
 export function replacementsFor(present: Dependencies): Dependencies {
-  const majorOf = (name: string): number => Number(/^[~^]?(\d+)/u.exec(present[name] ?? '')?.[1]);
-  const isTooNew = 'jest' in present && majorOf('@nestjs/core') === 11 && majorOf('@nestjs/terminus') > 11;
+  const isTooNew =
+    'jest' in present && majorOf(present['@nestjs/core']) === 11 && majorOf(present['@nestjs/terminus']) > 11;
   return isTooNew ? { '@nestjs/terminus': '^11.0.0' } : {};
 }
 
-function beside(core: string | undefined, name: string, exists: (path: string) => boolean): string {
-  if (core !== undefined && CORE_TARBALL.test(core)) {
-    const short = name.slice(SCOPE.length);
-    const tarball = core.replace(CORE_TARBALL, `nest-cluster-${short}`);
-    const path = tarball.replace(/^file:/u, '');
-    if (/^https?:/u.test(tarball) || exists(path)) return tarball;
-    throw new Error(
-      `${path} does not exist. Create it with npm run pack -- ${short} in the nest-cluster repository, and run nest add again`,
-    );
-  }
+function beside(core: string | undefined, name: string): string {
+  if (core !== undefined && CORE_TARBALL.test(core))
+    return core.replace(CORE_TARBALL, `nest-cluster-${name.slice(SCOPE.length)}`);
   // Any other path or URL names core alone.
   if (core === undefined || /[:/]/u.test(core))
     throw new Error(`Install ${name} in the same way as ${SCOPE}core, and run nest add again`);

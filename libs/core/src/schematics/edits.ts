@@ -29,7 +29,7 @@ export function handlesSigterm(text: string): boolean {
   );
 }
 
-function withoutComments(text: string): string {
+export function withoutComments(text: string): string {
   return text.replace(/^[ \t]*\/\*[^]*?\*\/|(?<!\S)\/\/.*/gmu, '');
 }
 
@@ -45,6 +45,23 @@ export function withShutdownHooks(text: string): string {
   const [statement, indent = '', app = 'app'] = created;
   const end = created.index + statement.length;
   return `${text.slice(0, end)}${indent}${app}.enableShutdownHooks();\n${text.slice(end)}`;
+}
+
+/** Closes the application in the end-to-end test that Nest 11 generates. An open node would keep Jest from ending. */
+export function withClose(text: string): string {
+  // Only the generated test is sure to have the hooks as globals.
+  if (/\.close\(|from ['"](?:vitest|@jest\/globals|node:test)['"]/u.test(withoutComments(text))) return text;
+  return text.replace(
+    /^( {2}| {4}|\t)before(Each|All)\(.*\n(?:\1[ \t].*\n|\n)*?\1[ \t]+(\w+) = \w+\.createNestApplication\b.*\n(?:\1[ \t].*\n|\n)*\1\}.*\n/mu,
+    '$&\n$1after$2(async () => {\n$1$1await $3.close();\n$1});\n',
+  );
+}
+
+/** Keeps the paths of the probes free of the application's default version. */
+export function withoutVersion(controller: string): string {
+  return controller
+    .replace('Controller, Get }', 'Controller, Get, VERSION_NEUTRAL }')
+    .replace("('health/cluster')", "({ path: 'health/cluster', version: VERSION_NEUTRAL })");
 }
 
 const DISCOVERY = {

@@ -1,50 +1,47 @@
 /**
  * `nest add @nest-cluster/core`: imports the module, enables shutdown hooks, and adds health checks and metrics if the
- * application uses Terminus and Prometheus. Changes nothing that the application already has.
+ * application uses Terminus and Prometheus. Writes the files for Compose or Kubernetes. Changes nothing that the application
+ * already has.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
+import { findPackageManager, readSources, type Context, type Manifest, type Tree } from './application.js';
 import { engineComposeFile, isEngineName, type EngineName } from './engine-compose.js';
-import { engineOfClients, missingFor, replacementsFor, type Dependencies } from './dependencies.js';
+import { engineOfClients, missingFor, replacementsFor, terminusFor } from './dependencies.js';
 import {
   composeFile,
   enablesShutdownHooks,
   handlesSigterm,
   keepingLineEnds,
+  withClose,
   withImport,
+  withoutVersion,
   withShutdownHooks,
 } from './edits.js';
+import { addKubernetes } from './kubernetes/add-kubernetes.js';
+import { hasDefaultVersion } from './kubernetes/http-server.js';
 import { writeProbes } from './public-probes.js';
 
+export type { Context, Tree };
+
 export interface NestAddOptions {
-  readonly strategy: 'auto' | 'gossip' | 'dns' | 'kubernetes' | EngineName;
+  readonly strategy: 'auto' | 'gossip' | 'dns' | 'statefulset' | 'kubernetes' | EngineName;
   /** Replaces the strategy. */
   readonly engine?: EngineName;
+  /** The strategies `statefulset` and `kubernetes` imply it. */
+  readonly kubernetes?: boolean;
+  readonly image?: string;
+  readonly management?: boolean;
   readonly size: number;
   readonly sourceRoot: string;
 }
 
 type Strategy = Exclude<NestAddOptions['strategy'], 'auto'>;
 
-/** The used part of the file tree of `@angular-devkit/schematics`. */
-export interface Tree {
-  exists(path: string): boolean;
-  readText(path: string): string;
-  getDir?(path: string): { visit(visitor: (path: string) => void): void };
-  create(path: string, content: string): void;
-  overwrite(path: string, content: string): void;
-}
-
-export interface Context {
-  readonly logger: { info(message: string): void; warn(message: string): void };
-  addTask(task: { toConfiguration(): { name: string; options: object } }): unknown;
-}
-
-interface Manifest {
-  readonly dependencies?: Dependencies;
-  readonly devDependencies?: Dependencies;
-}
+type Target =
+  | { readonly platform: 'compose'; readonly strategy: 'gossip' | 'dns' | EngineName }
+  | { readonly platform: 'kubernetes'; readonly strategy: 'statefulset' | 'kubernetes' | EngineName };
 
 type Metadata = 'imports' | 'controllers' | 'providers';
 /** The editor of `@Module()` in `@nestjs/schematics`. Every application of the Nest CLI has this package. */
@@ -59,21 +56,19 @@ const DISK = '@nest-cluster/disk';
 export function nestAdd(given: NestAddOptions): (tree: Tree, context: Context) => void {
   return (tree, context) => {
     const manifest = JSON.parse(tree.readText('package.json')) as Manifest;
-    const chosen = given.engine ?? given.strategy;
-    const options = {
-      ...given,
-      strategy: chosen === 'auto' ? proposeStrategy(tree, context, manifest) : chosen,
-    };
+    const options = { ...given, ...chooseTarget(tree, context, manifest, given) };
+    const isOnKubernetes = options.platform === 'kubernetes';
     const uses = (name: string): boolean => manifest.dependencies?.[name] !== undefined;
     const added: string[] = [];
     const module = new ModuleFile(tree, `${options.sourceRoot}/app.module.ts`);
     if (!module.exists) context.logger.warn(`${module.path} does not exist: ${MANUAL}`);
     const hasIndex = options.strategy === 'postgres' || options.strategy === 'redis';
-    const settings = hasIndex ? "{ schedules: 'indexed' }" : '';
+    // On Kubernetes, the manifests have all settings.
+    const settings = hasIndex && !isOnKubernetes ? "{ schedules: 'indexed' }" : '';
     module.add('@nest-cluster/core', 'ClusterModule', { imports: `ClusterModule.forRoot(${settings})` });
-    if (uses('@nestjs/terminus')) {
+    if (isOnKubernetes || uses('@nestjs/terminus')) {
       added.push('@nest-cluster/terminus');
-      addHealth(tree, context, module, options.sourceRoot);
+      addHealth(tree, context, module, { ...options, isModule: manifest.type === 'module' });
     }
     if (uses('@willsoto/nestjs-prometheus')) {
       added.push('@nest-cluster/prometheus');
@@ -86,25 +81,55 @@ export function nestAdd(given: NestAddOptions): (tree: Tree, context: Context) =
         imports: 'ClusterMetricsModule.forRoot()',
       });
     }
-    if (options.strategy === 'kubernetes') added.push('@nest-cluster/kubernetes');
+    if (options.management) {
+      added.push('@nest-cluster/management');
+      if (!isInSources(tree, options.sourceRoot, 'ClusterManagementModule'))
+        module.add('@nest-cluster/management', 'ClusterManagementModule', {
+          imports: 'ClusterManagementModule.forRoot()',
+        });
+    }
     module.save();
     enableShutdownHooks(tree, context, options.sourceRoot);
+    closeInTest(tree, options.sourceRoot);
     if (options.strategy === 'postgres' && uses('@mikro-orm/postgresql'))
       context.logger.warn(
         `Add schemaGenerator: { ignoreSchema: ['nest_cluster'] } to the options of MikroORM, or it drops the tables of the cluster`,
       );
-    added.push(...addDeployment(tree, context, manifest, options));
+    if (options.platform === 'compose') {
+      added.push(...addCompose(tree, context, manifest, options));
+      return install(tree, context, manifest, added);
+    }
+    added.push(options.strategy === 'statefulset' ? DISK : `@nest-cluster/${options.strategy}`);
+    // A missing tarball must stop the command before it prints the next steps.
     install(tree, context, manifest, added);
+    addKubernetes(tree, context, manifest, { ...options, packages: added });
   };
 }
 
+function chooseTarget(tree: Tree, context: Context, manifest: Manifest, given: NestAddOptions): Target {
+  const chosen = given.engine ?? given.strategy;
+  const mesh = given.kubernetes ? 'statefulset' : 'gossip';
+  const strategy: Strategy = chosen === 'auto' ? (proposeEngine(tree, context, manifest) ?? mesh) : chosen;
+  if (strategy === 'statefulset' || strategy === 'kubernetes') return { platform: 'kubernetes', strategy };
+  if (given.kubernetes && isEngineName(strategy)) return { platform: 'kubernetes', strategy };
+  if (given.kubernetes || given.image !== undefined)
+    throw new Error(
+      `There are no manifests for ${strategy}${isEngineName(strategy) ? ' without --kubernetes' : ''}. Pass --strategy statefulset, --strategy kubernetes, or an engine with --kubernetes`,
+    );
+  return { platform: 'compose', strategy };
+}
+
 /** The manual advises the server that the application already has, and PostgreSQL before others. */
-function proposeStrategy(tree: Tree, { logger }: Context, { dependencies = {} }: Manifest): Strategy {
+function proposeEngine(
+  tree: Tree,
+  { logger }: Context,
+  { dependencies = {} }: Manifest,
+): EngineName | undefined {
   const prisma = tree.exists(PRISMA_SCHEMA) ? tree.readText(PRISMA_SCHEMA) : '';
   const [engine, client] = /provider\s*=\s*"postgres/u.test(prisma)
     ? (['postgres', PRISMA_SCHEMA] as const)
     : (engineOfClients(dependencies) ?? []);
-  if (engine === undefined) return 'gossip';
+  if (engine === undefined) return undefined;
   logger.info(`The nodes will talk only to ${engine}, because the application has ${client}`);
   return engine;
 }
@@ -134,12 +159,14 @@ class ModuleFile {
     });
   }
 
-  get usesFileExtensions(): boolean {
+  /** Undefined if the file imports no other file. */
+  get usesFileExtensions(): boolean | undefined {
+    if (!/from ['"]\.{1,2}\//u.test(this.text)) return undefined;
     return /from ['"]\.{1,2}\/[^'"]+\.js['"]/u.test(this.text);
   }
 
   save(): void {
-    if (this.exists) this.tree.overwrite(this.path, this.text);
+    if (this.exists && this.text !== this.tree.readText(this.path)) this.tree.overwrite(this.path, this.text);
   }
 }
 
@@ -147,20 +174,21 @@ function isInSources(tree: Tree, sourceRoot: string, name: string): boolean {
   return [...readSources(tree, sourceRoot).values()].some((text) => text.includes(name));
 }
 
-function readSources(tree: Tree, sourceRoot: string): Map<string, string> {
-  const paths: string[] = [];
-  tree.getDir?.(sourceRoot).visit((path) => paths.push(path));
-  return new Map(
-    paths.filter((path) => /(?<!spec)\.ts$/u.test(path)).map((path) => [path, tree.readText(path)]),
-  );
-}
-
-function addHealth(tree: Tree, { logger }: Context, module: ModuleFile, sourceRoot: string): void {
+function addHealth(
+  tree: Tree,
+  { logger }: Context,
+  module: ModuleFile,
+  { sourceRoot, platform, isModule }: NestAddOptions & Target & { readonly isModule: boolean },
+): void {
   const path = `${sourceRoot}/cluster-health.controller.ts`;
-  const extension = module.usesFileExtensions ? '.js' : '';
+  const extension = (module.usesFileExtensions ?? isModule) ? '.js' : '';
   if (!tree.exists(path)) {
-    const { controller, mayBeRefused } = writeProbes(readSources(tree, sourceRoot), sourceRoot, extension);
-    tree.create(path, controller);
+    const sources = readSources(tree, sourceRoot);
+    const { controller, mayBeRefused } = writeProbes(sources, sourceRoot, extension);
+    tree.create(
+      path,
+      platform === 'kubernetes' && hasDefaultVersion(sources) ? withoutVersion(controller) : controller,
+    );
     if (mayBeRefused)
       logger.warn(
         `The application has a global guard, and probes send no credentials. Mark the routes in ${path} as public, or they may get 401`,
@@ -188,17 +216,21 @@ function enableShutdownHooks(tree: Tree, context: Context, sourceRoot: string): 
   );
 }
 
+function closeInTest(tree: Tree, sourceRoot: string): void {
+  const path = posix.join(sourceRoot, '../test/app.e2e-spec.ts');
+  if (!tree.exists(path)) return;
+  const text = tree.readText(path);
+  const closing = keepingLineEnds(text, withClose);
+  if (closing !== text) tree.overwrite(path, closing);
+}
+
 /** Returns the packages that the new files need. */
-function addDeployment(
+function addCompose(
   tree: Tree,
   { logger }: Context,
   manifest: Manifest,
-  { strategy, size }: { readonly strategy: Strategy; readonly size: number },
+  { strategy, size }: NestAddOptions & Target & { readonly platform: 'compose' },
 ): string[] {
-  if (strategy === 'kubernetes') {
-    logger.info('The manifests for Kubernetes are in the folder deploy of the nest-cluster repository');
-    return [];
-  }
   const path = 'compose.cluster.yaml';
   if (isEngineName(strategy)) {
     if (!tree.exists(path)) tree.create(path, engineComposeFile(strategy, size));
@@ -228,18 +260,20 @@ function canInstall(name: string, { dependencies, devDependencies }: Manifest): 
 function install(tree: Tree, context: Context, manifest: Manifest, added: readonly string[]): void {
   const { dependencies = {} } = manifest;
   const present = { ...manifest.devDependencies, ...dependencies };
-  const replacements = added.includes('@nest-cluster/terminus') ? replacementsFor(present) : {};
+  const hasProbes = added.includes('@nest-cluster/terminus');
+  const terminus = hasProbes && !('@nestjs/terminus' in dependencies) ? terminusFor(present) : {};
+  const replacements = hasProbes ? replacementsFor(present) : {};
   for (const [name, range] of Object.entries(replacements))
     context.logger.info(
       `${name} is changed to ${range}, because Jest cannot load a later version in an application of Nest 11`,
     );
   // The tree ends at the application's folder, and tarballs may lie outside it.
-  const missing = { ...missingFor(added, present, existsSync), ...replacements };
+  const missing = { ...terminus, ...missingFor(added, present, existsSync), ...replacements };
   if (Object.keys(missing).length === 0) return;
   const all = { ...dependencies, ...missing };
   const sorted = Object.fromEntries(Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1)));
   tree.overwrite('package.json', `${JSON.stringify({ ...manifest, dependencies: sorted }, null, 2)}\n`);
-  const packageManager = tree.exists('pnpm-lock.yaml') ? 'pnpm' : tree.exists('yarn.lock') ? 'yarn' : 'npm';
+  const packageManager = findPackageManager(tree);
   const options = { command: 'install', quiet: true, hideOutput: true, packageManager };
   context.addTask({ toConfiguration: () => ({ name: 'node-package', options }) });
 }

@@ -1,0 +1,51 @@
+/** An application in memory, and `nest add` on it. */
+import { nestAdd, type Context, type NestAddOptions, type Tree } from './nest-add.js';
+
+const MODULE = `import { Module } from '@nestjs/common';
+import { AppController } from './app.controller.js';
+
+@Module({
+  imports: [],
+  controllers: [AppController],
+})
+export class AppModule {}
+`;
+export const MAIN = `import { NestFactory } from '@nestjs/core';
+import { AppModule } from './app.module.js';
+
+async function bootstrap() {
+  const app = await NestFactory.create(AppModule);
+  await app.listen(3000);
+}
+await bootstrap();
+`;
+
+export function application(dependencies: Readonly<Record<string, string>> = {}): Map<string, string> {
+  const all = { '@nest-cluster/core': '^0.2.0', ...dependencies };
+  return new Map([
+    ['package.json', JSON.stringify({ name: 'shop', dependencies: all })],
+    ['src/app.module.ts', MODULE],
+    ['src/main.ts', MAIN],
+  ]);
+}
+
+/** Runs `nest add` on these files. Returns its messages and the commands that it starts. */
+export function add(files: Map<string, string>, options: Partial<NestAddOptions> = {}) {
+  const messages: string[] = [];
+  const tasks: unknown[] = [];
+  const write = (path: string, content: string): void => void files.set(path, content);
+  const tree: Tree = {
+    exists: (path) => files.has(path),
+    readText: (path) => files.get(path) ?? '',
+    getDir: () => ({ visit: (visitor) => files.forEach((_, path) => visitor(path)) }),
+    create: write,
+    overwrite: write,
+  };
+  const log = (message: string): void => void messages.push(message);
+  const context: Context = {
+    logger: { info: log, warn: log },
+    addTask: (task) => tasks.push(task.toConfiguration()),
+  };
+  nestAdd({ strategy: 'gossip', size: 3, sourceRoot: 'src', ...options })(tree, context);
+  return { messages, tasks };
+}

@@ -1,0 +1,168 @@
+/** The part of `nest add` for Kubernetes: it writes the manifests and the Dockerfile, and prints the commands that remain. */
+import { posix } from 'node:path';
+import {
+  findPackageManager,
+  findProject,
+  readSources,
+  type Context,
+  type Manifest,
+  type Tree,
+} from '../application.js';
+import { findTarballs, isFromGit, packCommand } from '../dependencies.js';
+import { isEngineName, type EngineName } from '../engine-compose.js';
+import { portOf, readHttpServer, type HttpServer } from './http-server.js';
+import { addImage } from './image.js';
+import { BASE, PRODUCTION, renderApplication } from './manifests.js';
+import type { Files, Workload } from './workload.js';
+
+export interface KubernetesOptions {
+  readonly strategy: 'statefulset' | 'kubernetes' | EngineName;
+  readonly image?: string | undefined;
+  readonly size: number;
+  readonly sourceRoot: string;
+  /** Our packages that the application needs besides core. */
+  readonly packages: readonly string[];
+}
+
+/** Kubernetes appends eleven characters to the name of a StatefulSet for a label. */
+const NAME_LENGTH_MAX = 52;
+/** A Service must begin with a letter, `kubernetes` exists already, and YAML reads the other words as no text. */
+const UNFIT_NAME = /^(?:\d|(?:kubernetes|y|n|yes|no|on|off|true|false|null)$)/u;
+const VENDOR = 'vendor';
+
+export function addKubernetes(
+  tree: Tree,
+  context: Context,
+  manifest: Manifest,
+  options: KubernetesOptions,
+): void {
+  const { strategy, sourceRoot, size } = options;
+  const server = readHttpServer(readSources(tree, sourceRoot), sourceRoot);
+  const workload = describeWorkload(manifest, server, options);
+  const present = { ...manifest.devDependencies, ...manifest.dependencies };
+  const tarballs = findTarballs(present);
+  // A build sees neither git nor a folder outside the application.
+  const mustPack = isFromGit(present) || /^(?:\.\.|\/|~|\w:)/u.test(tarballs ?? '');
+  const vendor = mustPack ? VENDOR : tarballs;
+  addImage(tree, context, manifest, { sourceRoot, vendor, hasDisk: strategy === 'statefulset' });
+
+  const files = renderApplication(workload);
+  const areWritten = writeManifests(tree, context, files);
+  if (areWritten) warnOfProbes(context, files, server, sourceRoot);
+  if (workload.setup !== 'engine' && (size < 3 || size > 10))
+    context.logger.warn(
+      `A mesh needs 3 pods to outlive the loss of one, and supports 10, but --size is ${size}`,
+    );
+  const commands = [
+    ...(mustPack ? listPackCommands(tree, manifest, options) : []),
+    ...(areWritten ? listDeployCommands(workload, strategy) : []),
+  ];
+  if (commands.length > 0) context.logger.info(['These commands remain:', ...commands].join('\n'));
+}
+
+function describeWorkload(manifest: Manifest, server: HttpServer, options: KubernetesOptions): Workload {
+  const { strategy, size } = options;
+  const name = nameObjects(findProject(options.sourceRoot) ?? manifest.name ?? '');
+  const { image = `${name}:1` } = options;
+  if (!/^[a-z\d][\w.:/@-]*\w$/u.test(image))
+    throw new Error(`--image is "${image}", but must name an image, such as registry.example/${name}:1`);
+  return {
+    setup: isEngineName(strategy) ? 'engine' : strategy === 'kubernetes' ? 'deployment' : strategy,
+    name,
+    image,
+    size,
+    port: portOf(server),
+    healthPath: `${server.prefix}/health/cluster`,
+    variables: {
+      // The data on an engine belongs to the name of the cluster, which has been that of the package so far.
+      ...(name === manifest.name && { CLUSTER_NAME: name }),
+      ...((strategy === 'postgres' || strategy === 'redis') && { CLUSTER_SCHEDULES: 'indexed' }),
+    },
+    isExample: false,
+  };
+}
+
+function nameObjects(packageName: string): string {
+  const words = posix
+    .basename(packageName)
+    .toLowerCase()
+    .match(/[a-z\d]+/gu) ?? ['app'];
+  const name = words.join('-');
+  return (UNFIT_NAME.test(name) ? `app-${name}` : name).slice(0, NAME_LENGTH_MAX).replace(/-$/u, '');
+}
+
+/** Writes all or none, because a mix with other manifests would be neither the user's nor ours. */
+function writeManifests(tree: Tree, { logger }: Context, files: Files): boolean {
+  const entries = Object.entries(files);
+  const [other] =
+    entries.find(
+      ([path, text]) => tree.exists(path) && tree.readText(path).replaceAll('\r\n', '\n') !== text,
+    ) ?? [];
+  if (other !== undefined) {
+    logger.warn(
+      `${other} has other content, so no manifest was written. For new ones, move ${BASE} and ${PRODUCTION} away, and run nest add again`,
+    );
+    return false;
+  }
+  for (const [path, text] of entries) if (!tree.exists(path)) tree.create(path, text);
+  return true;
+}
+
+function warnOfProbes({ logger }: Context, files: Files, server: HttpServer, sourceRoot: string): void {
+  const paths = findLines(files, /path: \S*\/health\/cluster\//u);
+  if (server.unclearPrefixIn !== undefined)
+    logger.warn(
+      `The probes may lack the right global prefix, which ${server.unclearPrefixIn} sets. Edit their paths in ${paths}`,
+    );
+  if (server.mayNeedVersion)
+    logger.warn(`The probes have no version in their paths. If your routes need one, edit ${paths}`);
+  if (server.port === undefined) {
+    const ports = findLines(files, new RegExp(`(?:ort|value): '?${portOf(server)}\\b`, 'u'));
+    logger.warn(
+      `The manifests set PORT to ${portOf(server)}. If the application listens on another port, edit ${ports}`,
+    );
+  }
+  if (server.isOnLoopback)
+    logger.warn(
+      `${sourceRoot}/main.ts listens only on loopback, which no probe reaches. Pass '0.0.0.0' to app.listen() after the port`,
+    );
+}
+
+/** Names the matching lines in the form that editors open. */
+function findLines(files: Files, pattern: RegExp): string {
+  return Object.entries(files)
+    .flatMap(([path, text]) =>
+      text.split('\n').flatMap((line, at) => (pattern.test(line) ? `${path}:${at + 1}` : [])),
+    )
+    .join(', ');
+}
+
+function listPackCommands(tree: Tree, manifest: Manifest, options: KubernetesOptions): string[] {
+  const present = { ...manifest.devDependencies, ...manifest.dependencies };
+  const manager = findPackageManager(tree);
+  const add = `${manager === 'npm' ? 'npm install' : `${manager} add`} ./${VENDOR}/*.tgz`;
+  // An installation from git has all our packages, so only the imports tell which ones are used.
+  const imported = [...readSources(tree, options.sourceRoot).values()].flatMap(
+    (text) => text.match(/(?<=from ['"])@nest-cluster\/[\w-]+/gu) ?? [],
+  );
+  const packages = ['@nest-cluster/core', ...options.packages, ...Object.keys(present), ...imported];
+  return [
+    `  ${packCommand(packages, VENDOR)}   # in a clone of nest-cluster, because the image installs from ${VENDOR}/`,
+    `  ${isFromGit(present) ? `npm uninstall nest-cluster && ${add}` : add}`,
+  ];
+}
+
+function listDeployCommands({ setup, name, image }: Workload, strategy: string): string[] {
+  const random = '"$(openssl rand -hex 32)"';
+  const access = setup === 'engine' ? `engine=${strategy}://user:password@host` : `cluster-secret=${random}`;
+  return [
+    image.includes('/')
+      ? `  docker build --push -t ${image} .`
+      : `  docker build -t ${image} .   # then load it into your cluster, such as with: kind load docker-image ${image}`,
+    `  kubectl create secret generic ${name} --from-literal=${access} --from-literal=management-token=${random}`,
+    `  kubectl apply -k ${BASE}`,
+    `  kubectl rollout status ${setup === 'statefulset' ? setup : 'deployment'}/${name}`,
+    `If the application needs variables, store them before you apply: kubectl create secret generic ${name}-env --from-env-file=.env`,
+    `In production, apply ${PRODUCTION} instead. Its patch.yaml says what that demands.`,
+  ];
+}
