@@ -402,3 +402,20 @@ tests:
             exp_annotations:
               summary: the disk of a is full or has failed
               description: The node refuses writes until its disk works and has room. Its log has the cause.
+
+  - name: a node cannot reach a peer
+    interval: 1m
+    input_series:
+      - series: 'cluster_warning{job="app", instance="a", code="CLUSTER_PEER_UNREACHABLE"}'
+        values: '1x6 stale'
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ClusterWorkWaits, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: ClusterWorkWaits
+        exp_alerts:
+          - exp_labels: { severity: warning, job: app, code: CLUSTER_PEER_UNREACHABLE }
+            exp_annotations:
+              summary: 'some work in app may wait: CLUSTER_PEER_UNREACHABLE'
+              description: 'The warning in the log and in GET /cluster has the cause and the remedy.'
+              runbook: docs/reference/errors.md#warnings-with-a-code
+      - { eval_time: 8m, alertname: ClusterWorkWaits, exp_alerts: [] }

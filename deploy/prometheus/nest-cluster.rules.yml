@@ -280,7 +280,7 @@ groups:
         # Where a job can be named, ClusterJobBlocked or ClusterJobDelayed fires instead.
         expr: >-
           max by (job, namespace, code) (
-            cluster_warning{code=~"CLUSTER_FOUNDING_WAITS|CLUSTER_NAME_TAKEN|CLUSTER_OTHER_VERSION"}
+            cluster_warning{code=~"CLUSTER_FOUNDING_WAITS|CLUSTER_NAME_TAKEN|CLUSTER_OTHER_VERSION|CLUSTER_PEER_UNREACHABLE"}
             or cluster_warning{code=~"CLUSTER_WORK_HELD|CLUSTER_IMPORT_UNFINISHED|CLUSTER_LIMIT_REACHED"}
             or cluster_warning{code=~"CLUSTER_STORE_LAGS|CLUSTER_CLOCKS_DIFFER|CLUSTER_JOB_NAME_SHARED"}
             or (cluster_warning{code="CLUSTER_JOB_BLOCKED"} unless on (job, namespace) cluster_cron_blocked > 0)

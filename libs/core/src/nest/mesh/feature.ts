@@ -6,6 +6,7 @@ import { FoundingGate } from './founding-gate.js';
 import { LeaderHandover } from './leader-handover.js';
 import { MeshBackend } from './mesh-backend.js';
 import { StoreLifecycle } from './store-lifecycle.js';
+import { UnreachablePeers } from './unreachable-peers.js';
 
 export const MESH: Feature = {
   providers: [
@@ -14,6 +15,7 @@ export const MESH: Feature = {
     StoreLifecycle,
     FoundingGate,
     LeaderHandover,
+    UnreachablePeers,
     MeshBackend,
   ],
 };
