@@ -3,6 +3,7 @@ import type { StoreEngine } from '@nest-cluster/core';
 import { EntryPubSub } from '@nest-cluster/core/engine';
 import type { MirrorStore } from '@nest-cluster/core/internal';
 import { MemoryEngine } from '@nest-cluster/testing';
+import { Logger } from '@nestjs/common';
 import { listenTo, mirrorOf, signalOf } from '../../integration/engines/engine-parts.js';
 import { Scope } from '../../integration/engines/nodes.js';
 
@@ -91,6 +92,26 @@ describe('catchUp', () => {
     await reader.stop();
     await expect(within(1, waiting)).rejects.toThrow('has left');
   });
+});
+
+it('logs that the store can be followed again only after the engine has answered', async () => {
+  const log = jest.spyOn(Logger.prototype, 'log').mockImplementation();
+  scope.defer(() => log.mockRestore());
+  const store = engine.connect('shop').space('store');
+  let isCut = false;
+  let interrupt = (_error: Error): void => undefined;
+  await start({
+    read: (key, signal) => (isCut ? new Promise(() => undefined) : store.read(key, signal)),
+    follow: (...given) =>
+      Promise.race([silent(...given), new Promise<void>((_, fail) => (interrupt = fail))]),
+  });
+  isCut = true;
+  interrupt(new Error('the connection has timed out'));
+  await jest.advanceTimersByTimeAsync(25_000);
+  expect(log.mock.calls).toEqual([]);
+  isCut = false;
+  await jest.advanceTimersByTimeAsync(10_000);
+  expect(log.mock.calls.flat()).toContain('the store in the engine can be followed again');
 });
 
 describe('turns for updates', () => {

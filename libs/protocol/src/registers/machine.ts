@@ -220,6 +220,8 @@ export type RegisterEffect =
   | { readonly type: 'copied' }
   /** This node leads, but cannot decide anything: a voter that may have the last state does not respond (K3). */
   | { readonly type: 'blocked'; readonly isBlocked: boolean }
+  /** This node was blocked, and now decides or follows a leader. A block also ends with the term, and then nothing continues yet. */
+  | { readonly type: 'resumed' }
   /** Keep this list with the lease of this term. Ends with `listed`, unless the term ends first. */
   | { readonly type: 'keepList'; readonly token: number; readonly list: VoterList }
   /** Pass this to the store of this node. */

@@ -34,6 +34,7 @@ class Registers implements RegisterMachine {
   private readonly invitation: EarlyInvitation;
   private firstCopy: FirstCopy | undefined;
   private wasBlocked = false;
+  private awaitsResumption = false;
 
   constructor(config: RegisterConfig) {
     this.context = new RegisterContext(config);
@@ -88,9 +89,7 @@ class Registers implements RegisterMachine {
     this.diskReports.review(this.isLed);
     if (this.context.roster.isWaived) this.leader.restartAfterWaiver();
     this.calls.setFollowedTerm(this.isLed ? this.context.table.current.term : undefined);
-    const { isBlocked } = this.leader;
-    if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
-    this.wasBlocked = isBlocked;
+    this.reportBlock();
     this.reports.review(this.isLed);
     if (this.firstCopy && (this.isLed || this.firstCopy.review(this.replica.isFetching))) {
       this.firstCopy = undefined;
@@ -115,6 +114,17 @@ class Registers implements RegisterMachine {
   private get isLed(): boolean {
     const { leader } = this.context;
     return leader !== undefined && (this.leader.isDeciding || this.replica.hasVersion(0, leader));
+  }
+
+  private reportBlock(): void {
+    const { isBlocked } = this.leader;
+    if (isBlocked !== this.wasBlocked) this.context.emit({ type: 'blocked', isBlocked });
+    this.wasBlocked = isBlocked;
+    if (isBlocked) this.awaitsResumption = true;
+    else if (this.awaitsResumption && this.isLed) {
+      this.awaitsResumption = false;
+      this.context.emit({ type: 'resumed' });
+    }
   }
 
   private handle(input: RegisterInput): void {

@@ -14,6 +14,7 @@ import { settlesWithin } from '../with-timeout.js';
 import { LoopBudget } from '../loop-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -30,6 +31,7 @@ const CHECK_MS = 100;
 @Injectable()
 export class Decisions {
   readonly turn: LoopBudget;
+  private readonly logger = new TextLogger('Cluster');
   private readonly failing: FailingCalls;
   private calls: Calls = { open: 0 };
   private earlierCalls: Promise<unknown> | undefined;
@@ -55,6 +57,7 @@ export class Decisions {
       left: () => (this.earlierCalls = undefined),
     });
     embedded.subscribe((news) => {
+      if (news.type === 'resumed') this.logger.log('conditional writes, locks and elections continue');
       if (news.type !== 'blocked') return;
       if (news.isBlocked)
         warnings.raise(
@@ -63,12 +66,7 @@ export class Decisions {
             'respond. If it still runs, restore the connection to it. If it has ended, a node must run in its place; once one does, ' +
             'the cluster continues by itself, or CLUSTER_MAJORITY_LOST names the remedy',
         );
-      else
-        warnings.clear(
-          'CLUSTER_DECISIONS_BLOCKED',
-          undefined,
-          'conditional writes, locks and elections continue',
-        );
+      else warnings.clear('CLUSTER_DECISIONS_BLOCKED');
     });
   }
 

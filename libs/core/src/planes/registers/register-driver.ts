@@ -32,7 +32,10 @@ const CODEC = {
 /** Effects of the registers about the voters and the state as a whole. */
 export type VoterNews = Exclude<
   RegisterNews,
-  { readonly type: 'changed' | 'answered' | 'compared' | 'copied' | 'blocked' | 'prepare' | 'holders' }
+  {
+    readonly type:
+      'changed' | 'answered' | 'compared' | 'copied' | 'blocked' | 'resumed' | 'prepare' | 'holders';
+  }
 >;
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews | Persist> {

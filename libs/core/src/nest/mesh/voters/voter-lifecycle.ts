@@ -42,9 +42,10 @@ export class VoterLifecycle implements Standing {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.voterWarnings = new VoterWarnings(warnings, runtime);
-    registers.subscribe((news) =>
-      news.type === 'blocked' ? this.setBlocked(news.isBlocked) : this.carryOut(news),
-    );
+    registers.subscribe((news) => {
+      if (news.type === 'blocked') this.setBlocked(news.isBlocked);
+      else if (news.type !== 'resumed') this.carryOut(news);
+    });
     node.register('seat', {
       bound: ({ facts }) => {
         for (const line of unusedVotingOptions(options, facts))

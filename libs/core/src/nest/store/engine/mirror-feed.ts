@@ -84,6 +84,8 @@ export class MirrorFeed {
   /** What does not work at present. */
   private readonly failing = new Set<Failure>();
   private waitMs = RETRY_MS.min;
+  /** The current attempt to follow has lasted for `STABLE_MS`. */
+  private isStable = false;
 
   constructor(
     private readonly engine: StoreEngine,
@@ -248,9 +250,8 @@ export class MirrorFeed {
   }
 
   private async followFrom(after: number, signal: AbortSignal): Promise<'incomplete' | void> {
-    let isStable = false;
     const callOff = this.runtime.background(STABLE_MS, () => {
-      isStable = true;
+      this.isStable = true;
       this.waitMs = RETRY_MS.min;
       this.works('followed');
     });
@@ -269,15 +270,18 @@ export class MirrorFeed {
       return await this.engine.follow(after, changed, signal);
     } catch (error) {
       // A single interruption is repaired at once.
-      if (!isStable) this.fails('followed');
+      if (!this.isStable) this.fails('followed');
       throw error;
     } finally {
       callOff();
+      this.isStable = false;
     }
   }
 
   private works(kind: Failure): void {
-    this.log.succeeded(kind);
+    if (kind !== 'followed') this.log.succeeded(kind);
+    // While packets vanish, an attempt to follow does not fail for a long time. Only an answer of the system shows that it works.
+    if (kind === 'probed' && this.isStable) this.log.succeeded('followed');
     if (this.failing.delete(kind) && this.failing.size === 0) this.listener.outdated(false);
   }
 
