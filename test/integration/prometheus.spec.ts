@@ -120,11 +120,49 @@ describe('the alert rules', () => {
 });
 
 describe('the Grafana dashboard', () => {
+  const dashboard = JSON.parse(readFileSync(join(DEPLOY, 'grafana/nest-cluster.json'), 'utf8')) as Dashboard;
+  const asked = dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+
+  it('selects one namespace in every query', () => {
+    const queries = [...asked, ...dashboard.annotations.list.map(({ expr }) => expr)];
+    expect(
+      queries.filter((query) => /cluster_\w+\b(?!\{job="\$job",namespace="\$namespace")/.test(query)),
+    ).toEqual([]);
+    expect(dashboard.templating.list.at(-1)).toMatchObject({
+      name: 'namespace',
+      query: { query: 'label_values(cluster_size{job="$job"}, namespace)' },
+    });
+  });
+
+  it('shows the one leader of each namespace, and of a job without that label', () => {
+    const query = asked.find((expr) => expr.startsWith('(sum(cluster_leader{')) ?? '';
+    // Grafana leaves a variable without values empty.
+    const clusters = [
+      ['shop', 'production'],
+      ['shop', 'staging'],
+      ['plain', ''],
+    ] as const;
+    const input_series = clusters.flatMap(([job, namespace], token) =>
+      [1, 0].flatMap((leads) => {
+        const labels = `{job="${job}",${namespace && `namespace="${namespace}",`}instance="${leads}"}`;
+        return [
+          { series: `cluster_leader${labels}`, values: `${leads}` },
+          { series: `cluster_leader_token${labels}`, values: `${token}` },
+        ];
+      }),
+    );
+    const promql_expr_test = clusters.map(([job, namespace]) => ({
+      expr: query.replaceAll('$job', job).replaceAll('$namespace', namespace),
+      exp_samples: [{ labels: '{}', value: 1 }],
+    }));
+    const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-dashboard-'));
+    const file = join(folder, 'leader.yml');
+    writeFileSync(file, JSON.stringify({ tests: [{ interval: '1m', input_series, promql_expr_test }] }));
+    expect(promtool(['test', 'rules', file])).toContain('SUCCESS');
+    rmSync(folder, { recursive: true });
+  });
+
   it('uses existing metrics in valid queries', () => {
-    const dashboard = JSON.parse(
-      readFileSync(join(DEPLOY, 'grafana/nest-cluster.json'), 'utf8'),
-    ) as Dashboard;
-    const asked = dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
     const expressions = asked.map((expression) => expression.replaceAll('$__rate_interval', '1m'));
     const known = new Set(METRICS.map((metric) => metric.replace(/\{.*/, '')));
     const named = new Set(expressions.flatMap((expression) => expression.match(/cluster_\w+/g) ?? []));
@@ -141,6 +179,8 @@ describe('the Grafana dashboard', () => {
 });
 
 interface Dashboard {
+  readonly templating: { readonly list: readonly unknown[] };
+  readonly annotations: { readonly list: readonly { readonly expr: string }[] };
   readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
 }
 
