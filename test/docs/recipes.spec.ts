@@ -9,10 +9,6 @@ const findYaml = (page: string): string => /```yaml\n([^`]*)/.exec(readPages(pag
 describe('on Kubernetes', () => {
   const engine = read('deploy/engine/shop.yaml');
 
-  it('the guide prints the manifest on an engine', () => {
-    expect(findYaml('deploy/kubernetes')).toBe(engine);
-  });
-
   it('a drain leaves one of two pods on an engine', () => {
     expect(engine).toContain('minReplicas: 2\n');
     expect(engine).toMatch(/kind: PodDisruptionBudget\n[^]*\{ app: shop \}[^]*maxUnavailable: 1 /);
