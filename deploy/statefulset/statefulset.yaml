@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: demo
 spec:
   serviceName: demo
-  # The same as CLUSTER_SIZE. To grow, raise both by one. To shrink, lower CLUSTER_SIZE by one, and this after that rollout.
+  # The same as CLUSTER_SIZE. To grow, raise both by one. To shrink, follow docs/deploy/kubernetes.md#shrink-it.
   replicas: 3
   # Parallel, because the first pod is ready only when there is a quorum.
   podManagementPolicy: Parallel

@@ -46,6 +46,7 @@ describe('docs/deploy/kubernetes.md', () => {
     for (const choice of [
       'podManagementPolicy: Parallel',
       'minReadySeconds: 5',
+      'type: RollingUpdate',
       'terminationGracePeriodSeconds: 30',
     ]) {
       expect([text.includes(choice), manifest.includes(choice)]).toEqual([true, true]);

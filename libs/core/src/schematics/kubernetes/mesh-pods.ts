@@ -32,7 +32,7 @@ metadata:
     app.kubernetes.io/name: ${name}
 spec:
   serviceName: ${name}
-  # The same as CLUSTER_SIZE. To grow, raise both by one. To shrink, lower CLUSTER_SIZE by one, and this after that rollout.
+  # The same as CLUSTER_SIZE. To grow, raise both by one. To shrink, follow docs/deploy/kubernetes.md#shrink-it.
   replicas: ${size}
   # Parallel, because the first pod is ready only when there is a quorum.
   podManagementPolicy: Parallel
