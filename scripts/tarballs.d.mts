@@ -4,3 +4,5 @@ export function packTarballs(options: {
   readonly out: string;
   readonly names: readonly string[];
 }): string[];
+
+export function copySources(root: string, copy: string, names: readonly string[]): void;

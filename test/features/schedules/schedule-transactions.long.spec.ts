@@ -67,6 +67,22 @@ describePostgres('a schedule in a transaction', () => {
     120_000,
   );
 
+  it('finds the connection of a transaction, so that its calls share one mark', async () => {
+    const { port } = scope.own(await PostgresServer.start());
+    const program = `
+      const { clientOf } = await import(process.argv[1]);
+      const { transactions } = await (await import('./transactions.mjs')).openClients(process.argv[2]);
+      for (const [name, begin] of Object.entries(transactions))
+        await begin(async (transaction) => clientOf(transaction).connection && console.log(name));
+      process.exit();`;
+    const client = join(__dirname, '../../../libs/postgres/dist/schedules/transaction-client.js');
+    const args = ['--input-type=module', '-e', program, client, urlOf(port)];
+    const { stdout } = await run(process.execPath, args, { cwd: folder, env: { PATH } });
+    expect(stdout.trim().split('\n').sort().join(' ')).toBe(
+      'drizzle-pg knex kysely mikro-orm mikro-orm-injected pg sequelize typeorm typeorm-runner',
+    );
+  }, 120_000);
+
   it('follows the orders of each service in the guide', async () => {
     const sources = mkdtempSync(join(folder, 'guide-'));
     scope.defer(() => rmSync(sources, { recursive: true }));

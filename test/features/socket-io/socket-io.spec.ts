@@ -210,6 +210,9 @@ describe('socket.io servers of three nodes', () => {
       .catch((reason: unknown) => reason)) as { responses: unknown };
     expect(error).toBeInstanceOf(Error);
     expect(error.responses).toEqual([true, true, true]);
+    // A client that never answers must not fill the memory of its node.
+    const waiting = () => servers[2].sockets.sockets.get(clients[2].id ?? '')?.['acks'].size;
+    await until('the node of the silent client has forgotten the question', () => waiting() === 0);
     another.disconnect();
   });
 

@@ -15,6 +15,7 @@ import type { ClusterModuleOptions, ClusterOptions, StrategySource } from './opt
 import { ApplicationParts } from './lifecycle/application-parts.js';
 import { ShortProcess } from './lifecycle/short-process.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
+import { HookOrder } from './lifecycle/hook-order.js';
 import { hideSecrets, optionsOf } from './options/given-options.js';
 import { isSource } from './options/read-strategy.js';
 import { FEATURES, resolveOptions } from './features.js';
@@ -178,6 +179,7 @@ function clusterModule(
       ApplicationParts,
       ShortProcess,
       ClusterRuntime,
+      HookOrder,
       ...PARTS.flatMap(([own, part]) => [
         { provide: own, useClass: part },
         { provide: part, useExisting: own },
@@ -187,6 +189,7 @@ function clusterModule(
       JobStatus,
       RunSearch,
       ClusterRuntime,
+      HookOrder,
       LocalNode,
       RESOLVED_OPTIONS,
       RUNTIME,

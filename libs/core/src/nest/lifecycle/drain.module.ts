@@ -3,24 +3,38 @@
  * root, and global ones such as `ClusterModule` last. It has no earlier hook, so this module places itself before the root.
  * That also makes its bootstrap hook the last one, so it opens the node for work (N10).
  */
-import { Inject, Module, type OnModuleDestroy, type OnApplicationBootstrap } from '@nestjs/common';
+import {
+  Inject,
+  Module,
+  type OnModuleDestroy,
+  type OnModuleInit,
+  type OnApplicationBootstrap,
+} from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { LocalNode } from '../node/local-node.js';
+import { HookOrder } from './hook-order.js';
 
 @Module({})
-export class ClusterDrainModule implements OnApplicationBootstrap, OnModuleDestroy {
+export class ClusterDrainModule implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy {
   constructor(
     @Inject(ModulesContainer) modules: ModulesContainer,
     @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(HookOrder) private readonly order: HookOrder,
   ) {
     for (const module of modules.values()) if (module.metatype === ClusterDrainModule) module.distance = -1;
   }
 
+  onModuleInit(): void {
+    this.order.noteCall('ClusterDrainModule', 'onModuleInit');
+  }
+
   onApplicationBootstrap(): void {
+    this.order.noteCall('ClusterDrainModule', 'onApplicationBootstrap');
     this.node.open();
   }
 
   async onModuleDestroy(): Promise<void> {
+    this.order.noteCall('ClusterDrainModule', 'onModuleDestroy');
     this.node.beginShutdown();
     await this.node.drain();
   }

@@ -6,6 +6,7 @@ import { Inject, Module, type OnApplicationBootstrap, type OnModuleInit } from '
 import { ModulesContainer } from '@nestjs/core';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { ClusterRuntime } from './cluster-runtime.js';
+import { HookOrder } from './hook-order.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { skipEarlyTicks } from '../leadership/early-ticks.js';
 import { LocalNode } from '../node/local-node.js';
@@ -18,6 +19,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
+    @Inject(HookOrder) private readonly order: HookOrder,
   ) {
     // Nest 12.8 sorts by `hooksPriority` first, which global modules get. Earlier versions sort only by `distance`.
     for (const module of modules.values())
@@ -26,6 +28,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
   }
 
   onModuleInit(): void {
+    this.order.noteCall('ClusterStartModule', 'onModuleInit');
     this.restores = [...this.modules.values()]
       .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])
       .flatMap(({ instance }) =>
@@ -34,6 +37,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
   }
 
   onApplicationBootstrap(): Promise<void> {
+    this.order.noteCall('ClusterStartModule', 'onApplicationBootstrap');
     for (const restore of this.restores.splice(0)) restore();
     return inCleanContext(() => this.runtime.bootstrap());
   }

@@ -1,0 +1,111 @@
+/** What depends on private names of other packages, and no other spec notices. docs/internals/private-apis.md lists all such names. */
+import { Controller, Get, Sse, type Type } from '@nestjs/common';
+import { Cron } from '@nestjs/schedule';
+import { MessageBody, SubscribeMessage } from '@nestjs/websockets';
+import { ClusterCrons, ClusterLeadership, LeaderOnly } from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { Redis } from 'ioredis';
+import { createClient, createSentinel } from 'redis';
+import { NEVER, of } from 'rxjs';
+import { openerOf } from '../../../libs/redis/src/clients.js';
+
+let cluster: ClusterTestingModule | undefined;
+afterEach(async () => {
+  await cluster?.close();
+  cluster = undefined;
+});
+
+async function start(type: Type) {
+  const started = await ClusterTestingModule.start({
+    time: 'virtual',
+    nodes: 1,
+    module: (node) => ({ imports: [node], controllers: [type] }),
+  });
+  cluster = started;
+  return { cluster: started, node: started.nodes[0]! };
+}
+
+it('lists a leader-only @Cron() with its name, expression and time zone', async () => {
+  @Controller()
+  class Reports {
+    @Cron('0 2 * * *', { name: 'nightly', timeZone: 'Europe/Warsaw' })
+    @LeaderOnly()
+    send() {}
+  }
+  const { cluster, node } = await start(Reports);
+  await cluster.advance(1_000);
+  expect(node.get(ClusterCrons).leaderOnly()).toMatchObject([
+    { name: 'nightly', expression: '0 2 * * *', timeZone: 'Europe/Warsaw' },
+  ]);
+});
+
+it('refuses to forward server-sent events, where a route answers with the last value', async () => {
+  @Controller()
+  class Prices {
+    @Get()
+    @LeaderOnly({ forward: true })
+    async last() {
+      return of(1, 2);
+    }
+
+    @Sse()
+    @LeaderOnly({ forward: true })
+    async events() {
+      return of(1, 2);
+    }
+  }
+  const { cluster, node } = await start(Prices);
+  await expect(cluster.finish(node.get(Prices).last())).resolves.toBe(2);
+  await expect(cluster.finish(node.get(Prices).events())).rejects.toThrow('returns a stream');
+});
+
+it('hands over without waiting for server-sent events', async () => {
+  @Controller()
+  class Prices {
+    @Sse()
+    @LeaderOnly()
+    events() {
+      return NEVER;
+    }
+  }
+  const { cluster, node } = await start(Prices);
+  const { signal } = node.get(ClusterLeadership);
+  const subscription = node
+    .get(Prices)
+    .events()
+    .subscribe({ error: () => undefined });
+  const stopped = node.stop();
+  await cluster.advance(500);
+  expect([signal.aborted, subscription.closed]).toEqual([true, true]);
+  await cluster.finish(stopped);
+});
+
+it('forwards the decorated arguments of a gateway that has no metadata of types', async () => {
+  class Lobby {
+    async greet(...names: string[]) {
+      return names;
+    }
+  }
+  MessageBody()(Lobby.prototype, 'greet', 0);
+  const decorators = [SubscribeMessage('greet'), LeaderOnly({ forward: true })] as MethodDecorator[];
+  const descriptor = Object.getOwnPropertyDescriptor(Lobby.prototype, 'greet');
+  Object.defineProperty(
+    Lobby.prototype,
+    'greet',
+    Reflect.decorate(decorators, Lobby.prototype, 'greet', descriptor),
+  );
+  Controller()(Lobby);
+  const { cluster, node } = await start(Lobby);
+  await expect(cluster.finish(node.get(Lobby).greet('ada'))).resolves.toEqual(['ada']);
+});
+
+it.each([
+  ['ioredis', () => new Redis({ lazyConnect: true, db: 3 })],
+  ['node-redis', () => createClient({ url: 'redis://127.0.0.1/3' })],
+  [
+    'node-redis behind Sentinel',
+    () => createSentinel({ name: 'shop', sentinelRootNodes: [], nodeClientOptions: { database: 3 } }),
+  ],
+])('finds the database of a client of %s, which keeps the messages of clusters apart', (_, create) => {
+  expect(openerOf(create())?.keySpace).toBe('3');
+});
