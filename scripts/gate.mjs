@@ -13,7 +13,8 @@ import { listRuns, listSpecs, NOT_APPLICABLE, writeSeconds } from './test-tiers.
 /** @typedef {{ name: string, commit: string, hasFailed: boolean, seconds: number, skipped: string[] }} Result */
 
 const TIERS = ['quick', 'virtual', 'system', 'timing', 'long'];
-const CHECK = 'npm run check';
+/** They belong to no tier. Each counts as one file. */
+const COMMANDS = ['npm run check', 'npm run test:newest'];
 /** All seeds follow from the version, so a failure stays until it is mended. `npm run test:long` draws new ones. */
 const SEEDED = ['CAMPAIGN', 'DAYS', 'ELECTIONS', 'FUZZ', 'LEADER', 'SCHEMATHESIS'];
 
@@ -45,7 +46,7 @@ const specs = listSpecs();
 const chosenTiers = TIERS.filter((tier) => options.tier?.includes(tier) ?? true);
 const tiers = chosenTiers.map((tier) => ({ tier, runs: listRuns(tier, specs) }));
 const names = [
-  ...(options.tier ? [] : [CHECK]),
+  ...(options.tier ? [] : COMMANDS),
   ...tiers.flatMap(({ runs }) => runs.map(({ name }) => name)),
 ];
 
@@ -86,10 +87,11 @@ function runStep(title, command, env = {}) {
   );
 }
 
-function runCheck() {
+/** @type {(command: string) => void} */
+function runCommand(command) {
   const start = Date.now();
-  const hasFailed = !runStep(CHECK, CHECK);
-  const result = { name: CHECK, hasFailed, seconds: (Date.now() - start) / 1_000, skipped: [], commit };
+  const hasFailed = !runStep(command, command);
+  const result = { name: command, hasFailed, seconds: (Date.now() - start) / 1_000, skipped: [], commit };
   appendFileSync(file, `${JSON.stringify(result)}\n`);
 }
 
@@ -101,7 +103,7 @@ function runPending() {
       : statusOf(results, name) !== 'passed';
   if (patterns.length > 0 && !names.some(isPending))
     throw new Error(`No file matches ${patterns.join(' or ')}`);
-  if (names.includes(CHECK) && isPending(CHECK)) runCheck();
+  for (const command of COMMANDS) if (names.includes(command) && isPending(command)) runCommand(command);
   for (const { tier, runs } of tiers) {
     const pending = runs.map(({ name }) => name).filter(isPending);
     if (pending.length === 0) continue;

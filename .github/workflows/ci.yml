@@ -41,7 +41,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         if: matrix.part == 'system'
         with:
           path: /usr/local/nats/nats-server

@@ -33,7 +33,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /usr/local/nats/nats-server
           key: nats-${{ hashFiles('scripts/ci-packages.sh') }}

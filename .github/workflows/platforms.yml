@@ -34,7 +34,7 @@ jobs:
           echo "PLATFORMS_KUBECONFIG=$RUNNER_TEMP/kubeconfig" >> "$GITHUB_ENV"
       - run: npm run test:platforms -- ${{ matrix.setups }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.setups }}
           path: test-results/platforms

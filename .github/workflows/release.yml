@@ -37,8 +37,11 @@ jobs:
   long:
     uses: ./.github/workflows/long.yml
 
+  newest:
+    uses: ./.github/workflows/newest.yml
+
   publish:
-    needs: [versions, system, long]
+    needs: [versions, system, long, newest]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

@@ -32,8 +32,8 @@ jobs:
       - run: npm ci
       # Pages serves a project at /<repository>/.
       - run: npm run site -- --base "/${GITHUB_REPOSITORY#*/}/"
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: docs/.vitepress/dist
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

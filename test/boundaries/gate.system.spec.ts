@@ -72,7 +72,7 @@ it('continues after an interruption, and passes only when each file has', () => 
   const first = commitFiles({
     '.gitignore': 'node_modules\ntest-results',
     'package.json': JSON.stringify({
-      scripts: { check: 'exit 0' },
+      scripts: { check: 'exit 0', 'test:newest': 'exit 0' },
       jest: { displayName: 'specs', transform: {} },
     }),
     'scripts/bundle-programs.mjs': 'export const bundlePrograms = () => "";',
@@ -88,13 +88,14 @@ it('continues after an interruption, and passes only when each file has', () => 
       1,
       `passed ${first} ${QUICK}`,
       `SKIPPED ${QUICK}: votes (does not apply)`,
-      'Files: 2 passed, 0 failed, 0 skipped, 1 missing',
+      `passed ${first} npm run test:newest`,
+      'Files: 3 passed, 0 failed, 0 skipped, 1 missing',
     ),
   );
 
   const disk = 'test/cluster/disk.spec.ts';
   const second = commitFiles({ [SLOW]: `it('fails', () => expect(1).toBe(2));`, [disk]: '' });
-  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 0 passed, 0 failed, 0 skipped, 4 missing'));
+  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 0 passed, 0 failed, 0 skipped, 5 missing'));
   expect(runGate('--since', first)).toEqual(
     endsWith(1, `failed ${second} ${SLOW}`, `skipped ${second} ${disk}`, `SKIPPED ${disk} (needs SQLite)`),
   );
@@ -135,7 +136,7 @@ it('runs and judges only the tiers that it is given', () => {
       'Files: 1 passed, 0 failed, 0 skipped, 0 missing',
     ),
   );
-  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 2 missing'));
+  expect(runGate('--report')).toEqual(endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 3 missing'));
   expect(runGate('--report', '--tier', 'long', '--tier', 'quick')).toEqual(
     endsWith(1, 'Files: 1 passed, 0 failed, 0 skipped, 1 missing'),
   );

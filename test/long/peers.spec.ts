@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { readPeerRanges } from '../../scripts/peer-ranges.mjs';
 import { documented } from '../integration/engines/documented.js';
 import { startEtcd, urlOf as etcdUrl } from '../integration/engines/etcd-server.js';
 import { addressOf, startNats } from '../integration/engines/nats-server.js';
@@ -16,22 +17,9 @@ import { OTHER_MESHES } from './mesh-sources.js';
 type Versions = Readonly<Record<string, string>>;
 
 const LIBS = join(__dirname, '../../libs');
-const manifestOf = (lib: string): { readonly peerDependencies?: Versions } =>
-  JSON.parse(readFileSync(join(LIBS, lib, 'package.json'), 'utf8'));
+const manifestOf = (lib: string): object => JSON.parse(readFileSync(join(LIBS, lib, 'package.json'), 'utf8'));
 
-/** The manifests give these no range, because npm would refuse an application that has an older one for something else. */
-const CLIENTS: Versions = {
-  cron: '>=3.0.0',
-  ioredis: '>=5.0.0',
-  redis: '>=5.0.0',
-  pg: '>=8.11.0',
-  postgres: '>=3.4.0',
-};
-const RANGES: Versions = Object.assign(
-  {},
-  ...readdirSync(LIBS).map((lib) => manifestOf(lib).peerDependencies),
-  CLIENTS,
-);
+const RANGES: Versions = readPeerRanges();
 const NEST = RANGES['@nestjs/core'] ?? '';
 const NEWEST: Versions = {
   ...RANGES,

@@ -84,7 +84,7 @@ describe('ClusterKeyv', () => {
   });
 
   it('keeps the types of values if Keyv does not serialize them', async () => {
-    const plain = { serialize: undefined, deserialize: undefined };
+    const plain = { serialization: false, serialize: undefined, deserialize: undefined };
     const at = new Date(0);
     await new Keyv({ store: new ClusterKeyv(storeOf('a')), ...plain }).set('at', at);
     await everywhere('all have it', ({ store }) => store.size === 1);

@@ -90,7 +90,7 @@ async function loadClient(): Promise<Client> {
     await stray.handle(cause);
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
-      '@kubernetes/client-node cannot be loaded: npm install @kubernetes/client-node@1 (2.x needs Node 22.15)',
+      '@kubernetes/client-node cannot be loaded: npm install @kubernetes/client-node@1 (2.x needs Node 22.19)',
       { cause },
     );
   } finally {

@@ -1,0 +1,1 @@
+export function readPeerRanges(): Record<string, string>;
