@@ -48,14 +48,15 @@ it('finds a peer that appears later, elects one leader, and replaces it after a 
   expect(readJson(cwd, 'node_modules', CLIENT, 'package.json').version).toMatch(/^2\./);
   const server = scope.own(await realApiServer());
   // An endpoint slice takes no address of loopback.
-  await server.setRules([
+  const rules = [
     { apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch'] },
     {
       apiGroups: ['coordination.k8s.io'],
       resources: ['leases'],
       verbs: ['create', 'get', 'list', 'update', 'watch'],
     },
-  ]);
+  ];
+  await server.setRules(rules);
   const port = await freePorts(2, '127.0.0.1');
   const nodes = ['127.0.0.2', '127.0.0.3'].map((ip, at) => {
     const env = {

@@ -66,15 +66,15 @@ it.each(rows)(
     // A patch under another name has no effect, while the original still works.
     const pattern = new RegExp(`\\b${name}\\b${use === 'patched' ? '(?= = )' : ''}`, 'g');
     const compiled = file.replace('/src/', '/dist/').replace(/\.ts$/, '.js');
-    const files = [file, compiled].filter((path) => existsSync(join(ROOT, path)));
-    expect(readFileSync(join(ROOT, file), 'utf8')).toMatch(pattern);
+    const paths = [file, compiled].map((path) => join(copy, path)).filter((path) => existsSync(path));
+    const texts = new Map(paths.map((path) => [path, readFileSync(path, 'utf8')]));
+    expect(texts.get(join(copy, file))).toMatch(pattern);
     expect(runOriginal(spec)).toBe('passes');
     try {
-      for (const path of files)
-        writeFileSync(join(copy, path), readFileSync(join(ROOT, path), 'utf8').replace(pattern, '$&Renamed'));
+      for (const [path, text] of texts) writeFileSync(path, text.replace(pattern, '$&Renamed'));
       expect(runTests(spec, title)).toBe('fails');
     } finally {
-      for (const path of files) cpSync(join(ROOT, path), join(copy, path));
+      for (const [path, text] of texts) writeFileSync(path, text);
     }
   },
   2 * RUN_MS,
