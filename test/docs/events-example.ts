@@ -1,5 +1,5 @@
-import { Injectable } from '@nestjs/common';
-import { Cluster, NodeDownEvent, OnNodeDown } from '@nest-cluster/core';
+import { Injectable, Logger } from '@nestjs/common';
+import { Cluster, NodeDownEvent, NodeUpEvent, OnNodeDown, OnNodeUp } from '@nest-cluster/core';
 import { Pager } from './services.js';
 
 @Injectable()
@@ -8,6 +8,11 @@ export class Alerts {
     private readonly cluster: Cluster,
     private readonly pager: Pager,
   ) {}
+
+  @OnNodeUp() // a starting node also gets this for each node that is already running
+  nodeUp({ node }: NodeUpEvent): void {
+    Logger.log(`${node.name} is up`);
+  }
 
   @OnNodeDown()
   async nodeDown({ node, reason }: NodeDownEvent): Promise<void> {

@@ -82,21 +82,6 @@ it('changes the price on all nodes', async () => {
   );
 });
 
-it('reports a node that is cut off', async () => {
-  const alert = jest.fn();
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [Alerts, { provide: Pager, useValue: { alert } }],
-    }),
-  });
-  cluster.split(['node-1', 'node-2'], ['node-3']);
-  await cluster.eventually('the alert is sent', () =>
-    alert.mock.calls.flat().includes('node-3 failed: 2 nodes are up'),
-  );
-});
-
 it('sends the mail on the worker', async () => {
   const send = jest.fn();
   cluster = await ClusterTestingModule.start({
@@ -131,6 +116,21 @@ it('reads but does not write while the engine is down', async () => {
 });
 
 describe('a test that a guide only describes', () => {
+  it('reports a node that is cut off', async () => {
+    const alert = jest.fn();
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Alerts, { provide: Pager, useValue: { alert } }],
+      }),
+    });
+    cluster.split(['node-1', 'node-2'], ['node-3']);
+    await cluster.eventually('the alert is sent', () =>
+      alert.mock.calls.flat().includes('node-3 failed: 2 nodes are up'),
+    );
+  });
+
   it('shares an entry until it expires', async () => {
     cluster = await ClusterTestingModule.start({
       time: 'virtual',

@@ -38,6 +38,10 @@ export abstract class Outbox {
   abstract sendAndMark(id: number): Promise<void>;
 }
 
+export abstract class Warehouse {
+  abstract shipOnce(order: string): Promise<void>;
+}
+
 export abstract class Inventory {
   abstract release(seat: string): Promise<void>;
 }

@@ -90,9 +90,9 @@ describe.each([
   const listDelays = () => calls.slice(1).map(({ at }, index) => Math.round((at - calls[index]!.at) / 1_000));
 
   /** Begins a new term, whose calls do this work. */
-  async function lead(act: (term: Term) => unknown): Promise<void> {
+  async function lead(act: (term: Term) => unknown, nodes = 3): Promise<void> {
     [work, calls, failures] = [undefined, [], []];
-    await start(backend, Feed);
+    await start(backend, Feed, nodes);
     await cluster.eventually('a node leads', () => findLeader() !== undefined);
     await cluster.advance(2_000);
     work = act;
@@ -113,7 +113,7 @@ describe.each([
 
   it('repeats each kind of failure with a new signal, until a call returns', async () => {
     const steps = [fail, () => Promise.reject(REFUSED), () => throwError(() => REFUSED), () => undefined];
-    await lead(() => steps[calls.length - 1]!());
+    await lead(() => steps[calls.length - 1]!(), 1);
     const { signal, token } = leadershipOf(leader);
     await cluster.advance(70_000);
     expect(listDelays()).toEqual([1, 2, 4]);
@@ -130,7 +130,7 @@ describe.each([
   });
 
   it('warns after a minute, until a call has lasted for 30 s', async () => {
-    await lead(fail);
+    await lead(fail, 1);
     await cluster.advance(58_000);
     expect(listBlocked(leader)).toEqual([]);
     await cluster.advance(40_000);
@@ -146,7 +146,7 @@ describe.each([
   });
 
   it.each(['a call returns', 'the term ends'])('ends the warning when %s', async (cause) => {
-    await lead(fail);
+    await lead(fail, 1);
     await cluster.advance(65_000);
     expect(listBlocked(leader)).toHaveLength(1);
     work = () => undefined;

@@ -77,7 +77,7 @@ export function asError(reason: unknown): Error {
 }
 
 /** The error, followed by its causes. */
-function chainOf(error: unknown): unknown[] {
+export function chainOf(error: unknown): unknown[] {
   const chain = [error];
   while (chain.length <= CAUSES_MAX) {
     const cause = fieldOf(chain.at(-1), 'cause');

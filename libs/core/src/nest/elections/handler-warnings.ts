@@ -11,6 +11,7 @@ import { isSkippedUnlessLeader } from '../leadership/leader-only.rules.js';
 import type { ElectionAcquiredEvent, LeadershipAcquiredEvent } from '../leadership/leadership-event.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
+import { TextLogger } from '../text-logger.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { findSharedEvent } from '../leadership/term-reports.js';
@@ -24,6 +25,7 @@ const LABEL = 'the warnings about handlers';
 
 @Injectable()
 export class HandlerWarnings {
+  private readonly logger = new TextLogger('ClusterEvents');
   private readonly handlers: EventHandler[] = [];
   /** By the name of their election. */
   private readonly timers = new Map<string | undefined, Cancel>();
@@ -53,8 +55,20 @@ export class HandlerWarnings {
     events.subscribe('electionLost', ({ election }) => this.watchEnd(election), LABEL);
     node.register('handler warnings', {
       opened: () => this.reviewHandlersSoon(),
-      closed: () => [this.entryTimer, ...this.timers.values()].forEach((cancel) => cancel?.()),
+      closed: () => {
+        for (const cancel of [this.entryTimer, ...this.timers.values()]) cancel?.();
+        this.warnOfCleanUps();
+      },
     });
+  }
+
+  /** A wait for such a handler would keep the cluster without a leader if it calls the next one, or awaits `app.close()`. */
+  private warnOfCleanUps(): void {
+    const running = this.handlers.filter(({ type, queue }) => type.endsWith('Lost') && queue.pending);
+    for (const [label, type] of new Map(running.map((handler) => [handler.label, handler.type])))
+      this.logger.warn(
+        `${label} still runs although this node has closed, and the next leader has not waited for it. Save your state at the end of @OnLeadershipAcquired()${type === 'electionLost' ? ' or @OnElectionAcquired()' : ''}, after its signal has aborted`,
+      );
   }
 
   private reviewHandlersSoon(): void {

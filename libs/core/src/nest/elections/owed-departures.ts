@@ -9,7 +9,7 @@ import type { NodeDownEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { electionOf, isLeaderOnly } from '../leadership/leader-only.rules.js';
+import { electionOf, isLeaderOnly, mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import { attempt } from '../node/attempt.js';
@@ -112,10 +112,6 @@ export class OwedDepartures {
     departure?.timer();
     if (departure?.type === 'announced') void attempt('withdraw a departure', () => this.space.delete(key));
   }
-}
-
-function mayWork(election: Leadership): boolean {
-  return election.isLeader() && !election.isSuspended;
 }
 
 function keyOf(election: Leadership, { node }: Pick<NodeDownEvent, 'node'>): string {

@@ -10,7 +10,13 @@ const WAITING_MAX = 10_000;
 export class Delivery<Event> {
   /** Also learns of each error of the listener. */
   onFailure: ((error: unknown, event: Event) => void) | undefined;
+  /** Sees each error first. If it returns true, it takes care of the event, and the error is not reported. */
+  excuseFailure: ((error: unknown, event: Event) => boolean) | undefined;
+  /** The event whose promise or Observable has not ended yet. */
+  pending: Event | undefined;
   private waiting: Event[] = [];
+  /** These are older than the waiting events, and do not take their room. */
+  private repeats: Event[] = [];
   private busy = false;
   private dropped = 0;
   private closed = false;
@@ -33,6 +39,13 @@ export class Delivery<Event> {
     }
   }
 
+  /** Delivers earlier events again, before those that wait. The caller bounds their number. */
+  repeat(events: Iterable<Event>): void {
+    if (this.closed) return;
+    this.repeats.push(...events);
+    this.deliverNext();
+  }
+
   isWaiting(event: Event): boolean {
     return this.waiting.includes(event);
   }
@@ -42,6 +55,7 @@ export class Delivery<Event> {
     this.closed = true;
     if (this.busy) this.closing.abort();
     this.waiting = [];
+    this.repeats = [];
   }
 
   private run(event: Event): void {
@@ -50,6 +64,7 @@ export class Delivery<Event> {
     try {
       const ended = callHandler(() => this.listener(event), this.closing);
       if (ended) {
+        this.pending = event;
         ended.then(
           () => this.settled(),
           (error: unknown) => {
@@ -66,18 +81,20 @@ export class Delivery<Event> {
   }
 
   private reportFailure(error: unknown, event: Event): void {
+    if (this.excuseFailure?.(error, event)) return;
     this.queueListener.failed(error, event);
     this.onFailure?.(error, event);
   }
 
   private settled(): void {
+    this.pending = undefined;
     this.busy = false;
     this.deliverNext();
   }
 
   private deliverNext(): void {
     while (!this.busy) {
-      const event = this.waiting.shift();
+      const event = this.repeats.shift() ?? this.waiting.shift();
       if (event === undefined) break;
       this.run(event);
     }

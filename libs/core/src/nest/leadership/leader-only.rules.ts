@@ -109,6 +109,18 @@ export function otherwiseOf(method: object): 'skip' | 'throw' {
   return isUnattended ? 'skip' : 'throw';
 }
 
+/** True for a leader-only handler that other nodes skip, although the application has not asked for that. */
+export function isSkippedByDefault(method: object): boolean {
+  const options = markOf(method, LEADER_ONLY);
+  if (!isObject(options) || Reflect.get(options, 'otherwise') !== undefined) return false;
+  return subscriptionsOf(method).every(({ type }) => type !== 'forward');
+}
+
+/** True while a leader-only method of this election would run. */
+export function mayWork(election: Leadership): boolean {
+  return election.isLeader() && !election.isSuspended;
+}
+
 /** True for a method that only the leader of the cluster runs, and that other nodes skip without an error. */
 export function isSkippedUnlessLeader(method: object): boolean {
   return isLeaderOnly(method) && markOf(method, ELECTION) === undefined && otherwiseOf(method) === 'skip';

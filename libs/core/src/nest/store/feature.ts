@@ -6,11 +6,13 @@ import { StoreBackup } from './backup/store-backup.js';
 import { ChosenWrites } from './chosen-writes.js';
 import { ClusterStore } from './cluster-store.js';
 import { ConditionalEntries } from './conditional-entries.js';
+import { EarlyEvents } from './early-events.js';
 import { MirrorPeers } from './engine/mirror-peers.js';
 import { KeySpace } from './key-space.js';
 import { KeyWrites } from './key-writes.js';
 import { SessionBackup } from './records/session-backup.js';
 import { SessionRecords } from './records/session-records.js';
+import { SkippedEvents } from './skipped-events.js';
 import { Takeovers } from './takeovers.js';
 import { StoreAccess } from './store-access.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
@@ -29,6 +31,8 @@ export const STORE: Feature = {
     StoreBudget,
     MirrorPeers,
     StoreReporter,
+    EarlyEvents,
+    SkippedEvents,
     SessionRecords,
     SessionBackup,
     EntryBackup,

@@ -1,0 +1,99 @@
+/** S6: handlers that need the store while their node replays it. */
+import { Injectable, type Type } from '@nestjs/common';
+import { ClusterStore, OnStoreDeleted, OnStoreWritten, type StoreWrittenEvent } from '@nest-cluster/core';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { defer, of } from 'rxjs';
+
+let cluster: ClusterTestingModule;
+let errors: string[];
+afterEach(() => cluster.close());
+
+/** Only the restarted node has the provider. */
+async function restart(backend: 'mesh' | 'engine', provider: Type, keys: number): Promise<TestNode> {
+  errors = [];
+  let providers: Type[] = [];
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    backend,
+    logger: { log() {}, warn() {}, error: (line: unknown) => void errors.push(String(line)) },
+    module: (node) => ({ imports: [node], providers }),
+  });
+  const [first, , last] = cluster.nodes as [TestNode, TestNode, TestNode];
+  await last.stop();
+  for (let key = 0; key < keys; key++) await cluster.finish(first.store.set(`queue:${key}`, key));
+  providers = [provider];
+  await last.start();
+  await cluster.advance(2_000);
+  return last;
+}
+
+it.each(['mesh', 'engine'] as const)(
+  'S6: repeats each failed call once, one at a time, on the %s',
+  async (backend) => {
+    @Injectable()
+    class Queues {
+      readonly seen = { thrown: [], rejected: [], observed: [], plain: [] } as Record<string, string[]>;
+      running = 0;
+      mostRunning = 0;
+      constructor(private readonly store: ClusterStore) {}
+
+      @OnStoreWritten('queue:*')
+      throws({ key }: StoreWrittenEvent): void {
+        if (this.store.has(key)) this.seen['thrown']!.push(key);
+      }
+
+      @OnStoreWritten('queue:*')
+      async rejects({ key }: StoreWrittenEvent): Promise<void> {
+        this.mostRunning = Math.max(this.mostRunning, ++this.running);
+        try {
+          await this.store.get(key, { wait: false });
+          this.seen['rejected']!.push(key);
+        } catch (cause) {
+          throw new Error('the queue is unknown', { cause });
+        } finally {
+          this.running--;
+        }
+      }
+
+      @OnStoreWritten('queue:*')
+      observes({ key }: StoreWrittenEvent): unknown {
+        return defer(() => of(this.store.has(key) && this.seen['observed']!.push(key)));
+      }
+
+      @OnStoreWritten('queue:*')
+      usesOnlyItsEvent({ key }: StoreWrittenEvent): void {
+        this.seen['plain']!.push(`${key} ${this.store.ready}`);
+      }
+    }
+    const { seen, mostRunning } = (await restart(backend, Queues, 3)).get(Queues);
+    const keys = ['queue:0', 'queue:1', 'queue:2'];
+    for (const kind of ['thrown', 'rejected', 'observed']) expect(seen[kind]!.sort()).toEqual(keys);
+    expect(seen['plain']!.sort()).toEqual(keys.map((key) => `${key} false`));
+    expect([mostRunning, errors]).toEqual([1, []]);
+  },
+);
+
+it('S6: reports a second failure, and any other error at once', async () => {
+  @Injectable()
+  class Queues {
+    calls = { twice: 0, other: 0 };
+
+    @OnStoreWritten()
+    failsTwice(): void {
+      this.calls.twice++;
+      throw Object.assign(new Error('not ready'), { code: 'CLUSTER_STORE_NOT_READY' });
+    }
+
+    @OnStoreWritten()
+    @OnStoreDeleted()
+    failsOtherwise(): void {
+      this.calls.other++;
+      throw new Error('a bug');
+    }
+  }
+  expect((await restart('engine', Queues, 1)).get(Queues).calls).toEqual({ twice: 2, other: 1 });
+  expect(errors).toEqual([
+    expect.stringContaining('failsOtherwise() failed on storeWritten'),
+    expect.stringContaining('failsTwice() failed on storeWritten'),
+  ]);
+});
