@@ -2,7 +2,12 @@
  * Finds the strategy: a definition from a function, an instance, a class for Nest, or names from the
  * environment. Strategies for other systems are separate packages, loaded on demand.
  */
-import type { ClusterStrategy, Environment, StrategyDefinition } from '../../ports/cluster-strategy.js';
+import type {
+  ClusterStrategy,
+  Environment,
+  OptionProblem,
+  StrategyDefinition,
+} from '../../ports/cluster-strategy.js';
 import { combine, dns, epmd, gossip, hostsFile, staticHosts, statefulSet } from '../../strategies/index.js';
 import { STRATEGY_NAMES, type StrategyName, type StrategySource } from './cluster-options.js';
 import { DEFAULTS } from './defaults.js';
@@ -36,6 +41,14 @@ export function readStrategy(reader: OptionReader, env: Environment): StrategySo
   const definitions = names.map((name) => definitionOf(name, reader, setting));
   const [only] = definitions;
   return only !== undefined && definitions.length === 1 ? only : combine(...definitions);
+}
+
+/** For a strategy in code, which also applies on a developer's machine, where the variables of production are missing. */
+export function adviseOnMissingSettings(problems: readonly OptionProblem[]): readonly string[] {
+  if (!problems.some(({ value }) => value === undefined)) return [];
+  return [
+    'A strategy in code applies on every machine. If it is only for production, remove it from the options of ClusterModule, and set CLUSTER_STRATEGY in production instead.',
+  ];
 }
 
 /** The names of the strategies that a combined one consists of. */

@@ -31,7 +31,7 @@ import { givenOfLeadership, readLeadershipProvider } from './read-leadership-pro
 import { readDisk } from './read-disk.js';
 import { checkStoreEngine, readStoreEngine } from './read-store-engine.js';
 import { readBus, readLeadership, readMembership, readStore, variableOf } from './read-settings.js';
-import { isDefinition, readStrategy, partsOf } from './read-strategy.js';
+import { adviseOnMissingSettings, isDefinition, readStrategy, partsOf } from './read-strategy.js';
 import { noteRemovedOptions } from './removed-options.js';
 import { unreadEnvFile } from './env-file.js';
 import { unusedVariables } from './variables.js';
@@ -240,11 +240,17 @@ export function readOptions(
   checkRelations(reader, settings);
   reader.at('imports');
   noteRemovedOptions(reader);
-  const problems = [...reader.allProblems(), ...(isDefinition(strategy) ? strategy.problems(env) : [])];
+  const ofStrategy = isDefinition(strategy) ? strategy.problems(env) : [];
+  const problems = [...reader.allProblems(), ...ofStrategy];
   const notes = notesOf(reader, settings);
   // A misspelt variable is often the cause of a missing one.
-  if (problems.length > 0)
-    throw new ClusterError('CLUSTER_OPTIONS_INVALID', [describeProblems(problems), ...notes].join('\n'));
+  if (problems.length > 0) {
+    const advice = given.strategy === undefined ? [] : adviseOnMissingSettings(ofStrategy);
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      [describeProblems(problems), ...notes, ...advice].join('\n'),
+    );
+  }
   const resolved = {
     ...settings,
     ...(role === 'client' && clientSettings(settings, given)),

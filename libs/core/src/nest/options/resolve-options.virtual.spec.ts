@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { ClusterError } from '@nest-cluster/protocol';
 import { CA, NODE } from '../../ports/certificates.fixture.js';
 import type { ClusterStrategy, Environment, StrategyDefinition } from '../../ports/cluster-strategy.js';
+import { combine, dns, gossip, hostsFile, statefulSet, staticHosts } from '../../strategies/index.js';
 import type { ClusterOptions, StoreSettings } from './cluster-options.js';
 import { DEFAULTS } from './defaults.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
@@ -198,6 +199,19 @@ describe('resolveOptions', () => {
   it('rejects names that look like another one', () => {
     for (const name of ['n\u200b1', 'n 1', '\u202en1']) expect(problems({ name })).toHaveLength(1);
     for (const name of ['n1', 'bestellungen-ä@büro', '注文@東京']) expect(problems({ name })).toEqual([]);
+  });
+
+  it.each([statefulSet(), dns(), staticHosts(), hostsFile(), combine(gossip(), dns())])(
+    'advises CLUSTER_STRATEGY if $name is in code and lacks its settings',
+    (strategy) => {
+      expect(problems({ strategy }).at(-1)).toContain('set CLUSTER_STRATEGY in production instead');
+    },
+  );
+
+  it('does not advise CLUSTER_STRATEGY for a setting that is only wrong', () => {
+    expect(problems({ strategy: dns({ query: 'shop', port: -1 }) })).toEqual([
+      expect.stringContaining('dns.port: -1'),
+    ]);
   });
 
   it('names the package to install for a missing strategy', () => {
