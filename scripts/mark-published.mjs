@@ -34,6 +34,15 @@ const EDITS = {
       'If you have installed from git or from tarballs, add `--skip-install`.',
     ],
   ],
+  'docs/start/three-replicas.md': [
+    [
+      /The packages are not published yet,[^]*?Commit the folder `vendor`\./,
+      '```sh\nnpm install @nest-cluster/core @nest-cluster/disk @nest-cluster/terminus @nest-cluster/management\n```',
+    ],
+    [/(?<=^npx nest add \S+) --skip-install/m, ''],
+    [/ even with `--skip-install`,/, ''],
+    [/, and copy `vendor` before it installs/, ''],
+  ],
   'libs/core/README.md': [
     [/The package is not published yet\.[^]*?and run:/, 'In your application, run:'],
     [/ --skip-install/, ''],

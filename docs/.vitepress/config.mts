@@ -16,6 +16,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Is it for me?', 'start/comparison'],
     ['Installation', 'start/installation'],
     ['Getting started', 'start/getting-started'],
+    ['Three replicas on Kubernetes', 'start/three-replicas'],
     ['Choose a setup', 'start/choose-a-setup'],
     ['Development', 'start/development'],
     ['Moving from other tools', 'start/migration'],

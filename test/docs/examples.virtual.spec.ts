@@ -4,15 +4,18 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { INestApplication, Type } from '@nestjs/common';
+import { Logger, type INestApplication, type Type } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterCrons, ClusterStore } from '@nest-cluster/core';
-import { isolatedCluster, MemoryEngine } from '@nest-cluster/testing';
+import { ClusterTestingModule, isolatedCluster, MemoryEngine } from '@nest-cluster/testing';
 import { io } from 'socket.io-client';
 import { startIoApplication } from '../support/io-application.js';
 import { time, until } from '../support/virtual-nodes.js';
+import { AppModule as Readme, HealthController, Invoices } from './printed/readme-module.js';
 import { AppModule as CacheInvalidation } from '../../apps/examples/cache-invalidation/src/app.module.js';
 import { PriceCache } from '../../apps/examples/cache-invalidation/src/price-cache.js';
 import { AppModule as Chat } from '../../apps/examples/chat/src/app.module.js';
+import { AppModule as WholeCluster } from '../../apps/examples/cluster/src/app.module.js';
+import { Shop } from '../../apps/examples/cluster/src/shop.js';
 import { AppModule as Compose } from '../../apps/examples/compose/src/app.module.js';
 import { AppModule as Crons } from '../../apps/examples/cron/src/app.module.js';
 import { AppModule as RateLimit } from '../../apps/examples/rate-limit/src/app.module.js';
@@ -62,6 +65,63 @@ it.each(EXAMPLES)('%s compiles with its own settings', (name) => {
   const compiler = join(ROOT, 'node_modules/typescript-7/bin/tsc');
   const { stdout } = spawnSync(process.execPath, [compiler, '--noEmit', '-p', join(FOLDER, name)]);
   expect(stdout.toString()).toBe('');
+});
+
+it("the README's module has a job that only the leader runs, and a check that finds each node ready", async () => {
+  const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
+  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: Readme });
+  try {
+    printed.mockClear();
+    for (const node of cluster.nodes) {
+      node.get(Invoices).send();
+      expect(await node.get(HealthController).ready()).toMatchObject({ status: 'ok' });
+    }
+    expect(printed.mock.calls).toEqual([['sending the invoices']]);
+  } finally {
+    await cluster.close();
+    printed.mockRestore();
+  }
+});
+
+describe('cluster', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  it('moves the jobs and the poller to the next leader, and each node sees the events', async () => {
+    const logged = jest.spyOn(Logger.prototype, 'log').mockImplementation(() => undefined);
+    const count = (start: string): number =>
+      logged.mock.calls.filter(([line]) => String(line).startsWith(start)).length;
+    const cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (node) => ({ imports: [node], providers: [Shop] }),
+    });
+    try {
+      const first = cluster.leader?.name;
+      await cluster.eventually('all nodes see the price', () => count(`${first} has set price:tea`) >= 3);
+      expect(logged.mock.calls.filter(([line]) => line === `${first} is up`)).toHaveLength(2);
+      for (const node of cluster.nodes) node.get(Shop).cleanUp();
+      expect(count('cleaned up')).toBe(1);
+      await cluster.advance(10_000);
+      await cluster.leader?.stop();
+      await cluster.advance(10_000);
+      expect(count(`${first} is down: left`)).toBe(2);
+      expect(count(`${cluster.leader?.name} has set price:tea`)).toBeGreaterThanOrEqual(2);
+      expect([count('report 1'), count('report 2')]).toEqual([1, 1]);
+    } finally {
+      await cluster.close();
+    }
+  });
+
+  it('serves its probes, its metrics and the REST API', async () => {
+    const app = await time.finish(
+      startIoApplication(WholeCluster, isolatedCluster({ runtime: time.runtime })),
+    );
+    running.push(app);
+    await until('the node is green', () => app.get(Cluster).state === 'green');
+    expect((await request(app, '/health/cluster/ready')).status).toBe(200);
+    expect((await request(app, '/health/cluster/live')).status).toBe(200);
+    expect(await (await request(app, '/metrics')).text()).toContain('cluster_');
+    expect((await request(app, '/cluster')).status).toBe(401);
+  });
 });
 
 describe.each(['a mesh', 'an engine (long)'])('on %s', (backend) => {

@@ -7,6 +7,7 @@ const readCode = (file: string): string => readFileSync(join(__dirname, file), '
 const fence = (code: string): string => `\`\`\`ts\n${code}\`\`\``;
 
 it.each([
+  ['start/three-replicas', '../../apps/examples/cluster/src/shop.ts'],
   ['guides/jobs', 'nightly-report.ts'],
   ['guides/jobs', 'nightly-report.spec.ts'],
   ['guides/transactions', 'transactions.spec.ts'],

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterBus, ClusterLocks } from '@nest-cluster/core';
 import { listPages, readPages } from './pages.js';
-import { AppModule } from './printed/readme-module.js';
 import { ReportsModule } from './readme-example.js';
 import { coordinate } from './readme-coordination-example.js';
 import { example } from './readme-messages-example.js';
@@ -16,19 +15,15 @@ it('contains code that is compiled here', () => {
   expect(README).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 
-it('shows a job that runs once, and a listener that sees each other replica at a cold start', async () => {
+it('shows a listener that sees each other replica at a cold start', async () => {
   const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
-    now: '2030-06-01T01:59:59Z',
-    application: AppModule,
+    module: (node) => ({ imports: [node, ReportsModule] }),
   });
   try {
-    await cluster.advance(4_000);
-    expect(printed.mock.calls.flat().sort()).toEqual([
-      ...cluster.nodes.flatMap(({ name }) => [`${name} is up`, `${name} is up`]),
-      'sending the invoices',
-    ]);
+    const lines = printed.mock.calls.flat().filter((line) => String(line).endsWith(' is up'));
+    expect(lines.sort()).toEqual(cluster.nodes.flatMap(({ name }) => [`${name} is up`, `${name} is up`]));
   } finally {
     await cluster.close();
     printed.mockRestore();
@@ -69,8 +64,9 @@ it('contains a job whose count every node can read', async () => {
     await cluster.eventually('every node holds the count', () =>
       cluster.nodes.every(({ store }) => store.ready && store.peek('reports') !== undefined),
     );
-    await cluster.eventually('the leader has printed it', () => printed.mock.calls.length > 0);
-    expect(printed).toHaveBeenNthCalledWith(1, 'report', 1);
+    const findReport = () => printed.mock.calls.find(([word]) => word === 'report');
+    await cluster.eventually('the leader has printed it', () => findReport() !== undefined);
+    expect(findReport()).toEqual(['report', 1]);
   } finally {
     await cluster.close();
     printed.mockRestore();

@@ -24,7 +24,12 @@ it('lets the pages install from npm, and changes nothing in a further run', () =
   expect(runScript()).toMatchObject({ status: 0, stderr: '' });
   const unpublished = /(?:not|none\s+is)\s+(?:yet\s+)?(?:published|on\s+npm)/i;
   expect(PAGES.filter((page) => unpublished.test(readCopy(page)))).toEqual([]);
-  for (const page of ['README.md', 'docs/start/getting-started.md', 'libs/core/README.md']) {
+  for (const page of [
+    'README.md',
+    'docs/start/getting-started.md',
+    'docs/start/three-replicas.md',
+    'libs/core/README.md',
+  ]) {
     expect(readCopy(page)).toMatch(/^npx nest add @nest-cluster\/core\s/m);
     expect(readCopy(page)).not.toMatch(/--skip-install|--allow-git/);
   }

@@ -1,22 +1,41 @@
-import { Injectable, Module } from '@nestjs/common';
-import { ClusterCron, ClusterModule, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
+import { Controller, Get, Injectable, Module } from '@nestjs/common';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
+import { HealthCheck, HealthCheckService, TerminusModule } from '@nestjs/terminus';
+import { ClusterModule, gossip, LeaderOnly } from '@nest-cluster/core';
+import { ClusterManagementModule } from '@nest-cluster/management';
+import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 
 @Injectable()
-export class Shop {
-  @ClusterCron('0 2 * * *', { name: 'invoices' }) // on one replica, also after a crash or a deploy
-  sendInvoices(): void {
+export class Invoices {
+  @Cron('0 2 * * *')
+  @LeaderOnly() // the other replicas skip the job
+  send(): void {
     console.log('sending the invoices');
   }
+}
 
-  @OnNodeUp() // on each replica, also for those that were running before it
-  logReplica({ node }: NodeUpEvent): void {
-    console.log(`${node.name} is up`);
+@Controller('health')
+export class HealthController {
+  constructor(
+    private readonly health: HealthCheckService,
+    private readonly cluster: ClusterHealthIndicator,
+  ) {}
+
+  @Get('ready')
+  @HealthCheck()
+  ready() {
+    return this.health.check([() => this.cluster.isReady('cluster')]);
   }
 }
 
 @Module({
-  // Without a database, pass gossip(), dns(…) or kubernetes(…).
-  imports: [ClusterModule.forRoot({ engine: 'postgres://localhost/shop', schedules: 'indexed' })],
-  providers: [Shop],
+  imports: [
+    ClusterModule.forRoot(gossip()), // or statefulSet(), kubernetes(…), dns(…), or { engine: 'postgres://…' }
+    ClusterManagementModule.forRoot(), // the REST API at /cluster, and the dashboard at /cluster/ui
+    ScheduleModule.forRoot(),
+    TerminusModule,
+  ],
+  controllers: [HealthController],
+  providers: [Invoices, ClusterHealthIndicator],
 })
 export class AppModule {}
