@@ -105,7 +105,7 @@ describe('cluster', () => {
       await cluster.advance(10_000);
       expect(count(`${first} is down: left`)).toBe(2);
       expect(count(`${cluster.leader?.name} has set price:tea`)).toBeGreaterThanOrEqual(2);
-      expect([count('report 1'), count('report 2')]).toEqual([1, 1]);
+      expect([count('bill 1'), count('bill 2')]).toEqual([1, 1]);
     } finally {
       await cluster.close();
     }

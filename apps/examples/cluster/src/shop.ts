@@ -37,9 +37,9 @@ export class Shop {
     this.logger.log('cleaned up');
   }
 
-  @ClusterCron('*/10 * * * * *', { name: 'report' }) // catches up on such a run
-  async report(): Promise<void> {
-    this.logger.log(`report ${await this.store.update<number>('reports', (count = 0) => count + 1)}`);
+  @ClusterCron('*/10 * * * * *', { name: 'billing' }) // catches up on such a run
+  async bill(): Promise<void> {
+    this.logger.log(`bill ${await this.store.update<number>('bills', (count = 0) => count + 1)}`);
   }
 
   @OnLeadershipAcquired({ retry: true }) // on each new leader, and again after an error
