@@ -149,14 +149,13 @@ export { Takeovers } from './nest/store/takeovers.js';
 export { ISOLATED } from './nest/options/test-isolation.js';
 export { listOptions, votingConfig } from './nest/options/voting-options.js';
 export { readCronFields } from './nest/crons/timing/cron-fields.js';
+export { checkHandler, checkNames } from './nest/crons/declaring/option-values.js';
 export {
-  checkHandler,
-  checkNames,
   checkOnlyHandler,
   readCondition,
   readTransaction,
   timesOf,
-} from './nest/crons/declaring/job-options.js';
+} from './nest/crons/declaring/schedule-options.js';
 export { checkItem, encodeData, readList } from './nest/crons/declaring/schedule-list.js';
 export { WaitClock } from './ports/wait-clock.js';
 export { readRunQuery, RUN_CURSOR } from './nest/crons/history/cluster-run.js';

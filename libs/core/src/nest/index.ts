@@ -49,11 +49,13 @@ export { ClusterCrons, type CronCounters, type ScheduleQuery } from './crons/clu
 export type {
   ClusterCronOptions,
   ClusterRunOptions,
-  ClusterSchedule,
   ClusterScheduleOptions,
+} from './crons/declaring/job-options.js';
+export type {
+  ClusterSchedule,
   ScheduleCallOptions,
   ScheduleTransactionOptions,
-} from './crons/declaring/job-options.js';
+} from './crons/declaring/schedule-options.js';
 export type {
   CronProblem,
   CronState,

@@ -1,7 +1,7 @@
 /** One job on several nodes in virtual time, due every ten seconds. Its register answers at once, if it answers. */
 import type { Instant } from '../instant.js';
 import { createJob } from './job.js';
-import type { CronGuarantee, CronRun, JobPlan, MissedTicks } from './cron-record.js';
+import type { CronGuarantee, StoredRun, JobPlan, MissedTicks } from './cron-record.js';
 import type { JobEffect, JobInput, JobMachine, JobOutcome, JobRegister } from './machine.js';
 import { Schedule } from './cron-instants.js';
 
@@ -124,7 +124,7 @@ export class JobCluster {
     if (isDone) this.in(0, () => this.changed());
   }
 
-  private run(name: string, { scheduledAt, attempt, missed, isManual }: CronRun): void {
+  private run(name: string, { scheduledAt, attempt, missed, isManual }: StoredRun): void {
     if (this.leader !== name) return this.feed(name, { type: 'ended', result: 'notStarted', error: null });
     const details = [
       isManual ? 'manually' : '',

@@ -123,6 +123,9 @@ export interface CronRun {
   readonly doneBy?: Pick<CronEnd, 'node' | 'endedAt'>;
 }
 
+/** A run as its record stores it. A new field belongs here, because `CronRun` is public. */
+export interface StoredRun extends CronRun {}
+
 /** The last run that has ended. Times are wall clock times in milliseconds since 1970. */
 export interface CronEnd {
   /** The instant at which the job was due. */
@@ -158,7 +161,7 @@ export interface CronRecord {
   /** When a manual run was requested. */
   readonly askedAt: number | null;
   /** The current run. */
-  readonly run: CronRun | null;
+  readonly run: StoredRun | null;
   /** The last run that has ended. */
   readonly last: CronEnd | null;
   /** When the last successful run ended. */
@@ -246,7 +249,7 @@ export type Lapse = { readonly type: 'block'; readonly ms: number } | { readonly
 /** How a run on this node ended. */
 export interface RunEnd {
   /** The run that has ended. */
-  readonly run: CronRun;
+  readonly run: StoredRun;
   /** How the run ended. */
   readonly result: RunResult;
   /** Message of the error of a failed run. */
@@ -289,7 +292,7 @@ export interface JobChange {
   /** The new record; null deletes it. */
   readonly record: CronRecord | null;
   /** The tick that this write claims. */
-  readonly claim?: CronRun;
+  readonly claim?: StoredRun;
   /** Ticks that do not run. */
   readonly missed?: Missed;
   /** Ticks that a pause has dropped. Only the log and the history get them. */
@@ -299,7 +302,7 @@ export interface JobChange {
   /** That run waits at most so many milliseconds to be alone. Then it begins beside the others. */
   readonly patienceMs?: number;
   /** The run that its node did not complete. */
-  readonly interrupted?: CronRun;
+  readonly interrupted?: StoredRun;
 }
 
 /** `wait`: nothing to do until this time. */

@@ -1,4 +1,4 @@
-import type { CronRecord, CronRun, JobPlan, RunResult } from './cron-record.js';
+import type { CronRecord, StoredRun, JobPlan, RunResult } from './cron-record.js';
 import { decide } from './decide.js';
 import { failuresOf, historyOf } from './past-runs.js';
 import { emptyRecord } from './record-timing.js';
@@ -47,7 +47,7 @@ class Job {
     return runs;
   }
 
-  claim(minute: number): CronRun | undefined {
+  claim(minute: number): StoredRun | undefined {
     for (;;) {
       const now = START + minute * MINUTE;
       const decision = decide(this.plan, this.record, now, by, () => this.isOwnerUp);
@@ -59,7 +59,7 @@ class Job {
     }
   }
 
-  end(run: CronRun, result: RunResult): void {
+  end(run: StoredRun, result: RunResult): void {
     this.record =
       this.record && (ended(this.record, { run, result, error: null, endedAt: START }) ?? this.record);
   }
@@ -118,7 +118,7 @@ describe('the ticks of a job', () => {
 describe('a run', () => {
   it('prevents other runs of the job while its node is up', () => {
     const job = new Job();
-    const run = job.claim(1) as CronRun;
+    const run = job.claim(1) as StoredRun;
     expect(job.claim(3)).toBeUndefined();
     job.end(run, 'failed');
     expect(job.record?.last).toMatchObject({ result: 'failed', scheduledAt: START + MINUTE });
@@ -127,9 +127,9 @@ describe('a run', () => {
 
   it('is repeated if its node is down (C3)', () => {
     const job = new Job();
-    const run = job.claim(1) as CronRun;
+    const run = job.claim(1) as StoredRun;
     job.isOwnerUp = false;
-    const next = job.claim(1) as CronRun;
+    const next = job.claim(1) as StoredRun;
     expect(next).toMatchObject({ scheduledAt: run.scheduledAt, attempt: 2 });
     expect(job.events).toEqual(['interrupted 1']);
     // The result of the first run arrives late.
@@ -150,14 +150,14 @@ describe('a run', () => {
 
   it('does not count as an attempt if it did not start', () => {
     const job = new Job(planOf({ guarantee: 'atMostOnce' }));
-    job.end(job.claim(1) as CronRun, 'notStarted');
+    job.end(job.claim(1) as StoredRun, 'notStarted');
     expect(job.claim(1)).toMatchObject({ attempt: 1 });
     expect(job.events).toEqual([]);
   });
 
   it('does not begin late with skip if it did not start (C4)', () => {
     const job = new Job(planOf({ missed: 'skip' }));
-    job.end(job.claim(1) as CronRun, 'notStarted');
+    job.end(job.claim(1) as StoredRun, 'notStarted');
     expect([job.claim(3.5), job.events]).toEqual([undefined, ['missed 1', 'missed 2']]);
   });
 
@@ -174,7 +174,7 @@ describe('a run', () => {
   it('that was requested during a pause begins, and crashes only one node', () => {
     const job = new Job();
     job.set({ isPaused: true, askedAt: START + MINUTE });
-    job.end(job.claim(1) as CronRun, 'notStarted');
+    job.end(job.claim(1) as StoredRun, 'notStarted');
     expect(job.claim(1)).toMatchObject({ isManual: true, attempt: 1 });
     job.isOwnerUp = false;
     expect(job.claim(1)).toBeUndefined();

@@ -5,7 +5,7 @@
  * Nodes of version 0.1 share the records of jobs. They keep the optional fields, but do not update them.
  */
 import type { Instants } from './cron-instants.js';
-import type { Claimant, CronRecord, CronRun, JobChange, JobDecision, JobPlan } from './cron-record.js';
+import type { Claimant, CronRecord, StoredRun, JobChange, JobDecision, JobPlan } from './cron-record.js';
 import { findOldestTick, isTooLate, LATE_MAX_MS } from './lateness.js';
 import { completeTick, withPastRun, withResult } from './past-runs.js';
 import { dropTicks, dueAtOf, MISSED_COUNT_MAX, reportTicks } from './pending-ticks.js';
@@ -45,7 +45,7 @@ export function decide(
   record: CronRecord | undefined,
   now: number,
   by: Claimant,
-  isUp: (owner: string, run: CronRun) => boolean,
+  isUp: (owner: string, run: StoredRun) => boolean,
   waitedSince = now,
 ): JobDecision {
   if (record === undefined) return write({ ...emptyRecord(plan, now), createdAt: now });
@@ -56,27 +56,27 @@ export function decide(
   const step = { plan, record, now, by, reachedAt: Math.min(waitedSince, now) };
   const state = recordStateOf(record, plan.pause);
   switch (state.type) {
-    case 'running':
+    case 'claimed':
       return isUp(state.run.owner, state.run) ? wait(Infinity) : decideOpenRun(step, state.run);
-    case 'retrying':
+    case 'released':
       return decideOpenRun(step, state.run);
     case 'requested':
       if (isRecurring(plan)) return claimRequest(step, state.askedAt);
       return reportPausedTicks(record) ?? claimOnlyTick(step, true);
-    case 'paused':
+    case 'onHold':
       return wait(Infinity);
-    case 'failed':
+    case 'givenUp':
       return isRecurring(plan)
         ? decideTicks(step, plan.schedule)
         : (reportPausedTicks(record) ?? expire(step));
-    case 'scheduled':
+    case 'awaitingTick':
       if (isRecurring(plan)) return decideTicks(step, plan.schedule);
       return reportPausedTicks(record) ?? awaitOnlyTick(step);
   }
 }
 
 /** No node works on this run: its owner is down, or it has none. */
-function decideOpenRun(step: Step, run: CronRun): JobDecision {
+function decideOpenRun(step: Step, run: StoredRun): JobDecision {
   const { plan, record, now } = step;
   if (record.isCancelled) return write(null);
   if (run.doneBy) return write(completeTick(withNextToken(record), run, run.doneBy, plan));
@@ -89,7 +89,7 @@ function decideOpenRun(step: Step, run: CronRun): JobDecision {
   return withQuarantine(plan, run, decideAttempt(step, left));
 }
 
-function decideAttempt(step: Step, run: CronRun): JobDecision {
+function decideAttempt(step: Step, run: StoredRun): JobDecision {
   const { record, now } = step;
   if (isWithdrawn(record, run)) return endWithdrawnRun(step, run);
   // The clock of this node may be behind that of the node which claimed it.
@@ -108,7 +108,7 @@ function decideAttempt(step: Step, run: CronRun): JobDecision {
 }
 
 /** The schedule that has replaced this one goes on without its run. */
-function endWithdrawnRun(step: Step, run: CronRun): JobChange {
+function endWithdrawnRun(step: Step, run: StoredRun): JobChange {
   const noted = noteLostOwner(step, run);
   const wasInterrupted = hasBegun(run) && !hasDelay(run);
   if (!wasInterrupted && isRecurring(step.plan)) return dropRun(noted, run);
@@ -116,7 +116,7 @@ function endWithdrawnRun(step: Step, run: CronRun): JobChange {
 }
 
 /** A manual run ends the delay. A tick that is too late after it counts as missed, and as failed if it has begun. */
-function retryAfterDelay(step: Step, run: CronRun): JobDecision {
+function retryAfterDelay(step: Step, run: StoredRun): JobDecision {
   const { plan, record, now, reachedAt } = step;
   if (record.askedAt !== null) return claimAgain(step, { ...record, askedAt: null }, run);
   if (dueAtOf(record) > now) return wait(dueAtOf(record));
@@ -126,7 +126,7 @@ function retryAfterDelay(step: Step, run: CronRun): JobDecision {
 }
 
 /** A tick that is too late counts as missed, and so does one of a recurring schedule that fell into the pause of its handler. */
-function beginOrDrop(step: Step, run: CronRun): JobChange {
+function beginOrDrop(step: Step, run: StoredRun): JobChange {
   const { plan, record, reachedAt } = step;
   const { since = Infinity, until = 0 } = plan.pause ?? {};
   const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
@@ -135,7 +135,7 @@ function beginOrDrop(step: Step, run: CronRun): JobChange {
 }
 
 /** The tick ends as interrupted after its last attempt, with `atMostOnce`, or if it is too late. */
-function repeatOrGiveUp(step: Step, run: CronRun): JobChange {
+function repeatOrGiveUp(step: Step, run: StoredRun): JobChange {
   const { plan, record, now, reachedAt } = step;
   const noted = noteLostOwner(step, run);
   if (isLastAttempt(plan, run) || (isTooLate(plan, run, reachedAt) && record.askedAt === null))
@@ -146,7 +146,7 @@ function repeatOrGiveUp(step: Step, run: CronRun): JobChange {
 }
 
 /** An owner that is down has not recorded the end of its attempt. */
-function noteLostOwner({ record, now }: Step, run: CronRun): CronRecord {
+function noteLostOwner({ record, now }: Step, run: StoredRun): CronRecord {
   if (isReleased(run)) return record;
   return withNextToken(withPastRun(record, run, isLeaving(run) ? 'moved' : 'interrupted', { endedAt: now }));
 }
@@ -156,7 +156,7 @@ function withNextToken(record: CronRecord): CronRecord {
   return { ...record, token: (record.token ?? 0) + 1 };
 }
 
-function dropRun(record: CronRecord, run: CronRun): JobChange {
+function dropRun(record: CronRecord, run: StoredRun): JobChange {
   return reportTicks(dropTicks({ ...record, run: null }, { count: 1, since: run.scheduledAt }));
 }
 
@@ -223,16 +223,16 @@ function claimOnlyTick(step: Step, isManual: boolean): JobChange {
   return claimTick(step, { ...step.record, askedAt: null, nextAt: null }, tick);
 }
 
-function claimAgain(step: Step, record: CronRecord, run: CronRun): JobChange {
+function claimAgain(step: Step, record: CronRecord, run: StoredRun): JobChange {
   const { retryAt: _due, waitingOwner: _over, ...tick } = run;
   return claimTick(step, record, tick);
 }
 
-/** Makes the record `running`. The attempt is recorded before it begins, so it counts even if it crashes its node. */
+/** Makes the record `claimed`. The attempt is recorded before it begins, so it counts even if it crashes its node. */
 function claimTick(
   { now, by: { node, owner, token = 0 } }: Step,
   record: CronRecord,
-  tick: Omit<CronRun, 'node' | 'owner' | 'startedAt'>,
+  tick: Omit<StoredRun, 'node' | 'owner' | 'startedAt'>,
 ): JobChange {
   // V8 is slow to add properties after a spread.
   const claim = Object.assign({}, tick, { attempt: tick.attempt + 1, startedAt: now, node, owner });

@@ -1,5 +1,5 @@
 /** What a write of a record adds to the history of runs. Nothing here takes part in a decision. */
-import type { CronRecord, CronRun, JobChange, JobPlan, RunEnd, RunResult } from './cron-record.js';
+import type { CronRecord, StoredRun, JobChange, JobPlan, RunEnd, RunResult } from './cron-record.js';
 import { isLastAttempt } from './retries.js';
 import {
   isWithdrawn,
@@ -149,7 +149,7 @@ export function withTickEnd(ended: EndedRun, record: CronRecord | undefined, pla
 }
 
 /** Whether the next decision gives up this run, which its node has left. */
-function isPastLastAttempt(record: CronRecord, run: CronRun, plan: JobPlan | undefined): boolean {
+function isPastLastAttempt(record: CronRecord, run: StoredRun, plan: JobPlan | undefined): boolean {
   return !hasDelay(run) && (isWithdrawn(record, run) || (plan !== undefined && isLastAttempt(plan, run)));
 }
 

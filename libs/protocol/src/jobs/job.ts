@@ -4,18 +4,18 @@
  *
  *   state       tick        done                  conflict    failed     ended
  *   idle        (decide)
- *   deciding                running or (decide)   (decide)    idle
- *   reported                running or (decide)   reported    idle
- *   running                                                              recording
- *   recording               (decide)              recording   retrying
- *   retrying    recording
+ *   deciding                working or (decide)   (decide)    idle
+ *   reported                working or (decide)   reported    idle
+ *   working                                                              recording
+ *   recording               (decide)              recording   rewriting
+ *   rewriting   recording
  *
  * `(decide)` stands for `decideNext()`, which results in `deciding` if something is due, in `recording` if this node must give up a tick,
  * or else in `idle`. A decision that gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
 import { omitErased, runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
-import type { CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
+import type { CronRecord, StoredRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
 import { decide } from './decide.js';
 import { hasPlan } from './record-timing.js';
 import { ended } from './run-end.js';
@@ -31,8 +31,8 @@ type State =
   | { readonly type: 'reported'; readonly change: JobChange }
   /** `register` contains the claim. `isSeen`: the copy of this node has shown that claim too. */
   | {
-      readonly type: 'running';
-      readonly run: CronRun;
+      readonly type: 'working';
+      readonly run: StoredRun;
       readonly register: JobRegister | undefined;
       readonly isSeen?: boolean;
     }
@@ -40,7 +40,7 @@ type State =
   | { readonly type: 'recording'; readonly end: RunEnd; readonly register: JobRegister }
   /** The write of the result has failed. It is tried again at this monotonic time. */
   | {
-      readonly type: 'retrying';
+      readonly type: 'rewriting';
       readonly end: RunEnd;
       readonly register: JobRegister;
       readonly until: number;
@@ -53,9 +53,9 @@ interface Handled {
   readonly idle: 'tick' | 'changed';
   readonly deciding: 'answered';
   readonly reported: 'answered';
-  readonly running: 'ended' | 'changed';
+  readonly working: 'ended' | 'changed';
   readonly recording: 'answered';
-  readonly retrying: 'tick';
+  readonly rewriting: 'tick';
 }
 
 type Rules = {
@@ -85,7 +85,7 @@ class Job implements JobMachine {
     },
     deciding: { answered: (state, { outcome }) => this.applyDecision(state, outcome) },
     reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
-    running: {
+    working: {
       changed: (state) => this.abortIfObsolete(state),
       ended: ({ run, register }, input) => {
         const definitionId = register && definitionOfRun(register.record)?.id;
@@ -93,7 +93,7 @@ class Job implements JobMachine {
       },
     },
     recording: { answered: (state, { outcome }) => this.finishRecording(state, outcome) },
-    retrying: { tick: ({ end, register }) => this.recordResult(end, register) },
+    rewriting: { tick: ({ end, register }) => this.recordResult(end, register) },
   };
 
   /** Since when the record has waited for a slot. It is undefined once a run has begun: a tick that waits for the previous run is late. */
@@ -204,11 +204,11 @@ class Job implements JobMachine {
     if (run === undefined || register === undefined) return this.decideNext(register);
     this.waitedSince = undefined;
     this.effects.push({ type: 'run', run, record: register.record, revision: register.revision });
-    return { type: 'running', run, register };
+    return { type: 'working', run, register };
   }
 
   /** Aborts the run if it was cancelled, taken over or completed elsewhere. The copy of this node may be older than the claim. */
-  private abortIfObsolete(state: Of<State, 'running'>): State {
+  private abortIfObsolete(state: Of<State, 'working'>): State {
     // An unreadable record must not end the state.
     this.state = state;
     const [known, claimed] = [this.config.register()?.record, state.register?.record];
@@ -249,7 +249,7 @@ class Job implements JobMachine {
     if (outcome.type === 'conflict') return this.recordResult(end, outcome.register);
     const { mono } = this.now;
     if (outcome.type === 'left') return { type: 'idle', until: mono + CHECK_MS };
-    return { type: 'retrying', end, register, until: mono + RETRY_MS };
+    return { type: 'rewriting', end, register, until: mono + RETRY_MS };
   }
 
   private write(

@@ -1,5 +1,5 @@
 /** Whether a tick is too late for its next attempt (C12, C16). `isTooLate` decides that; `restartLateness` says from when it counts. */
-import type { CronRun, JobPlan } from './cron-record.js';
+import type { StoredRun, JobPlan } from './cron-record.js';
 import { hasBegun, hasDelay, isRecurring, wasPostponed } from './states.js';
 
 /** Most runs of one tick, unless the plan has another limit. */
@@ -12,7 +12,7 @@ export const ON_TIME_MS = 1_000;
 /** A tick that no node has claimed has only its `scheduledAt`. */
 export function isTooLate(
   plan: JobPlan,
-  tick: Pick<CronRun, 'scheduledAt'> & Partial<CronRun>,
+  tick: Pick<StoredRun, 'scheduledAt'> & Partial<StoredRun>,
   now: number,
 ): boolean {
   const { lateMs, missed, backoffMs, attempts = ATTEMPTS } = plan;
@@ -43,7 +43,11 @@ export function findOldestTick({ missed, lateMs, waits }: JobPlan, now: number):
 }
 
 /** The run after its first failure or refusal. A threshold that ends before the first retry does not apply. */
-export function restartLateness({ lateMs = Infinity }: JobPlan, run: CronRun, retryAt = -Infinity): CronRun {
+export function restartLateness(
+  { lateMs = Infinity }: JobPlan,
+  run: StoredRun,
+  retryAt = -Infinity,
+): StoredRun {
   const { scheduledAt, startedAt, lateFrom = scheduledAt } = run;
   if (lateFrom === null) return run;
   const delayMs = startedAt - lateFrom;

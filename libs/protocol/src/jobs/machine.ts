@@ -4,7 +4,7 @@
  */
 import type { Instant } from '../instant.js';
 import type { EndedRun } from './ended-runs.js';
-import type { Claimant, CronRecord, CronRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
+import type { Claimant, CronRecord, StoredRun, JobChange, JobPlan, RunEnd } from './cron-record.js';
 
 /** The register of a job with its decoded record. */
 export interface JobRegister {
@@ -23,7 +23,7 @@ export interface JobConfig {
   /** Whether this node is the one that runs the job, and work may begin. */
   readonly leads: () => boolean;
   /** Whether the node with this incarnation may still work on its run. */
-  readonly isUp: (incarnation: string, run: CronRun) => boolean;
+  readonly isUp: (incarnation: string, run: StoredRun) => boolean;
   /** For how many milliseconds this node leaves a due tick to another one, if several may claim it. Default 0. */
   readonly delayMs?: ((record: CronRecord | undefined) => number) | undefined;
   /** Whether this change may be written now. Otherwise it is decided again. Default true. */
@@ -71,7 +71,7 @@ export type JobEffect =
   /** A quorum has stored this change. */
   | { readonly type: 'decided'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
   /** Call the method. `revision` is that of the claim. Ends with `ended`. */
-  | { readonly type: 'run'; readonly run: CronRun; readonly record: CronRecord; readonly revision: number }
+  | { readonly type: 'run'; readonly run: StoredRun; readonly record: CronRecord; readonly revision: number }
   /** Ask the method to stop. */
   | { readonly type: 'abort'; readonly reason: 'cancelled' | 'takenOver' | 'done' };
 

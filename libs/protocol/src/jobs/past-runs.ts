@@ -4,7 +4,7 @@ import type {
   CronPastRun,
   CronRecord,
   CronResult,
-  CronRun,
+  StoredRun,
   JobPlan,
   RunEnd,
 } from './cron-record.js';
@@ -40,7 +40,7 @@ export function failuresOf(record: CronRecord): number {
 
 export function withPastRun(
   record: CronRecord,
-  { scheduledAt, startedAt, node, attempt }: CronRun,
+  { scheduledAt, startedAt, node, attempt }: StoredRun,
   how: CronResult | 'moved',
   { endedAt, error: message = null, stack }: End,
 ): CronRecord {
@@ -64,7 +64,7 @@ export function withPastRun(
 /** Returns the record with the final result of its tick. */
 export function withResult(
   { renewedFrom: _renewed, ...record }: CronRecord,
-  { scheduledAt, node }: Pick<CronRun, 'scheduledAt' | 'node'>,
+  { scheduledAt, node }: Pick<StoredRun, 'scheduledAt' | 'node'>,
   result: CronResult,
   { endedAt, error: message = null }: End,
 ): CronRecord {
@@ -76,7 +76,7 @@ export function withResult(
 /** Ends a tick that an earlier attempt has completed. Null if the record is to be deleted. */
 export function completeTick(
   record: CronRecord,
-  { scheduledAt, isReplaced }: CronRun,
+  { scheduledAt, isReplaced }: StoredRun,
   { node, endedAt }: Pick<CronEnd, 'node' | 'endedAt'>,
   plan: JobPlan | undefined,
 ): CronRecord | null {

@@ -1,6 +1,6 @@
 import { seededRandom } from '../random.js';
 import { Interval, Period } from './intervals.js';
-import type { CronRecord, CronRun, JobPlan, RunResult } from './cron-record.js';
+import type { CronRecord, StoredRun, JobPlan, RunResult } from './cron-record.js';
 import { decide } from './decide.js';
 import { emptyRecord } from './record-timing.js';
 import { ended } from './run-end.js';
@@ -27,7 +27,7 @@ class Timeline {
   }
 
   /** The node of a current run counts as down. */
-  claim(now: number): CronRun | undefined {
+  claim(now: number): StoredRun | undefined {
     for (;;) {
       const decision = decide(this.plan, this.record, now, { node: 'a', owner: `${now}` }, () => false);
       if (decision.type === 'wait') {
@@ -43,7 +43,7 @@ class Timeline {
   }
 
   end(result: RunResult, endedAt: number): void {
-    const run = this.record.run as CronRun;
+    const run = this.record.run as StoredRun;
     this.record = ended(this.record, { run, result, error: null, endedAt }, this.plan) as CronRecord;
   }
 
@@ -71,7 +71,7 @@ describe('a due tick (C4)', () => {
       const [owed, done] = [new Set<number>(), [] as number[]];
       let withdrawn = 0;
       const end = (result: RunResult, now: number) => {
-        const { scheduledAt, isReplaced, isStillDue, attempt } = line.record.run as CronRun;
+        const { scheduledAt, isReplaced, isStillDue, attempt } = line.record.run as StoredRun;
         if (result === 'done') done.push(scheduledAt);
         // The events cronFailed and cronInterrupted report such a run.
         else if (isReplaced && !isStillDue && (result !== 'notStarted' || attempt > 1)) withdrawn++;

@@ -1,5 +1,5 @@
 /** Whether a tick gets another attempt, when that is due, and whether it must run alone (C15, C16). */
-import type { CronRecord, CronRun, JobDecision, JobPlan, Lapse, RunEnd } from './cron-record.js';
+import type { CronRecord, StoredRun, JobDecision, JobPlan, Lapse, RunEnd } from './cron-record.js';
 import { ATTEMPTS, isTooLate, ON_TIME_MS, restartLateness } from './lateness.js';
 import { hasBegun, hasDelay, isRecurring, isWithdrawn, wasPostponed } from './states.js';
 
@@ -18,7 +18,7 @@ export const SHORT_PATIENCE_MS = 6_000;
 const PATIENCE_MS = [SHORT_PATIENCE_MS, 60_000];
 
 /** Whether no attempt follows this one. */
-export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run: CronRun): boolean {
+export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run: StoredRun): boolean {
   return plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
 }
 
@@ -45,7 +45,7 @@ export function repeatsRun(
 }
 
 /** The run after an attempt that threw. The time that its error names applies if it is later than the backoff, and costs no tick. */
-export function planRetry(plan: JobPlan, record: CronRecord, run: CronRun, end: RunEnd): CronRun {
+export function planRetry(plan: JobPlan, record: CronRecord, run: StoredRun, end: RunEnd): StoredRun {
   const retry = withBackoff(plan, run, end.endedAt, end.delayMs);
   if (end.delayMs !== undefined) return retry;
   const retryAt = end.endedAt + Math.min(end.retryAfterMs ?? 0, BACKOFF_MAX_MS);
@@ -58,10 +58,10 @@ export function planRetry(plan: JobPlan, record: CronRecord, run: CronRun, end: 
 
 /** The run after its node has given up the claim without using an attempt. Earlier releases take it for a retry that waits. */
 export function postponeRun(
-  run: CronRun,
+  run: StoredRun,
   { endedAt, refusal }: Pick<RunEnd, 'endedAt' | 'refusal'>,
   plan?: JobPlan,
-): CronRun {
+): StoredRun {
   const left = { ...run, owner: null, attempt: run.attempt - 1, retryAt: endedAt + (refusal?.delayMs ?? 0) };
   // Its node stops or has lost the job, so it is late only from now on, like any run that moves.
   if (refusal === undefined) return lateAfter(left, endedAt);
@@ -87,13 +87,13 @@ export function postponeRun(
 }
 
 /** The run after an interruption that uses no attempt. A block has stopped it before its node could notice that. */
-export function withMove(run: CronRun, endedAt: number, lapse?: Lapse): CronRun {
+export function withMove(run: StoredRun, endedAt: number, lapse?: Lapse): StoredRun {
   const stoppedAt = endedAt - (lapse?.type === 'block' ? lapse.ms : 0);
   return { ...lateAfter(run, stoppedAt), moves: Math.min((run.moves ?? 0) + 1, MOVES_MAX) };
 }
 
 /** A run that a clean stop moves is late only from that stop. */
-export function lateAfter(run: CronRun, stoppedAt: number): CronRun {
+export function lateAfter(run: StoredRun, stoppedAt: number): StoredRun {
   return run.lateFrom === null ? run : { ...run, lateFrom: stoppedAt };
 }
 
@@ -102,7 +102,7 @@ export function lateAfter(run: CronRun, stoppedAt: number): CronRun {
  * One that lives for twice as long as the last attempt is no longer waited for. Most crashes have other causes, so the wait has a limit,
  * except for the last attempt after several crashes: one more would fail a healthy run for good. Blocks lengthen the wait likewise (C18).
  */
-export function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDecision): JobDecision {
+export function withQuarantine(plan: JobPlan, before: StoredRun, decision: JobDecision): JobDecision {
   if (decision.type === 'wait' || decision.claim === undefined) return decision;
   const { crashes = 0, blocks = 0 } = decision.claim;
   const doubts = Math.max(
@@ -118,10 +118,10 @@ export function withQuarantine(plan: JobPlan, before: CronRun, decision: JobDeci
 /** The run after an attempt that threw at this time. */
 function withBackoff(
   plan: JobPlan,
-  run: CronRun,
+  run: StoredRun,
   now: number,
   delayMs?: number,
-): CronRun & { readonly retryAt: number } {
+): StoredRun & { readonly retryAt: number } {
   const retryAt = now + (delayMs ?? backoffOf(plan, countedAttempts(run)));
   // `isTooLate()` knows that a backoff outlasts the threshold, but not that a chosen delay does. So earlier crashes must not hide that.
   const crashes = (delayMs ?? 0) >= (plan.lateMs ?? Infinity) ? (run.crashes ?? 0) : 0;
@@ -139,10 +139,10 @@ function sumBackoffs(plan: JobPlan): number {
   return sum;
 }
 
-function hasRetry(plan: JobPlan, run: CronRun): boolean {
+function hasRetry(plan: JobPlan, run: StoredRun): boolean {
   return plan.backoffMs !== undefined && !isLastAttempt(plan, run);
 }
 
-function countedAttempts({ attempt, moves = 0 }: CronRun): number {
+function countedAttempts({ attempt, moves = 0 }: StoredRun): number {
   return attempt - moves;
 }

@@ -1,5 +1,5 @@
-/** What the end of a run makes of a record that is `running` (C3, C4). `states.ts` names the states. */
-import type { CronPastRun, CronRecord, CronRun, JobPlan, RunEnd } from './cron-record.js';
+/** What the end of a run makes of a record that is `claimed` (C3, C4). `states.ts` names the states. */
+import type { CronPastRun, CronRecord, StoredRun, JobPlan, RunEnd } from './cron-record.js';
 import { completeTick, withPastRun, withResult } from './past-runs.js';
 import { planRetry, postponeRun, repeatsFailure, withMove } from './retries.js';
 import { definitionOfRun, isClaimed, isLeaving, isRecurring, isSameAttempt, isWithdrawn } from './states.js';
@@ -27,13 +27,13 @@ export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronReco
 }
 
 /** A schedule with one tick is deleted, unless a new one has taken its name. Any other record waits for its next tick. */
-function finishTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord | null {
+function finishTick(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord | null {
   if (plan && !isRecurring(plan) && !run.isReplaced) return null;
   return withResult(withPastRun(record, run, 'done', end), run, 'done', end);
 }
 
 /** The run is `backingOff`. If no attempt follows, the record waits for its next tick, or is `failed` if it has none. */
-function retryOrGiveUp(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
+function retryOrGiveUp(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord {
   const noted = withPastRun(record, run, 'failed', end);
   if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt, end.delayMs))
     return withResult(noted, run, 'failed', end);
@@ -41,7 +41,7 @@ function retryOrGiveUp(record: CronRecord, run: CronRun, end: RunEnd, plan?: Job
 }
 
 /** The run is `postponed` if a lock, a limit or its method has put it off, and otherwise `backingOff` until now. It gets its attempt back. */
-function postponeTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobPlan): CronRecord {
+function postponeTick(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord {
   // A schedule that has replaced this one must not wait for its delay.
   return {
     ...record,
@@ -50,14 +50,14 @@ function postponeTick(record: CronRecord, run: CronRun, end: RunEnd, plan?: JobP
 }
 
 /** The run gets its attempt back, and has no delay. After a first attempt it is `unbegun`, unless it was `postponed` before. */
-function returnClaim(record: CronRecord, run: CronRun): CronRecord {
+function returnClaim(record: CronRecord, run: StoredRun): CronRecord {
   return { ...record, run: { ...run, owner: null, attempt: run.attempt - 1 } };
 }
 
 /** The run is `interrupted`. The attempt of a move does not count for the limit. */
 function interruptRun(
   record: CronRecord,
-  run: CronRun,
+  run: StoredRun,
   end: RunEnd,
   how: 'interrupted' | 'moved',
 ): CronRecord {
@@ -66,7 +66,7 @@ function interruptRun(
   return { ...withPastRun(record, run, how, end), run: next };
 }
 
-function releaseRun(claim: CronRun, { lapse }: RunEnd): CronRun {
+function releaseRun(claim: StoredRun, { lapse }: RunEnd): StoredRun {
   const { postponedAt: _since, postponedTo: _until, ...run } = claim;
   const left = { ...run, owner: null };
   if (lapse?.type === 'block') left.blocks = (run.blocks ?? 0) + 1;

@@ -1,5 +1,5 @@
 /** What `schedule()`, `pause()` and `cancel()` make of a record. They are conditional writes, so they are ordered with the claims (Q2, Q4). */
-import type { CronRecord, ScheduleDefinition, CronRun } from './cron-record.js';
+import type { CronRecord, ScheduleDefinition, StoredRun } from './cron-record.js';
 import { emptyRecord, type Timing } from './record-timing.js';
 import { lateAfter } from './retries.js';
 import { isWithdrawn, isClaimed, isRecurring, isReleased, isSameClaim } from './states.js';
@@ -105,7 +105,7 @@ export function pausedHandlerRecord(former: CronRecord | undefined, now: number)
  */
 export function renewedRecord(
   record: CronRecord | undefined,
-  by: CronRun,
+  by: StoredRun,
   timing: Timing,
   definition: ScheduleDefinition,
   now: number,
@@ -150,7 +150,11 @@ export function cancelledRecord(record: CronRecord): CronRecord | null {
 }
 
 /** The record with or without the note that the method of this claim has not begun (C16). Undefined if the claim is over. */
-export function withWaitNote(record: CronRecord, claim: CronRun, isWaiting: boolean): CronRecord | undefined {
+export function withWaitNote(
+  record: CronRecord,
+  claim: StoredRun,
+  isWaiting: boolean,
+): CronRecord | undefined {
   if (record.run === null || !isClaimed(claim) || !isSameClaim(record.run, claim)) return undefined;
   const { waitingOwner: _noted, ...run } = record.run;
   return { ...record, run: isWaiting ? { ...run, waitingOwner: claim.owner } : run };

@@ -96,7 +96,7 @@ class Scheduler implements SchedulerMachine {
   /** Active names that only record a result, and have no slot. */
   private readonly recording = new Set<string>();
   /** The active machines that have a deadline. */
-  private readonly retrying = new Set<JobMachine>();
+  private readonly rewriting = new Set<JobMachine>();
   private readonly polled = new Set<string>();
   private readonly timed = new Map<string, number>();
   /** Timed names that are left to other nodes until then. */
@@ -154,7 +154,7 @@ class Scheduler implements SchedulerMachine {
     if (this.canActivate) return 0;
     const { mono, wall } = this.now;
     let next = Math.min(this.pollAt, mono + (this.heap[0]?.at ?? Infinity) - wall);
-    for (const job of this.retrying) next = Math.min(next, job.nextDeadline());
+    for (const job of this.rewriting) next = Math.min(next, job.nextDeadline());
     return next;
   }
 
@@ -325,8 +325,8 @@ class Scheduler implements SchedulerMachine {
     } catch (error) {
       this.effects.push({ type: 'unreadable', name, error });
     }
-    if (!job.isIdle && job.nextDeadline() < Infinity) this.retrying.add(job);
-    else this.retrying.delete(job);
+    if (!job.isIdle && job.nextDeadline() < Infinity) this.rewriting.add(job);
+    else this.rewriting.delete(job);
     if (job.isIdle || this.recording.has(name)) this.config.turns?.freeSlot(name, this.active.has(name));
     if (!job.isIdle) return void this.active.set(name, job);
     this.active.delete(name);

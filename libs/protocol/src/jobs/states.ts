@@ -4,29 +4,29 @@
  *
  *   run()              sets `askedAt`
  *   pause(), resume()  set and clear `isPaused`
- *   cancel()           deletes the record. If it is `running`, it sets `isCancelled`, and the end of the run deletes it
+ *   cancel()           deletes the record. If it is `claimed`, it sets `isCancelled`, and the end of the run deletes it
  *   schedule()         replaces the times and the data. A claimed run goes on with `isReplaced`
  */
 import type { Instants } from './cron-instants.js';
-import type { CronRecord, CronRun, HandlerPause, JobPlan, ScheduleDefinition } from './cron-record.js';
+import type { CronRecord, StoredRun, HandlerPause, JobPlan, ScheduleDefinition } from './cron-record.js';
 
 /** A run that a node has claimed. */
-export type ClaimedRun = CronRun & { readonly owner: string };
+export type ClaimedRun = StoredRun & { readonly owner: string };
 
-/** The state of a job or a schedule. The first one that fits applies. */
+/** The state of a job or a schedule. The first one that fits applies. Users see a `CronState` instead, which also depends on nodes and past runs. */
 export type RecordState =
   /** A node has claimed a run. That node may be down by now. */
-  | { readonly type: 'running'; readonly run: ClaimedRun }
+  | { readonly type: 'claimed'; readonly run: ClaimedRun }
   /** A tick is still open, and no node has its run. `RunState` says why. */
-  | { readonly type: 'retrying'; readonly run: CronRun }
+  | { readonly type: 'released'; readonly run: StoredRun }
   /** A manual run waits for its claim. */
   | { readonly type: 'requested'; readonly askedAt: number }
   /** The record or its handler is paused. */
-  | { readonly type: 'paused' }
+  | { readonly type: 'onHold' }
   /** The only or last tick of a schedule has failed for good. */
-  | { readonly type: 'failed' }
+  | { readonly type: 'givenUp' }
   /** The record waits for its next tick. */
-  | { readonly type: 'scheduled' };
+  | { readonly type: 'awaitingTick' };
 
 /** The state of the run in a record. The first one that fits applies. */
 export type RunState =
@@ -45,14 +45,14 @@ export type RunState =
 export function recordStateOf(record: CronRecord, pause?: HandlerPause): RecordState {
   const { run, askedAt } = record;
   if (run !== null)
-    return isReleased(run) ? { type: 'retrying', run } : { type: 'running', run: run as ClaimedRun };
+    return isReleased(run) ? { type: 'released', run } : { type: 'claimed', run: run as ClaimedRun };
   if (askedAt !== null) return { type: 'requested', askedAt };
-  if (isOnHold(record, pause)) return { type: 'paused' };
-  return { type: givenUpAt(record) === undefined ? 'scheduled' : 'failed' };
+  if (isOnHold(record, pause)) return { type: 'onHold' };
+  return { type: givenUpAt(record) === undefined ? 'awaitingTick' : 'givenUp' };
 }
 
-/** Only a `claimed` run belongs to a `running` record. The others belong to one that is `retrying`. */
-export function runStateOf(run: CronRun): RunState {
+/** Only a `claimed` run belongs to a `claimed` record. The others belong to one that is `released`. */
+export function runStateOf(run: StoredRun): RunState {
   if (!isReleased(run)) return 'claimed';
   if (wasPostponed(run)) return 'postponed';
   if (hasDelay(run)) return 'backingOff';
@@ -60,36 +60,36 @@ export function runStateOf(run: CronRun): RunState {
 }
 
 /** Whether there is a run, and a node has it. */
-export function isClaimed<Run extends Pick<CronRun, 'owner'>>(
+export function isClaimed<Run extends Pick<StoredRun, 'owner'>>(
   run: Run | null | undefined,
 ): run is Run & { readonly owner: string } {
   return Boolean(run?.owner);
 }
 
 /** Whether there is a run, and no node has it. */
-export function isReleased(run: CronRun | null | undefined): boolean {
+export function isReleased(run: StoredRun | null | undefined): boolean {
   return run?.owner === null;
 }
 
 /** Whether the run has used an attempt. A claim counts as one until it is given back. */
-export function hasBegun({ attempt = 0 }: Partial<CronRun>): boolean {
+export function hasBegun({ attempt = 0 }: Partial<StoredRun>): boolean {
   return attempt > 0;
 }
 
 /** Whether this claim is the first attempt of its tick. */
-export function isFirstAttempt({ attempt }: CronRun): boolean {
+export function isFirstAttempt({ attempt }: StoredRun): boolean {
   return attempt === 1;
 }
 
 /** Whether the next attempt has a time, after a throw or a postponement. A claim removes that time. */
-export function hasDelay<Run extends Partial<CronRun>>(
+export function hasDelay<Run extends Partial<StoredRun>>(
   run: Run | null | undefined,
 ): run is Run & { readonly retryAt: number } {
   return run?.retryAt !== undefined;
 }
 
 /** Whether this attempt was put off before. Unlike its delay, that outlasts the next claim. */
-export function wasPostponed({ postponedAt }: Partial<CronRun>): boolean {
+export function wasPostponed({ postponedAt }: Partial<StoredRun>): boolean {
   return postponedAt !== undefined;
 }
 
@@ -99,7 +99,7 @@ export function awaitsRetry({ run, askedAt }: CronRecord): boolean {
 }
 
 /** Whether the last delay of this run is one that its method has asked for. */
-export function hasOwnDelay(run: CronRun): boolean {
+export function hasOwnDelay(run: StoredRun): boolean {
   return hasDelay(run) && run.retryAt === run.postponedTo;
 }
 
@@ -109,7 +109,7 @@ export function awaitsOnlyTick({ definition, askedAt, nextAt }: CronRecord): boo
 }
 
 /** Whether this is a manual run whose method was never called. */
-export function isUnbegunRequest(run: CronRun): boolean {
+export function isUnbegunRequest(run: StoredRun): boolean {
   return run.isManual && !hasBegun(run) && run.postponedTo === undefined;
 }
 
@@ -119,27 +119,27 @@ export function isTakenOver(run: ClaimedRun, { history }: CronRecord): boolean {
 }
 
 /** Whether the owner of this run has begun to shut down. */
-export function isLeaving({ owner, leavingOwner }: CronRun): boolean {
+export function isLeaving({ owner, leavingOwner }: StoredRun): boolean {
   return owner === leavingOwner;
 }
 
 /** Whether the method of this run cannot have begun. The note names its owner, because earlier releases copy it into their own claims. */
-export function hasWaitNote({ owner, waitingOwner }: CronRun): boolean {
+export function hasWaitNote({ owner, waitingOwner }: StoredRun): boolean {
   return owner === waitingOwner;
 }
 
 /** Another call has replaced the schedule of this run by one that lacks its tick. */
-export function isWithdrawn(record: CronRecord, run: CronRun): boolean {
+export function isWithdrawn(record: CronRecord, run: StoredRun): boolean {
   return Boolean(run.isReplaced && !record.renewedFrom && !run.isStillDue);
 }
 
 /** Whether both are the same attempt of the same node. */
-export function isSameClaim(one: CronRun | null | undefined, other: CronRun): boolean {
+export function isSameClaim(one: StoredRun | null | undefined, other: StoredRun): boolean {
   return one?.owner === other.owner && one.attempt === other.attempt && one.startedAt === other.startedAt;
 }
 
 /** Like `isSameClaim`, but compares the ticks instead of the times of the claims. */
-export function isSameAttempt(one: CronRun | null, other: CronRun): one is CronRun {
+export function isSameAttempt(one: StoredRun | null, other: StoredRun): one is StoredRun {
   return one?.scheduledAt === other.scheduledAt && one.attempt === other.attempt && one.owner === other.owner;
 }
 

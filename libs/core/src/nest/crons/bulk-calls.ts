@@ -2,7 +2,7 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import { inSlices, yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
-import type { ClusterSchedule } from './declaring/job-options.js';
+import type { ClusterSchedule } from './declaring/schedule-options.js';
 import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
 import { DATA_BYTES_MAX, handlerKeyOf, type Change } from './storing/keys-and-encoding.js';

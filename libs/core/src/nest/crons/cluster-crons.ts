@@ -24,12 +24,11 @@ import { BulkCalls } from './bulk-calls.js';
 import { CronJobs } from './running/cron-jobs.js';
 import {
   type ScheduleTransactionOptions,
-  checkNames,
   checkOnlyHandler,
-  whole,
   type ClusterSchedule,
   type ScheduleCallOptions,
-} from './declaring/job-options.js';
+} from './declaring/schedule-options.js';
+import { checkNames, whole } from './declaring/option-values.js';
 import type { HandlerOf, JobOrSchedule, ScheduleOf } from './declaring/typed-schedules.js';
 import { readRunQuery, type RunPage, type RunQuery } from './history/cluster-run.js';
 import { RunEraser } from './history/run-eraser.js';

@@ -12,12 +12,8 @@ import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { noteUnknown } from '../options/call-options.js';
 import type { CallWriter } from './call-writer.js';
 import { SCHEDULE_HINTS } from './declaring/bull-hints.js';
-import {
-  checkHandler,
-  checkNames,
-  readTransaction,
-  type ScheduleTransactionOptions,
-} from './declaring/job-options.js';
+import { checkHandler, checkNames } from './declaring/option-values.js';
+import { readTransaction, type ScheduleTransactionOptions } from './declaring/schedule-options.js';
 import type { JobPlacement } from './placing/job-placement.js';
 import type { RecordCache } from './storing/record-cache.js';
 import type { JobStatus } from './reporting/job-status.js';

@@ -13,7 +13,7 @@ import {
   timesOf,
   type ClusterSchedule,
   type ScheduleCallOptions,
-} from './declaring/job-options.js';
+} from './declaring/schedule-options.js';
 import { notePastTicks } from './declaring/past-start.js';
 import { encodeData, readList } from './declaring/schedule-list.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';

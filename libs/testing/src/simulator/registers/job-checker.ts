@@ -7,14 +7,14 @@
  *
  * A run is interrupted if its method says so, or if a leader finds that its node is down.
  */
-import type { CronGuarantee, CronRun, RunResult } from '@nest-cluster/protocol';
+import type { CronGuarantee, StoredRun, RunResult } from '@nest-cluster/protocol';
 
 export const INTERVAL_MS = 1_000;
 /** More missed ticks are not counted exactly. */
 const MISSED_MAX = 100;
 
 interface Started {
-  readonly run: CronRun;
+  readonly run: StoredRun;
   /** The number of missed ticks in the record at that time. */
   readonly missed: number;
   isRunning: boolean;
@@ -43,7 +43,7 @@ export class JobChecker {
     this.forget();
   }
 
-  began(run: CronRun, missed: number): void {
+  began(run: StoredRun, missed: number): void {
     const started = { run, missed, isRunning: true, isInterrupted: this.isLost };
     const other = this.running.find(({ isInterrupted }) => !isInterrupted);
     if (other !== undefined && !this.isLost)
@@ -55,7 +55,7 @@ export class JobChecker {
     this.last = started;
   }
 
-  ended(run: CronRun, result: RunResult): void {
+  ended(run: StoredRun, result: RunResult): void {
     for (const started of this.running) if (started.run === run) this.end(started, result === 'interrupted');
   }
 
@@ -97,6 +97,6 @@ export class JobChecker {
   }
 }
 
-function describe({ scheduledAt, attempt, node }: CronRun): string {
+function describe({ scheduledAt, attempt, node }: StoredRun): string {
   return `tick ${scheduledAt / INTERVAL_MS} (attempt ${attempt} on ${node})`;
 }

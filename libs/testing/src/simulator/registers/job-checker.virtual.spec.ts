@@ -1,4 +1,4 @@
-import type { CronGuarantee, CronRun } from '@nest-cluster/protocol';
+import type { CronGuarantee, StoredRun } from '@nest-cluster/protocol';
 import { INTERVAL_MS, JobChecker } from './job-checker.js';
 
 /** Passes runs to a checker, and collects the broken rules. */
@@ -11,7 +11,7 @@ class History {
   }
 
   /** A run of this tick begins. `missed`: the number of missed ticks until then. */
-  begin(tick: number, owner: string, missed = 0): CronRun {
+  begin(tick: number, owner: string, missed = 0): StoredRun {
     const run = {
       scheduledAt: tick * INTERVAL_MS,
       isManual: false,

@@ -3,7 +3,7 @@ import { ClusterClock, jobRecords, MachineDriver } from '@nest-cluster/core/inte
 import {
   isUp,
   type createJob,
-  type CronRun,
+  type StoredRun,
   type Instant,
   type JobEffect,
   type JobInput,
@@ -27,8 +27,8 @@ export interface JobAround {
   readonly plan: JobPlan;
   readonly random: Random;
   /** The method begins. `missed`: the number of missed ticks in the record. */
-  began(run: CronRun, missed: number): void;
-  ended(run: CronRun, result: RunResult): void;
+  began(run: StoredRun, missed: number): void;
+  ended(run: StoredRun, result: RunResult): void;
   /** A leader has found that the node with this incarnation is down, so its run may be repeated. */
   foundDown(incarnation: string): void;
   violation(rule: string, what: string): void;
@@ -126,7 +126,7 @@ export class JobNode {
     });
   }
 
-  private run(run: CronRun): void {
+  private run(run: StoredRun): void {
     if (!this.leads) return this.driver.feed({ type: 'ended', result: 'notStarted', error: null });
     const { around, node } = this;
     const { random } = around;

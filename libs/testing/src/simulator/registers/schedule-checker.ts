@@ -10,7 +10,7 @@
  *
  * A node that another one has found down may be late with anything.
  */
-import type { CancelResult, CronRecord, CronRun, RunResult } from '@nest-cluster/protocol';
+import type { CancelResult, CronRecord, StoredRun, RunResult } from '@nest-cluster/protocol';
 
 export const ATTEMPTS = 2;
 
@@ -22,7 +22,7 @@ interface Made {
   isGivenUp?: boolean;
   /** The attempt that may still begin after a cancellation; 0 for none. */
   lastAttempt: number;
-  readonly runs: Map<CronRun, RunResult | 'running'>;
+  readonly runs: Map<StoredRun, RunResult | 'running'>;
 }
 
 export class ScheduleChecker {
@@ -91,7 +91,7 @@ export class ScheduleChecker {
     }
   }
 
-  began(id: string, run: CronRun): void {
+  began(id: string, run: StoredRun): void {
     const made = this.made.get(id);
     if (made === undefined) return;
     const what = `the schedule ${id} of ${made.name} begins on ${run.node}`;
@@ -108,7 +108,7 @@ export class ScheduleChecker {
     made.runs.set(run, 'running');
   }
 
-  ended(id: string, run: CronRun, result: RunResult): void {
+  ended(id: string, run: StoredRun, result: RunResult): void {
     this.made.get(id)?.runs.set(run, result);
   }
 

@@ -13,7 +13,7 @@ import {
   type SchedulerInput,
   definitionOfRun,
   type renewedRecord,
-  type CronRun,
+  type StoredRun,
 } from '@nest-cluster/protocol';
 import type { RegisterNode } from './register-node.js';
 import { ATTEMPTS, type ScheduleChecker } from './schedule-checker.js';
@@ -136,7 +136,7 @@ export class ScheduleNode {
     );
   }
 
-  private renew(name: string, id: string, run: CronRun): void {
+  private renew(name: string, id: string, run: StoredRun): void {
     const known = this.known(name);
     const now = Math.floor(this.node.process.host.wall());
     const successor = { id: `${id}.${run.attempt}`, at: now + RUN_MS, data: '' };

@@ -1,6 +1,7 @@
 import { Logger } from '@nestjs/common';
 import { rateRequestOf } from '../../rate-limiter/rate-options.js';
-import { handlerSettingsOf, jobSettingsOf, readCondition, timesOf } from './job-options.js';
+import { handlerSettingsOf, jobSettingsOf } from './job-options.js';
+import { readCondition, timesOf } from './schedule-options.js';
 
 const PLACES = {
   schedule: (options: object) => timesOf('mail', { name: 'a', delay: 0, ...options }, 0),

@@ -1,8 +1,8 @@
 /** `@ClusterCron()`, `@OnClusterSchedule()`, and the decorators for their events. */
 import { classNameOf } from '../../methods.js';
 import { handles } from '../../events/handler.decorators.js';
+import { checkHandler } from './option-values.js';
 import {
-  checkHandler,
   handlerSettingsOf,
   jobSettingsOf,
   type ClusterCronOptions,

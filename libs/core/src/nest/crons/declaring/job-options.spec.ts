@@ -1,6 +1,7 @@
 import { Logger } from '@nestjs/common';
 import { didYouMean } from '../../../ports/nearest-name.js';
-import { handlerSettingsOf, jobSettingsOf, timesOf } from './job-options.js';
+import { handlerSettingsOf, jobSettingsOf } from './job-options.js';
+import { timesOf } from './schedule-options.js';
 
 it.each([
   [120, '10:00'],

@@ -4,7 +4,7 @@
  */
 import { dropTicks, ticksBetween, type CronRecord } from '@nest-cluster/protocol';
 import { describeRecurrence, readFormerInstants } from '../timing/recurrence.js';
-import type { ScheduleTimes } from './job-options.js';
+import type { ScheduleTimes } from './schedule-options.js';
 
 /** Notes those ticks in `next`, which takes the place of `former`. The node that runs the schedule reports them. */
 export function notePastTicks(

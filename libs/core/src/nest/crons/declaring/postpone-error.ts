@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import type { Duration } from '../../../ports/duration-options.js';
 import { isBareNumber, numberOf } from '../../../ports/typed-value.js';
-import { instantOf, readSpan, SPAN_MAX_MS } from './job-options.js';
+import { instantOf, readSpan, SPAN_MAX_MS } from './option-values.js';
 
 const withoutUnit = new WeakSet<PostponeError>();
 

@@ -4,7 +4,8 @@ import { StoreValue } from '../../../planes/index.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { invalidOption } from '../../options/call-options.js';
 import { LARGE_DATA_BYTES_MAX } from '../storing/keys-and-encoding.js';
-import { checkHandler, timesOf, type ClusterSchedule } from './job-options.js';
+import { checkHandler } from './option-values.js';
+import { timesOf, type ClusterSchedule } from './schedule-options.js';
 
 const RAISE_LIMIT = `, or raise scheduleDataBytesMax (CLUSTER_SCHEDULE_DATA_BYTES_MAX) up to ${LARGE_DATA_BYTES_MAX}, which needs schedules: 'indexed'`;
 

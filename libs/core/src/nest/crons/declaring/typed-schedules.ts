@@ -1,7 +1,8 @@
 /** Types for `ClusterCrons<Schedules>`, which takes an interface with the data of each handler. */
 import type { DecoratorFor } from '../../events/handler.decorators.js';
 import type { ClusterTick } from './tick-and-events.js';
-import type { ClusterSchedule, ClusterScheduleOptions } from './job-options.js';
+import type { ClusterSchedule } from './schedule-options.js';
+import type { ClusterScheduleOptions } from './job-options.js';
 
 /** Without an interface, all handlers and data are allowed. `app.get(ClusterCrons)` passes `any`, whose keys include symbols. */
 type IsOpen<Schedules> = [keyof Schedules] extends [never]

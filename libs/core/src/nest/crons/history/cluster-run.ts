@@ -3,7 +3,7 @@ import { RUN_RESULTS, STORE_DEFAULTS, type EndedRun, type EndedRunResult } from 
 import { checkKey } from '../../../planes/index.js';
 import { firstRunIdAt } from '../../../ports/run-log.js';
 import { flagOption, invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
-import { choice, instantOf, whole } from '../declaring/job-options.js';
+import { choice, instantOf, whole } from '../declaring/option-values.js';
 
 /** A row of the history: an attempt that has ended, or work that was cancelled or missed. */
 export interface ClusterRun extends EndedRun {

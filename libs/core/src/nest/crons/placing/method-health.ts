@@ -7,7 +7,7 @@ import {
   measureRetryDelay,
   type Claimant,
   type CronRecord,
-  type CronRun,
+  type StoredRun,
   type JobPlan,
   type NodeOffer,
   type OpenRun,
@@ -53,7 +53,7 @@ export class MethodHealth {
     if (this.current !== undefined) this.update();
   }
 
-  noteFailure(key: string, run: CronRun, workedMs: number, givesUp: boolean): void {
+  noteFailure(key: string, run: StoredRun, workedMs: number, givesUp: boolean): void {
     this.givesUp = givesUp;
     this.keepsReserve ||=
       this.current === 'failsAlone' && isLastAttempt(this.plan, { ...run, attempt: run.attempt + 1 });

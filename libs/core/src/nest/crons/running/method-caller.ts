@@ -3,7 +3,7 @@ import {
   ClusterError,
   definitionOfRun,
   wasPostponed,
-  type CronRun,
+  type StoredRun,
   type Placement,
   type SchedulerEffect,
 } from '@nest-cluster/protocol';
@@ -22,7 +22,7 @@ import { createTick } from './run-tick.js';
 /** The run from which a call comes. */
 export interface CallingRun extends LeaderWork {
   readonly key: string;
-  readonly claim: CronRun;
+  readonly claim: StoredRun;
   readonly run: JobRun;
 }
 
@@ -92,7 +92,7 @@ export class MethodCaller {
   }
 
   /** A late lease, session or lock uses no attempt, unless the run itself seems to be the cause (C18). */
-  private judgeLate(run: JobRun, key: string, claim: CronRun): 'lapse' | 'countedLapse' {
+  private judgeLate(run: JobRun, key: string, claim: StoredRun): 'lapse' | 'countedLapse' {
     if (this.method.rules.guarantee === 'atMostOnce') return 'countedLapse';
     const { quarantine, runtime } = this.parts;
     // A block from before the run must not count for its threshold.

@@ -1,5 +1,5 @@
 /** When a run asks again after the lock, permit or rate limit of its method has refused it. A long wait must cost the engine little. */
-import type { CronRun, JobPlan } from '@nest-cluster/protocol';
+import type { StoredRun, JobPlan } from '@nest-cluster/protocol';
 import { codeOf } from '../../../ports/unknown-value.js';
 import type { Gate } from '../../method-gate.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
@@ -34,7 +34,7 @@ const DELAY_MS = { first: 60_000, max: 3_600_000 };
 const WAIT_MS = 30_000;
 
 /** Since when the run has waited at its gates. The time that its method has asked for does not count. */
-export function findWaitStart({ startedAt, postponedAt = startedAt, postponedTo }: CronRun): number {
+export function findWaitStart({ startedAt, postponedAt = startedAt, postponedTo }: StoredRun): number {
   return postponedTo === undefined ? postponedAt : Math.min(postponedTo, startedAt);
 }
 
@@ -50,7 +50,7 @@ export function postponesRun({ gate, error }: Refusal): boolean {
  */
 export function planReturn(
   { gate, error }: Refusal,
-  run: CronRun,
+  run: StoredRun,
   random: () => number,
 ): { readonly restMs: number; readonly delayMs: number } {
   if (!(error instanceof RateLimitError))
@@ -68,7 +68,7 @@ export function planReturn(
  */
 export function planLongWait(
   { options, isRateLimit, hasOwnKey }: Gate,
-  run: CronRun,
+  run: StoredRun,
   { lateMs, missed }: Pick<JobPlan, 'lateMs' | 'missed'>,
 ): number | undefined {
   if (options?.waitMs !== undefined || lateMs !== undefined || missed === 'skip') return undefined;

@@ -4,7 +4,7 @@ import { isBareNumber, namesMonths, numberOf } from '../../../ports/typed-value.
 import { shorten } from '../../../ports/printable.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { TextLogger } from '../../text-logger.js';
-import { SPAN_MAX_MS } from '../declaring/job-options.js';
+import { SPAN_MAX_MS } from '../declaring/option-values.js';
 import type { ClusterTick } from '../declaring/tick-and-events.js';
 import type { JobMethod } from './job-parts.js';
 

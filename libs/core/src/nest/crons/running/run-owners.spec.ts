@@ -1,7 +1,7 @@
-import type { CronRun, JobOffer } from '@nest-cluster/protocol';
+import type { StoredRun, JobOffer } from '@nest-cluster/protocol';
 import { BLOCK_MS, RunOwners, type OwnerParts } from './run-owners.js';
 
-const RUN = { node: 'a', owner: 'a-1', startedAt: 100 } as CronRun;
+const RUN = { node: 'a', owner: 'a-1', startedAt: 100 } as StoredRun;
 const announce = (ms: number) => ({ awaitedMs: { 'a-1': ms } }) as unknown as JobOffer;
 
 function createOwners(isConnected: () => boolean, status = 'down', process = {}) {

@@ -3,7 +3,7 @@
  * heartbeat. Its run would block the next node too, so it is awaited while its connection may be open. An open connection does not prove
  * that the process lives, so the wait has a limit.
  */
-import { isUp, mayStandIn, type CronRun, type JobOffer } from '@nest-cluster/protocol';
+import { isUp, mayStandIn, type StoredRun, type JobOffer } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { Cluster } from '../../cluster.js';
 import type { LocalNode } from '../../node/local-node.js';
@@ -58,7 +58,7 @@ export class RunOwners {
   }
 
   /** Whether the owner may still work on its run. A missing owner is awaited for at least `leastMs`. */
-  mayWork(owner: string, run: CronRun, leastMs: number): boolean {
+  mayWork(owner: string, run: StoredRun, leastMs: number): boolean {
     const { nodes } = this.parts.cluster;
     const known = nodes.find(({ incarnation }) => incarnation === owner);
     if (known !== undefined && isUp(known)) {
@@ -130,7 +130,7 @@ export class RunOwners {
     return (this.counted = { view, up: up.length, trusted: trusted.length });
   }
 
-  private mayBeBlocked(owner: string, run: CronRun, absence: Absence): boolean {
+  private mayBeBlocked(owner: string, run: StoredRun, absence: Absence): boolean {
     const { node, runtime } = this.parts;
     const plane = node.running?.plane;
     if (plane?.mayBeBlocked === undefined || absence.state === 'gone') return false;

@@ -1,5 +1,5 @@
 /** What the method of a job or a handler receives for a run. */
-import { definitionOfRun, type CronRecord, type CronRun } from '@nest-cluster/protocol';
+import { definitionOfRun, type CronRecord, type StoredRun } from '@nest-cluster/protocol';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { ClusterTick } from '../declaring/tick-and-events.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
@@ -24,7 +24,7 @@ export function createTick(
   method: string,
   key: string,
   record: CronRecord,
-  run: CronRun,
+  run: StoredRun,
   work: RunWork,
 ): ClusterTick {
   const { scheduledAt, missed, attempt, isManual } = run;
