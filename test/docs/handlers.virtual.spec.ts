@@ -43,19 +43,24 @@ it('a limited handler spreads its calls', async () => {
   expect(Math.max(...times) - Math.min(...times)).toBeGreaterThanOrEqual(300);
 });
 
-it('a webhook is retried after its Retry-After, and otherwise after its backoff', async () => {
-  const times: number[] = [];
-  jest.spyOn(globalThis, 'fetch').mockImplementation(async () => {
-    const status = [429, 503][times.push(cluster.now) - 1];
-    return new Response(null, { status, headers: { 'Retry-After': '30' } });
-  });
-  const crons = await startNode(Webhooks);
-  await cluster.finish(
-    crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }),
-  );
-  await cluster.advance(90_000);
-  expect(times.map((at) => Math.round((at - times[0]!) / 1_000))).toEqual([0, 30, 32]);
-});
+it.each(['seconds', 'a date'])(
+  'a webhook is retried after its Retry-After with %s, and otherwise after its backoff',
+  async (form) => {
+    const times: number[] = [];
+    jest.spyOn(globalThis, 'fetch').mockImplementation(async () => {
+      const status = [429, 503][times.push(cluster.now) - 1];
+      const after = form === 'seconds' ? '30' : new Date(cluster.now + 30_500).toUTCString();
+      return new Response(null, { status, headers: { 'Retry-After': after } });
+    });
+    const crons = await startNode(Webhooks);
+    jest.spyOn(Date, 'now').mockImplementation(() => cluster.now);
+    await cluster.finish(
+      crons.schedule('webhook', { name: 'a', delay: 0, data: { url: 'https://a.example' } }),
+    );
+    await cluster.advance(90_000);
+    expect(times.map((at) => Math.round((at - times[0]!) / 1_000))).toEqual([0, 30, 32]);
+  },
+);
 
 it('a tenant with a backlog takes two slots, and another tenant does not wait for it', async () => {
   const begun: string[] = [];

@@ -18,6 +18,15 @@ const [send, alert] = [jest.fn(), jest.fn()];
 const answerWith = (status: number): jest.SpyInstance =>
   jest.spyOn(globalThis, 'fetch').mockResolvedValue(new Response(null, { status }));
 
+/** Each delay of the backoff is at most an hour. */
+async function passRetries(): Promise<void> {
+  for (let attempt = 1; attempt < 8; attempt++) {
+    await cluster.advance(5_000);
+    await cluster.skip(60 * MINUTE);
+  }
+  await cluster.advance(5_000);
+}
+
 beforeEach(async () => {
   jest.clearAllMocks();
   cluster = await ClusterTestingModule.start({
@@ -68,13 +77,13 @@ it('repeats an interval until its end, and then deletes the schedule', async () 
 
 it.each([
   [402, 1],
-  [503, 3],
+  [503, 8],
 ])(
   'gives up a charge with status %d after attempt %d, and runs it again on request',
   async (status, attempts) => {
     const provider = answerWith(status);
     await requestCharge(crons, '7', new Date(cluster.now));
-    await cluster.advance(15_000);
+    await passRetries();
     expect(alert.mock.calls).toEqual([[`charge/7 failed after attempt ${attempts}`]]);
     answerWith(200);
     await retryFailedCharges(crons);
@@ -119,7 +128,8 @@ it('retries the other charges if one is gone before its turn', async () => {
 it('gives a failing recurring charge no extra run', async () => {
   const provider = answerWith(503);
   await crons.schedule('charge', { name: '7', cron: '0 6 3 * *', data: { order: '7' } });
-  await cluster.advance(MINUTE + 15_000);
+  await cluster.advance(MINUTE);
+  await passRetries();
   expect(await crons.listSchedules({ failing: true })).toHaveLength(1);
   await retryFailedCharges(crons);
   await cluster.advance(1_000);

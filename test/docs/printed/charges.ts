@@ -12,7 +12,7 @@ import { Pager } from '../services.js';
 export class Charges {
   constructor(private readonly pager: Pager) {}
 
-  @OnClusterSchedule('charge', { attempts: 3, backoffMs: '2s', timeoutMs: '30s' })
+  @OnClusterSchedule('charge', { attempts: 8, backoffMs: '1m', timeoutMs: '30s' })
   async charge({ id, data, signal }: ClusterTick<{ order: string }>): Promise<void> {
     const url = `https://payments.example/orders/${data.order}/charge`;
     const response = await fetch(url, { method: 'POST', headers: { 'Idempotency-Key': id }, signal });

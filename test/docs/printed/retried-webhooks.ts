@@ -2,15 +2,17 @@ import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
 
 class Busy extends Error {
-  constructor(readonly seconds: string) {
+  readonly ms: number;
+  constructor(after: string) {
     super('the receiver is busy');
+    this.ms = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
   }
 }
 
 @Injectable()
 export class Webhooks {
   @OnClusterSchedule('webhook', {
-    retry: (error) => (error instanceof Busy ? `${error.seconds}s` : undefined),
+    retry: (error) => (error instanceof Busy ? error.ms : undefined),
   })
   async deliver({ data, signal }: ClusterTick<{ url: string }>): Promise<void> {
     const { ok, status, headers } = await fetch(data.url, { method: 'POST', signal });

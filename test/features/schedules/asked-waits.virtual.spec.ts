@@ -64,11 +64,6 @@ it.each([-200, '-5s'] as const)(
   },
 );
 
-it('a negative delay is refused with the advice to use at', async () => {
-  await stage.startWith(OnClusterSchedule('mail'));
-  await expect(stage.add(1, { delay: -50 })).rejects.toThrow('for a time that may have passed, use at');
-});
-
 it.each([
   ['2000', 1],
   ['2s', 0],

@@ -199,22 +199,27 @@ describe.each(['leader', 'any'] as const)('parked schedules with runOn %s (Q15)'
 
 describe('parked schedules (Q15)', () => {
   it.each([
-    [10, 1_024],
-    [2_000, 256],
-  ])('with %d bytes of data are written in batches of %d', async (length, size) => {
-    await start('the index', 60_000, keyed({ concurrencyPerKey: 1 }));
-    await stage.call((crons) => crons.pauseHandler('mail'));
-    await addEach(size * 2, () => ({ delay: 0, data: 'x'.repeat(length) }));
-    const spies = indexes().map((index) => jest.spyOn(index, 'write'));
-    await stage.call((crons) => crons.resumeHandler('mail'));
-    await measureWait();
-    // Each batch also has a witness.
-    const largest = Math.max(
-      ...spies.flatMap(({ mock }) => mock.calls.map(([{ length: count }]) => count - 1)),
-    );
-    expect(largest).toBeGreaterThanOrEqual(size);
-    expect(largest).toBeLessThanOrEqual(size === 256 ? size : size + 256);
-  });
+    [10, 1_024, true],
+    [10, 256, undefined],
+    [2_000, 256, true],
+  ])(
+    'with %d bytes of data are written in batches of %d if takesLargeBatches is %s',
+    async (length, size, takesLargeBatches) => {
+      await start('the index', 60_000, keyed({ concurrencyPerKey: 1 }));
+      for (const index of indexes()) Object.assign(index, { takesLargeBatches });
+      await stage.call((crons) => crons.pauseHandler('mail'));
+      await addEach(Math.max(size * 2, 1_000), () => ({ delay: 0, data: 'x'.repeat(length) }));
+      const spies = indexes().map((index) => jest.spyOn(index, 'write'));
+      await stage.call((crons) => crons.resumeHandler('mail'));
+      await measureWait();
+      // Each batch also has a witness.
+      const largest = Math.max(
+        ...spies.flatMap(({ mock }) => mock.calls.map(([{ length: count }]) => count - 1)),
+      );
+      expect(largest).toBeGreaterThanOrEqual(size);
+      expect(largest).toBeLessThanOrEqual(size === 256 ? size : size + 256);
+    },
+  );
 
   it('run oldest first, and count as due since their own time', async () => {
     await start('the index', 2_000, keyed({ concurrencyPerKey: 1 }));

@@ -160,7 +160,8 @@ it.each([
     Math.max(...seen.map((rows) => rows.filter(({ bytes }) => bytes.length > 70_000).length));
   await stage.call((crons) => Promise.all(large.map((each) => crons.schedule('mail', each))));
   await stage.call((crons) => Promise.all(large.map(({ name }) => crons.getSchedule('mail', name))));
-  expect(countMost()).toBe(64);
+  // A batch of writes ends at 4 MiB.
+  expect(countMost()).toBe(60);
   await stage.cluster.restart();
   seen = watchRows();
   expect(await stage.call((crons) => crons.listSchedules({ limit: 1_000 }))).toHaveLength(450);
@@ -168,6 +169,20 @@ it.each([
   await stage.until(() => stage.ticks.length === 450);
   // Each of the ten places may add one.
   expect(countMost()).toBeLessThanOrEqual(74);
+});
+
+it.each(['leader', 'any'] as const)('gets no reply of 10 MB with many slots and runOn %s', async (runOn) => {
+  await start(RAISED, 'engine', OnClusterSchedule('mail', { runOn, concurrency: 150 }));
+  await stage.call((crons) => crons.pauseHandler('mail'));
+  await stage.call((crons) => crons.scheduleMany('mail', many(130, fill('a'))));
+  const seen = watchRows();
+  expect(await stage.call((crons) => crons.listSchedules())).toHaveLength(100);
+  await stage.call((crons) => crons.resumeHandler('mail'));
+  await stage.until(() => stage.ticks.length === 130);
+  expect(new Set(stage.ticks.map(({ data }) => data))).toEqual(new Set([fill('a')]));
+  const sizes = seen.map((rows) => rows.reduce((sum, { bytes }) => sum + bytes.length, 0));
+  // PostgreSQL sends them in base64.
+  expect(Math.max(...sizes) * 1.36).toBeLessThan(10_000_000);
 });
 
 it('makes the same requests for small schedules with and without the option', async () => {

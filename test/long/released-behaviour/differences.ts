@@ -12,6 +12,22 @@ export type Difference = {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ['0.7.0'],
+    tests: [/asked-waits.virtual: a negative delay is refused/],
+    corrected: 'A negative `delay` now acts as 0.',
+  },
+  {
+    // An index that took the batches of 0.6.0 refused the larger ones, and its handler stalled.
+    releases: ['0.7.0'],
+    tests: [/concurrency-keys.virtual: .*with 10 bytes of data are written in batches of 1024/],
+    corrected: 'It gets at most 257 writes at once, unless it sets `takesLargeBatches`.',
+  },
+  {
+    releases: ['0.7.0'],
+    tests: [/large-data.virtual: sends few large rows in one request/],
+    internal: 'It expects exactly 64 large rows in one reply of the engine, which may exceed 10 MB.',
+  },
+  {
     // A time that had just passed failed the run, although the same time as a Date postponed it.
     releases: ['0.6.0'],
     tests: [/postponed-runs.virtual: a PostponeError refuses -1/],

@@ -1,5 +1,6 @@
 /** Clocks that stand still until a test moves them, with the timers that follow them and random numbers from a seed. */
 import { setImmediate, setTimeout } from 'node:timers';
+import { types } from 'node:util';
 import { TIMER_MAX_MS, type Cancel, type Runtime } from '../ports/runtime.js';
 import { seededRandom } from '@nest-cluster/protocol';
 
@@ -14,6 +15,12 @@ export interface VirtualTimeOptions {
 interface Timer {
   readonly due: number;
   readonly act: () => void;
+}
+
+interface Limit {
+  readonly at: number;
+  /** Its call awaits a condition, which may itself need time to pass. */
+  isChecking: boolean;
 }
 
 /** Monotonic time at the start, in milliseconds. Not 0, which stands for "no lease". */
@@ -44,7 +51,9 @@ export class VirtualTime {
   /** End of the step that is under way. */
   private stepping: Promise<void> | undefined;
   /** Monotonic times at which the pending calls end. No step passes one of them. */
-  private readonly limits: number[] = [];
+  private readonly limits: Limit[] = [];
+  /** The waits for which time passes by itself. */
+  private readonly waits = new Set<Promise<unknown>>();
 
   constructor(options: VirtualTimeOptions = {}) {
     const { seed = 1 } = options;
@@ -63,6 +72,7 @@ export class VirtualTime {
       every: (ms, act) => this.every(ms, act),
       soon: (act) => this.soon(act),
       turnEnd: (act) => process.nextTick(act),
+      passTimeFor: (wait) => void this.passTimeFor(wait),
     };
   }
 
@@ -110,13 +120,19 @@ export class VirtualTime {
 
   /** Resolves with true as soon as `isDone` does, or with false after `ms`. Calls at the same time share their steps. */
   private async run(ms: number, isDone: () => unknown): Promise<boolean> {
-    const limit = this.mono + checked(ms);
+    const limit = { at: this.mono + checked(ms), isChecking: false };
+    const check = (): unknown => {
+      const answer = isDone();
+      if (!types.isPromise(answer)) return answer;
+      limit.isChecking = true;
+      return answer.finally(() => (limit.isChecking = false));
+    };
     this.limits.push(limit);
     try {
       await this.rest();
-      while (!(await isDone())) {
-        if (this.mono >= limit && (this.timers.at(-1)?.due ?? Infinity) > limit) return false;
-        await (this.stepping ??= this.step().finally(() => (this.stepping = undefined)));
+      while (!(await check())) {
+        if (this.mono >= limit.at && (this.timers.at(-1)?.due ?? Infinity) > limit.at) return false;
+        await this.shareStep();
       }
       return true;
     } finally {
@@ -124,10 +140,27 @@ export class VirtualTime {
     }
   }
 
+  /** Takes steps only while no call of the test does, so the clocks still stop where `advance()` ends. */
+  private async passTimeFor(wait: Promise<unknown>): Promise<void> {
+    const end = (): void => void this.waits.delete(wait);
+    wait.then(end, end);
+    if (this.waits.add(wait).size > 1) return;
+    for (;;) {
+      await new Promise((resolve) => setImmediate(resolve));
+      if (this.waits.size === 0) return;
+      if (this.limits.every(({ isChecking }) => isChecking)) await this.shareStep();
+    }
+  }
+
+  private shareStep(): Promise<void> {
+    return (this.stepping ??= this.step().finally(() => (this.stepping = undefined)));
+  }
+
   private async step(): Promise<void> {
     const due = this.timers.at(-1)?.due ?? Infinity;
     const reach = this.queued > 0 ? this.mono + 1 : Infinity;
-    this.mono = Math.max(this.mono, Math.min(due, reach, ...this.limits));
+    const limits = this.limits.filter(({ isChecking }) => !isChecking || this.waits.size === 0);
+    this.mono = Math.max(this.mono, Math.min(due, reach, ...limits.map(({ at }) => at)));
     if (due <= this.mono) this.timers.pop()?.act();
     await this.rest();
   }

@@ -35,6 +35,8 @@ export interface Runtime {
   readonly soon: (act: () => void) => Cancel;
   /** Calls `act` once when the current callback has returned, before any other event. */
   readonly turnEnd: (act: () => void) => void;
+  /** Optional. Clocks that stand still move until this wait has ended, because a test may simply await it. */
+  readonly passTimeFor?: (wait: Promise<unknown>) => void;
 }
 
 /** Node's clocks and timers. A timer serves many calls, so it keeps the context of none. */

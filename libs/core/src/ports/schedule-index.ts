@@ -76,6 +76,8 @@ export interface DueQuery {
   readonly known?: ReadonlyMap<string, number>;
   /** The answer also includes the schedules that a transaction holds. */
   readonly includesHeld?: boolean;
+  /** Once the answers to all queries of the request have so many bytes, further schedules may get empty `bytes`. All have the same value. */
+  readonly replyBytesMax?: number;
 }
 
 /** Asks for groups of waiting schedules. Those with the same `Math.floor((dueAt - offset) / width)` are one group. */
@@ -175,6 +177,8 @@ export interface ScheduleTransaction {
 export interface ScheduleIndex {
   /** Optional. Without it, the history of runs has only the latest ones. */
   readonly runs?: RunLog;
+  /** Optional. `write` takes up to 1,281 writes at once instead of 257, which sorts the backlog of a `concurrencyKey` faster. */
+  readonly takesLargeBatches?: boolean;
   /** Executes each write in one atomic step, and none of them later than the last one. Their ids differ. It creates no id that has an entry. */
   write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten>;
   /**

@@ -1,7 +1,7 @@
 /** Scheduled jobs. The cluster records what an operator asks for, and the node of the job does it. */
 import { Get, Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
-import { findCronState } from '@nest-cluster/core/internal';
+import { findCronState, JobStatus } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { nameOf, oneOf } from '../http/input.js';
@@ -60,6 +60,7 @@ export class CronsController {
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterCrons) private readonly crons: ClusterCrons,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(JobStatus) private readonly status: JobStatus,
   ) {}
 
   @Get()
@@ -78,6 +79,7 @@ export class CronsController {
   async act(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const action = actionOf(request);
     const name = nameOf(request, this.management.path, 'crons', action);
+    await this.status.awaitCopy();
     const job = this.crons.list().find((each) => each.name === name);
     if (job === undefined) throw notFound(`no job is named ${JSON.stringify(name)}`);
     if (action === 'cancel' && (job.nodes.length > 0 || job.isDisabled))

@@ -1,7 +1,7 @@
 /** The pause of all schedules of one handler. */
 import { Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons } from '@nest-cluster/core';
-import { codeOf, messageOf } from '@nest-cluster/core/internal';
+import { codeOf, JobStatus, messageOf } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { nameOf } from '../http/input.js';
@@ -18,6 +18,7 @@ export class HandlersController {
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterCrons) private readonly crons: ClusterCrons,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(JobStatus) private readonly status: JobStatus,
   ) {}
 
   @Post(':name/:action')
@@ -25,6 +26,7 @@ export class HandlersController {
   async act(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const action = actionOf(request) === 'resume' ? 'resume' : 'pause';
     const name = nameOf(request, this.management.path, 'handlers', action);
+    await this.status.awaitCopy();
     if (!this.crons.handlers().some((handler) => handler.name === name))
       throw notFound(`no handler is named ${JSON.stringify(name)}`);
     const job = `${name}/*`;

@@ -67,6 +67,7 @@ export class SchedulesController {
   @OpenTo('readers')
   @Operation(scheduleOperations.count)
   async count(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+    await this.status.awaitCopy();
     answer(response, 200, await this.census.countSchedules(parameter(request, 'handler')));
   }
 
@@ -89,6 +90,7 @@ export class SchedulesController {
     limit,
     matches,
   }: ScheduleSearch): Promise<FoundSchedules> {
+    await this.status.awaitCopy();
     const due = await this.status.listDue(
       handler,
       failing || prefix || matches ? KEYS_PER_PAGE_MAX : limit,

@@ -39,6 +39,7 @@ export class ScheduleTable implements ScheduleIndex {
   private readonly sql: Statements;
   private readonly sqlWithHistory: Statements;
   readonly runs: RunTable;
+  readonly takesLargeBatches = true;
   readonly transactions: ScheduleTransactions;
 
   constructor(
@@ -96,7 +97,9 @@ export class ScheduleTable implements ScheduleIndex {
     const known = queries.flatMap((query, at) =>
       Array.from(query.known ?? [], ([id, revision]) => encodedText(`${at + 1} ${revision} ${id}`)),
     );
-    const rows = await this.find(this.sql.due, [...valuesOfQueries(queries), listOf(known)]);
+    const bound = boundOf(queries);
+    const sql = bound.length > 0 ? this.sql.boundedDue : this.sql.due;
+    const rows = await this.find(sql, [...valuesOfQueries(queries), listOf(known), ...bound]);
     return answersIn(rows, queries);
   }
 
@@ -104,8 +107,12 @@ export class ScheduleTable implements ScheduleIndex {
     queries: readonly DueQuery[],
     { after, until, dueAt }: ScheduleReservation,
   ): Promise<readonly (readonly IndexedSchedule[])[]> {
-    const values = [...valuesOfQueries(queries), ...[after, until, dueAt].map(String)];
-    return answersIn(await this.query(this.sql.reserve, values), queries);
+    const bound = boundOf(queries);
+    const values = [...valuesOfQueries(queries), ...[after, until, dueAt].map(String), ...bound];
+    return answersIn(
+      await this.query(bound.length > 0 ? this.sql.boundedReserve : this.sql.reserve, values),
+      queries,
+    );
   }
 
   async countDue(queries: readonly DueQuery[]): Promise<readonly number[]> {
@@ -231,6 +238,10 @@ function valuesOfQueries(queries: readonly DueQuery[]): readonly string[] {
     listOf(queries.map(({ state, includesHeld }) => Number(state !== 'running' && !includesHeld))),
     listOf(queries.map(({ after = -1 }) => after)),
   ];
+}
+
+function boundOf([first]: readonly DueQuery[]): readonly string[] {
+  return first?.replyBytesMax === undefined ? [] : [String(first.replyBytesMax)];
 }
 
 function answersIn(

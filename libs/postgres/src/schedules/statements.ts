@@ -108,6 +108,27 @@ export function statements(table: string, entries: string, more = '') {
         order by id limit (select $4::text::bigint)) as found on true`,
       'order by found.id',
     );
+  /** `$9` has the place of the query, the revision and the id of each known row. */
+  const isKnown = `convert_to(place || ' ' || revision || ' ', 'UTF8') || id in (select decode(known, 'base64') from unnest(${list('$9')}) as known)`;
+  const isBeyond = (size: string, most: string): string =>
+    `sum(${size}) over (rows unbounded preceding) > ${most}::text::bigint`;
+  /** The locks only serve to skip those of others. */
+  const due = (bytes: string): string =>
+    answer(
+      `encode(id, 'base64') as id, revision::text as revision,
+        ${bytes} as bytes,
+        place::text as place, ${NO_DURABILITY} from ${primary} left join ${asked} on true
+      left join lateral (${earliest(`skips = '0'`, '')} union all ${earliest(`skips = '1'`, 'for update skip locked')}) as found on true`,
+      'order by found.due',
+    );
+  /** Two ranges of the index leave out the reserved rows between `$9` and `$10` without reading them. */
+  const reserve = (
+    bytes: string,
+  ): string => `with found as materialized (select place, free.* from ${asked}, lateral (select * from (
+          ${earliest('due <= $9::text::bigint', 'for update skip locked')} union all ${earliest('due > $10::text::bigint', 'for update skip locked')}
+        ) as ranges limit most::bigint) as free),
+      moved as (update ${table} set due = $11::text::bigint where ctid = any(array(select address from found where due > 0)))
+      select '' as server, encode(id, 'base64') as id, revision::text as revision, ${bytes} as bytes, place::text as place, ${NO_DURABILITY} from found order by found.due`;
   return {
     write: `with given as materialized (${inputOf()}),
       input as (select * from given where (select ${IMPATIENCE}) is not null
@@ -133,21 +154,15 @@ export function statements(table: string, entries: string, more = '') {
     // The limit makes the planner look up each id by itself.
     read: answer(`${foundAs(`decode(wanted, 'base64')`)} from ${primary} left join unnest(${list('$2')}) as wanted on true
       left join lateral (select * from ${table} where cluster = $1::text and id = decode(wanted, 'base64') limit 1) as found on true`),
-    // The locks only serve to skip those of others. `$9` has the place of the query, the revision and the id of each known row.
-    due: answer(
-      `encode(id, 'base64') as id, revision::text as revision,
-        case when convert_to(place || ' ' || revision || ' ', 'UTF8') || id in (select decode(known, 'base64') from unnest(${list('$9')}) as known)
-          then '' else encode(bytes, 'base64') end as bytes,
-        place::text as place, ${NO_DURABILITY} from ${primary} left join ${asked} on true
-      left join lateral (${earliest(`skips = '0'`, '')} union all ${earliest(`skips = '1'`, 'for update skip locked')}) as found on true`,
-      'order by found.due',
+    due: due(`case when ${isKnown}
+          then '' else encode(bytes, 'base64') end`),
+    boundedDue:
+      due(`case when ${isKnown} or ${isBeyond(`case when ${isKnown} then 0 else octet_length(bytes) end`, '$10')}
+          then '' else encode(bytes, 'base64') end`),
+    reserve: reserve(`encode(bytes, 'base64')`),
+    boundedReserve: reserve(
+      `case when ${isBeyond('octet_length(bytes)', '$12')} then '' else encode(bytes, 'base64') end`,
     ),
-    // Two ranges of the index leave out the reserved rows between `$9` and `$10` without reading them.
-    reserve: `with found as materialized (select place, free.* from ${asked}, lateral (select * from (
-          ${earliest('due <= $9::text::bigint', 'for update skip locked')} union all ${earliest('due > $10::text::bigint', 'for update skip locked')}
-        ) as ranges limit most::bigint) as free),
-      moved as (update ${table} set due = $11::text::bigint where ctid = any(array(select address from found where due > 0)))
-      select '' as server, ${FOUND}, place::text as place, ${NO_DURABILITY} from found order by found.due`,
     countDue: `select ${count(isAsked, 'due', 'least(most::bigint, $6::text::bigint)')} as due, place::text as place
       from ${asked} limit (select null::bigint)`,
     // `$3` to `$7` are the two bounds, the width, the offset and the limit. Each step jumps to the next group in the index.

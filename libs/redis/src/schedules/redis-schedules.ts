@@ -16,6 +16,8 @@ import { packRuns, RedisRuns } from '../history/redis-runs.js';
 import { partsOf, textsIn } from '../store/responses.js';
 import {
   ADOPT,
+  BOUNDED_DUE,
+  BOUNDED_RESERVE,
   COUNT_DUE,
   COUNTS,
   DUE,
@@ -33,6 +35,7 @@ const FULL = 'the memory of Redis is full; raise maxmemory, or cancel schedules'
 
 export class RedisSchedules implements ScheduleIndex {
   readonly runs: RedisRuns;
+  readonly takesLargeBatches = true;
   private readonly keys: readonly string[];
   /** Each node reads the due schedules every second, and the names of all keys would be most of that request. */
   private readonly dueKeys: readonly string[];
@@ -76,7 +79,8 @@ export class RedisSchedules implements ScheduleIndex {
       Array.from(query.known ?? [], ([id, revision]) => `${at} ${revision} ${id}`),
     );
     const args = [String(known.length), ...known, ...queries.flatMap(argumentsOf)];
-    return listsIn(await this.connection.run(DUE, this.dueKeys, args, signal)).map(schedulesIn);
+    const [script, bounded] = limitReply(DUE, BOUNDED_DUE, args, queries);
+    return listsIn(await this.connection.run(script, this.dueKeys, bounded, signal)).map(schedulesIn);
   }
 
   async reserve(
@@ -85,7 +89,9 @@ export class RedisSchedules implements ScheduleIndex {
     signal: AbortSignal,
   ): Promise<readonly (readonly IndexedSchedule[])[]> {
     const args = [...[after, until, dueAt].map(padded), ...queries.flatMap(argumentsOf)];
-    return listsIn(await this.run(RESERVE, args, signal)).map(schedulesIn);
+    return listsIn(await this.run(...limitReply(RESERVE, BOUNDED_RESERVE, args, queries), signal)).map(
+      schedulesIn,
+    );
   }
 
   async countDue(queries: readonly DueQuery[], signal: AbortSignal): Promise<readonly number[]> {
@@ -125,6 +131,17 @@ export class RedisSchedules implements ScheduleIndex {
   private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
     return this.connection.run(script, this.keys, args, signal);
   }
+}
+
+function limitReply(
+  script: string,
+  bounded: string,
+  args: readonly string[],
+  [first]: readonly DueQuery[],
+): readonly [script: string, args: readonly string[]] {
+  return first?.replyBytesMax === undefined
+    ? [script, args]
+    : [bounded, [...args, String(first.replyBytesMax)]];
 }
 
 function argumentsOf({ handler, state, after = -1, until, limit }: DueQuery): readonly string[] {

@@ -186,6 +186,22 @@ return answerAll(4, function (handler, queue, last, limit, least)
   return found
 end)`;
 
+/** The script with one more argument: the most bytes of its reply. The values beyond them end before their bytes. */
+function boundReply(script: string): string {
+  return `local left = tonumber(table.remove(ARGV))
+local answers = (function () ${script} end)()
+for _, found in ipairs(answers) do
+  for at = 2, #found, 2 do
+    left = left - #found[at]
+    if left < 0 then found[at] = string.match(found[at], '^%d+ %a %d+ %d ') or '' end
+  end
+end
+return answers`;
+}
+
+export const BOUNDED_DUE = boundReply(DUE);
+export const BOUNDED_RESERVE = boundReply(RESERVE);
+
 /** `ARGV`: the queries. */
 export const COUNT_DUE = `${START}${ON_PRIMARY}${QUERIES}
 return answerAll(1, function (_, queue, last, _, least) return tostring(redis.call('ZLEXCOUNT', queues, '[' .. queue .. least, last)) end)`;

@@ -266,6 +266,11 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
  * Replaces a `ClusterCrons`, as a constructor argument or as a provider. It checks schedules as the cluster does, and keeps them. It runs
  * nothing, knows no jobs, and does not wait for the commit of a transaction.
  */
+export function fakeCrons<Schedules = unknown>(): FakeCrons<Schedules> & ClusterCrons<Schedules>;
+/** Like `fakeCrons()`, with the options of your module. */
+export function fakeCrons<Schedules = unknown>(
+  options?: FakeCronsOptions,
+): FakeCrons<Schedules> & ClusterCrons<Schedules>;
 export function fakeCrons<Schedules = unknown>(
   options: FakeCronsOptions = {},
 ): FakeCrons<Schedules> & ClusterCrons<Schedules> {

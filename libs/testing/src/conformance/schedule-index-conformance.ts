@@ -171,6 +171,21 @@ export function scheduleIndexConformance(
       );
     });
 
+    test('returns each schedule with replyBytesMax, and leaves out no bytes that fit', async () => {
+      await write(creation('a/first', { dueAt: 1 }), creation('a/second', { dueAt: 2 }));
+      const query = { handler: 'a', state: 'waiting', until: 9, limit: 9 } as const;
+      const [cut = []] = await index.due([{ ...query, replyBytesMax: 0 }], signal);
+      deepEqual(
+        cut.map(({ id, revision }) => `${id} ${revision}`),
+        ['a/first 7', 'a/second 7'],
+      );
+      const [whole = []] = await index.due([{ ...query, replyBytesMax: 10_000 }], signal);
+      deepEqual(
+        whole.map(({ bytes }) => Buffer.from(bytes)),
+        [BYTES, BYTES],
+      );
+    });
+
     test('gives a reserved schedule to nobody else until its reservation has ended, if it has reservations', async () => {
       if (index.reserve === undefined) return;
       const query = { handler: 'a', state: 'waiting', until: 1_003, limit: 3 } as const;

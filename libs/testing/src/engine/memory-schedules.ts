@@ -74,7 +74,7 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       ),
     due: (queries, signal) =>
       request('list', 'due', signal, () =>
-        queries.map((query) =>
+        limitReply(queries, (query) =>
           findDue(query).map(([id, { revision, bytes }]) => ({
             id,
             revision,
@@ -84,7 +84,7 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
       ),
     reserve: (queries, { after, until, dueAt }, signal) =>
       request('list', 'reserve', signal, () =>
-        queries.map((query) =>
+        limitReply(queries, (query) =>
           findDue(query, (at) => at <= after || at > until).map(([id, row]) => {
             if (row.dueAt > 0) store(id, { ...row, dueAt });
             return { id, revision: row.revision, bytes: row.bytes };
@@ -135,6 +135,16 @@ export function memorySchedules({ server, line, cluster }: Access): ScheduleInde
     },
   };
   return index;
+}
+
+function limitReply(
+  queries: readonly DueQuery[],
+  answer: (query: DueQuery) => IndexedSchedule[],
+): IndexedSchedule[][] {
+  let left = queries[0]?.replyBytesMax ?? Infinity;
+  return queries.map((query) =>
+    answer(query).map((row) => ((left -= row.bytes.length) < 0 ? { ...row, bytes: Buffer.of() } : row)),
+  );
 }
 
 function scheduleOf(id: string, row: ScheduleRow | undefined): IndexedSchedule | undefined {

@@ -1,5 +1,6 @@
 /** Writes the changes that calls of the application make, in their order. It knows whether a call comes from a hook or a run. */
 import type { Runtime } from '../../ports/runtime.js';
+import { LoopBudget } from '../loop-budget.js';
 import { TextLogger } from '../text-logger.js';
 import type { BulkCalls } from './bulk-calls.js';
 import type { CallingRun } from './running/method-caller.js';
@@ -18,6 +19,7 @@ const RETRY_MS = 100;
 const NOT_YET: readonly unknown[] = ['CLUSTER_NO_LEADER', 'CLUSTER_STORE_NOT_READY'];
 
 export class CallWriter {
+  readonly budget: LoopBudget;
   private hasExplainedWait = false;
 
   constructor(
@@ -26,7 +28,14 @@ export class CallWriter {
     private readonly node: LocalNode,
     private readonly runtime: Runtime,
     readonly bulk: BulkCalls,
-  ) {}
+  ) {
+    this.budget = new LoopBudget(runtime);
+  }
+
+  /** Makes a call of the application in its turn, and gives the event loop its share. */
+  admit<Result>(call: () => Promise<Result>, needsCopy = true): Promise<Result> {
+    return this.budget.spend(this.records.firstCopy.admit(call, needsCopy));
+  }
 
   get isInHooks(): boolean {
     return !this.node.isOpen && this.node.state === 'member' && !this.node.shutdown.hasBegun;

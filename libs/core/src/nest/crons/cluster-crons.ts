@@ -15,9 +15,7 @@ import { flagOption, noteUnknown } from '../options/call-options.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
-import { LoopBudget } from '../loop-budget.js';
 import { CallWriter } from './call-writer.js';
-import { HandlerSweep } from './handler-sweep.js';
 import { JobControls, recordKeyOf } from './job-controls.js';
 import { ScheduleMaker } from './schedule-maker.js';
 import { BulkCalls } from './bulk-calls.js';
@@ -85,11 +83,12 @@ export interface CronCounters {
  * The jobs of `@ClusterCron()` methods, and the schedules that are made at run time. Inject it anywhere. All nodes see the same, and each
  * can change them, except observers. A job is named by its name, and a schedule by its handler and its name. Calls reject with
  * `CLUSTER_NO_HANDLER` if there is none, and with `CLUSTER_NO_LEADER` and `CLUSTER_QUORUM_UNAVAILABLE` like conditional writes.
+ * On a node that has just started, `listSchedules()` and the calls for a whole job or handler wait up to `store.writeTimeoutMs` for its copy.
  * `Schedules` is an interface with the data of each handler, against which the compiler checks the calls.
  */
 @Injectable()
 export class ClusterCrons<Schedules = unknown> {
-  private readonly budget: LoopBudget;
+  // A new private name would break the subclasses that have it too, so further state belongs to the collaborators.
   private readonly writer: CallWriter;
   private readonly maker: ScheduleMaker;
   private readonly controls: JobControls;
@@ -103,26 +102,20 @@ export class ClusterCrons<Schedules = unknown> {
     @Inject(LeaderCrons) private readonly leaderCrons: LeaderCrons,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(LocalNode) node: LocalNode,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(RUNTIME) runtime: Runtime,
     @Inject(RunSearch) private readonly history: RunSearch,
-    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RunEraser) private readonly eraser: RunEraser,
   ) {
-    this.budget = new LoopBudget(runtime);
-    this.writer = new CallWriter(
-      jobs,
-      records,
-      node,
-      runtime,
-      new BulkCalls(runtime, options.store.writesMax),
-    );
+    const { writesMax } = options.store;
+    this.writer = new CallWriter(jobs, records, node, runtime, new BulkCalls(runtime, writesMax));
     this.maker = new ScheduleMaker(this.writer, records, clock, runtime, options.scheduleDataBytesMax);
-    this.controls = new JobControls(this.writer, records, status, placement, clock);
+    this.controls = new JobControls(this.writer, records, status, placement, clock, runtime, writesMax);
   }
 
-  /** The jobs of all nodes, sorted by `id`. */
+  /** The jobs of all nodes, sorted by `id`. This is a local view, so it is incomplete on a node that has just started. */
   list(): CronStatus[];
-  /** @deprecated Use `listSchedules(query)`. With a query, this call throws if the schedules are indexed. */
+  /** @deprecated Use `listSchedules(query)`. With a query, this local view throws if the schedules are indexed. */
   list(query?: ScheduleQuery): CronStatus[];
   list(query?: ScheduleQuery): CronStatus[] {
     if (!query) return this.status.jobs();
@@ -141,44 +134,44 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** A page of the schedules, sorted by `id`. For the next page, pass the last `id` as `after`. */
   listSchedules(query: ScheduleQuery<HandlerOf<Schedules>> = {}): Promise<CronStatus[]> {
-    return this.budget.run(async () =>
+    return this.writer.admit(async () =>
       this.status.listSchedules(...readQuery('crons.listSchedules()', query)),
     );
   }
 
   /** One schedule with its `state`. Undefined if there is none, as after its only tick has succeeded. */
   getSchedule(handler: HandlerOf<Schedules>, name: string): Promise<ScheduleStatus | undefined> {
-    return this.budget.run(async () => {
+    return this.writer.admit(async () => {
       checkNames(handler, name);
       const key = scheduleKeyOf(handler, name);
       return this.writer.repeatAtStart(key, () => this.status.readSchedule(key));
-    });
+    }, false);
   }
 
   /** A page of the past runs of the jobs and handlers with `keepRunsMs`. A missing run proves nothing before its `keptSince`. */
   listRuns(query: RunQuery = {}): Promise<RunPage> {
-    return this.budget.run(async () => this.history.listRuns(readRunQuery(query)));
+    return this.writer.budget.run(async () => this.history.listRuns(readRunQuery(query)));
   }
 
   /** Deletes the past runs of a job or a schedule from the history, and resolves with their number. A cancelled run that is still ending gets no row. */
   deleteRuns(...names: JobOrSchedule<Schedules>): Promise<number>;
   deleteRuns(name: string, schedule?: string): Promise<number> {
-    return this.budget.run(async () => {
+    return this.writer.admit(async () => {
       if (schedule === undefined && this.controls.meansHandler(name))
         throw new ClusterError(
           'CLUSTER_KEY_INVALID',
           `${name} is a handler; pass the name of its schedule, too`,
         );
       return this.eraser.deleteRuns(recordKeyOf(name, schedule));
-    });
+    }, schedule === undefined);
   }
 
-  /** The `@Cron()` methods with `@LeaderOnly()`, each with its last 10 runs on the live nodes. They cannot be run or paused. */
+  /** The `@Cron()` methods with `@LeaderOnly()`, each with its last 10 runs on the live nodes. They cannot be run or paused. This is a local view, like `list()`. */
   leaderOnly(): CronStatus[] {
     return this.leaderCrons.list();
   }
 
-  /** Lists each handler of schedules that exists on some node, or for which a schedule waits. They are sorted by name. */
+  /** Lists each handler of schedules that exists on some node, or for which a schedule waits. They are sorted by name. This is a local view, like `list()`. */
   handlers(): ScheduleHandlerStatus[] {
     return this.status.handlers();
   }
@@ -221,7 +214,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedule: ClusterSchedule,
     options?: ScheduleCallOptions,
   ): Promise<boolean | void> {
-    return this.budget.run(() => this.maker.schedule(handler, schedule, options));
+    return this.writer.budget.run(() => this.maker.schedule(handler, schedule, options));
   }
 
   /** Makes each schedule unless one with its name waits or runs. Resolves with true for each item that was made. */
@@ -244,7 +237,7 @@ export class ClusterCrons<Schedules = unknown> {
     schedules: Iterable<ClusterSchedule>,
     options?: ScheduleCallOptions,
   ): Promise<boolean[] | void> {
-    return this.budget.run(() => this.maker.scheduleMany(handler, schedules, options));
+    return this.writer.budget.run(() => this.maker.scheduleMany(handler, schedules, options));
   }
 
   /** Deletes a schedule. With one name, it deletes the record of a job that was removed from the code. */
@@ -253,7 +246,11 @@ export class ClusterCrons<Schedules = unknown> {
     schedule?: string,
     options?: ScheduleTransactionOptions,
   ): Promise<CancelResult> {
-    return this.budget.run(() => this.controls.cancel(name, schedule, options));
+    const call = (): Promise<CancelResult> => this.controls.cancel(name, schedule, options);
+    // A call must bind its transaction at once.
+    return options?.transaction
+      ? this.writer.budget.run(call)
+      : this.writer.admit(call, schedule === undefined);
   }
 
   /**
@@ -262,12 +259,9 @@ export class ClusterCrons<Schedules = unknown> {
    */
   cancelAll(handler: HandlerOf<Schedules>): Promise<number>;
   cancelAll(handler: string, ...surplus: readonly unknown[]): Promise<number> {
-    return this.budget.run(async () => {
+    return this.writer.admit(async () => {
       checkOnlyHandler(handler, surplus);
-      const key = handlerKeyOf(handler);
-      await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
-      const { records, clock, runtime, options } = this;
-      return new HandlerSweep(handler, records, clock, runtime, options.store.writesMax).cancelAll();
+      return this.controls.cancelAll(handler);
     });
   }
 
@@ -291,21 +285,17 @@ export class ClusterCrons<Schedules = unknown> {
    */
   pause(...names: JobOrSchedule<Schedules>): Promise<void>;
   pause(name: string, schedule?: string): Promise<void> {
-    if (schedule === undefined && this.controls.meansHandler(name))
-      return this.redirectToHandler('pause', name);
-    return this.change(name, schedule, (record) =>
-      pausedRecord(record, this.clock.now(), readFormerInstants(record)),
-    );
+    const pause = (record: CronRecord): CronRecord | undefined =>
+      pausedRecord(record, this.clock.now(), readFormerInstants(record));
+    return this.change(name, schedule, pause, 'pause');
   }
 
   /** Ends the pause. */
   resume(...names: JobOrSchedule<Schedules>): Promise<void>;
   resume(name: string, schedule?: string): Promise<void> {
-    if (schedule === undefined && this.controls.meansHandler(name))
-      return this.redirectToHandler('resume', name);
-    return this.change(name, schedule, (record) =>
-      resumedRecord(record, this.clock.now(), readFormerInstants(record)),
-    );
+    const resume = (record: CronRecord): CronRecord | undefined =>
+      resumedRecord(record, this.clock.now(), readFormerInstants(record));
+    return this.change(name, schedule, resume, 'resume');
   }
 
   /**
@@ -338,15 +328,20 @@ export class ClusterCrons<Schedules = unknown> {
   }
 
   private changePause(handler: string, change: Change): Promise<void> {
-    return this.budget.run(() => this.controls.changePause(handler, change));
+    return this.writer.admit(() => this.controls.changePause(handler, change));
   }
 
   private change(
     name: string,
     schedule: string | undefined,
     change: (record: CronRecord) => CronRecord | undefined,
+    action?: 'pause' | 'resume',
   ): Promise<void> {
-    return this.budget.run(() => this.controls.changeExisting(name, schedule, change));
+    const call = (): Promise<void> =>
+      action && schedule === undefined && this.controls.meansHandler(name)
+        ? this.redirectToHandler(action, name)
+        : this.controls.changeExisting(name, schedule, change);
+    return this.writer.admit(call, schedule === undefined);
   }
 }
 

@@ -22,6 +22,8 @@ const CONFLICTS_MAX = 100;
 const HELD_MS = [20, 100, 300, 600];
 
 export class HandlerSweep {
+  /** The number of schedules that stay because they run. */
+  running = 0;
   private cancelled = 0;
   private passed = 0;
   private readonly held = new Map<string, Found>();
@@ -103,6 +105,7 @@ export class HandlerSweep {
       found = orRevision(() => decoded(register));
       if (!deletesReplaced && found?.record?.definition?.id !== listed.record?.definition?.id) return;
     }
+    if (found !== undefined && !found.record?.isCancelled) this.running++;
   }
 
   private explainBusy(cause: string): ClusterError {

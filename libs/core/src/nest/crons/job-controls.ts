@@ -8,9 +8,12 @@ import {
   type CronRecord,
 } from '@nest-cluster/protocol';
 import { checkKey } from '../../planes/index.js';
+import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { noteUnknown } from '../options/call-options.js';
+import { TextLogger } from '../text-logger.js';
 import type { CallWriter } from './call-writer.js';
+import { HandlerSweep } from './handler-sweep.js';
 import { SCHEDULE_HINTS } from './declaring/bull-hints.js';
 import { checkHandler, checkNames } from './declaring/option-values.js';
 import { readTransaction, type ScheduleTransactionOptions } from './declaring/schedule-options.js';
@@ -28,12 +31,17 @@ import {
 } from './storing/keys-and-encoding.js';
 
 export class JobControls {
+  /** The handlers for which `cancelAll()` has left running schedules. */
+  private readonly warned = new Set<string>();
+
   constructor(
     private readonly writer: CallWriter,
     private readonly records: RecordCache,
     private readonly status: JobStatus,
     private readonly placement: JobPlacement,
     private readonly clock: ClusterClock,
+    private readonly runtime: Runtime,
+    private readonly writesMax: number,
   ) {}
 
   async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
@@ -78,6 +86,18 @@ export class JobControls {
       });
     if (record === undefined) return 'absent';
     return record === null ? 'cancelled' : 'running';
+  }
+
+  async cancelAll(handler: string): Promise<number> {
+    const key = handlerKeyOf(handler);
+    await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
+    const sweep = new HandlerSweep(handler, this.records, this.clock, this.runtime, this.writesMax);
+    const cancelled = await sweep.cancelAll();
+    if (sweep.running > 0 && this.warned.size < this.warned.add(handler).size)
+      new TextLogger('ClusterCrons').warn(
+        `crons.cancelAll() has left ${sweep.running} running schedules of ${handler}, which may be retried or recur. To delete all, call pauseHandler(), repeat cancelAll() until listSchedules() is empty, and call resumeHandler()`,
+      );
+    return cancelled;
   }
 
   async changeExisting(

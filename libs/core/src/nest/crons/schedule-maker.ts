@@ -50,7 +50,8 @@ export class ScheduleMaker {
         keepsFirst,
         this.clock.now(),
       );
-      await this.writer.changeRecord(key, change, creates, transaction);
+      const write = (): Promise<unknown> => this.writer.changeRecord(key, change, creates, transaction);
+      await (transaction ? write() : this.records.firstCopy.admit(write, false));
       const isMade = conclude();
       return keepsFirst ? isMade : undefined;
     } catch (error) {
@@ -77,7 +78,7 @@ export class ScheduleMaker {
       dataBytesMax: this.dataBytesMax,
       admitLargeData: () =>
         this.writer.repeatAtStart(handlerKeyOf(handler), () => records.index.admitLargeData(handler)),
-      countBatchRows: () => records.index.countBatchRows(handler),
+      countBatchRows: () => records.index[transaction ? 'countReplyRows' : 'countBatchRows'](handler),
       prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
       write: ({ key, change, creates }, step) =>
         this.writer.repeatAtStart(key, () => records.change(key, change, creates, step)),
@@ -90,7 +91,7 @@ export class ScheduleMaker {
     try {
       const results = await (transaction && call.schedules.length > 0
         ? records.index.within(transaction, undefined, storeIn)
-        : bulk.store(call));
+        : records.firstCopy.admit(() => bulk.store(call), false));
       return keepsFirst ? results : undefined;
     } catch (error) {
       this.warnOfSize(handler, error);

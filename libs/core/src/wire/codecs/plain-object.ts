@@ -1,10 +1,29 @@
 /** Distinguishes plain objects from instances of classes. */
+import { types } from 'node:util';
 
 /** Includes plain objects of other realms. */
 export function isPlain(value: object | null): boolean {
   if (value === null) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/**
+ * The data of an instance: the result of its `toJSON()`, the items of a collection, or else its own enumerable fields. Returns the
+ * instance itself if it is no data, or if a copy would lose all of it.
+ */
+export function dataOfInstance(instance: object): unknown {
+  const { toJSON, then } = instance as { readonly toJSON?: unknown; readonly then?: unknown };
+  if (types.isNativeError(instance) || instance instanceof Error || typeof then === 'function')
+    return instance;
+  const json: unknown = typeof toJSON === 'function' ? toJSON.call(instance) : instance;
+  if (json !== instance) return json;
+  if (Array.isArray(instance)) return Array.from(instance);
+  if (types.isMap(instance)) return new Map(instance);
+  if (types.isSet(instance)) return new Set(instance);
+  if (ArrayBuffer.isView(instance) || types.isBoxedPrimitive(instance)) return instance;
+  const fields = Object.entries(instance);
+  return fields.length > 0 ? Object.fromEntries(fields) : instance;
 }
 
 /** What an object is, for an error message. */

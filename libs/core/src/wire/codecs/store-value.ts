@@ -20,9 +20,9 @@ export class StoreValue implements EphemeralValue, ReadValue {
   constructor(readonly text: string) {}
 
   /** Throws `CLUSTER_VALUE_INVALID` or `CLUSTER_VALUE_TOO_LARGE`. Returns a value that is encoded already. */
-  static of(value: unknown, bytesMax: number, adviceIfTooLarge?: string): StoreValue {
+  static of(value: unknown, bytesMax: number, adviceIfTooLarge?: string, takesInstances = false): StoreValue {
     if (value instanceof StoreValue) return value;
-    return new StoreValue(encodeValue(value, bytesMax, adviceIfTooLarge));
+    return new StoreValue(encodeValue(value, bytesMax, adviceIfTooLarge, takesInstances));
   }
 
   /** Encoded size in bytes. */

@@ -5,7 +5,7 @@
 import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/protocol';
 import { messageOf } from '../../ports/unknown-value.js';
-import { isPlain, nameOf } from './plain-object.js';
+import { dataOfInstance, isPlain, nameOf } from './plain-object.js';
 import { bigintToText, doubleToText, numberToText, uintToText, VALUE_DEPTH_MAX } from './value-format.js';
 
 const WIDE = /[^\0-\xff]/;
@@ -26,14 +26,24 @@ export function joinParts(parts: EncodedParts): string {
 
 /**
  * Throws `CLUSTER_VALUE_INVALID` with the path of the unsupported part, or `CLUSTER_VALUE_TOO_LARGE` with
- * this advice.
+ * this advice. `takesInstances`: an instance of a class is encoded as its data.
  */
-export function encodeValue(value: unknown, bytesMax: number, advice = STORE_ADVICE): string {
-  return joinParts(encodeInParts(value, bytesMax, advice));
+export function encodeValue(
+  value: unknown,
+  bytesMax: number,
+  advice = STORE_ADVICE,
+  takesInstances = false,
+): string {
+  return joinParts(encodeInParts(value, bytesMax, advice, takesInstances));
 }
 
 /** As `encodeValue`, without joining long parts. */
-export function encodeInParts(value: unknown, bytesMax: number, advice: string): EncodedParts {
+export function encodeInParts(
+  value: unknown,
+  bytesMax: number,
+  advice: string,
+  takesInstances = false,
+): EncodedParts {
   if (typeof value === 'string' && value.length < PART_LENGTH_MIN && !WIDE.test(value)) {
     // Fast path for the most common type.
     const text = 's' + uintToText(value.length) + value;
@@ -41,7 +51,7 @@ export function encodeInParts(value: unknown, bytesMax: number, advice: string):
     return text;
   }
   try {
-    return new ValueEncoder(bytesMax, advice).encode(value);
+    return new ValueEncoder(bytesMax, advice, takesInstances).encode(value);
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     throw new ClusterError('CLUSTER_VALUE_INVALID', `the value cannot be read: ${messageOf(error)}`);
@@ -61,6 +71,7 @@ class ValueEncoder {
   constructor(
     private readonly bytesMax: number,
     private readonly advice: string,
+    private readonly takesInstances: boolean,
   ) {}
 
   encode(value: unknown): EncodedParts {
@@ -110,13 +121,21 @@ class ValueEncoder {
     this.holders.push(value);
     this.room(0);
     if (isPlain(value)) this.writeRecord(value);
-    else if (!isPlain(Object.getPrototypeOf(value))) throw this.invalid(nameOf(value));
+    else if (!isPlain(Object.getPrototypeOf(value))) this.writeInstance(value);
     else if (Array.isArray(value)) this.writeList(value);
     else if (types.isDate(value)) this.text += 'D' + doubleToText(value.getTime());
     else if (types.isMap(value)) this.writeMap(value);
     else if (types.isSet(value)) this.writeSet(value);
-    else throw this.invalid(nameOf(value));
+    else this.writeInstance(value);
     this.holders.pop();
+  }
+
+  private writeInstance(instance: object): void {
+    const data = this.takesInstances ? dataOfInstance(instance) : instance;
+    if (data === instance) throw this.invalid(nameOf(instance));
+    // The instance has taken a level already.
+    if (typeof data === 'object' && data !== null && isPlain(data)) this.writeRecord(data);
+    else this.write(data);
   }
 
   private writeText(text: string): void {
@@ -234,7 +253,10 @@ class ValueEncoder {
     return new ClusterError(
       'CLUSTER_VALUE_INVALID',
       `${shown} is ${what}, which cannot be stored or sent; supported are null, booleans, numbers, bigints, strings, arrays, ` +
-        'plain objects, Map, Set, Date, Uint8Array and undefined. { ...object } copies the fields of an instance',
+        'plain objects, Map, Set, Date, Uint8Array and undefined. ' +
+        (this.takesInstances
+          ? 'An instance needs toJSON() or public fields, and must be no error and no promise'
+          : '{ ...object } copies the fields of an instance'),
     );
   }
 }

@@ -44,7 +44,7 @@ it.each<[object, string]>([
   [{ every: '1M' }, 'use cron'],
   [{ every: '1 year' }, 'use cron'],
   [{ delay: '3M' }, 'use at'],
-  [{ delay: -1 }, 'at least 0 ms'],
+  [{ delay: -2e12 }, 'ten years in the past'],
   [{ delay: 2e12 }, 'ten years'],
   [{ delay: 1, endAt: 2e12 }, 'runs once'],
   [{ every: 999 }, 'at least 1000 ms'],

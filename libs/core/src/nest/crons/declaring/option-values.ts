@@ -38,6 +38,14 @@ export function whole(name: string, value: unknown, min: number, max: number): n
   throw invalidOption(name, value, `a whole number from ${min} to ${max}`);
 }
 
+/** `resetAt - Date.now()` is negative if that time has passed. Far below, it has mixed seconds with milliseconds, or lacks its time. */
+export function readDelay(name: string, value: unknown, calendar: string): number {
+  const ms = numberOf(value, 'milliseconds') ?? 0;
+  if (ms < -SPAN_MAX_MS)
+    throw invalidOption(name, value, `at most ten years in the past; for a time, use ${calendar}`);
+  return readSpan(name, ms < 0 ? 0 : value, 0, calendar);
+}
+
 /** `calendar`: the field that can express months. */
 export function readSpan(name: string, value: unknown, min: number, calendar: string): number {
   if (namesMonths(value))

@@ -33,7 +33,8 @@ export class ScheduleManyError<Schedule = ClusterSchedule> extends ClusterError 
 export function encodeData(handler: string, { data }: ClusterSchedule, bytesMax: number): string {
   if (data === undefined) return '';
   const advice = `keep large data in a database, and only its key in the schedule of ${handler}`;
-  return StoreValue.of(data, bytesMax, bytesMax < LARGE_DATA_BYTES_MAX ? advice + RAISE_LIMIT : advice).text;
+  return StoreValue.of(data, bytesMax, advice + (bytesMax < LARGE_DATA_BYTES_MAX ? RAISE_LIMIT : ''), true)
+    .text;
 }
 
 /** Returns a copy, so that the caller may use its array again. */

@@ -1,11 +1,10 @@
 /** The arguments of the calls that make and cancel schedules, and how they are read. Invalid ones throw `CLUSTER_OPTIONS_INVALID`. */
 import { ClusterError, type Timing } from '@nest-cluster/protocol';
-import { numberOf } from '../../../ports/typed-value.js';
 import { invalidOption, isUnset, listNames, noteUnknown } from '../../options/call-options.js';
 import { scheduleOf } from '../timing/cron-expression.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
 import { SCHEDULE_HINTS } from './bull-hints.js';
-import { checkHandler, checkNames, choice, instantOf, readSpan, zoneOf } from './option-values.js';
+import { checkHandler, checkNames, choice, instantOf, readDelay, readSpan, zoneOf } from './option-values.js';
 
 /** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `delay`, `cron` and `every`. */
 export interface ClusterSchedule<Data = unknown> {
@@ -16,7 +15,7 @@ export interface ClusterSchedule<Data = unknown> {
    * due at once.
    */
   readonly at?: Date | number | string;
-  /** Runs the schedule once, so long after the call by the clock of the cluster. Pass milliseconds, or a text such as `15m`. */
+  /** Runs the schedule once, so long after the call by the clock of the cluster. Pass milliseconds, or a text such as `15m`. A negative one acts as 0. */
   readonly delay?: number | string;
   /** A cron expression. */
   readonly cron?: string;
@@ -34,7 +33,7 @@ export interface ClusterSchedule<Data = unknown> {
   readonly startAt?: Date | number | string;
   /** With `cron` or `every`: no tick is later. The schedule is deleted after its last tick. */
   readonly endAt?: Date | number | string;
-  /** What the handler receives: any value that the store accepts, up to 16 KiB or `scheduleDataBytesMax`. */
+  /** What the handler receives, up to 16 KiB or `scheduleDataBytesMax`. An instance of a class arrives as its `toJSON()` or its own fields. */
   readonly data?: Data;
 }
 
@@ -103,13 +102,7 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
   if (isDelayed || !isUnset(at)) {
     if ((startAt ?? endAt) !== undefined) throw refuse('runs once, so it takes no startAt and no endAt');
     const timing = { expression: '', timeZone: 'UTC', schedule: null };
-    if (isDelayed && (numberOf(delay, 'milliseconds') ?? 0) < 0)
-      throw invalidOption(
-        `delay of ${whose}`,
-        delay,
-        'at least 0 ms; for a time that may have passed, use at',
-      );
-    if (isDelayed) return { timing, at: Math.ceil(now) + readSpan(`delay of ${whose}`, delay, 0, 'at') };
+    if (isDelayed) return { timing, at: Math.ceil(now) + readDelay(`delay of ${whose}`, delay, 'at') };
     return { timing, at: instantOf(`at of ${whose}`, at) };
   }
   const timeZone = zoneOf(whose, { timeZone: schedule.timeZone });

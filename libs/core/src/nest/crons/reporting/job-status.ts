@@ -143,6 +143,11 @@ export class JobStatus {
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
   ) {}
 
+  /** Waits like the calls of `ClusterCrons` on a node that has just started. */
+  awaitCopy(): Promise<void> {
+    return this.records.firstCopy.admit(async () => undefined);
+  }
+
   /** A job that no node has is included once it is overdue. */
   jobs(): CronStatus[] {
     return this.methods().flatMap((key) => {
@@ -307,7 +312,10 @@ export class JobStatus {
     const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
     const waitingSince =
       record && !isDisabled
-        ? this.sinceDue(method, Math.min(this.dueAtOf(method, record), this.findRunWait(key, record)))
+        ? this.sinceDue(
+            method,
+            Math.min(this.dueAtOf(method, record), this.findRunWait(key, record), findHeldTick(record)),
+          )
         : null;
     // Otherwise the nodes that had it enabled may only be down, and its ticks wait for them (C12).
     const isSwitchedOff = isDisabled && (record === undefined || (record.disabledAt ?? -Infinity) >= upTo);
@@ -436,6 +444,13 @@ export function findCronState(status: CronStatus): CronState {
   if (isPaused && (running || problem !== 'failing')) return 'paused';
   if (running) return 'retrying';
   return failures > 0 || problem === 'failing' ? 'failed' : 'scheduled';
+}
+
+/** Since when the first later tick waits behind one that its method has postponed. */
+function findHeldTick({ run, nextAt, isPaused }: CronRecord): number {
+  return run?.postponedTo === undefined || isPaused
+    ? Infinity
+    : Math.max(nextAt ?? Infinity, run.postponedAt ?? 0);
 }
 
 function readable(stored: StoredRecord): CronRecord | undefined {

@@ -21,6 +21,7 @@ const NAMED_MAX = 5;
 const AHEAD_MS = 10_000;
 const ANNOUNCED_WAIT =
   'waiting for the lock, permit or rate limit of the method, or to run alone after several crashes. Check the holder of the lock, or raise the limit. A method that hangs keeps its lock beyond timeoutMs, unless the lock has holdMaxMs';
+const POSTPONED = 'That run was postponed; to skip its tick, return instead of throwing PostponeError';
 
 @Injectable()
 export class JobWarnings {
@@ -83,7 +84,7 @@ export class JobWarnings {
       else if (running !== null && isDelayed(waitingSince))
         delayed.push({
           about: keyOf(name),
-          text: `the job ${name} has been due for minutes, behind its run on ${running.node}. Set timeoutMs if it can hang, or restart that node`,
+          text: `the job ${name} has been due for minutes, behind its run on ${running.node}. ${running.postponedTo === undefined ? 'Set timeoutMs if it can hang, or restart that node' : POSTPONED}`,
         });
       const namesakes = findNamesakes(this.placement.describeJob(keyOf(name)), this.clock.now());
       if (namesakes !== undefined)

@@ -24,7 +24,7 @@ import { inCleanContext } from '../../../ports/clean-context.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { TextLogger } from '../../text-logger.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
-import { PostponeError, lacksUnit } from '../declaring/postpone-error.js';
+import { PostponeError, asksForPast, lacksUnit } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { MethodHealth } from '../placing/method-health.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
@@ -46,7 +46,7 @@ interface OwningJob {
   runGuarded(key: string, act: () => void): void;
 }
 
-type Trap = 'refusal' | 'data' | 'unit';
+type Trap = 'refusal' | 'data' | 'unit' | 'past';
 
 const ABORT_TEXTS = {
   cancelled: 'was cancelled',
@@ -57,6 +57,8 @@ const ABORT_TEXTS = {
 const BLOCKED_MS = 5_000;
 /** A method that keeps asking for a time in the past must not keep the engine busy. In milliseconds. */
 const POSTPONED_MIN_MS = 100;
+/** A tick that is postponed into the past so many `times` in a row is logged. That is counted for so many `ticks` at once. */
+const PAST = { times: 5, ticks: 1_000 };
 
 export class CurrentRuns {
   readonly all = new TransientMap<string, { readonly run: JobRun; readonly ended: Promise<unknown> }>();
@@ -70,6 +72,7 @@ export class CurrentRuns {
   private readonly retryChoice: RetryChoice;
   /** The traps of which this method has warned. */
   private readonly warned = new Set<Trap>();
+  private readonly postponedToPast = new Map<string, number>();
 
   constructor(
     private readonly method: JobMethod,
@@ -112,7 +115,7 @@ export class CurrentRuns {
     this.parts.quarantine?.loop.beginRun();
     const ended = inCleanContext(() => this.work(run, effect));
     this.all.set(key, { run, ended });
-    const outcome = this.readPostponement(await ended, run);
+    const outcome = this.readPostponement(await ended, run, key);
     this.parts.quarantine?.loop.endRun();
     const call = run.measureCall();
     const refusal = outcome.refusal
@@ -211,8 +214,11 @@ export class CurrentRuns {
   private readPostponement(
     outcome: RunOutcome,
     run: JobRun,
+    key: string,
   ): RunOutcome & { readonly wish?: RunEnd['refusal'] } {
     const { error } = outcome;
+    const isPast = error instanceof PostponeError && asksForPast(error, this.parts.clock.now());
+    if (!isPast) this.postponedToPast.delete(key);
     if (!(error instanceof PostponeError)) return outcome;
     if (this.method.rules.guarantee === 'atMostOnce') {
       const message = `${this.method.label} has thrown PostponeError, but with guarantee: 'atMostOnce' no tick begins twice. Make a new schedule instead, or remove that option`;
@@ -221,6 +227,7 @@ export class CurrentRuns {
         error: new ClusterError('CLUSTER_HANDLER_INVALID', message, { cause: error }),
       };
     }
+    if (isPast) this.warnOfPast(key);
     if (run.hasChangedData && this.isFirstWarning('data'))
       this.logger.warn(
         `${this.method.label} has replaced the data of its schedule and then thrown PostponeError, so its tick is repeated with the old data. To go on with the new data, schedule it with a delay, and return`,
@@ -232,6 +239,18 @@ export class CurrentRuns {
     const at = this.parts.clock.now();
     const ms = typeof error.until === 'number' ? error.until : error.until.getTime() - at;
     return { result: 'postponed', wish: { at, delayMs: Math.max(ms, POSTPONED_MIN_MS), isOwn: true } };
+  }
+
+  private warnOfPast(key: string): void {
+    const counts = this.postponedToPast;
+    const count = (counts.get(key) ?? 0) + 1;
+    // The newest makes room, so the others reach their count even in a large backlog.
+    if (count === 1 && counts.size >= PAST.ticks) counts.delete([...counts.keys()].pop() ?? '');
+    counts.set(key, count);
+    if (count >= PAST.times && this.isFirstWarning('past'))
+      this.logger.warn(
+        `${this.method.label} keeps postponing ${this.nameRecord(key)} to a time in the past, so it runs every ${POSTPONED_MIN_MS} ms without end. Once that time has passed, give PostponeError a duration such as '60s', or throw another error`,
+      );
   }
 
   private isFirstWarning(trap: Trap): boolean {

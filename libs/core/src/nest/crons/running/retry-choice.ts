@@ -10,6 +10,7 @@ import type { JobMethod } from './job-parts.js';
 
 export class RetryChoice {
   private isReported = false;
+  private hasWarnedOfBull = false;
 
   constructor(private readonly method: Pick<JobMethod, 'retry' | 'label'>) {}
 
@@ -18,7 +19,13 @@ export class RetryChoice {
     const { retry, label } = this.method;
     if (typeof retry !== 'function' || tick === undefined) return retry === false ? false : undefined;
     try {
-      return readDelay(retry(error, tick));
+      const chosen = retry(error, tick);
+      if (chosen === -1 && !this.hasWarnedOfBull)
+        new TextLogger('ClusterCrons').warn(
+          `retry of ${label} returned -1, which repeats the run at once, unlike in Bull. To give up, return false`,
+        );
+      this.hasWarnedOfBull ||= chosen === -1;
+      return readDelay(chosen);
     } catch (thrown) {
       if (!this.isReported)
         new TextLogger('ClusterCrons').error(

@@ -22,6 +22,7 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { StoreAccess } from '../../store/store-access.js';
 import { TextLogger } from '../../text-logger.js';
 import { OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { FirstCopy } from './first-copy.js';
 import { IndexedSchedules } from './indexed/indexed-schedules.js';
 import type { TransactionStep } from './indexed/transaction-calls.js';
 import { HashedRecords, LongNameRecords } from './long-name-records.js';
@@ -63,6 +64,7 @@ const MIGRATION_MS = 330;
 @Injectable()
 export class RecordCache {
   readonly scheduleKeys = new SortedKeys();
+  readonly firstCopy: FirstCopy;
   /** The schedules that have failed for good, and when. */
   private readonly givenUp = new Map<string, number>();
   private evicting: Promise<void> | undefined;
@@ -95,6 +97,8 @@ export class RecordCache {
   ) {
     const learn: RecordListener = (key, stored) => this.updateCache(key, stored);
     this.store = new RegisterRecords(decisions, learn);
+    const now = { hasJoined: () => cluster.hasJoined, hasStore: () => access.isReady };
+    this.firstCopy = new FirstCopy(node, now, options.store, runtime);
     node.register('job records', {
       bound: ({ records, schedules }) => {
         if (records === undefined) return;

@@ -69,7 +69,7 @@ export class IndexBacklog {
       ...query,
       known: new Map(before.get(query.handler)?.map(({ id, revision }) => [id, revision])),
     }));
-    const answers = asked.length > 0 ? await requests.ask((index, signal) => index.due(queries, signal)) : [];
+    const answers = asked.length > 0 ? await requests.askDue(queries) : [];
     this.seen = new Map();
     for (const [at, { handler, state, after, until }] of queries.entries()) {
       const rows = (answers[at] ?? []).map((row): Seen => {

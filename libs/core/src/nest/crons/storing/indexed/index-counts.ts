@@ -165,9 +165,7 @@ async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCount
 }
 
 async function deleteFirst(requests: IndexRequests, query: DueQuery): Promise<number> {
-  const [rows = []] = await requests.enqueue(() =>
-    requests.ask((index, signal) => index.due([query], signal)),
-  );
+  const [rows = []] = await requests.enqueue(() => requests.askDue([query]));
   const outcomes = await Promise.all(
     rows.map(({ id, revision }) => requests.write({ id, expected: revision, row: null })),
   );

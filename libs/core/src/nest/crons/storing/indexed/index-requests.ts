@@ -8,6 +8,7 @@ import { RequestTimeouts } from '../../../../planes/request-timeouts.js';
 import { yieldToLoop } from '../../../../ports/in-slices.js';
 import { inBackground, type Runtime } from '../../../../ports/runtime.js';
 import type {
+  DueQuery,
   IndexedSchedule,
   ScheduleIndex,
   ScheduleMove,
@@ -17,7 +18,8 @@ import { messageOf } from '../../../../ports/unknown-value.js';
 import { CombinedRequests } from '../../../store/engine/combined-requests.js';
 import type { Refusals } from '../../../../planes/refusals.js';
 import { RECORD_BYTES_MAX, type StoredRecord } from '../keys-and-encoding.js';
-import type { LargeHandlers } from './large-handlers.js';
+import { REPLY_BYTES_MAX, type LargeHandlers } from './large-handlers.js';
+import { readableOf, rowOf } from './rows.js';
 import { WriteWitness } from './write-witness.js';
 
 /** Most schedules in one request. */
@@ -36,6 +38,13 @@ export type WriteOutcome =
     }
   | { readonly type: 'held' }
   | { readonly type: 'conflict'; readonly current: IndexedSchedule | undefined };
+
+type Answers = readonly (readonly IndexedSchedule[])[];
+type DueRequest = (
+  index: ScheduleIndex,
+  queries: readonly DueQuery[],
+  signal: AbortSignal,
+) => Promise<Answers>;
 
 export interface IndexSettings {
   /** Name of the engine. */
@@ -117,6 +126,19 @@ export class IndexRequests {
     }
   }
 
+  /** Like `ask`. The bytes of large data that do not fit into the reply come with further requests. */
+  askDue(
+    queries: readonly DueQuery[],
+    request: DueRequest = (index, ...rest) => index.due(...rest),
+  ): Promise<Answers> {
+    if (!queries.some(({ handler }) => this.large.has(handler)))
+      return this.ask((index, signal) => request(index, queries, signal));
+    const bounded = queries.map((query) => ({ ...query, replyBytesMax: REPLY_BYTES_MAX }));
+    return this.ask((index, signal) => request(index, bounded, signal)).then((answers) =>
+      this.fetchBytes(queries, answers),
+    );
+  }
+
   /** No batch of writes is under way while `act` runs. */
   enqueue<Result>(act: () => Promise<Result>): Promise<Result> {
     const result = this.lastQueued.then(act);
@@ -192,7 +214,8 @@ export class IndexRequests {
     const later: Waiting[] = [];
     let largeBytes = 0;
     let size = BATCH_MAX;
-    while (size < BATCH_MAX + PARKING.rowsMax && parksSmallRow(this.waiting[size]?.write)) size++;
+    const sizeMax = BATCH_MAX + (this.index.takesLargeBatches ? PARKING.rowsMax : 0);
+    while (size < sizeMax && parksSmallRow(this.waiting[size]?.write)) size++;
     for (const each of this.waiting.splice(0, size)) {
       if (batch.has(each.write.id) || largeBytes >= LARGE_BATCH_BYTES) later.push(each);
       else batch.set(each.write.id, each);
@@ -249,6 +272,27 @@ export class IndexRequests {
   private settle({ write, resolve }: Waiting, outcome: WriteOutcome): void {
     resolve(outcome);
     this.observe(write, outcome);
+  }
+
+  /** Leaves out the rows that have left the state of their query meanwhile. */
+  private async fetchBytes(queries: readonly DueQuery[], answers: Answers): Promise<Answers> {
+    const lacking = new Set(
+      answers.flatMap((rows, at) =>
+        rows.filter(
+          ({ id, revision, bytes }) => bytes.length === 0 && queries[at]?.known?.get(id) !== revision,
+        ),
+      ),
+    );
+    if (lacking.size === 0) return answers;
+    const found = await this.readAll(Array.from(lacking, ({ id }) => id));
+    return answers.map((rows, at) =>
+      rows.flatMap((row) => {
+        const current = lacking.has(row) ? found.get(row.id) : row;
+        if (current === undefined || current.revision === row.revision) return current ?? [];
+        const { record } = readableOf(current);
+        return record && rowOf(record, row.revision).state === queries[at]?.state ? current : [];
+      }),
+    );
   }
 
   private async readAll(ids: readonly string[]): Promise<ReadonlyMap<string, IndexedSchedule>> {

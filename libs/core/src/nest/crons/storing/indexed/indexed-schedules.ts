@@ -31,7 +31,7 @@ import { IndexRollout } from './index-rollout.js';
 import { IndexSwitch, OPTION } from './index-switch.js';
 import { IndexedRecords } from './indexed-records.js';
 import { canPark } from './keys/bays.js';
-import { LARGE_ROWS_MAX, LargeHandlers } from './large-handlers.js';
+import { LARGE_ROWS_MAX, LargeHandlers, REPLY_ROWS_MAX } from './large-handlers.js';
 import { storedOf } from './rows.js';
 import { HeadStarts } from './head-starts.js';
 import { SwitchedRecords } from './switched-records.js';
@@ -220,6 +220,11 @@ export class IndexedSchedules {
     return this.hasLargeData(handler) ? LARGE_ROWS_MAX : BATCH_MAX;
   }
 
+  /** Like `countBatchRows`, for a request whose reply has the rows. */
+  countReplyRows(handler: string | undefined): number {
+    return this.hasLargeData(handler) ? REPLY_ROWS_MAX : BATCH_MAX;
+  }
+
   /** Rejects unless all nodes can run a schedule with large data (Q16). */
   async checkLargeData(handler: string): Promise<void> {
     const obstacle = this.opened
@@ -265,7 +270,7 @@ export class IndexedSchedules {
     await records.awaitMigration(this.options.role !== 'observer');
     const [prefix, before] = handler === undefined ? ['', undefined] : [`${handler}/`, `${handler}0`];
     for (let from = after > prefix ? after : prefix, left = limit; left > 0;) {
-      const query = { after: from, before, onlyFailing, limit: Math.min(left, this.countBatchRows(handler)) };
+      const query = { after: from, before, onlyFailing, limit: Math.min(left, this.countReplyRows(handler)) };
       const rows = await requests.ask((index, signal) => index.page(query, signal));
       for (const row of rows) {
         from = row.id;
@@ -287,8 +292,7 @@ export class IndexedSchedules {
       limit: this.opened?.requests.large.limitRows(handler, limit) ?? limit,
       includesHeld: true,
     } as const;
-    const [rows = []] =
-      (await this.opened?.requests.ask((index, signal) => index.due([query], signal))) ?? [];
+    const [rows = []] = (await this.opened?.requests.askDue([query])) ?? [];
     return rows.map((row) => [handlerKeyOf(row.id), storedOf(row)]);
   }
 

@@ -9,8 +9,11 @@ import { bytesOfValue } from '../engine-records.js';
 import { encoded } from '../keys-and-encoding.js';
 
 const MARK_PREFIX = 'large-data:';
-/** Most rows of such handlers in one request. With the largest data, they take 16 MiB. */
+/** Most rows of such handlers in one batch. */
 export const LARGE_ROWS_MAX = 64;
+/** Hosted engines allow 10 MB for a reply. A row may have the largest data twice, and base64 adds a third. */
+export const REPLY_ROWS_MAX = 12;
+export const REPLY_BYTES_MAX = 6 * 1024 * 1024;
 
 export class LargeHandlers {
   private readonly marked = new Set<string>();
@@ -60,7 +63,7 @@ export class LargeHandlers {
     const parts: string[][] = [[]];
     let count = 0;
     for (const id of ids) {
-      if (this.has(id.slice(0, id.indexOf('/'))) && count++ === LARGE_ROWS_MAX * parts.length) parts.push([]);
+      if (this.has(id.slice(0, id.indexOf('/'))) && count++ === REPLY_ROWS_MAX * parts.length) parts.push([]);
       parts.at(-1)?.push(id);
     }
     return parts;

@@ -70,11 +70,14 @@ export class BacklogSorter {
   /** `hasBacklog`: there may be unparked rows that are for this node to sort. `bays`: those that are known to have rows. */
   async sortPage(hasBacklog: boolean, bays: ReadonlySet<number>, isOnlyRunner: boolean): Promise<void> {
     const { held, mixedBay } = this;
-    const { large } = this.requests;
+    const { index, large } = this.requests;
     const rowsMax = large.limitRows(held.handler, PAGE.max);
     const pageSize = Math.min(
       this.pageSize,
-      large.limitRows(held.handler, this.mayExceedMax ? PARKING.rowsMax : PAGE.max),
+      large.limitRows(
+        held.handler,
+        this.mayExceedMax && index.takesLargeBatches ? PARKING.rowsMax : PAGE.max,
+      ),
     );
     const [mono, now] = [held.all.mono(), Math.floor(held.all.now())];
     if (!hasBacklog) this.seen.clear();
@@ -107,7 +110,7 @@ export class BacklogSorter {
   }
 
   private async parkRows(query: DueQuery, mustWait: (id: string, key: string) => boolean): Promise<number> {
-    const [rows = []] = await this.requests.ask((index, signal) => index.due([query], signal));
+    const [rows = []] = await this.requests.askDue([query]);
     this.mayExceedMax = rows.every(({ bytes }) => bytes.length <= PARKING.rowBytesMax);
     const before = this.parking.size;
     for (const row of rows) {

@@ -182,12 +182,13 @@ export class ParkedRows {
     if (shares.length === 0) return;
     const now = held.all.now();
     const queries = shares.map(({ bay, limit }) => queryBay(held.handler, bay, limit, now));
-    const answers = await requests.ask(async (index, signal) =>
-      index.reserve?.(queries, reservationAt(now), signal),
+    const answers = await requests.askDue(
+      queries,
+      async (index, bounded, signal) => index.reserve?.(bounded, reservationAt(now), signal) ?? [],
     );
     held.all.backlogSince = lane.backlogSince;
     for (const [at, { bay, limit }] of shares.entries()) {
-      const rows = answers?.[at] ?? [];
+      const rows = answers[at] ?? [];
       this.bays.delete(bay);
       if (this.knowsAll && rows.length === limit) this.bays.add(bay);
       else if (this.knowsAll && this.hasRows) readAgain(false);

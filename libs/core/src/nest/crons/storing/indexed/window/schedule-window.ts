@@ -292,11 +292,11 @@ export class ScheduleWindow {
   private async read(questions: readonly Question[], reserves: boolean): Promise<void> {
     const { mono, now } = this.holdings;
     const queries = questions.map(({ query }) => query);
-    const answers = await this.requests.ask((index, signal) => {
-      if (questions[0]?.skipsParked) return readUnparked(index, queries, reserves, now(), signal);
+    const answers = await this.requests.askDue(queries, (index, bounded, signal) => {
+      if (questions[0]?.skipsParked) return readUnparked(index, bounded, reserves, now(), signal);
       return reserves && index.reserve
-        ? index.reserve(queries, reservationAt(now()), signal)
-        : index.due(queries, signal);
+        ? index.reserve(bounded, reservationAt(now()), signal)
+        : index.due(bounded, signal);
     });
     for (const [at, { take }] of questions.entries()) take(answers[at] ?? []);
     for (const [at, { handler, state, includesHeld }] of queries.entries())

@@ -1,0 +1,137 @@
+/** A node that has just started answers for the jobs and schedules of the cluster only when it has its first copy. */
+import { ClusterCron, ClusterCrons, OnClusterSchedule, type ClusterOptions } from '@nest-cluster/core';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { JobStage } from '../jobs/jobs.fixture.js';
+
+const WRITE_TIMEOUT_MS = 5_000;
+const namesOf = (list: readonly { name: string }[]) => list.map(({ name }) => name);
+let stage: JobStage;
+
+/** Only the other nodes have methods. Resolves with the stopped node. */
+async function prepare(backend: 'mesh' | 'engine', options: ClusterOptions = {}): Promise<TestNode> {
+  stage = new JobStage({ backend });
+  const methods = [[ClusterCron('0 3 * * *', { name: 'report' })], [OnClusterSchedule('mail')]];
+  await stage.start((name) => (name === 'shop@c' ? [] : methods), options);
+  await stage.call((crons) => crons.schedule('mail', { name: 'ada', delay: '1h' }));
+  if (backend === 'engine') stage.cluster.engine.fault = () => ({ delayMs: 20 });
+  const node = stage.cluster.node('shop@c');
+  await node.stop();
+  await stage.cluster.settled();
+  return node;
+}
+
+async function restart(node: TestNode): Promise<ClusterCrons> {
+  await node.start();
+  return node.get(ClusterCrons);
+}
+
+afterEach(() => stage.cluster.close());
+
+describe.each([
+  ['a mesh', 'mesh', {}],
+  ['an engine', 'engine', {}],
+  ['the index', 'engine', { schedules: 'indexed' }],
+] as const)('a new node on %s', (_, backend, options) => {
+  let crons: ClusterCrons;
+  const finish = <Result>(call: Promise<Result>) => stage.cluster.finish(call);
+
+  beforeEach(async () => void (crons = await restart(await prepare(backend, options))));
+
+  it('lists the schedules of the cluster', async () => {
+    const [schedule] = await finish(crons.listSchedules());
+    expect(schedule).toMatchObject({ name: 'ada', state: 'scheduled', nodes: ['shop@a', 'shop@b'] });
+  });
+
+  it('runs the job of another node', async () => {
+    await finish(crons.run('report'));
+    await stage.until(() => stage.ticks.length > 0);
+    expect(stage.ticks).toMatchObject([{ job: 'report', isManual: true }]);
+  });
+
+  it('refuses what the cluster would refuse', async () => {
+    const calls = [crons.cancel('report'), crons.deleteRuns('mail'), crons.pause('unknown')];
+    expect(await finish(Promise.allSettled(calls))).toMatchObject(
+      ['CLUSTER_OPTIONS_INVALID', 'CLUSTER_KEY_INVALID', 'CLUSTER_NO_HANDLER'].map((code) => ({
+        reason: { code },
+      })),
+    );
+  });
+
+  it('keeps the order of calls that are not awaited', async () => {
+    await finish(
+      Promise.all([
+        crons.pause('report'),
+        crons.resume('report'),
+        crons.pauseHandler('mail'),
+        crons.schedule('mail', { name: 'bob', delay: 0 }),
+        crons.scheduleMany('mail', [{ name: 'eve', delay: 0 }]),
+        crons.cancel('mail', 'eve'),
+      ]),
+    );
+    await stage.cluster.advance(5_000);
+    expect(stage.crons.list()).toMatchObject([{ isPaused: false }]);
+    expect(stage.crons.handlers()).toMatchObject([{ isPaused: true }]);
+    expect(namesOf(await finish(crons.listSchedules()))).toEqual(['ada', 'bob']);
+    expect(stage.ticks).toEqual([]);
+  });
+});
+
+describe.each(['mesh', 'engine'] as const)('virtual time with the backend %s', (backend) => {
+  let crons: ClusterCrons;
+
+  beforeEach(async () => void (crons = await restart(await prepare(backend))));
+
+  it('passes for a plain await', async () => {
+    expect(namesOf(await crons.listSchedules())).toEqual(['ada']);
+  });
+
+  it('passes for a condition of eventually(), even beyond its timeout', async () => {
+    const lists = async () => (await crons.listSchedules()).length === 1;
+    await expect(stage.cluster.eventually('it lists', lists, 1)).resolves.toBeUndefined();
+  });
+
+  it('stops where advance() ends', async () => {
+    const { cluster } = stage;
+    const [since, listed] = [cluster.now, crons.listSchedules()];
+    await cluster.advance(1);
+    await cluster.advance(1);
+    expect(cluster.now - since).toBe(2);
+    await listed;
+  });
+});
+
+it.each(['mesh', 'engine'] as const)('waits for no later outage with the backend %s', async (backend) => {
+  stage = new JobStage({ backend });
+  await stage.start(() => [[OnClusterSchedule('mail')]]);
+  const { cluster } = stage;
+  cluster.split(['shop@b', 'shop@c'], ['shop@a']);
+  await cluster.advance(60_000);
+  const since = cluster.now;
+  await stage.crons.listSchedules();
+  expect(cluster.now).toBe(since);
+});
+
+it('starts alone in a mesh: it does not wait in onModuleInit, and answers a bootstrap hook after the timeout', async () => {
+  const waits: number[] = [];
+  let list: ((crons: ClusterCrons) => Promise<void>) | undefined;
+  const hooks = (crons: ClusterCrons) => ({
+    onModuleInit: () => list?.(crons),
+    onApplicationBootstrap: () => list?.(crons),
+  });
+  stage = new JobStage();
+  const cluster = (stage.cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({
+      imports: [node],
+      providers: [{ provide: 'hooks', inject: [ClusterCrons], useFactory: hooks }],
+    }),
+  }));
+  await cluster.close();
+  list = async (crons) => {
+    const since = cluster.now;
+    expect(await crons.listSchedules()).toEqual([]);
+    waits.push(cluster.now - since);
+  };
+  await cluster.node('node-1').start();
+  expect(waits).toEqual([0, WRITE_TIMEOUT_MS]);
+});
