@@ -35,7 +35,10 @@ export function add(files: Map<string, string>, options: Partial<NestAddOptions>
   const tasks: unknown[] = [];
   const write = (path: string, content: string): void => void files.set(path, content);
   const tree: Tree = {
-    exists: (path) => files.has(path),
+    exists: (path) => {
+      if (path.startsWith('../')) throw new Error(`Path "/${path}" is invalid.`);
+      return files.has(path);
+    },
     readText: (path) => files.get(path) ?? '',
     getDir: () => ({ visit: (visitor) => files.forEach((_, path) => visitor(path)) }),
     create: write,

@@ -4,7 +4,9 @@
 
 /** Makes a change that knows only `\n`, and keeps the line ends of the file. Git for Windows checks files out with `\r\n`. */
 export function keepingLineEnds(text: string, change: (text: string) => string): string {
-  const changed = change(text.replaceAll('\r\n', '\n'));
+  const plain = text.replaceAll('\r\n', '\n');
+  const changed = change(plain);
+  if (changed === plain) return text;
   return text.includes('\r\n') ? changed.replace(/\r?\n/gu, '\r\n') : changed;
 }
 
@@ -49,8 +51,11 @@ export function withShutdownHooks(text: string): string {
 
 /** Closes the application in the end-to-end test that Nest 11 generates. An open node would keep Jest from ending. */
 export function withClose(text: string): string {
+  const code = withoutComments(text);
   // Only the generated test is sure to have the hooks as globals.
-  if (/\.close\(|from ['"](?:vitest|@jest\/globals|node:test)['"]/u.test(withoutComments(text))) return text;
+  if (/\.close\(|from ['"](?:vitest|@jest\/globals|node:test)['"]/u.test(code)) return text;
+  // A hook of the user may close the application through a helper, or need it open to clean up.
+  if (/\bafter(?:Each|All)\(/u.test(code)) return text;
   return text.replace(
     /^( {2}| {4}|\t)before(Each|All)\(.*\n(?:\1[ \t].*\n|\n)*?\1[ \t]+(\w+) = \w+\.createNestApplication\b.*\n(?:\1[ \t].*\n|\n)*\1\}.*\n/mu,
     '$&\n$1after$2(async () => {\n$1$1await $3.close();\n$1});\n',

@@ -218,7 +218,8 @@ function enableShutdownHooks(tree: Tree, context: Context, sourceRoot: string): 
 
 function closeInTest(tree: Tree, sourceRoot: string): void {
   const path = posix.join(sourceRoot, '../test/app.e2e-spec.ts');
-  if (!tree.exists(path)) return;
+  // The tree throws for a path outside the application.
+  if (path.startsWith('../') || !tree.exists(path)) return;
   const text = tree.readText(path);
   const closing = keepingLineEnds(text, withClose);
   if (closing !== text) tree.overwrite(path, closing);

@@ -351,4 +351,20 @@ describe('the generated end-to-end test', () => {
       expect(files.get(PATH)).toBe(after);
     }
   });
+
+  it.each([
+    ['a hook that cleans up', OPEN.replace('  it(', '  afterEach(() => app.get(Orders).clear());\n\n  it(')],
+    ['a helper that closes', OPEN.replace('  it(', '  afterAll(() => tearDown(app));\n\n  it(')],
+    ['mixed line ends', CLOSED.replace('\n', '\r\n')],
+  ])('stays as it is with %s', (_, text) => {
+    const files = application().set(PATH, text);
+    add(files);
+    expect(files.get(PATH)).toBe(text);
+  });
+
+  it('is not looked for outside an application whose sources lie in its root', () => {
+    const files = application().set('./main.ts', MAIN);
+    add(files, { sourceRoot: '.' });
+    expect(files.get('./main.ts')).toContain('enableShutdownHooks');
+  });
 });
