@@ -84,8 +84,23 @@ export async function joinCommonJs(folder) {
     writeFileSync(path, text);
     restoreClassNames(path);
   }
-  for (const file of entries)
-    writeFileSync(join(cjs, file), `'use strict';\nmodule.exports = require('${JOINED}')['${file}']();\n`);
+  for (const file of entries) await writeEntryPoint(folder, file);
+}
+
+/**
+ * Node and Jest find the names that an ES module may import from CommonJS by reading the text, also through a library that exports ours
+ * again. So the entry point lists the names of its ES module in a statement that never runs.
+ *
+ * @param {string} folder @param {string} file @returns {Promise<void>}
+ */
+async function writeEntryPoint(folder, file) {
+  const entryPoints = [join(folder, 'dist', file)];
+  const { metafile } = await build({ entryPoints, format: 'esm', write: false, metafile: true });
+  const names = Object.values(metafile.outputs).flatMap(({ exports }) => exports);
+  writeFileSync(
+    join(folder, 'dist/cjs', file),
+    `'use strict';\nmodule.exports = require('${JOINED}')['${file}']();\n0 && (module.exports = { ${names.join(', ')} });\n`,
+  );
 }
 
 /**

@@ -42,6 +42,8 @@ const FILES = {
       const { ClusterModule, gossip } = require('@nest-cluster/core');
       expect([gossip(), ClusterModule.forRoot().global]).toEqual(['mocked', true]);
     });`,
+  'library.cjs': `module.exports = require('@nest-cluster/core');`,
+  'importer.mjs': `import { ClusterStore, gossip } from './library.cjs';`,
   'worker.test.js': `
     require('reflect-metadata');
     const threads = require('node:worker_threads');
@@ -77,6 +79,8 @@ it.each([29, 30])(
     run(folder, 'npm', ['install', '--no-audit', '--no-fund', '--ignore-scripts', ...packages]);
     const env = { PORT: String(await freePorts(2, '127.0.0.1')) };
     expect(() => run(folder, 'node_modules/.bin/jest', ['--runInBand'], env)).not.toThrow();
+    // An ES module finds our names through a CommonJS library, also where Node takes the CommonJS copy.
+    expect(() => run(folder, 'node', ['--no-experimental-require-module', 'importer.mjs'])).not.toThrow();
   },
   600_000,
 );
