@@ -92,6 +92,14 @@ it('stays silent in a start, a deploy, and the loss of a machine', async () => {
   expect(listLines(CODE)).toEqual([]);
 });
 
+it('stays silent about a lost machine that a long suspicion keeps up', async () => {
+  const [leader, follower, lost] = await start({ membership: { suspicionMs: 60_000 } });
+  cluster.split([leader.name, follower.name], [lost.name]);
+  await cluster.advance(50_000);
+  expect(leader.cluster.node(lost.name)).toMatchObject({ up: true, seen: false, status: 'suspect' });
+  expect(listLines(CODE)).toEqual([]);
+});
+
 it('logs that locks continue only when they do, although a lone holder of the lease keeps stepping down', async () => {
   const [leader, lone, third] = await start(withLease());
   cluster.split([leader.name, third.name], [lone.name]);

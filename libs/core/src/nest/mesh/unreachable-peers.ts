@@ -10,7 +10,7 @@ import { ClusterWarnings } from '../warnings/warnings.js';
 import { MeshNode } from './mesh-node.js';
 
 const CODE = 'CLUSTER_PEER_UNREACHABLE';
-/** Longer than a new member needs for its links, and than a crashed one stays up. */
+/** Longer than a new member needs for its links, and than a crashed one stays free of suspicion. */
 const UNSEEN_SECONDS = 30;
 
 @Injectable()
@@ -42,8 +42,18 @@ export class UnreachablePeers {
 
   /** Counts single seconds, because after a blocked event loop one long timer would fire before the current view has arrived. */
   private countDown(peer: NodeInfo, seconds: number): void {
-    const next = (): void => (seconds > 1 ? this.countDown(peer, seconds - 1) : this.warnOf(peer));
+    const next = (): void => {
+      const left = this.isSuspect(peer) ? seconds : seconds - 1;
+      if (left > 0) this.countDown(peer, left);
+      else this.warnOf(peer);
+    };
     this.unseen.set(peer.incarnation, this.runtime.background(1_000, next));
+  }
+
+  /** Nobody may reach a suspect, and `membership.suspicionMs` can keep a lost machine up for longer than the countdown. */
+  private isSuspect({ incarnation }: NodeInfo): boolean {
+    const members = this.node.running?.plane.view().members ?? [];
+    return members.some(({ node, status }) => node.incarnation === incarnation && status === 'suspect');
   }
 
   private warnOf({ name, address, incarnation }: NodeInfo): void {
