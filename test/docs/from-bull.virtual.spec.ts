@@ -182,7 +182,7 @@ it.each([
   },
 );
 
-it('a nested instance is refused as data, and its copies are accepted', async () => {
+it('a nested instance is stored like its copies', async () => {
   class Address {
     readonly city = 'Oslo';
   }
@@ -193,8 +193,7 @@ it('a nested instance is refused as data, and its copies are accepted', async ()
   const dto = new OrderDto();
   const schedule = (data: unknown) =>
     cluster.finish(crons.schedule('ship', { name: '7', delay: '1h', data }));
-  await expect(schedule(dto)).rejects.toMatchObject({ code: 'CLUSTER_VALUE_INVALID' });
-  for (const copy of [JSON.parse(JSON.stringify(dto)), structuredClone(dto)]) {
+  for (const copy of [dto, JSON.parse(JSON.stringify(dto)), structuredClone(dto)]) {
     await schedule(copy);
     expect((await cluster.finish(crons.getSchedule('ship', '7')))?.data).toEqual({
       address: { city: 'Oslo' },

@@ -13,8 +13,11 @@ export type Difference = {
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ['0.7.0'],
-    tests: [/asked-waits.virtual: a negative delay is refused/],
-    corrected: 'A negative `delay` now acts as 0.',
+    tests: [
+      /asked-waits.virtual: a negative delay is refused/,
+      /from-bull.virtual: a nested instance is refused/,
+    ],
+    corrected: 'It now takes a negative `delay`, and instances as `data`.',
   },
   {
     // An index that took the batches of 0.6.0 refused the larger ones, and its handler stalled.
