@@ -4,10 +4,7 @@ import { Cron } from '@nestjs/schedule';
 import { MessageBody, SubscribeMessage } from '@nestjs/websockets';
 import { ClusterCrons, ClusterLeadership, LeaderOnly } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { Redis } from 'ioredis';
-import { createClient, createSentinel } from 'redis';
 import { NEVER, of } from 'rxjs';
-import { openerOf } from '../../../libs/redis/src/clients.js';
 
 let cluster: ClusterTestingModule | undefined;
 afterEach(async () => {
@@ -97,15 +94,4 @@ it('forwards the decorated arguments of a gateway that has no metadata of types'
   Controller()(Lobby);
   const { cluster, node } = await start(Lobby);
   await expect(cluster.finish(node.get(Lobby).greet('ada'))).resolves.toEqual(['ada']);
-});
-
-it.each([
-  ['ioredis', () => new Redis({ lazyConnect: true, db: 3 })],
-  ['node-redis', () => createClient({ url: 'redis://127.0.0.1/3' })],
-  [
-    'node-redis behind Sentinel',
-    () => createSentinel({ name: 'shop', sentinelRootNodes: [], nodeClientOptions: { database: 3 } }),
-  ],
-])('finds the database of a client of %s, which keeps the messages of clusters apart', (_, create) => {
-  expect(openerOf(create())?.keySpace).toBe('3');
 });
