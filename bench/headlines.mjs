@@ -9,9 +9,9 @@ const ORDER = 'an order with a schedule';
 /** @type {Record<string, (cell: ReadCell) => string>} */
 const HEADLINES = {
   orders: (cell) =>
-    `An order with its schedule commits in **${cell(ORDER, 'nest-cluster')}** on a database that is 2 ms away (${cell(ORDER, 'compared with')}).`,
+    `A transaction with one row and one delayed job commits in **${cell(ORDER, 'nest-cluster')}** on a database that is 2 ms away (${cell(ORDER, 'compared with')}).`,
   runs: (cell) =>
-    `A run of a backlog on PostgreSQL takes **${cell(OURS, COST)}** of processor time (BullMQ there: ${cell('BullMQ on PostgreSQL', COST)}; Graphile Worker: ${cell('Graphile Worker', COST)}, or ${cell('Graphile Worker, batching', COST)} with batching).`,
+    `Each job of a backlog on PostgreSQL takes **${cell(OURS, COST)}** of processor time (BullMQ there: ${cell('BullMQ on PostgreSQL', COST)}; Graphile Worker: ${cell('Graphile Worker', COST)}, or ${cell('Graphile Worker, batching', COST)} with batching).`,
   repeat: (cell) =>
     `After a \`kill -9\`, another replica repeats the run in **${cell(OURS, 'repeated after')}** (pg-boss 10 with a time limit of 30 s: ${cell('pg-boss', 'repeated after')}).`,
 };
