@@ -1,6 +1,15 @@
 /** Each row of docs/internals/private-apis.md names a spec that fails if the file of that row does not find the private name. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { copySources } from '../../scripts/tarballs.mjs';
@@ -29,6 +38,7 @@ beforeAll(() => {
       recursive: true,
       filter: (from) => !from.includes('node_modules'),
     });
+  symlinkSync(join(ROOT, 'tools'), join(copy, 'tools'));
 }, RUN_MS);
 afterAll(() => rmSync(copy, { recursive: true, force: true }));
 

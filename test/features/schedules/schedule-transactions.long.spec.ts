@@ -71,13 +71,20 @@ describePostgres('a schedule in a transaction', () => {
     const { port } = scope.own(await PostgresServer.start());
     const program = `
       const { clientOf } = await import(process.argv[1]);
-      const { transactions } = await (await import('./transactions.mjs')).openClients(process.argv[2]);
+      const { transactions } = await (await import(process.argv[2])).openClients(process.argv[3]);
       for (const [name, begin] of Object.entries(transactions))
         await begin(async (transaction) => clientOf(transaction).connection && console.log(name));
       process.exit();`;
     const client = join(__dirname, '../../../libs/postgres/dist/schedules/transaction-client.js');
-    const args = ['--input-type=module', '-e', program, client, urlOf(port)];
-    const { stdout } = await run(process.execPath, args, { cwd: folder, env: { PATH } });
+    const args = [
+      '--input-type=module',
+      '-e',
+      program,
+      client,
+      join(folder, 'transactions.mjs'),
+      urlOf(port),
+    ];
+    const { stdout } = await run(process.execPath, args, { env: { PATH } });
     expect(stdout.trim().split('\n').sort().join(' ')).toBe(
       'drizzle-pg knex kysely mikro-orm mikro-orm-injected pg sequelize typeorm typeorm-runner',
     );

@@ -60,6 +60,7 @@ async function serveFastify(store: ClusterSessions): Promise<Server> {
     .get('/destroy', (req) => req.session.destroy())
     .get('/slow', (req) => holdRequest(req.session, req.url))
     .get('/remember', async (req) => req.session.options({ maxAge: MONTH_MS }))
+    .get('/hurry', async (req) => req.session.options({ maxAge: 2_000 }))
     .get('/fill', async (req) => Reflect.set(req.session, 'cart', 2))
     .get('/cart', async (req) => ({ cart: Reflect.get(req.session, 'cart') as unknown }))
     .get('/me', async (req) => ({ name: Reflect.get(req.session, 'name') as unknown }))
@@ -120,6 +121,14 @@ describe.each([
       expect((await visit(0, path, cookie)).body).toEqual(body);
     },
   );
+
+  if (serve === serveFastify)
+    it('lets a request that changes nothing else shorten its session', async () => {
+      const cookie = await logIn();
+      await visit(1, '/hurry', cookie);
+      await cluster.advance(5_000);
+      expect((await visit(2, '/me', cookie)).body).toEqual({});
+    });
 
   if (serve === serveFastify)
     it('answers several requests with a cookie that has just expired as anonymous', async () => {
