@@ -58,7 +58,7 @@ const NEEDS = {
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
   'test/features/history/history-rollback': ['the git history', 'tar'],
-  'test/features/module/private-apis.long': ['a package registry', 'nats-server'],
+  'test/features/module/private-apis.long': ['a package registry', 'initdb', 'nats-server'],
   'test/features/tracing/': ['a package registry'],
   'test/hosts/': ['root', 'ip', 'nft'],
   'test/hosts/epmd': ['epmd'],

@@ -7,8 +7,10 @@ import { Injectable } from '@nestjs/common';
 import { LeaderOnly } from '@nest-cluster/core';
 import { natsStore } from '@nest-cluster/nats';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import postgres from 'postgres';
 import { addressOf, describeNats, startNats } from '../../integration/engines/nats-server.js';
-import { Scope } from '../../integration/engines/nodes.js';
+import { Scope, workTogether } from '../../integration/engines/nodes.js';
+import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
 import { run } from '../../support/packing.js';
 import { until } from '../../support/until.js';
 
@@ -83,5 +85,13 @@ describeNats('a connection to NATS', () => {
     expect(new Set(subscribe.mock.calls.map(([subject]) => subject.split('.')[0]))).toEqual(
       new Set(['shop']),
     );
+  });
+});
+
+describePostgres('a client of Postgres.js', () => {
+  it('only lends its options to connections that hear notifications', async () => {
+    const engine = postgres(urlOf(scope.own(await PostgresServer.start()).port));
+    await engine.end();
+    await workTogether(await Promise.all(['a', 'b'].map((name) => scope.node({ name, engine }))));
   });
 });

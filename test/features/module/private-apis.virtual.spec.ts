@@ -1,5 +1,7 @@
 /** What depends on private names of other packages, and no other spec notices. docs/internals/private-apis.md lists all such names. */
-import { Controller, Get, Sse, type Type } from '@nestjs/common';
+import { Catch, Controller, Get, Sse, UseFilters, type Type } from '@nestjs/common';
+import { OnEvent } from '@nestjs/event-emitter';
+import { MessagePattern } from '@nestjs/microservices';
 import { Cron } from '@nestjs/schedule';
 import { MessageBody, SubscribeMessage } from '@nestjs/websockets';
 import { ClusterCrons, ClusterLeadership, LeaderOnly } from '@nest-cluster/core';
@@ -94,4 +96,47 @@ it('forwards the decorated arguments of a gateway that has no metadata of types'
   Controller()(Lobby);
   const { cluster, node } = await start(Lobby);
   await expect(cluster.finish(node.get(Lobby).greet('ada'))).resolves.toEqual(['ada']);
+});
+
+it.each([
+  ['@Get()', Get(), 'HttpException'],
+  ['@SubscribeMessage()', SubscribeMessage('order'), 'WsException'],
+  ['@MessagePattern()', MessagePattern('order'), 'RpcException'],
+  ['@OnEvent()', OnEvent('order'), 'skipped'],
+  ['@Cron()', Cron('0 2 * * *'), 'skipped'],
+])(
+  'knows who calls a method with %s, where no guard has refused the call',
+  async (_, Decorator, expected) => {
+    @Controller()
+    class Orders {
+      @Decorator
+      @LeaderOnly()
+      async handle(): Promise<string | undefined> {
+        return 'handled';
+      }
+    }
+    const { cluster, node } = await start(Orders);
+    const orders = node.get(Orders);
+    await cluster.finish(node.stop());
+    const result = await cluster.finish(orders.handle()).catch((error: Error) => error.constructor.name);
+    expect(result ?? 'skipped').toBe(expected);
+  },
+);
+
+it('gives a forwarded error the class that a filter catches', async () => {
+  class OutOfStock extends Error {}
+  @Catch(OutOfStock)
+  class StockFilter {
+    catch() {}
+  }
+  @Controller()
+  @UseFilters(StockFilter)
+  class Orders {
+    @LeaderOnly({ forward: true })
+    async place() {
+      throw new OutOfStock();
+    }
+  }
+  const { cluster, node } = await start(Orders);
+  await expect(cluster.finish(node.get(Orders).place())).rejects.toBeInstanceOf(OutOfStock);
 });
