@@ -67,22 +67,21 @@ export const OnClusterStateChanged = (): MethodDecorator => handles({ type: 'sta
 /** The leader changed, as far as this node knows: `LeaderChangedEvent`. */
 export const OnLeaderChanged = (): MethodDecorator => handles({ type: 'leaderChanged' });
 
-/** This node became the leader: `LeadershipAcquiredEvent`. */
-export function OnLeadershipAcquired(): MethodDecorator;
+// The overload without options comes last, because `Parameters<>`, `call()` and generic wrappers see only the last one.
+
 /** This node became the leader. With `{ retry: true }`, a method that fails is called again while this node leads. */
 export function OnLeadershipAcquired(options: LeaderWorkOptions | undefined): MethodDecorator;
-export function OnLeadershipAcquired(options?: LeaderWorkOptions): MethodDecorator {
-  return handles({ type: 'leadershipAcquired', ...readWorkOptions('@OnLeadershipAcquired()', options) });
+/** This node became the leader: `LeadershipAcquiredEvent`. */
+export function OnLeadershipAcquired(): MethodDecorator;
+export function OnLeadershipAcquired(options?: LeaderWorkOptions, index?: number): MethodDecorator {
+  // `names.map(OnLeadershipAcquired)` passes a name and its index.
+  const given = index === undefined ? options : undefined;
+  return handles({ type: 'leadershipAcquired', ...readWorkOptions('@OnLeadershipAcquired()', given) });
 }
 
 /** This node stopped leading: `LeadershipLostEvent`. */
 export const OnLeadershipLost = (): MethodDecorator => handles({ type: 'leadershipLost' });
 
-/**
- * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
- * every election.
- */
-export function OnElectionAcquired(pattern?: string): MethodDecorator;
 /**
  * This node became the leader of an election by name. With `{ retry: true }`, a method that fails is called again while this node leads
  * that election, and the calls for different elections run at the same time.
@@ -91,12 +90,18 @@ export function OnElectionAcquired(
   pattern: string | undefined,
   options: LeaderWorkOptions | undefined,
 ): MethodDecorator;
-export function OnElectionAcquired(pattern?: string, options?: LeaderWorkOptions | number): MethodDecorator {
-  if (isRecord(pattern) && 'retry' in pattern)
-    throw new ClusterError(
-      'CLUSTER_HANDLER_INVALID',
-      "@OnElectionAcquired() takes its options after the pattern; write @OnElectionAcquired('*', { retry: true })",
-    );
+/** This node became the leader of any election by name. With `{ retry: true }`, a method that fails is called again. */
+export function OnElectionAcquired(options: LeaderWorkOptions | undefined): MethodDecorator;
+/**
+ * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
+ * every election.
+ */
+export function OnElectionAcquired(pattern?: string): MethodDecorator;
+export function OnElectionAcquired(
+  first?: string | LeaderWorkOptions,
+  second?: LeaderWorkOptions | number,
+): MethodDecorator {
+  const [pattern, options] = isWorkOptions(first) ? [undefined, first] : [first, second];
   // `names.map(OnElectionAcquired)` passes an index.
   const given = typeof options === 'number' ? undefined : options;
   return handles({ type: 'electionAcquired', pattern, ...readWorkOptions('@OnElectionAcquired()', given) });
@@ -177,6 +182,11 @@ function reportInstances(prototype: object): void {
   });
   Inject(HANDLER_INSTANCES)(prototype, BUILT);
   Optional()(prototype, BUILT);
+}
+
+/** A regular expression is a wrong pattern, and must not select every election. */
+function isWorkOptions(value: unknown): value is LeaderWorkOptions {
+  return isRecord(value) && !(value instanceof RegExp);
 }
 
 function readWorkOptions(decorator: string, options: LeaderWorkOptions | undefined): LeaderWorkOptions {
