@@ -1,4 +1,5 @@
 import { Injectable } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import {
   LeaderOnly,
   OnElectionAcquired,
@@ -48,6 +49,16 @@ async function start(backend: 'mesh' | 'engine', provider: new () => object, nod
 }
 const listBlocked = (node: TestNode): string[] =>
   node.cluster.warnings.filter(({ code }) => code === 'CLUSTER_JOB_BLOCKED').map(({ message }) => message);
+
+/** The mutant of L12. The packages do not export the class, so it is looked up by name. */
+function forgetRunningCalls(node: TestNode): void {
+  const providers = [...node.get(ModulesContainer).values()].flatMap((each) => [...each.providers.values()]);
+  const retries = providers.find(({ name }) => name === 'WorkRetries')!.instance as {
+    takeTurn(...args: unknown[]): unknown;
+  };
+  const takeTurn = retries.takeTurn.bind(retries);
+  retries.takeTurn = (handler, method, _turns, event) => takeTurn(handler, method, new Map(), event);
+}
 
 afterEach(() => cluster.close());
 
@@ -200,6 +211,21 @@ describe.each([
     await cluster.advance(100);
     expect([calls.length, listBlocked(leader)]).toEqual([2, []]);
   });
+
+  it.each([
+    ['never overlaps two calls', false, 1],
+    ['a mutant that forgets the running call overlaps them', true, 2],
+  ])('%s', async (_what, isMutant, expected) => {
+    let [running, mostRunning] = [0, 0];
+    await lead(() => {
+      mostRunning = Math.max(mostRunning, ++running);
+      return sleep(20_000).finally(() => running--);
+    });
+    if (isMutant) forgetRunningCalls(leader);
+    await delayRenewal();
+    await cluster.advance(25_000);
+    expect([calls.length, mostRunning]).toEqual([2, expected]);
+  });
 });
 
 it('L12: runs the elections of one pattern at once, also with @LeaderOnly()', async () => {
@@ -247,5 +273,36 @@ it('does not repeat a call without the option, and names the option', async () =
     expect.stringContaining('@OnLeadershipAcquired({ retry: true })'),
     expect.stringContaining('@OnElectionAcquired(pattern, { retry: true })'),
   ]);
-  expect(() => OnElectionAcquired({ retry: true } as never)).toThrow('options after the pattern');
+});
+
+it('L12: retries 200 failing elections under one warning, which pushes out no other', async () => {
+  const calls = new Map<string, number>();
+  const broken = new Set(Array.from({ length: 200 }, (_, index) => `feed:${index}`));
+  @Injectable()
+  class Feeds {
+    @OnElectionAcquired({ retry: true })
+    follow({ election }: Term): void {
+      calls.set(election!, (calls.get(election!) ?? 0) + 1);
+      if (broken.has(election!)) fail();
+    }
+
+    @OnLeadershipAcquired()
+    prepare(): void {
+      fail();
+    }
+  }
+  await start('mesh', Feeds, 1);
+  const node = cluster.nodes[0]!;
+  for (const name of broken) node.leadership.election(name);
+  await cluster.advance(100_000);
+  expect([calls.size, new Set(calls.values())]).toEqual([200, new Set([8])]);
+  const blocked = [expect.stringContaining('Feeds.prepare()'), expect.stringContaining('Feeds.follow()')];
+  expect(listBlocked(node).slice(0, 3)).toEqual(blocked);
+  expect(lines.filter((line) => line.includes('has kept failing'))).toHaveLength(1);
+  for (const name of broken) if (name !== 'feed:7') broken.delete(name);
+  await cluster.advance(30_000);
+  expect(listBlocked(node)).toEqual([blocked[0], expect.stringContaining('leads feed:7,')]);
+  broken.clear();
+  await cluster.advance(30_000);
+  expect(listBlocked(node)).toEqual([blocked[0]]);
 });

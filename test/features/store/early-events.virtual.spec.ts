@@ -20,7 +20,10 @@ async function restart(backend: 'mesh' | 'engine', provider: Type, keys: number)
   });
   const [first, , last] = cluster.nodes as [TestNode, TestNode, TestNode];
   await last.stop();
-  for (let key = 0; key < keys; key++) await cluster.finish(first.store.set(`queue:${key}`, key));
+  for (let from = 0; from < keys; from += 500) {
+    const batch = Array.from({ length: Math.min(500, keys - from) }, (_, index) => from + index);
+    await cluster.finish(Promise.all(batch.map((key) => first.store.set(`queue:${key}`, key))));
+  }
   providers = [provider];
   await last.start();
   await cluster.advance(2_000);
@@ -72,6 +75,21 @@ it.each(['mesh', 'engine'] as const)(
     expect([mostRunning, errors]).toEqual([1, []]);
   },
 );
+
+it('S6: repeats each of 5,000 keys once', async () => {
+  @Injectable()
+  class Queues {
+    readonly seen: string[] = [];
+    constructor(private readonly store: ClusterStore) {}
+
+    @OnStoreWritten('queue:*')
+    note({ key }: StoreWrittenEvent): void {
+      if (this.store.has(key)) this.seen.push(key);
+    }
+  }
+  const { seen } = (await restart('engine', Queues, 5_000)).get(Queues);
+  expect([seen.length, new Set(seen).size, errors]).toEqual([5_000, 5_000, []]);
+});
 
 it('S6: reports a second failure, and any other error at once', async () => {
   @Injectable()

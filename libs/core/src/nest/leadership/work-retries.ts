@@ -47,6 +47,8 @@ type Turns = Map<string | undefined, TermEvent | undefined>;
 export class WorkRetries {
   private readonly logger = new TextLogger('ClusterEvents');
   private readonly turns = new Map<EventHandler, Turns>();
+  /** The terms whose work has failed for a minute, by the label of its handler. */
+  private readonly blocked = new Map<string, Map<TermEvent, Streak>>();
 
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
@@ -84,6 +86,7 @@ export class WorkRetries {
     for (let next: TermEvent | undefined = event; next !== undefined; next = turns.get(election)) {
       turns.set(election, undefined);
       await this.repeatWork(handler.label, method, next);
+      this.blocked.get(handler.label)?.delete(next);
     }
     turns.delete(election);
   }
@@ -97,9 +100,7 @@ export class WorkRetries {
     while (!term.aborted) {
       if (streak) streak.endsAt = runtime.mono() + WORKING_MS;
       try {
-        await this.callOnce(label, method, event);
-        if (streak) streak.endsAt = -Infinity;
-        return;
+        return await this.callOnce(label, method, event);
       } catch (error) {
         const now = runtime.mono();
         if (streak && now < streak.endsAt) {
@@ -141,11 +142,20 @@ export class WorkRetries {
     this.logger.reportFailure(`${label} failed on ${event.type} ${next}`, error);
     this.events.emitFailure(error, 'listener', label, event.type);
     if (event.signal.aborted || runtime.mono() < streak.since + BLOCKED_MS) return;
+    // A handler has one warning for all its elections, because hundreds would push out the other warnings of this node.
+    const blocked = this.blocked.get(label) ?? new Map<TermEvent, Streak>();
+    this.blocked.set(label, blocked.set(event, streak));
     this.warnings.raise(
       'CLUSTER_JOB_BLOCKED',
       `this node leads ${led}, but ${label} has kept failing for a minute or more. It is still called again, so remove the cause. The last error was: ${messageOf(error)}`,
-      { about: `${label} ${led}`, holds: () => !event.signal.aborted && runtime.mono() < streak.endsAt },
+      { about: label, holds: () => this.isFailing(blocked) },
     );
+  }
+
+  private isFailing(blocked: ReadonlyMap<TermEvent, Streak>): boolean {
+    for (const [{ signal }, { endsAt }] of blocked)
+      if (!signal.aborted && this.runtime.mono() < endsAt) return true;
+    return false;
   }
 }
 
