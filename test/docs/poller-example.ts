@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { Injectable } from '@nestjs/common';
+import { Injectable, Logger } from '@nestjs/common';
 import { ClusterStore, OnLeadershipAcquired, type LeadershipAcquiredEvent } from '@nest-cluster/core';
 import { Outbox } from './services.js';
 
@@ -24,7 +24,7 @@ export class Poller {
         await setTimeout(1_000, undefined, { signal });
       }
     } finally {
-      await this.store.set('outbox:cursor', cursor); // the next leader waits for this
+      await this.store.set('outbox:cursor', cursor).catch((error: unknown) => Logger.error(error));
     }
   }
 }

@@ -12,7 +12,7 @@ export class Shipping {
   @OnStoreWritten('order:*')
   @LeaderOnly({ otherwise: 'skip' })
   async ship({ key }: { key: string }): Promise<void> {
-    await this.warehouse.shipOnce(key); // a second call for one key must do no harm
+    await this.warehouse.shipOnce(key); // must be safe to repeat
   }
 
   @OnLeadershipAcquired({ retry: true })
