@@ -1,4 +1,4 @@
-# Runs the shipped Dockerfiles, Compose files and manifests on Docker and on kind, each night.
+# Runs the shipped Dockerfiles, Compose files and manifests, and those of `nest add`, on Docker and on kind, each night.
 name: platforms
 
 on:
@@ -14,11 +14,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        setups: [compose, kubernetes]
+        setups: [compose, kubernetes, shipped]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     env:
       PLATFORMS_DOCKER_HOST: unix:///var/run/docker.sock
+      PLATFORMS_STOP_MACHINE: docker kill "$1"
+      PLATFORMS_START_MACHINE: docker start "$1"
+      PLATFORMS_CUT_MACHINES: test/platforms/kubernetes/cut-kind.sh --insert "$1" "$2"
+      PLATFORMS_MEND_MACHINES: test/platforms/kubernetes/cut-kind.sh --delete "$1" "$2"
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,9 +32,9 @@ jobs:
           node-version: 22
       - run: npm ci
       # The runner has Docker, kubectl and kind.
-      - if: matrix.setups == 'kubernetes'
+      - if: matrix.setups != 'compose'
         run: |
-          kind create cluster --name platforms --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+          kind create cluster --name platforms --config test/platforms/kubernetes/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
           echo "PLATFORMS_KUBECONFIG=$RUNNER_TEMP/kubeconfig" >> "$GITHUB_ENV"
       - run: npm run test:platforms -- ${{ matrix.setups }}
       - if: failure()

@@ -8,7 +8,7 @@ import type { Release } from './trial.js';
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** The last lines of each `app.module`. */
 export const ADD_LEDGER = "\nimport { addLedger } from './ledger/ledger.js';\naddLedger(AppModule);\n";
-const PACKAGES = ['disk', 'terminus', 'postgres', 'redis', 'nats', 'etcd'];
+const PACKAGES = ['disk', 'terminus', 'management', 'kubernetes', 'postgres', 'redis', 'nats', 'etcd'];
 
 const PLAIN_MODULE = `import { Module } from '@nestjs/common';
 
@@ -44,6 +44,8 @@ const npm = new Tool('npm', [], {
 export function writeRelease(file: string, release: Release): void {
   writeFileSync(file, `export const RELEASE = String('${release}');\n`);
 }
+
+const NEST_ADD = ['exec', '--', 'nest', 'add', '@nest-cluster/core', '--skip-install'];
 
 export class Applications {
   constructor(readonly workshop: string) {}
@@ -89,25 +91,32 @@ export class Applications {
   async runNestAdd(strategy: string): Promise<string> {
     const folder = join(this.workshop, 'added');
     const here = npm.extend([], { cwd: folder });
-    if (!existsSync(join(folder, 'node_modules'))) {
-      await this.copyExample('added');
-      await here.run('install', '--save-dev', '@nestjs/cli@12', '@nestjs/schematics@12');
-    }
+    if (!existsSync(join(folder, 'node_modules'))) await this.installPlain('added');
     rmSync(join(folder, 'compose.cluster.yaml'), { force: true });
     writeFileSync(join(folder, 'src/app.module.ts'), PLAIN_MODULE);
-    await here.run(
-      'exec',
-      '--',
-      'nest',
-      'add',
-      '@nest-cluster/core',
-      '--skip-install',
-      '--strategy',
-      strategy,
-    );
+    await here.run(...NEST_ADD, '--strategy', strategy);
     appendFileSync(join(folder, 'src/app.module.ts'), ADD_LEDGER);
     await here.run('run', 'build');
     return folder;
+  }
+
+  /** An application `shop` that has only the packages, the Dockerfile and the manifests that `nest add` gives it. */
+  async addKubernetes(name: string, options: readonly string[]): Promise<string> {
+    const folder = join(this.workshop, `added-${name}`);
+    if (existsSync(join(folder, 'k8s'))) return folder;
+    const here = npm.extend([], { cwd: await this.installPlain(basename(folder)) });
+    for (const file of ['Dockerfile', '.dockerignore']) rmSync(join(folder, file));
+    await here.run('pkg', 'set', 'name=shop');
+    await here.run(...NEST_ADD, ...options);
+    appendFileSync(join(folder, 'src/app.module.ts'), `${ADD_LEDGER}import './ledger/needs.js';\n`);
+    return folder;
+  }
+
+  private async installPlain(name: string): Promise<string> {
+    const cwd = await this.copyExample(name);
+    writeFileSync(join(cwd, 'src/app.module.ts'), PLAIN_MODULE);
+    await npm.extend([], { cwd }).run('install', '--save-dev', '@nestjs/cli@12', '@nestjs/schematics@12');
+    return cwd;
   }
 
   makeFolder(name: string): string {

@@ -65,17 +65,27 @@ export class Client {
     this.excused = new Set(this.witness.notes.map(({ process }) => process));
   }
 
-  /** Throws unless the cluster accepts work, and has kept all promises so far. Describes the requests since the last check. */
-  async checkLedger(mayFail: boolean): Promise<string> {
+  async waitForAcceptance(): Promise<void> {
     const began = Date.now();
     await waitFor('each kind of work is accepted', () =>
       KINDS.every((kind) =>
         this.requests.some((each) => each.kind === kind && each.sentAt >= began && isAcknowledged(each)),
       ),
     );
+  }
+
+  /** Throws unless the running nodes accept work, have all writes, and have run all that is due. */
+  async checkWork(): Promise<void> {
+    await this.waitForAcceptance();
+    await this.waitForWork(this.listOwed());
+  }
+
+  /** Throws unless the cluster accepts work, and has kept all promises so far. Describes the requests since the last check. */
+  async checkLedger(mayFail: boolean): Promise<string> {
+    await this.waitForAcceptance();
     await Promise.all(this.open);
     const recent = this.requests.slice(this.checked.requests);
-    const owed = this.requests.filter((each) => each.sentAt >= this.owesSince && isAcknowledged(each));
+    const owed = this.listOwed();
     await this.waitForWork(owed);
 
     const { notes } = this.witness;
@@ -94,6 +104,10 @@ export class Client {
     const repeated = `${repeats - this.checked.repeats} runs were repeated`;
     this.checked = { requests: this.checked.requests + recent.length, repeats };
     return `${failed}${reasons}, ${repeated}`;
+  }
+
+  private listOwed(): Request[] {
+    return this.requests.filter((each) => each.sentAt >= this.owesSince && isAcknowledged(each));
   }
 
   private async waitForWork(owed: readonly Work[]): Promise<void> {

@@ -6,7 +6,8 @@ import { Applications } from './applications.js';
 import { COMPOSE_SETUPS } from './compose/setups.js';
 import { tryCompose } from './compose/story.js';
 import { buildImages } from './images.js';
-import { KUBERNETES_SETUPS } from './kubernetes/setups.js';
+import { Machines, readMachineCommands } from './kubernetes/machines.js';
+import { KUBERNETES_SETUPS, type KubernetesSetup } from './kubernetes/setups.js';
 import { tryKubernetes } from './kubernetes/story.js';
 import { pointAtEngine, readOnlyContext, readTargets } from './targets.js';
 import { Tool } from './tool.js';
@@ -26,25 +27,36 @@ async function chooseTests(words: readonly string[]): Promise<Test[]> {
   await docker?.run('version');
   await kubectl?.run('version');
   const kindCluster = context?.match(/^kind-(.+)/)?.[1];
-  let images: Promise<void> | undefined;
-  const provideImages = (applications: Applications): Promise<void> | undefined =>
-    (images ??= docker && buildImages(docker, applications).then((names) => loadImages(names, kindCluster)));
+  const commands = readMachineCommands(process.env);
+  const machines = kubectl && commands && (await Machines.find(kubectl, commands));
+  const built = new Set<string>();
+  const provideImages = async (applications: Applications, setup: KubernetesSetup): Promise<void> => {
+    if (docker === undefined || built.has(setup.application)) return;
+    await loadImages(await buildImages(docker, applications, setup), kindCluster);
+    built.add(setup.application);
+  };
   if (kubectl && !(docker && kindCluster))
     console.log(
-      'The cluster must have the images nest-cluster-platforms-*, which the setup "images" builds on Docker.',
+      'The cluster must have the images nest-cluster-platforms-*, which the setups "images-*" build on Docker.',
     );
 
   const tests: Test[] = [];
   if (docker) {
-    tests.push({ name: 'images', run: async (applications) => provideImages(applications) });
+    for (const source of ['kubernetes', 'shipped']) {
+      const run = async (applications: Applications): Promise<void> => {
+        for (const setup of KUBERNETES_SETUPS)
+          if (setup.name.startsWith(source)) await provideImages(applications, setup);
+      };
+      tests.push({ name: `images-${source}`, run });
+    }
     for (const setup of COMPOSE_SETUPS)
       tests.push({ name: setup.name, run: (applications) => tryCompose(docker, applications, setup) });
   } else console.log('Docker is left out, because PLATFORMS_DOCKER_HOST is not set.');
   if (kubectl) {
     for (const setup of KUBERNETES_SETUPS) {
       const run = async (applications: Applications): Promise<void> => {
-        await provideImages(applications);
-        await tryKubernetes(kubectl, applications, setup);
+        await provideImages(applications, setup);
+        await tryKubernetes(kubectl, applications, setup, machines);
       };
       tests.push({ name: setup.name, run });
     }

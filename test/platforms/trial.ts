@@ -64,8 +64,26 @@ export class Trial {
   /** Ends the leader's process by SIGKILL, and waits for another leader. */
   async killLeader(): Promise<void> {
     const leader = await this.waitForCluster();
-    this.client?.allowRepeats([leader]);
+    this.allowRepeats([leader]);
     await this.witness.sendRequest('POST', `http://${leader.address}:3000/ledger/kill`);
+    await this.waitForSuccessor(leader);
+  }
+
+  /** Call this before these nodes are killed. */
+  allowRepeats(nodes: readonly NodeState[]): void {
+    this.client?.allowRepeats(nodes);
+  }
+
+  async waitForAcceptance(): Promise<void> {
+    await this.client?.waitForAcceptance();
+  }
+
+  /** Checks the nodes that run while others are missing. */
+  async checkWork(): Promise<void> {
+    await this.client?.checkWork();
+  }
+
+  async waitForSuccessor(leader: NodeState): Promise<void> {
     await waitFor('another process leads', () =>
       this.witness.listNodes().some(({ process, lead }) => lead !== undefined && process !== leader.process),
     );

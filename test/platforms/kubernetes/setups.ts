@@ -1,12 +1,16 @@
-/** The three ways of `docs/deploy/kubernetes.md`, each a folder of `deploy`. */
-import type { Application } from '../images.js';
+/** The three ways of `docs/deploy/kubernetes.md`, as `nest add` writes them, and as `deploy/` has them. */
 
 export interface KubernetesSetup {
   readonly name: string;
-  readonly folder: string;
-  readonly application: Application;
+  readonly way: 'engine' | 'statefulset' | 'deployment';
+  /** The options that choose the way. Without them, the manifests are those of `deploy/`. */
+  readonly nestAdd?: readonly string[];
+  /** Setups with the same application share their images. */
+  readonly application: string;
   /** The name of the image in the manifest. */
   readonly image: string;
+  /** The name of the workload, its container and its Secret. */
+  readonly app: string;
   readonly workload: string;
   readonly selector: string;
   readonly url: string;
@@ -15,41 +19,47 @@ export interface KubernetesSetup {
   readonly keepsData: boolean;
 }
 
-const DEMO = {
-  application: 'demo',
-  image: 'nest-cluster-demo',
-  selector: 'app.kubernetes.io/name=demo',
-  url: 'http://demo-http',
-  nodes: 3,
-} as const;
+type Way = KubernetesSetup['way'];
+
+function describeWay(way: Way, app: string) {
+  return {
+    way,
+    app,
+    workload: `${way === 'statefulset' ? way : 'deployment'}/${app}`,
+    selector: `${way === 'engine' ? 'app' : 'app.kubernetes.io/name'}=${app}`,
+    url: `http://${app}-http`,
+    nodes: 3,
+    scaledNodes: way === 'deployment' ? 5 : 4,
+    keepsData: way !== 'deployment',
+  };
+}
+
+function describeAdded(way: Way, nestAdd: readonly string[]): KubernetesSetup {
+  const image = `nest-cluster-platforms-${way}`;
+  return { ...describeWay(way, 'shop'), name: `kubernetes-${way}`, nestAdd, application: way, image };
+}
+
+function describeDemo(way: Way): KubernetesSetup {
+  return {
+    ...describeWay(way, 'demo'),
+    name: `shipped-${way}`,
+    application: 'demo',
+    image: 'nest-cluster-demo',
+  };
+}
 
 export const KUBERNETES_SETUPS: readonly KubernetesSetup[] = [
+  describeAdded('statefulset', ['--strategy', 'statefulset']),
+  describeAdded('deployment', ['--strategy', 'kubernetes']),
+  describeAdded('engine', ['--strategy', 'postgres', '--kubernetes']),
+  describeDemo('statefulset'),
+  describeDemo('deployment'),
   {
-    name: 'kubernetes-engine',
-    folder: 'engine',
+    ...describeWay('engine', 'shop'),
+    name: 'shipped-engine',
     application: 'shop',
     image: 'shop',
-    workload: 'deployment/shop',
-    selector: 'app=shop',
     url: 'http://shop',
     nodes: 2,
-    scaledNodes: 4,
-    keepsData: true,
-  },
-  {
-    ...DEMO,
-    name: 'kubernetes-statefulset',
-    folder: 'statefulset',
-    workload: 'statefulset/demo',
-    scaledNodes: 4,
-    keepsData: true,
-  },
-  {
-    ...DEMO,
-    name: 'kubernetes-deployment',
-    folder: 'deployment',
-    workload: 'deployment/demo',
-    scaledNodes: 5,
-    keepsData: false,
   },
 ];

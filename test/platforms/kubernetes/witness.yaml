@@ -11,7 +11,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: witness
-      image: nest-cluster-platforms-shop:first
+      image: application # the test puts its image here
       imagePullPolicy: Never
       command: [sleep, '7200']
       resources: { requests: { cpu: 100m } }

@@ -1,0 +1,8 @@
+# A cluster whose workers the test can drain, stop and cut.
+kind: Cluster
+apiVersion: kind.x-k8s.io/v1alpha4
+nodes:
+  - role: control-plane
+  - role: worker
+  - role: worker
+  - role: worker
