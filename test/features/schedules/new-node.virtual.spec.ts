@@ -111,27 +111,73 @@ it.each(['mesh', 'engine'] as const)('waits for no later outage with the backend
   expect(cluster.now).toBe(since);
 });
 
-it('starts alone in a mesh: it does not wait in onModuleInit, and answers a bootstrap hook after the timeout', async () => {
-  const waits: number[] = [];
-  let list: ((crons: ClusterCrons) => Promise<void>) | undefined;
-  const hooks = (crons: ClusterCrons) => ({
-    onModuleInit: () => list?.(crons),
-    onApplicationBootstrap: () => list?.(crons),
+it('makes a schedule, and pauses a handler that it has, while a list still waits', async () => {
+  const node = await prepare('engine');
+  stage.methods = () => [[OnClusterSchedule('mail')]];
+  const crons = await restart(node);
+  const query = { handler: 'mail' };
+  let isListed = false;
+  const listed = crons.listSchedules(query).finally(() => (isListed = true));
+  query.handler = 'other';
+  await stage.cluster.finish(
+    Promise.all([crons.schedule('mail', { name: 'bob', delay: '1h' }), crons.pauseHandler('mail')]),
+  );
+  expect(isListed).toBe(false);
+  expect(namesOf(await listed)).toEqual(['ada', 'bob']);
+});
+
+describe('a node that starts alone in a mesh', () => {
+  type Hook = (crons: ClusterCrons) => unknown;
+
+  async function startAlone(init: Hook, bootstrap: Hook): Promise<void> {
+    let isAlone = false;
+    const hooks = (crons: ClusterCrons) => ({
+      onModuleInit: () => isAlone && init(crons),
+      onApplicationBootstrap: () => isAlone && bootstrap(crons),
+    });
+    stage = new JobStage();
+    stage.cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (node) => ({
+        imports: [node],
+        providers: [{ provide: 'hooks', inject: [ClusterCrons], useFactory: hooks }],
+      }),
+    });
+    await stage.cluster.close();
+    isAlone = true;
+    await stage.cluster.node('node-1').start();
+    isAlone = false;
+  }
+
+  it('does not wait in onModuleInit, and answers its bootstrap hooks after one timeout', async () => {
+    const waits: number[] = [];
+    const list: Hook = async (crons) => {
+      for (const handler of ['mail', 'other']) {
+        const since = stage.cluster.now;
+        expect(await crons.listSchedules({ handler })).toEqual([]);
+        waits.push(stage.cluster.now - since);
+      }
+    };
+    await startAlone(list, list);
+    expect(waits).toEqual([0, 0, WRITE_TIMEOUT_MS, 0]);
   });
-  stage = new JobStage();
-  const cluster = (stage.cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (node) => ({
-      imports: [node],
-      providers: [{ provide: 'hooks', inject: [ClusterCrons], useFactory: hooks }],
-    }),
-  }));
-  await cluster.close();
-  list = async (crons) => {
-    const since = cluster.now;
-    expect(await crons.listSchedules()).toEqual([]);
-    waits.push(cluster.now - since);
-  };
-  await cluster.node('node-1').start();
-  expect(waits).toEqual([0, WRITE_TIMEOUT_MS]);
+
+  it('waits for a leader with the calls that a bootstrap hook does not await', async () => {
+    let calls!: Promise<unknown>;
+    await startAlone(
+      () => undefined,
+      (crons) => {
+        calls = Promise.allSettled([
+          crons.cancel('removed'),
+          crons.cancelAll('other'),
+          crons.schedule('mail', { name: 'ada', delay: '1h' }),
+          crons.scheduleMany('mail', [{ name: 'bob', delay: '1h' }]),
+        ]);
+      },
+    );
+    const { cluster } = stage;
+    await cluster.advance(3 * WRITE_TIMEOUT_MS);
+    for (const name of ['node-2', 'node-3']) await cluster.node(name).start();
+    expect(await cluster.finish(calls)).toMatchObject(Array(4).fill({ status: 'fulfilled' }));
+  });
 });

@@ -31,6 +31,7 @@ afterEach(() => stage.cluster.close());
 describe('a postponement into the past', () => {
   it.each([
     ['a duration', () => -1],
+    ['a duration that was raised to 0', () => 0],
     ['a Date', (now: number) => new Date(now - 1)],
   ])('by %s is logged once if it is repeated', async (_, until) => {
     await start(OnClusterSchedule('mail'), ({ at }) => postpone(until(at)));

@@ -33,8 +33,8 @@ export class CallWriter {
   }
 
   /** Makes a call of the application in its turn, and gives the event loop its share. */
-  admit<Result>(call: () => Promise<Result>, needsCopy = true): Promise<Result> {
-    return this.budget.spend(this.records.firstCopy.admit(call, needsCopy));
+  admit<Result>(call: () => Promise<Result>, isKnown?: () => boolean): Promise<Result> {
+    return this.budget.spend(this.records.firstCopy.admit(call, isKnown));
   }
 
   get isInHooks(): boolean {
@@ -60,10 +60,14 @@ export class CallWriter {
   }
 
   /** At a first deploy, the other nodes or the engine may come minutes later. An error in a hook would end this process before they can meet it. */
-  async repeatAtStart<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
+  async repeatAtStart<Result>(
+    key: string,
+    call: () => Promise<Result>,
+    isFromHook = this.records.firstCopy.turn?.isFromHook,
+  ): Promise<Result> {
     const { runtime } = this;
     const since = runtime.mono();
-    const deadline = this.isInHooks ? since + FIRST_LEADER_MS : 0;
+    const deadline = isFromHook || this.isInHooks ? since + FIRST_LEADER_MS : 0;
     for (;;) {
       const { awaitsEngine } = this.records;
       try {

@@ -134,9 +134,10 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** A page of the schedules, sorted by `id`. For the next page, pass the last `id` as `after`. */
   listSchedules(query: ScheduleQuery<HandlerOf<Schedules>> = {}): Promise<CronStatus[]> {
-    return this.writer.admit(async () =>
-      this.status.listSchedules(...readQuery('crons.listSchedules()', query)),
-    );
+    return this.writer.budget.run(async () => {
+      const page = readQuery('crons.listSchedules()', query);
+      return this.records.firstCopy.read(() => this.status.listSchedules(...page));
+    });
   }
 
   /** One schedule with its `state`. Undefined if there is none, as after its only tick has succeeded. */
@@ -145,7 +146,7 @@ export class ClusterCrons<Schedules = unknown> {
       checkNames(handler, name);
       const key = scheduleKeyOf(handler, name);
       return this.writer.repeatAtStart(key, () => this.status.readSchedule(key));
-    }, false);
+    });
   }
 
   /** A page of the past runs of the jobs and handlers with `keepRunsMs`. A missing run proves nothing before its `keptSince`. */
@@ -156,14 +157,14 @@ export class ClusterCrons<Schedules = unknown> {
   /** Deletes the past runs of a job or a schedule from the history, and resolves with their number. A cancelled run that is still ending gets no row. */
   deleteRuns(...names: JobOrSchedule<Schedules>): Promise<number>;
   deleteRuns(name: string, schedule?: string): Promise<number> {
-    return this.writer.admit(async () => {
+    return this.controls.admit(name, schedule, async () => {
       if (schedule === undefined && this.controls.meansHandler(name))
         throw new ClusterError(
           'CLUSTER_KEY_INVALID',
           `${name} is a handler; pass the name of its schedule, too`,
         );
       return this.eraser.deleteRuns(recordKeyOf(name, schedule));
-    }, schedule === undefined);
+    });
   }
 
   /** The `@Cron()` methods with `@LeaderOnly()`, each with its last 10 runs on the live nodes. They cannot be run or paused. This is a local view, like `list()`. */
@@ -248,9 +249,7 @@ export class ClusterCrons<Schedules = unknown> {
   ): Promise<CancelResult> {
     const call = (): Promise<CancelResult> => this.controls.cancel(name, schedule, options);
     // A call must bind its transaction at once.
-    return options?.transaction
-      ? this.writer.budget.run(call)
-      : this.writer.admit(call, schedule === undefined);
+    return options?.transaction ? this.writer.budget.run(call) : this.controls.admit(name, schedule, call);
   }
 
   /**
@@ -259,7 +258,7 @@ export class ClusterCrons<Schedules = unknown> {
    */
   cancelAll(handler: HandlerOf<Schedules>): Promise<number>;
   cancelAll(handler: string, ...surplus: readonly unknown[]): Promise<number> {
-    return this.writer.admit(async () => {
+    return this.controls.admitForHandler(handler, async () => {
       checkOnlyHandler(handler, surplus);
       return this.controls.cancelAll(handler);
     });
@@ -328,7 +327,7 @@ export class ClusterCrons<Schedules = unknown> {
   }
 
   private changePause(handler: string, change: Change): Promise<void> {
-    return this.writer.admit(() => this.controls.changePause(handler, change));
+    return this.controls.admitForHandler(handler, () => this.controls.changePause(handler, change));
   }
 
   private change(
@@ -341,7 +340,7 @@ export class ClusterCrons<Schedules = unknown> {
       action && schedule === undefined && this.controls.meansHandler(name)
         ? this.redirectToHandler(action, name)
         : this.controls.changeExisting(name, schedule, change);
-    return this.writer.admit(call, schedule === undefined);
+    return this.controls.admit(name, schedule, call);
   }
 }
 

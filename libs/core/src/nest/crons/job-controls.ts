@@ -44,6 +44,18 @@ export class JobControls {
     private readonly writesMax: number,
   ) {}
 
+  /** Makes a call for a job or a schedule in its turn. A schedule is read from the store, so it needs no copy. */
+  admit<Result>(name: string, schedule: string | undefined, call: () => Promise<Result>): Promise<Result> {
+    return this.writer.admit(
+      call,
+      schedule === undefined ? () => typeof name !== 'string' || this.knowsJob(name) : undefined,
+    );
+  }
+
+  admitForHandler<Result>(handler: string, call: () => Promise<Result>): Promise<Result> {
+    return this.writer.admit(call, () => typeof handler !== 'string' || this.hasHandler(handler));
+  }
+
   async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
     const transaction = readTransaction('crons.cancel()', options);
     noteUnknown('crons.cancel()', options, ['transaction'], SCHEDULE_HINTS);
@@ -138,6 +150,13 @@ export class JobControls {
   meansHandler(name: string): boolean {
     const key = keyOf(name);
     return !this.status.isOffered(key) && this.records.readable(key) === undefined && this.hasHandler(name);
+  }
+
+  /** Whether a call for this job needs nothing more of the first copy. Its record may have a former name. */
+  private knowsJob(name: string): boolean {
+    const key = keyOf(name);
+    const record = this.records.readable(this.placement.findRecordKey(key));
+    return record !== undefined && this.status.of(key).nodes.length > 0;
   }
 
   private hasHandler(name: string): boolean {

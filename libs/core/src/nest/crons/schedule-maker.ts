@@ -51,7 +51,7 @@ export class ScheduleMaker {
         this.clock.now(),
       );
       const write = (): Promise<unknown> => this.writer.changeRecord(key, change, creates, transaction);
-      await (transaction ? write() : this.records.firstCopy.admit(write, false));
+      await (transaction ? write() : this.records.firstCopy.admit(write));
       const isMade = conclude();
       return keepsFirst ? isMade : undefined;
     } catch (error) {
@@ -70,6 +70,7 @@ export class ScheduleMaker {
     const transaction = readTransaction('crons.scheduleMany()', options);
     const keepsFirst = readCondition(options, 'crons.scheduleMany()');
     const now = this.clock.now();
+    let isFromHook = false;
     const call: BulkCall = {
       handler,
       schedules: readList(handler, schedules),
@@ -77,11 +78,15 @@ export class ScheduleMaker {
       now,
       dataBytesMax: this.dataBytesMax,
       admitLargeData: () =>
-        this.writer.repeatAtStart(handlerKeyOf(handler), () => records.index.admitLargeData(handler)),
+        this.writer.repeatAtStart(
+          handlerKeyOf(handler),
+          () => records.index.admitLargeData(handler),
+          isFromHook,
+        ),
       countBatchRows: () => records.index[transaction ? 'countReplyRows' : 'countBatchRows'](handler),
       prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
       write: ({ key, change, creates }, step) =>
-        this.writer.repeatAtStart(key, () => records.change(key, change, creates, step)),
+        this.writer.repeatAtStart(key, () => records.change(key, change, creates, step), isFromHook),
     };
     const storeIn = (step: TransactionStep): Promise<boolean[]> =>
       bulk.storeIn(
@@ -91,7 +96,10 @@ export class ScheduleMaker {
     try {
       const results = await (transaction && call.schedules.length > 0
         ? records.index.within(transaction, undefined, storeIn)
-        : records.firstCopy.admit(() => bulk.store(call), false));
+        : records.firstCopy.admit(() => {
+            isFromHook = records.firstCopy.turn?.isFromHook === true;
+            return bulk.store(call);
+          }));
       return keepsFirst ? results : undefined;
     } catch (error) {
       this.warnOfSize(handler, error);

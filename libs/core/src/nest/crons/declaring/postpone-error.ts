@@ -1,10 +1,9 @@
 import { types } from 'node:util';
 import type { Duration } from '../../../ports/duration-options.js';
-import { isBareNumber, numberOf } from '../../../ports/typed-value.js';
+import { isBareNumber } from '../../../ports/typed-value.js';
 import { instantOf, readDelay } from './option-values.js';
 
 const withoutUnit = new WeakSet<PostponeError>();
-const negative = new WeakSet<PostponeError>();
 
 /** A job or a handler of schedules throws this error to run the same tick later. That uses no attempt, and is no failure. */
 export class PostponeError extends Error {
@@ -21,12 +20,12 @@ export class PostponeError extends Error {
         )
       : readDelay('the duration of a PostponeError', until, 'a Date');
     if (isBareNumber(until)) withoutUnit.add(this);
-    if ((numberOf(until, 'milliseconds') ?? 0) < 0) negative.add(this);
   }
 }
 
-export function asksForPast(error: PostponeError, now: number): boolean {
-  return typeof error.until === 'number' ? negative.has(error) : error.until.getTime() < now;
+/** 0 counts too, because `Math.max(0, readyAt - Date.now())` makes the same loop. */
+export function asksForPast({ until }: PostponeError, now: number): boolean {
+  return typeof until === 'number' ? until === 0 : until.getTime() < now;
 }
 
 /** Whether the duration was a text such as `120`, which usually comes from a header with seconds. */

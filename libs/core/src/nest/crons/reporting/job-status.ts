@@ -145,7 +145,7 @@ export class JobStatus {
 
   /** Waits like the calls of `ClusterCrons` on a node that has just started. */
   awaitCopy(): Promise<void> {
-    return this.records.firstCopy.admit(async () => undefined);
+    return this.records.firstCopy.read(async () => undefined);
   }
 
   /** A job that no node has is included once it is overdue. */

@@ -6,12 +6,15 @@ import { notReady } from '../../store/store-wait.js';
 import { holdsWithin, settlesWithin } from '../../with-timeout.js';
 
 export class FirstCopy {
+  /** Set while a call is made in its turn. It may make another one, which keeps that turn. */
+  turn: { readonly isFromHook: boolean } | undefined;
   private hasJoined = false;
   private waiting = 0;
-  /** A call that has its turn may make another one, which keeps that turn. */
-  private isCalling = false;
+  /** The bootstrap hooks share one wait, so that a loop in them does not hold up the start of a lone node for minutes. */
+  private hooksDeadline: number | undefined;
   private lastTurn: Promise<unknown> = Promise.resolve();
-  /** The end of the last call that has needed the copy. A `resume()` must not read before its `pause()` has written. */
+  private lastRead = this.lastTurn;
+  /** The end of the last call for a whole job or handler. A `resume()` must not read before its `pause()` has written. */
   private lastEnd = this.lastTurn;
 
   constructor(
@@ -25,28 +28,42 @@ export class FirstCopy {
     node.register('first copy of the jobs', { review, viewed: review });
   }
 
-  /** Makes the call when the copy is there, or after `store.writeTimeoutMs`. `needsCopy` false: it waits only for earlier calls. */
-  admit<Result>(call: () => Promise<Result>, needsCopy = true): Promise<Result> {
-    const { runtime, limits } = this;
-    const isEarly = needsCopy && this.isAwaited();
-    if (this.isCalling || (this.waiting === 0 && !isEarly)) return call();
-    if (this.waiting >= limits.writesMax) return Promise.reject(notReady());
+  /** Reads when the copy is there, or after `store.writeTimeoutMs`. It holds back no write, or a dashboard would delay new schedules. */
+  read<Result>(call: () => Promise<Result>): Promise<Result> {
+    if (this.waiting === 0 && !this.isAwaited()) return call();
+    this.lastRead = this.awaitTurn(Promise.all([this.lastRead, this.lastTurn]), () => false);
+    return this.lastRead.then(call);
+  }
+
+  /** Makes the call after the earlier ones. With `isKnown`, it also waits like `read`, until this node knows what the call names. */
+  admit<Result>(call: () => Promise<Result>, isKnown?: () => boolean): Promise<Result> {
+    const isEarly = isKnown !== undefined && this.isAwaited();
+    if (this.turn || (this.waiting === 0 && !isEarly)) return call();
+    if (this.waiting >= this.limits.writesMax) return Promise.reject(notReady());
     this.waiting++;
-    const [deadline, earlier] = [runtime.mono() + limits.writeTimeoutMs, this.lastEnd];
-    this.lastTurn = this.lastTurn
-      .then(() => holdsWithin(deadline - runtime.mono(), () => !isEarly || !this.isAwaited(), runtime))
-      .then(() => settlesWithin(deadline - runtime.mono(), earlier, runtime));
-    runtime.passTimeFor?.(this.lastTurn);
+    const turn = { isFromHook: !this.node.isOpen };
+    this.lastTurn = this.awaitTurn(this.lastTurn, isEarly ? isKnown : () => true);
     const result = this.lastTurn.then(() => {
-      this.isCalling = true;
+      this.turn = turn;
       const made = new Promise<Result>((resolve) => resolve(call()));
-      this.isCalling = false;
+      this.turn = undefined;
       this.waiting--;
       return made;
     });
     if (isEarly) this.lastEnd = Promise.allSettled([result]).then(() => undefined);
     // The caller gets a promise of its own, so a rejection that it ignores is still unhandled.
     return result.then();
+  }
+
+  private awaitTurn(before: Promise<unknown>, isKnown: () => boolean): Promise<unknown> {
+    const { runtime, lastEnd } = this;
+    const deadline = runtime.mono() + this.limits.writeTimeoutMs;
+    const copyDeadline = this.node.isOpen ? deadline : (this.hooksDeadline ??= deadline);
+    const turn = before
+      .then(() => holdsWithin(copyDeadline - runtime.mono(), () => !this.isAwaited() || isKnown(), runtime))
+      .then(() => settlesWithin(deadline - runtime.mono(), lastEnd, runtime));
+    runtime.passTimeFor?.(turn);
+    return turn;
   }
 
   /** The node joins only after `onModuleInit`, so a wait there would be in vain. */
