@@ -368,3 +368,20 @@ describe('the generated end-to-end test', () => {
     expect(files.get('./main.ts')).toContain('enableShutdownHooks');
   });
 });
+
+it("closes only the cluster's own ports to other pods", () => {
+  const files = application();
+  add(files, STATEFULSET);
+  const { spec } = loadAllYaml(textOf(files, 'base')).find(({ kind }) => kind === 'NetworkPolicy');
+  const rules: { _from?: unknown; ports: { protocol: string; port: number; endPort?: number }[] }[] =
+    spec.ingress;
+  // The client calls the field `from` so.
+  const open = rules.flatMap(({ _from, ports }) => (_from ? [] : ports));
+  const isOpen = (wanted: number) =>
+    open.some(
+      ({ protocol, port, endPort = port }) => protocol === 'TCP' && port <= wanted && wanted <= endPort,
+    );
+  expect([80, 5_000, 45_892, 45_893, 45_894, 45_895, 50_051].filter((port) => !isOpen(port))).toEqual([
+    45_893, 45_894,
+  ]);
+});

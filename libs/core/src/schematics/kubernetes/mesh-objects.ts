@@ -1,8 +1,20 @@
 /** The objects that stand beside the pods of a mesh. */
-import type { Files, Workload } from './workload.js';
+import { onlyIf, type Files, type Workload } from './workload.js';
+
+/** A real application may also serve gRPC, WebSockets or metrics on ports that we do not know. */
+const OTHER_PORTS = `\
+        # The other ports of the application stay open.
+        - port: 1
+          endPort: 45892
+          protocol: TCP
+        - port: 45895
+          endPort: 65535
+          protocol: TCP
+        - protocol: UDP
+`;
 
 /** What both meshes have. */
-export function renderMeshObjects({ name }: Workload): Files {
+export function renderMeshObjects({ name, isExample }: Workload): Files {
   return {
     'service-account.yaml': `apiVersion: v1
 kind: ServiceAccount
@@ -84,7 +96,7 @@ spec:
     - ports:
         - port: http
           protocol: TCP
-`,
+${onlyIf(!isExample, OTHER_PORTS)}`,
   };
 }
 
