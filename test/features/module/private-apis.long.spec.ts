@@ -92,6 +92,7 @@ describePostgres('a client of Postgres.js', () => {
   it('only lends its options to connections that hear notifications', async () => {
     const engine = postgres(urlOf(scope.own(await PostgresServer.start()).port));
     await engine.end();
-    await workTogether(await Promise.all(['a', 'b'].map((name) => scope.node({ name, engine }))));
+    const nodes = await Promise.all(['a', 'b'].map((name) => scope.node({ name, engine })));
+    await expect(workTogether(nodes)).resolves.toBeUndefined();
   });
 });
