@@ -30,6 +30,9 @@ interface Request extends Work {
 
 const isAcknowledged = ({ status }: Request): boolean => status === 201;
 
+const describeFailure = ({ kind, id, sentAt, status }: Request): string =>
+  `the ${kind} ${id}, sent at ${new Date(sentAt).toISOString()}, failed with ${status}`;
+
 export class Client {
   private readonly requests: Request[] = [];
   private readonly open = new Set<Promise<void>>();
@@ -93,7 +96,7 @@ export class Client {
     const failed = `${failures.length} of ${recent.length} requests failed`;
     const reasons = failures.length > 0 ? ` (${[...new Set(failures)].join(', ')})` : '';
     const violations = [
-      ...(failures.length > 0 && !mayFail ? [failed + reasons] : []),
+      ...(mayFail ? [] : recent.filter((each) => !isAcknowledged(each)).map(describeFailure)),
       ...findLostCounts(owed),
       ...findWrongRepeats(notes, this.interruptions),
       ...findRivalLeaders(notes),
