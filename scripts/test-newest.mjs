@@ -49,11 +49,15 @@ function copyCheckout() {
   chmodSync(copy, 0o755);
 }
 
-/** Without a lock file, npm takes the newest version of each range that runs on this Node. @returns {string[]} */
+/**
+ * Without a lock file, npm takes the newest version of each range that runs on this Node. It follows the tag `latest` on any Node.
+ *
+ * @returns {string[]}
+ */
 function widenRanges() {
   const manifest = readJson('package.json');
   const companions = Object.keys(manifest.devDependencies).filter((name) => COMPANIONS.test(name));
-  const ranges = { ...Object.fromEntries(companions.map((name) => [name, '*'])), ...readPeerRanges() };
+  const ranges = { ...Object.fromEntries(companions.map((name) => [name, 'latest'])), ...readPeerRanges() };
   Object.assign(manifest.devDependencies, ranges);
   writeFileSync(join(copy, 'package.json'), JSON.stringify(manifest));
   return Object.keys(ranges).sort();
