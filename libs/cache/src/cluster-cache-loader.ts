@@ -133,6 +133,11 @@ function storeKeyOf(cache: unknown, key: string): string | undefined {
   const { stores, store, namespace, useKeyPrefix } = cache;
   if (Array.isArray(stores))
     return stores.map((each) => storeKeyOf(each, key)).find((found) => found !== undefined);
+  // Keyv 6 puts an adapter of its own around ours, which adds the namespace with another separator.
+  if (isRecord(store) && typeof store['namespaceSeparator'] === 'string') {
+    const start = typeof namespace === 'string' && namespace ? namespace + store['namespaceSeparator'] : '';
+    return storeKeyOf(store['store'], start + key);
+  }
   const hasPrefix = typeof namespace === 'string' && namespace !== '' && useKeyPrefix !== false;
   return storeKeyOf(store, hasPrefix && !key.startsWith(`${namespace}:`) ? `${namespace}:${key}` : key);
 }

@@ -3,6 +3,7 @@ import { ClusterTestingModule } from '@nest-cluster/testing';
 import { createCache, type Cache } from 'cache-manager';
 import { Keyv } from 'keyv';
 import { IS_ENGINE, itOnMesh } from '../../support/backend.js';
+import { IS_KEYV_6 } from '../../support/keyv.js';
 
 let cluster: ClusterTestingModule;
 beforeEach(async () => {
@@ -62,7 +63,7 @@ describe('ClusterCacheLoader', () => {
         ({ validMs }) => validMs,
       ),
     );
-    expect(cluster.node('a').store.ttl('cache:users:token')).toBeCloseTo(60_000, -3);
+    expect(cluster.node('a').store.ttl(`cache:users${IS_KEYV_6 ? '::' : ':'}token`)).toBeCloseTo(60_000, -3);
   });
 
   it('caches the value of a long key, unless that is deleted during the load', async () => {
@@ -90,7 +91,8 @@ describe('ClusterCacheLoader', () => {
   it.each<[string, () => Promise<unknown>, unknown]>([
     ['a delete on its node', () => cacheOf('a').del('7'), undefined],
     ['a delete on another node', () => cacheOf('b').del('7'), undefined],
-    ['a clear on another node', () => cacheOf('b').clear(), undefined],
+    // Keyv 6 clears a namespace by deleting the keys that exist.
+    ['a clear on another node', () => cacheOf('b', IS_KEYV_6 ? '' : 'users').clear(), undefined],
     ['a newer value', () => cacheOf('a').set('7', 'new'), 'new'],
     ['no change of another cache', () => cacheOf('b', 'profiles').clear(), 'old'],
   ])('lets %s win over a running load', async (_name, change, expected) => {

@@ -5,6 +5,7 @@ import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterStore } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { Keyv } from 'keyv';
+import { IS_KEYV_6 } from '../../support/keyv.js';
 
 const ENTRIES_MAX = 50;
 
@@ -13,6 +14,8 @@ describe('ClusterKeyv', () => {
   let warnings: jest.SpyInstance;
   const cacheOf = (name: string): Cache => cluster.node(name).get<Cache>(CACHE_MANAGER);
   const storeOf = (name: string): ClusterStore => cluster.node(name).store;
+  // Keyv 6 drops a ttl that is negative or NaN, so that only a direct call brings one.
+  const oddCacheOf = (name: string) => (IS_KEYV_6 ? new ClusterKeyv(storeOf(name)) : cacheOf(name));
   const everywhere = (what: string, holds: (node: TestNode) => boolean) =>
     cluster.eventually(what, () => cluster.nodes.every(holds));
 
@@ -104,7 +107,7 @@ describe('ClusterKeyv', () => {
     ] as const) {
       await cacheOf('a').set(key, 'old');
       await everywhere('all have it', ({ store }) => store.has(`cache:${key}`));
-      await cacheOf('b').set(key, value, ttl);
+      await (ttl < 0 ? oddCacheOf : cacheOf)('b').set(key, value, ttl);
       await everywhere('it is gone', ({ store }) => !store.has(`cache:${key}`));
       expect(await cacheOf('c').get(key)).toBeUndefined();
     }
@@ -113,6 +116,7 @@ describe('ClusterKeyv', () => {
   it('keeps a value whose ttl is Infinity or NaN, and warns of NaN', async () => {
     for (const ttl of [Infinity, NaN]) await cacheOf('a').set(`for ${ttl}`, 1, ttl);
     expect(await cacheOf('a').mget(['for Infinity', 'for NaN'])).toEqual([1, 1]);
+    if (IS_KEYV_6) await oddCacheOf('a').set('for NaN', 1, NaN);
     expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^for NaN is cached without an expiry/u)]]);
   });
 

@@ -13,6 +13,11 @@ export type Difference = {
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ['0.7.0'],
+    tests: [/docs.reference.virtual: /],
+    internal: 'It runs the script of the site on the compiled release, and only its sources are here.',
+  },
+  {
+    releases: ['0.7.0'],
     tests: [
       /asked-waits.virtual: a negative delay is refused/,
       /from-bull.virtual: a nested instance is refused/,
