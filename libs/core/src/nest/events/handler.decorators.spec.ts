@@ -1,5 +1,10 @@
 import { TextLogger } from '../text-logger.js';
-import { OnElectionAcquired, OnLeadershipAcquired, subscriptionsOf } from './handler.decorators.js';
+import {
+  OnElectionAcquired,
+  OnElectionLost,
+  OnLeadershipAcquired,
+  subscriptionsOf,
+} from './handler.decorators.js';
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -31,4 +36,9 @@ it('lets wrappers and map() use the decorators of a new term without options', (
     { type: 'electionAcquired', retry: true },
   ]);
   expect(warn).not.toHaveBeenCalled();
+});
+
+it('lets a program choose between the two decorators of an election', () => {
+  const chosen: typeof OnElectionAcquired = OnElectionLost;
+  expect(listSubscriptions(chosen('feed'))).toEqual([{ type: 'electionLost', pattern: 'feed' }]);
 });

@@ -90,8 +90,11 @@ export function OnElectionAcquired(
   pattern: string | undefined,
   options: LeaderWorkOptions | undefined,
 ): MethodDecorator;
+// The type parameter keeps `OnElectionLost` assignable to this function: the compiler ignores it when it compares overloads.
 /** This node became the leader of any election by name. With `{ retry: true }`, a method that fails is called again. */
-export function OnElectionAcquired(options: LeaderWorkOptions | undefined): MethodDecorator;
+export function OnElectionAcquired<Options extends LeaderWorkOptions | undefined>(
+  options: Options,
+): MethodDecorator;
 /**
  * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
  * every election.
