@@ -1,4 +1,4 @@
 import { Keyv } from 'keyv';
 
-/** `npm run test:newest` has Keyv 6, whose differences the guide to the cache names. */
+/** `npm run test:newest` has Keyv 6, whose differences docs/reference/store.md names. */
 export const IS_KEYV_6 = 'serialization' in new Keyv();
