@@ -15,7 +15,7 @@ import * as wire from '../index.js';
 import { FrameWriter } from '../links/framing.js';
 import { decodeHandshake, encodeHandshake } from '../links/hello.js';
 
-/** SHA-256 of the files that a release wrote. 0.2.0 to 0.7.0 have these three. */
+/** SHA-256 of the files that a release wrote. 0.2.0 to 0.8.0 have these three. */
 const RELEASED = [
   [5, '13a01675fc437bfa2d78b749ed43d57929b33c5c27c71bd1594b17d1bf3163b5'],
   [6, 'f9f2ce325b6dd51c66904fe0055b9939d2ca1462c1ba01177fbfb91c64672d37'],
