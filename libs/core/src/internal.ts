@@ -21,6 +21,7 @@ export { SettingReader, type Setting } from './ports/setting-reader.js';
 export type { ApplicationChange, ApplicationValue, StoreProvider } from './ports/store-provider.js';
 export {
   BACKGROUND_RUNTIME,
+  hasFakeTimers,
   inBackground,
   NODE_RUNTIME,
   pause,

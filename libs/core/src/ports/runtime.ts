@@ -67,6 +67,11 @@ export const NODE_RUNTIME: Runtime = {
   turnEnd: (act) => inCleanContext(() => process.nextTick(act)),
 };
 
+/** Jest, Vitest and Sinon mark their fake timers. */
+export function hasFakeTimers(): boolean {
+  return 'clock' in setTimeout || 'mock' in setTimeout;
+}
+
 /** Periodic checks run at multiples of this monotonic time, in milliseconds. An idle process then wakes up once for all of them. */
 export const GRID_MS = 500;
 /** Timers of Node may fire early, by less than this number of milliseconds. */

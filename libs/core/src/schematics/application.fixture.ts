@@ -40,7 +40,15 @@ export function add(files: Map<string, string>, options: Partial<NestAddOptions>
       return files.has(path);
     },
     readText: (path) => files.get(path) ?? '',
-    getDir: () => ({ visit: (visitor) => files.forEach((_, path) => visitor(path)) }),
+    getDir: (folder) => {
+      const inside = [...files.keys()].filter((path) => path.startsWith(folder));
+      const parts = inside.map((path) => path.slice(folder.length).split('/'));
+      return {
+        subfiles: parts.filter(({ length }) => length === 1).flat(),
+        subdirs: parts.filter(({ length }) => length > 1).flatMap((names) => names.slice(0, 1)),
+        visit: (visitor) => files.forEach((_, path) => visitor(path)),
+      };
+    },
     create: write,
     overwrite: write,
   };

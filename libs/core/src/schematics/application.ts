@@ -5,9 +5,15 @@ import type { Dependencies } from './dependencies.js';
 export interface Tree {
   exists(path: string): boolean;
   readText(path: string): string;
-  getDir?(path: string): { visit(visitor: (path: string) => void): void };
+  getDir?(path: string): Folder;
   create(path: string, content: string): void;
   overwrite(path: string, content: string): void;
+}
+
+interface Folder {
+  readonly subfiles?: readonly string[];
+  readonly subdirs?: readonly string[];
+  visit(visitor: (path: string) => void): void;
 }
 
 export interface Context {
@@ -29,6 +35,12 @@ export type PackageManager = 'npm' | 'pnpm' | 'yarn';
 
 export function findPackageManager(tree: Tree): PackageManager {
   return tree.exists('pnpm-lock.yaml') ? 'pnpm' : tree.exists('yarn.lock') ? 'yarn' : 'npm';
+}
+
+/** The version of Nest that the application has installed. Undefined if it lies outside the application's folder. */
+export function readInstalledNest(tree: Tree): string | undefined {
+  const path = 'node_modules/@nestjs/core/package.json';
+  return tree.exists(path) ? (JSON.parse(tree.readText(path)) as { version?: string }).version : undefined;
 }
 
 /** The name of the project, if the sources belong to one in a monorepo of the Nest CLI. */

@@ -72,8 +72,8 @@ export function packCommand(names: readonly string[], folder: string): string {
 }
 
 /** The version of Terminus that belongs to the application's Nest. */
-export function terminusFor(present: Dependencies): Dependencies {
-  return { '@nestjs/terminus': majorOf(present['@nestjs/core']) === 11 ? '^11.0.0' : '^12.0.0' };
+export function terminusFor(nest: string | undefined): Dependencies {
+  return { '@nestjs/terminus': majorOf(nest) === 11 ? '^11.0.0' : '^12.0.0' };
 }
 
 function majorOf(range = ''): number {

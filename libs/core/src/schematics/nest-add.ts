@@ -6,7 +6,14 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix } from 'node:path';
-import { findPackageManager, readSources, type Context, type Manifest, type Tree } from './application.js';
+import {
+  findPackageManager,
+  readInstalledNest,
+  readSources,
+  type Context,
+  type Manifest,
+  type Tree,
+} from './application.js';
 import { engineComposeFile, isEngineName, type EngineName } from './engine-compose.js';
 import { engineOfClients, missingFor, replacementsFor, terminusFor } from './dependencies.js';
 import {
@@ -261,8 +268,10 @@ function canInstall(name: string, { dependencies, devDependencies }: Manifest): 
 function install(tree: Tree, context: Context, manifest: Manifest, added: readonly string[]): void {
   const { dependencies = {} } = manifest;
   const present = { ...manifest.devDependencies, ...dependencies };
+  // A range such as `catalog:` does not tell the version.
+  const nest = readInstalledNest(tree) ?? present['@nestjs/core'];
   const hasProbes = added.includes('@nest-cluster/terminus');
-  const terminus = hasProbes && !('@nestjs/terminus' in dependencies) ? terminusFor(present) : {};
+  const terminus = hasProbes && !('@nestjs/terminus' in dependencies) ? terminusFor(nest) : {};
   const replacements = hasProbes ? replacementsFor(present) : {};
   for (const [name, range] of Object.entries(replacements))
     context.logger.info(

@@ -1,7 +1,7 @@
 /** Options for nodes that only find each other: an in-memory network without sockets and worker threads. */
 import { randomUUID } from 'node:crypto';
 import type { ClusterOptions, WithDurations } from '@nest-cluster/core';
-import { ISOLATED, leadershipSettings, MemoryNetwork } from '@nest-cluster/core/internal';
+import { hasFakeTimers, ISOLATED, leadershipSettings, MemoryNetwork } from '@nest-cluster/core/internal';
 import { MemoryEngine } from '../engine/index.js';
 
 /** Short intervals for tests, but long enough for a busy machine. */
@@ -51,8 +51,7 @@ function leadsByItself(options: ClusterOptions): boolean {
   const { provider, candidate } = leadershipSettings(options) ?? {};
   const hasEngine = store !== undefined && ('connectStore' in store || store.engine !== undefined);
   const needsOthers = size > 1 || role !== 'member' || candidate === false || hasEngine;
-  // Jest, Vitest and Sinon mark their fake timers.
-  const isFrozen = runtime === undefined && ('clock' in setTimeout || 'mock' in setTimeout);
+  const isFrozen = runtime === undefined && hasFakeTimers();
   return !needsOthers && !isFrozen && strategy === undefined && provider === undefined;
 }
 

@@ -41,6 +41,14 @@ export type ListenerCall = (
   label: string,
 ) => unknown;
 
+const calls = new WeakMap<ClusterEvent, ListenerCall>();
+
+/** Calls one listener in the way that the emitter of the event has asked for. */
+export const callListener: ListenerCall = (handle, event, label) => {
+  const call = calls.get(event);
+  return call ? call(handle, event, label) : handle(event);
+};
+
 type AnyListener = (event: never) => unknown;
 
 /**
@@ -54,7 +62,6 @@ export class ClusterEvents {
   private readonly subject = new Subject<ClusterEventOf<'*'>>();
   private readonly listeners = new Map<string, Map<AnyListener, Delivery<ClusterEvent>>>();
   private readonly pending: ClusterEvent[] = [];
-  private readonly calls = new WeakMap<ClusterEvent, ListenerCall>();
   private emitting = false;
   private readonly failures = new FailureBudget((handler) =>
     this.logger.warn(
@@ -87,7 +94,7 @@ export class ClusterEvents {
       // The key of the map guarantees that only events of this type reach the listener.
       const handle = listener as (event: ClusterEvent) => unknown;
       const deliver = (event: ClusterEvent): unknown =>
-        type === '*' ? handle(event) : this.callListener(handle, event, label);
+        type === '*' ? handle(event) : callListener(handle, event, label);
       listeners.set(listener, new Delivery(deliver, this.deliveryListener(label, type)));
     }
     return () => this.unsubscribe(type, listener);
@@ -115,15 +122,9 @@ export class ClusterEvents {
     return this.listeners.get(type)?.get(listener);
   }
 
-  /** @internal Calls one listener in the way that the emitter of the event has asked for. */
-  callListener(handle: (event: ClusterEvent) => unknown, event: ClusterEvent, label: string): unknown {
-    const call = this.calls.get(event);
-    return call ? call(handle, event, label) : handle(event);
-  }
-
   /** @internal Delivers the event after those that are being delivered. `call` applies to the listeners of just this type. */
   emit(event: ClusterEvent, call?: ListenerCall): void {
-    if (call) this.calls.set(event, call);
+    if (call) calls.set(event, call);
     // All listeners receive the same object.
     Object.freeze(event);
     this.pending.push(event);

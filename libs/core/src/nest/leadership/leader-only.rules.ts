@@ -82,13 +82,19 @@ export function markLeaderOnly(
   if (election !== undefined) marks.set(ELECTION, election);
 }
 
+/** Undefined if the method belongs to the leader of the cluster. */
+export function electionNameOf(method: object): string | undefined {
+  const name = markOf(method, ELECTION);
+  return typeof name === 'string' ? name : undefined;
+}
+
 /** The election whose leader runs this method. A mock of the leadership may have no elections. */
 export function electionOf(
   method: object,
   leadership: (Leadership & Pick<ClusterLeadership, 'election'>) | undefined,
 ): Leadership | undefined {
-  const name = markOf(method, ELECTION);
-  if (typeof name !== 'string' || typeof leadership?.election !== 'function') return leadership;
+  const name = electionNameOf(method);
+  if (name === undefined || typeof leadership?.election !== 'function') return leadership;
   return leadership.election(name) ?? leadership;
 }
 

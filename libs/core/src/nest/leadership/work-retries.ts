@@ -13,7 +13,7 @@ import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { callHandler } from '../application-call.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import { callListener, type ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { leaseSignal } from '../lease-signal.js';
 import { TextLogger } from '../text-logger.js';
@@ -125,7 +125,7 @@ export class WorkRetries {
     const handle = (view: ClusterEvent): unknown =>
       method(replaceSignal(view, () => Reflect.get(view, 'signal') && signal));
     try {
-      await callHandler(() => this.events.callListener(handle, event, label));
+      await callHandler(() => callListener(handle, event, label));
     } catch (error) {
       term.removeEventListener('abort', abort);
       inCleanContext(() => controller.abort(error));

@@ -35,10 +35,18 @@ async function start() {
       seen.push(`${key} deleted`);
     }
   }
+  @Injectable()
+  class Closer {
+    @OnStoreDeleted('apart:*')
+    deleted({ key }: StoreDeletedEvent): void {
+      seen.push(`${key} closed`);
+    }
+  }
   const module = await Test.createTestingModule({
     imports: [DiscoveryModule],
     providers: [
       Queues,
+      Closer,
       EarlyEvents,
       HandlerExplorer,
       { provide: OWN_EVENTS, useValue: new ClusterEvents() },
@@ -88,6 +96,14 @@ it('S6: repeats only the last event of a key, and none that a later one has repl
   await becomeReady();
   expect(seen).toEqual(['replaced plain', 'both:gone deleted', 'twice new', 'unheard old']);
   expect(failures).not.toHaveBeenCalled();
+});
+
+it('S6: repeats no write whose delete has reached another provider', async () => {
+  const { seen, write, remove, becomeReady } = await start();
+  write('apart:gone', 'old');
+  remove('apart:gone');
+  await becomeReady();
+  expect(seen).toEqual(['apart:gone closed']);
 });
 
 it('S6: repeats an early call that fails after the store is ready, before later events', async () => {

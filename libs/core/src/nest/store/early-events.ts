@@ -70,12 +70,12 @@ export class EarlyEvents {
     for (const [{ queue }, owed] of this.owed) queue.repeat(owed.values());
   }
 
-  /** Writes and deletes have separate queues. A provider that handles both must not get a write again after the delete of its key. */
-  private isUndone({ instance }: EventHandler, { type, key }: Change): boolean {
+  /** Each handler has its own queue. An application that handles deletes must not get a write again after the delete of its key. */
+  private isUndone(handler: EventHandler, { type, key }: Change): boolean {
     if (!this.store.ready || this.store.has(key) === (type === 'storeWritten')) return false;
     const opposite = type === 'storeWritten' ? 'storeDeleted' : 'storeWritten';
     return [...this.owed.keys()].some(
-      (other) => other.instance === instance && other.type === opposite && keyMatcher(other.pattern)(key),
+      (other) => other !== handler && [opposite, '*'].includes(other.type) && keyMatcher(other.pattern)(key),
     );
   }
 

@@ -8,7 +8,7 @@ import type { ClusterEvent, ClusterEventType } from '../events/cluster-event.js'
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { electionOf, isSkippedByDefault, mayWork } from '../leadership/leader-only.rules.js';
+import { electionNameOf, isSkippedByDefault, mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, OWN_STORE, RUNTIME } from '../tokens.js';
@@ -55,10 +55,12 @@ export class SkippedEvents {
   private watchHandler(handler: EventHandler): void {
     const { label, method } = handler;
     if ((handler.type !== '*' && !TYPES.includes(handler.type)) || !isSkippedByDefault(method)) return;
-    const election = electionOf(method, this.leadership) ?? this.leadership;
+    const name = electionNameOf(method);
     handler.intercept((event, next) => {
       const { type } = event;
-      if (TYPES.includes(type) && !mayWork(election) && !this.isReplay(event))
+      // `election(name)` would make this node a candidate, also in a test that has replaced its leadership.
+      const election = name === undefined ? this.leadership : this.leadership.entered.get(name);
+      if (election !== undefined && TYPES.includes(type) && !mayWork(election) && !this.isReplay(event))
         this.skips.set(label, { election, type, at: this.runtime.mono() });
       return next(event);
     });

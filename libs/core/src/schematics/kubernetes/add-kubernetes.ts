@@ -116,7 +116,11 @@ function warnOfProbes({ logger }: Context, files: Files, server: HttpServer, sou
     );
   if (server.mayNeedVersion)
     logger.warn(`The probes have no version in their paths. If your routes need one, edit ${paths}`);
-  if (server.port === undefined) {
+  if (server.isMissing)
+    logger.warn(
+      `${sourceRoot}/main.ts starts no HTTP server, so the probes cannot pass. Use NestFactory.create() and app.listen(), or remove the probes at ${paths}`,
+    );
+  else if (server.port === undefined) {
     const ports = findLines(files, new RegExp(`(?:ort|value): '?${portOf(server)}\\b`, 'u'));
     logger.warn(
       `The manifests set PORT to ${portOf(server)}. If the application listens on another port, edit ${ports}`,

@@ -316,6 +316,39 @@ describe('the files of the user', () => {
       'Add .env to .dockerignore',
     );
   });
+
+  it.each(['Dockerfile.prod', 'docker/Dockerfile', 'apps/api/docker/api.dockerfile'])(
+    'hides no files from the build of %s',
+    (path) => {
+      const files = application().set(path, 'FROM node:22\nCOPY dist dist\n');
+      add(files, STATEFULSET);
+      expect(files.has('.dockerignore')).toBe(false);
+      expect(files.get('Dockerfile.dockerignore')).toContain('.env');
+    },
+  );
+
+  it('takes the Dockerfile of a dependency for none of the application', () => {
+    const files = application().set('node_modules/tool/Dockerfile', 'FROM node:22\n');
+    add(files, STATEFULSET);
+    expect(files.has('.dockerignore')).toBe(true);
+  });
+});
+
+describe('an application for Kubernetes', () => {
+  it.each(['catalog:', '>=11.0.0 <12', '^10.0.0 || ^11.0.0'])(
+    'gets the Terminus of its installed Nest, whose range is "%s"',
+    (range) => {
+      const files = application({ '@nestjs/core': range });
+      add(files.set('node_modules/@nestjs/core/package.json', '{ "version": "11.1.0" }'), STATEFULSET);
+      expect(files.get('package.json')).toContain('"@nestjs/terminus": "^11.0.0"');
+    },
+  );
+
+  it('is told that its probes cannot pass without an HTTP server', () => {
+    const main = 'const app = await NestFactory.createApplicationContext(AppModule);\n';
+    const { messages } = add(application().set('src/main.ts', main), STATEFULSET);
+    expect(messages).toContainEqual(expect.stringContaining('src/main.ts starts no HTTP server'));
+  });
 });
 
 describe('the generated end-to-end test', () => {

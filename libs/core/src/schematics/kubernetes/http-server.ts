@@ -8,6 +8,8 @@ export interface HttpServer {
   readonly unclearPrefixIn: string | undefined;
   /** Undefined if the sources do not tell. */
   readonly port: number | undefined;
+  /** `main.ts` starts an application context or a microservice, and nothing that listens for HTTP. */
+  readonly isMissing: boolean;
   /** Fastify listens only on loopback unless it is given an address. */
   readonly isOnLoopback: boolean;
   /** The application has a default version, and its probes are not exempt from it. */
@@ -33,6 +35,7 @@ export function readHttpServer(sources: ReadonlyMap<string, string>, sourceRoot:
   return {
     ...readPrefix(files),
     port: readPort(listening),
+    isMissing: /\.create(?:ApplicationContext|Microservice)\b/u.test(code) && !/\.create[(<]/u.test(code),
     isOnLoopback:
       /['"](?:localhost|127\.0\.0\.1)['"]/u.test(listening) ||
       (isFastify && listening !== '' && !/,\s*[^\s(),]|\bhost\b/u.test(listening)),

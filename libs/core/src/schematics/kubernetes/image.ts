@@ -9,6 +9,9 @@ export interface ImageNeeds {
   readonly hasDisk: boolean;
 }
 
+/** This reaches `apps/api/docker/Dockerfile`. */
+const SEARCH_DEPTH = 3;
+
 const IGNORED = `\
 node_modules
 dist
@@ -23,12 +26,22 @@ k8s
 export function addImage(tree: Tree, context: Context, manifest: Manifest, needs: ImageNeeds): void {
   if (tree.exists('Dockerfile'))
     return checkDockerfile(tree.readText('Dockerfile'), context, manifest, needs);
+  // A `.dockerignore` applies to every build in this folder, and another Dockerfile may copy `dist`.
+  const ignoreFile = hasDockerfile(tree, '', SEARCH_DEPTH) ? 'Dockerfile.dockerignore' : '.dockerignore';
   tree.create('Dockerfile', renderDockerfile(tree, manifest, needs));
-  if (!tree.exists('.dockerignore')) return tree.create('.dockerignore', IGNORED);
+  if (!tree.exists('.dockerignore'))
+    return tree.exists(ignoreFile) ? undefined : tree.create(ignoreFile, IGNORED);
   const ignored = tree.readText('.dockerignore');
   const missing = ['node_modules', '.env'].filter((name) => !ignored.includes(name));
   if (missing.length > 0)
     context.logger.warn(`Add ${missing.join(' and ')} to .dockerignore, or the image gets your local copy`);
+}
+
+function hasDockerfile(tree: Tree, folder: string, depth: number): boolean {
+  const { subfiles = [], subdirs = [] } = tree.getDir?.(folder) ?? {};
+  if (subfiles.some((name) => /dockerfile|containerfile/iu.test(name))) return true;
+  const own = depth === 0 ? [] : subdirs.filter((name) => !['node_modules', '.git'].includes(name));
+  return own.some((name) => hasDockerfile(tree, `${folder}${name}/`, depth - 1));
 }
 
 function checkDockerfile(text: string, { logger }: Context, manifest: Manifest, needs: ImageNeeds): void {

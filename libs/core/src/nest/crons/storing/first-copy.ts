@@ -1,5 +1,5 @@
 /** A node that has just started has no records, and knows only its own methods. Calls wait here for the rest, in their order. */
-import type { Runtime } from '../../../ports/runtime.js';
+import { hasFakeTimers, type Runtime } from '../../../ports/runtime.js';
 import type { LocalNode } from '../../node/local-node.js';
 import type { StoreLimits } from '../../options/cluster-options.js';
 import { notReady } from '../../store/store-wait.js';
@@ -66,10 +66,11 @@ export class FirstCopy {
     return turn;
   }
 
-  /** The node joins only after `onModuleInit`, so a wait there would be in vain. */
+  /** The node joins only after `onModuleInit`, so a wait there would be in vain. With fake timers, it would never end. */
   private isAwaited(): boolean {
     const { node, now } = this;
     if ((this.hasJoined ||= now.hasJoined()) && now.hasStore()) return false;
+    if (this.runtime.passTimeFor === undefined && hasFakeTimers()) return false;
     return node.state === 'member' && !node.shutdown.hasBegun;
   }
 }
