@@ -126,6 +126,87 @@ it('makes a schedule, and pauses a handler that it has, while a list still waits
   expect(namesOf(await listed)).toEqual(['ada', 'bob']);
 });
 
+describe('a node that restarts with its own handlers', () => {
+  const HANDLERS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'mail'];
+  let bootstrap: ((crons: ClusterCrons) => unknown) | undefined;
+  let runs: string[];
+
+  /** Resolves with the stopped node. */
+  async function stopWithDueSchedule(backend: 'mesh' | 'engine'): Promise<TestNode> {
+    [bootstrap, runs, stage] = [undefined, [], new JobStage()];
+    const providers = HANDLERS.map((name) => {
+      class Handler {
+        @OnClusterSchedule(name)
+        run() {
+          runs.push(name);
+        }
+      }
+      return Handler;
+    });
+    const useFactory = (crons: ClusterCrons) => ({ onApplicationBootstrap: () => void bootstrap?.(crons) });
+    const cluster = await ClusterTestingModule.start({
+      seed: 1,
+      backend,
+      nodes: ['shop@a'],
+      ...(backend === 'mesh' && { disks: true }),
+      module: (node) => ({
+        imports: [node],
+        providers: [...providers, { provide: 'hook', inject: [ClusterCrons], useFactory }],
+      }),
+    });
+    stage.cluster = cluster;
+    const node = cluster.node('shop@a');
+    await cluster.advance(6_000);
+    await cluster.finish(node.get(ClusterCrons).schedule('mail', { name: 'ada', delay: '2s' }));
+    await node.stop();
+    await cluster.advance(6_000);
+    return node;
+  }
+
+  it.each([
+    ['mesh', 'pauseHandler'],
+    ['mesh', 'cancelAll'],
+    ['engine', 'pauseHandler'],
+  ] as const)('runs no due schedule on the %s if a hook calls %s for each', async (backend, call) => {
+    const node = await stopWithDueSchedule(backend);
+    if (backend === 'engine') stage.cluster.engine.fault = () => ({ delayMs: 20 });
+    bootstrap = (crons) => HANDLERS.map((name) => crons[call](name));
+    await node.start();
+    await stage.cluster.advance(5_000);
+    expect(runs).toEqual([]);
+  });
+
+  it('keeps schedule() behind cancel() while a call for another handler waits', async () => {
+    const node = await stopWithDueSchedule('engine');
+    const { cluster } = stage;
+    let calls!: Promise<unknown>;
+    bootstrap = (crons) =>
+      (calls = Promise.all([
+        crons.cancel('mail', 'bob'),
+        crons.cancelAll('old'),
+        crons.schedule('mail', { name: 'bob', delay: '1h' }),
+      ]));
+    cluster.engine.isAvailable = false;
+    await node.start();
+    await cluster.advance(WRITE_TIMEOUT_MS);
+    cluster.engine.isAvailable = true;
+    await cluster.finish(calls);
+    expect(await cluster.finish(node.get(ClusterCrons).getSchedule('mail', 'bob'))).toBeDefined();
+  });
+});
+
+it('stores a schedule before a shutdown while a call for another handler waits', async () => {
+  const node = await prepare('engine', { schedules: 'indexed' });
+  const { cluster } = stage;
+  cluster.engine.fault = () => ({ delayMs: 10 });
+  const crons = await restart(node);
+  await cluster.advance(60);
+  const swept = crons.cancelAll('old').catch(() => undefined);
+  const made = crons.schedule('mail', { name: 'bob', delay: '1h' });
+  await cluster.finish(Promise.all([swept, made, node.stop()]));
+  expect(await stage.call((other) => other.getSchedule('mail', 'bob'))).toBeDefined();
+});
+
 describe('a node that starts alone in a mesh', () => {
   type Hook = (crons: ClusterCrons) => unknown;
 
@@ -159,7 +240,8 @@ describe('a node that starts alone in a mesh', () => {
       }
     };
     await startAlone(list, list);
-    expect(waits).toEqual([0, 0, WRITE_TIMEOUT_MS, 0]);
+    await list(stage.cluster.node('node-1').get(ClusterCrons));
+    expect(waits).toEqual([0, 0, WRITE_TIMEOUT_MS, 0, 0, 0]);
   });
 
   it('waits for a leader with the calls that a bootstrap hook does not await', async () => {

@@ -32,9 +32,9 @@ export class CallWriter {
     this.budget = new LoopBudget(runtime);
   }
 
-  /** Makes a call of the application in its turn, and gives the event loop its share. */
-  admit<Result>(call: () => Promise<Result>, isKnown?: () => boolean): Promise<Result> {
-    return this.budget.spend(this.records.firstCopy.admit(call, isKnown));
+  /** Makes a call for this job or handler in its turn, and gives the event loop its share. */
+  admit<Result>(name: string, call: () => Promise<Result>, isKnown?: () => boolean): Promise<Result> {
+    return this.budget.spend(this.records.firstCopy.admit(name, call, isKnown));
   }
 
   get isInHooks(): boolean {

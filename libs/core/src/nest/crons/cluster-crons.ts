@@ -142,7 +142,7 @@ export class ClusterCrons<Schedules = unknown> {
 
   /** One schedule with its `state`. Undefined if there is none, as after its only tick has succeeded. */
   getSchedule(handler: HandlerOf<Schedules>, name: string): Promise<ScheduleStatus | undefined> {
-    return this.writer.admit(async () => {
+    return this.writer.admit(handler, async () => {
       checkNames(handler, name);
       const key = scheduleKeyOf(handler, name);
       return this.writer.repeatAtStart(key, () => this.status.readSchedule(key));

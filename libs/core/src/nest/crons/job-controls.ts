@@ -47,13 +47,14 @@ export class JobControls {
   /** Makes a call for a job or a schedule in its turn. A schedule is read from the store, so it needs no copy. */
   admit<Result>(name: string, schedule: string | undefined, call: () => Promise<Result>): Promise<Result> {
     return this.writer.admit(
+      name,
       call,
       schedule === undefined ? () => typeof name !== 'string' || this.knowsJob(name) : undefined,
     );
   }
 
   admitForHandler<Result>(handler: string, call: () => Promise<Result>): Promise<Result> {
-    return this.writer.admit(call, () => typeof handler !== 'string' || this.hasHandler(handler));
+    return this.writer.admit(handler, call, () => typeof handler !== 'string' || this.hasHandler(handler));
   }
 
   async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {

@@ -51,7 +51,7 @@ export class ScheduleMaker {
         this.clock.now(),
       );
       const write = (): Promise<unknown> => this.writer.changeRecord(key, change, creates, transaction);
-      await (transaction ? write() : this.records.firstCopy.admit(write));
+      await (transaction ? write() : this.records.firstCopy.admit(handler, write));
       const isMade = conclude();
       return keepsFirst ? isMade : undefined;
     } catch (error) {
@@ -96,7 +96,7 @@ export class ScheduleMaker {
     try {
       const results = await (transaction && call.schedules.length > 0
         ? records.index.within(transaction, undefined, storeIn)
-        : records.firstCopy.admit(() => {
+        : records.firstCopy.admit(handler, () => {
             isFromHook = records.firstCopy.turn?.isFromHook === true;
             return bulk.store(call);
           }));
