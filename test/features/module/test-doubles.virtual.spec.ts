@@ -48,6 +48,19 @@ describe.each([
   });
 });
 
+it('no call waits for the first copy with fake timers that have no mark, as those of node:test', async () => {
+  const app = await Test.createTestingModule({ imports: [ClusterModule.forRoot()] }).compile();
+  app.useLogger(false);
+  await app.init();
+  const real = setTimeout;
+  Object.assign(globalThis, { setTimeout: () => real(() => undefined) });
+  const listed = app.get(ClusterCrons).listSchedules();
+  const answer = await Promise.race([listed, new Promise((resolve) => setImmediate(resolve, 'it waits'))]);
+  Object.assign(globalThis, { setTimeout: real });
+  await app.close();
+  expect(answer).toEqual([]);
+});
+
 it('a leader-only handler enters no real election if the leadership is faked', async () => {
   const acquired = jest.fn();
   @Injectable()

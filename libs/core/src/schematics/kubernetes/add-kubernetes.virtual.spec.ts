@@ -321,14 +321,14 @@ describe('the files of the user', () => {
     'hides no files from the build of %s',
     (path) => {
       const files = application().set(path, 'FROM node:22\nCOPY dist dist\n');
-      add(files, STATEFULSET);
+      expect(add(files, STATEFULSET).messages[0]).toContain('Only BuildKit reads');
       expect(files.has('.dockerignore')).toBe(false);
       expect(files.get('Dockerfile.dockerignore')).toContain('.env');
     },
   );
 
-  it('takes the Dockerfile of a dependency for none of the application', () => {
-    const files = application().set('node_modules/tool/Dockerfile', 'FROM node:22\n');
+  it.each(['node_modules/tool', '.devcontainer', '..\\logs'])('looks for no Dockerfile in %s', (folder) => {
+    const files = application().set(`${folder}/Dockerfile`, 'FROM node:22\n');
     add(files, STATEFULSET);
     expect(files.has('.dockerignore')).toBe(true);
   });

@@ -11,6 +11,8 @@ export interface ImageNeeds {
 
 /** This reaches `apps/api/docker/Dockerfile`. */
 const SEARCH_DEPTH = 3;
+/** The tree of the schematics refuses a name with a backslash. */
+const SKIPPED_FOLDER = /^(?:node_modules|\.git|\.devcontainer)$|\\/u;
 
 const IGNORED = `\
 node_modules
@@ -26,21 +28,28 @@ k8s
 export function addImage(tree: Tree, context: Context, manifest: Manifest, needs: ImageNeeds): void {
   if (tree.exists('Dockerfile'))
     return checkDockerfile(tree.readText('Dockerfile'), context, manifest, needs);
-  // A `.dockerignore` applies to every build in this folder, and another Dockerfile may copy `dist`.
-  const ignoreFile = hasDockerfile(tree, '', SEARCH_DEPTH) ? 'Dockerfile.dockerignore' : '.dockerignore';
+  const isSecond = hasDockerfile(tree, '', SEARCH_DEPTH);
   tree.create('Dockerfile', renderDockerfile(tree, manifest, needs));
-  if (!tree.exists('.dockerignore'))
-    return tree.exists(ignoreFile) ? undefined : tree.create(ignoreFile, IGNORED);
+  if (!tree.exists('.dockerignore')) return addIgnoreFile(tree, context, isSecond);
   const ignored = tree.readText('.dockerignore');
   const missing = ['node_modules', '.env'].filter((name) => !ignored.includes(name));
   if (missing.length > 0)
     context.logger.warn(`Add ${missing.join(' and ')} to .dockerignore, or the image gets your local copy`);
 }
 
+/** A `.dockerignore` applies to every build in this folder, and another Dockerfile may copy `dist`. */
+function addIgnoreFile(tree: Tree, { logger }: Context, isSecond: boolean): void {
+  if (!isSecond) return tree.create('.dockerignore', IGNORED);
+  if (!tree.exists('Dockerfile.dockerignore')) tree.create('Dockerfile.dockerignore', IGNORED);
+  logger.warn(
+    'Only BuildKit reads Dockerfile.dockerignore. For another builder, add node_modules and .env to .dockerignore, or the image gets your local copy',
+  );
+}
+
 function hasDockerfile(tree: Tree, folder: string, depth: number): boolean {
   const { subfiles = [], subdirs = [] } = tree.getDir?.(folder) ?? {};
   if (subfiles.some((name) => /dockerfile|containerfile/iu.test(name))) return true;
-  const own = depth === 0 ? [] : subdirs.filter((name) => !['node_modules', '.git'].includes(name));
+  const own = depth === 0 ? [] : subdirs.filter((name) => !SKIPPED_FOLDER.test(name));
   return own.some((name) => hasDockerfile(tree, `${folder}${name}/`, depth - 1));
 }
 

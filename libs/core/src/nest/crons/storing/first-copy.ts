@@ -8,6 +8,9 @@ import type { StoreLimits } from '../../options/cluster-options.js';
 import { notReady } from '../../store/store-wait.js';
 import { holdsWithin, settlesWithin } from '../../with-timeout.js';
 
+/** The mock timers of `node:test` have no mark. */
+const LOADED_TIMER = setTimeout;
+
 /** The waiting calls for one job or handler. */
 interface Line {
   readonly lastTurn: Promise<unknown>;
@@ -86,7 +89,7 @@ export class FirstCopy {
     const { node, now, runtime } = this;
     if ((this.hasJoined ||= now.hasJoined()) && now.hasStore()) return false;
     if (runtime.mono() >= (this.deadline ?? Infinity)) return false;
-    if (runtime.passTimeFor === undefined && hasFakeTimers()) return false;
+    if (runtime.passTimeFor === undefined && (hasFakeTimers() || setTimeout !== LOADED_TIMER)) return false;
     return node.state === 'member' && !node.shutdown.hasBegun;
   }
 }
