@@ -15,7 +15,7 @@ export function buildOf(source) {
   const isCheckout = existsSync(join(source, 'libs/core/dist'));
   const name = isCheckout ? basename(resolve(source)) : source;
   const folder = isCheckout ? copied(source, join(CACHE, name)) : compiled(source);
-  for (const path of ['bench', 'scripts/free-port.mjs'])
+  for (const path of ['bench', 'scripts/engines.mjs', 'scripts/free-port.mjs'])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   return { name, program: (file) => join(folder, relative(ROOT, file)) };
 }

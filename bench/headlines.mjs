@@ -2,18 +2,23 @@
 
 /** @typedef {(row: string, column: string) => string} ReadCell */
 
-const OURS = 'PostgreSQL engine';
-const COST = 'processor time';
+const POSTGRES = 'PostgreSQL engine';
+const KILLED = 'killed leader';
+const WRITE = 'write of 100 bytes';
+const POSTGRES_WRITE = 'write to the PostgreSQL engine';
 const ORDER = 'an order with a schedule';
+
+/** A cell of `calls` has a time and a rate. */
+const timeIn = (cell) => cell.replace(/, [\d,]+\/s$/, '');
 
 /** @type {Record<string, (cell: ReadCell) => string>} */
 const HEADLINES = {
+  recovery: (cell) =>
+    `After a \`kill -9\` of the leader, the next one leads in **${cell('mesh', KILLED)}** in a mesh, and in **${cell(POSTGRES, KILLED)}** on PostgreSQL (etcd's own election: ${cell('etcd', KILLED)}).`,
+  calls: (cell) =>
+    `Under load, a write to the store of three nodes takes **${timeIn(cell(WRITE, 'nest-cluster'))}** of processor time in a mesh (${timeIn(cell(WRITE, 'compared with'))}), and **${timeIn(cell(POSTGRES_WRITE, 'nest-cluster'))}** on PostgreSQL (${timeIn(cell(POSTGRES_WRITE, 'compared with'))}). Reads are local.`,
   orders: (cell) =>
-    `A transaction with one row and one delayed job commits in **${cell(ORDER, 'nest-cluster')}** on a database that is 2 ms away (${cell(ORDER, 'compared with')}).`,
-  runs: (cell) =>
-    `Each job of a backlog on PostgreSQL takes **${cell(OURS, COST)}** of processor time (BullMQ there: ${cell('BullMQ on PostgreSQL', COST)}; Graphile Worker: ${cell('Graphile Worker', COST)}, or ${cell('Graphile Worker, batching', COST)} with batching).`,
-  repeat: (cell) =>
-    `After a \`kill -9\`, another replica repeats the run in **${cell(OURS, 'repeated after')}** (pg-boss 10 with a time limit of 30 s: ${cell('pg-boss', 'repeated after')}).`,
+    `A transaction with one row and one delayed job commits in **${cell(ORDER, 'nest-cluster')}** on a PostgreSQL that is 2 ms away (${cell(ORDER, 'compared with')}).`,
 };
 
 /**

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { buildOf, CURRENT } from './builds.mjs';
 import { benchClusterCosts } from './cluster/costs.mjs';
 import { benchCluster } from './cluster/main.mjs';
+import { benchRecovery } from './cluster/recovery.mjs';
 import { benchCoordination } from './coordination/main.mjs';
 import { benchApplication, benchRequests } from './costs/application.mjs';
 import { benchCalls } from './costs/calls.mjs';
@@ -27,6 +28,7 @@ import { benchSharing } from './sharing/main.mjs';
 import { benchStore } from './store/main.mjs';
 
 const BENCHES = {
+  recovery: benchRecovery,
   runs: benchRuns,
   lone: benchLone,
   delay: benchDelay,
@@ -62,18 +64,17 @@ const BENCHES = {
 
 /** The parts that run if none is named. */
 const USUAL = [
-  'orders',
-  'delay',
-  'bulk',
-  'runs',
-  'lone',
-  'repeat',
+  'recovery',
+  'calls',
   'ticks',
-  'timers',
-  'stored',
   'idle',
   'routes',
   'requests',
+  'orders',
+  'delay',
+  'runs',
+  'repeat',
+  'timers',
 ];
 /** More than this is worse than another build, because ratios differ from run to run. */
 const WORSE = 1.2;
@@ -82,7 +83,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, application and calls;
+  --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, application and calls;
                      for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock

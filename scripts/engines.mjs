@@ -14,7 +14,12 @@ const isRoot = process.getuid?.() === 0;
 /** Debian and Ubuntu keep the programs of PostgreSQL off the PATH. */
 const DEBIAN = '/usr/lib/postgresql';
 const FOLDERS = existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, 'bin')) : [];
-const SERVER_ENV = { ...process.env, PATH: [process.env.PATH, ...FOLDERS].join(delimiter) };
+/** `ci-packages.sh` installs etcd and NATS here. */
+const INSTALLED = ['/usr/local/kubebuilder/bin', '/usr/local/nats'];
+export const SERVER_ENV = {
+  ...process.env,
+  PATH: [process.env.PATH, ...FOLDERS, ...INSTALLED].join(delimiter),
+};
 
 const ENGINES = {
   etcd: {

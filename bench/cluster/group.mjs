@@ -1,10 +1,23 @@
 // Processes that print how many members they see. Measures the time until all agree, and what they cost while nothing happens.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { processMicros } from '../processor-time.mjs';
 
+/**
+ * `readLine` returns what a line of the program says about its node. By default, a line has the name of a field and its value.
+ *
+ * @typedef {{ program: string, args: string[], env?: object, readLine?: (line: string) => Record<string, string> }} Command
+ */
+
 const WAIT_MS = 30_000;
+
+/** @type {(line: string) => Record<string, string>} */
+const readField = (line) => Object.fromEntries([line.split(' ')]);
+
+/** The nodes did not agree in time. */
+export class NoAgreementError extends Error {}
 
 export class Group {
   #nodes = [];
@@ -33,13 +46,14 @@ export class Group {
   }
 
   start(index) {
-    const { program, args, env } = this.commandOf(index);
+    const { program, args, env, readLine = readField } = this.commandOf(index);
     const stdio = ['ignore', 'pipe', 'inherit'];
     const node = { index, child: spawn(program, args, { env: { ...process.env, ...env }, stdio }) };
     createInterface(node.child.stdout).on('line', (line) => {
-      const [name, value] = line.split(' ');
-      node[name] = value;
-      this.#reports.set(name, this.reports(name) + 1);
+      for (const [name, value] of Object.entries(readLine(line))) {
+        node[name] = value;
+        this.#reports.set(name, this.reports(name) + 1);
+      }
       this.#changed();
     });
     this.#nodes.push(node);
@@ -49,20 +63,28 @@ export class Group {
     return this.#nodes.find(isChosen);
   }
 
+  get nodes() {
+    return this.#nodes;
+  }
+
   get first() {
     return this.#nodes[0];
   }
 
   /** Sends the signal to one node, which ends it or stops it. Returns the time until all others satisfy `holds`, in milliseconds. */
-  async end(isChosen, signal, holds) {
+  async end(isChosen, signal, holds, waitMs = WAIT_MS) {
     const node = this.find(isChosen);
     this.#nodes = this.#nodes.filter((other) => other !== node);
-    const known = this.until(holds);
+    const ended = once(node.child, 'exit');
+    const known = this.until(holds, waitMs);
     node.child.kill(signal);
     try {
       return await known;
     } finally {
-      if (signal === 'SIGSTOP') node.child.kill('SIGKILL');
+      // Its successor needs its ports and files.
+      const timer = setTimeout(() => node.child.kill('SIGKILL'), signal === 'SIGSTOP' ? 0 : WAIT_MS);
+      await ended;
+      clearTimeout(timer);
     }
   }
 
@@ -70,7 +92,7 @@ export class Group {
   until(holds, waitMs = WAIT_MS) {
     const began = performance.now();
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`${holds} did not hold`)), waitMs);
+      const timer = setTimeout(() => reject(new NoAgreementError(`${holds} did not hold`)), waitMs);
       this.#changed = () => {
         if (!this.#nodes.every(holds)) return;
         clearTimeout(timer);

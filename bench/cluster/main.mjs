@@ -1,10 +1,10 @@
-// Measures membership and leadership with processes that do nothing else, and their cost while nothing happens. Linux only.
+// Measures how membership scales, and how it bears a blocked event loop and a busy machine. Linux only.
 import { setTimeout as pause } from 'node:timers/promises';
 import { median, ms } from '../figures.mjs';
 import { membershipPeers } from '../peers/index.mjs';
 import { ratioOf } from '../turns.mjs';
 import { Group } from './group.mjs';
-import { measureLeaders } from './leaders.mjs';
+import { underLoad } from './leaders.mjs';
 import { ours, sees } from './ours.mjs';
 
 /** @param row prints one line: what, figure, baseline, ratio, what it should be */
@@ -14,7 +14,7 @@ export async function benchCluster({ quick, peers: withPeers }, row) {
   for (const size of quick ? [3, 5] : [3, 5, 10])
     for (const { title, commands } of systems)
       await membership(title, size, await commands(size), quick, row);
-  await measureLeaders({ quick, peers: withPeers }, row);
+  await underLoad(quick ? 10 : 45, row);
   await starts(quick, row);
 }
 
@@ -27,8 +27,8 @@ function membership(title, size, commandOf, quick, row) {
     const { cpuMs, bytes } = await group.idle(quick ? 5_000 : 10_000);
     row('  idle, per node and second', { figure: `${cpuMs.toFixed(1)} ms CPU, ${Math.round(bytes)} bytes` });
     if (isNode && size === 3) await blocked(group, row);
-    // Other systems need up to 30 s for each round.
-    if (size === 3 || title === 'nest-cluster') await detection(group, size, quick, row);
+    // The part `recovery` has these times for three nodes, also of other systems.
+    if (size > 3 && title === 'nest-cluster') await detection(group, size, quick, row);
   });
 }
 

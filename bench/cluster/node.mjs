@@ -23,6 +23,7 @@ else {
   events.subscribe('nodeUp', tellMembers);
   events.subscribe('nodeDown', tellMembers);
   events.subscribe('leaderChanged', tellLeader);
+  console.log('name', process.env.CLUSTER_NODE_NAME);
   tellMembers();
   tellLeader();
 }

@@ -4,8 +4,10 @@ import { clusterEnv } from '../processes.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 
-export const nameOf = (index) => `n${index}@bench`;
+const nameOf = (index) => `n${index}@bench`;
 export const sees = (count) => (node) => Number(node.members) === count;
+/** @type {(node: { leader?: string }) => boolean} */
+export const hasLeader = ({ leader }) => leader !== undefined && leader !== 'none';
 
 /** Returns the command of each node by its index. */
 export function ours(size, settings = {}) {

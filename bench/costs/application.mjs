@@ -96,11 +96,14 @@ export async function benchRequests(options, row) {
   if (!canMeasure()) return;
   await Processes.using(async (processes) => {
     const theirs = await startUsualAdapters(processes);
-    const backends = {
-      PostgreSQL: await startOnEngine(processes, 'postgres'),
-      Redis: await startOnEngine(processes, 'redis'),
-      mesh: { nodes: await processes.cluster(3, {}, NODE) },
-    };
+    const backends = {};
+    // The page shows only the current build.
+    for (const [at, { name, program }] of options.builds.slice(0, options.write ? 1 : undefined).entries()) {
+      const [build, file] = [at === 0 ? '' : ` of ${name}`, program(NODE)];
+      backends[`PostgreSQL${build}`] = await startOnEngine(processes, 'postgres', file);
+      backends[`Redis${build}`] = await startOnEngine(processes, 'redis', file);
+      backends[`mesh${build}`] = { nodes: await processes.cluster(3, {}, file) };
+    }
     for (const { what, work, title, settleMs } of MEASURES) {
       if (!ON_EACH_BACKEND.includes(what) || !options.only.test(what)) continue;
       const method = { ...options, settleMs, ...(options.quick && WARM) };
@@ -117,11 +120,11 @@ function startUsualAdapters(processes) {
   );
 }
 
-async function startOnEngine(processes, engine) {
+async function startOnEngine(processes, engine, file) {
   const { child, url } = await startEngine(engine);
   processes.servers.push(child);
   const env = engineEnv(url);
-  const nodes = await Promise.all([1, 2, 3].map(() => processes.start(NODE, env)));
+  const nodes = await Promise.all([1, 2, 3].map(() => processes.start(file, env)));
   await until(async () => (await askAll(nodes, 'state')).every(({ ready, up }) => ready && up === 3));
   return { nodes, servers: [child] };
 }

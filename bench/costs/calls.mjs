@@ -1,8 +1,9 @@
-// What calls of the store, locks and messages cost, beside the same calls to Redis and beside bare sockets.
+// What calls of the store, locks and messages cost, beside the same calls to Redis, and beside bare clients and sockets.
 import { fileURLToPath } from 'node:url';
+import { startEngine } from '../../scripts/engines.mjs';
 import { startMessengers } from '../messages/main.mjs';
 import { startRedis, startReplicatedRedis } from '../peers/redis.mjs';
-import { clusterEnv, Processes, STORE, until } from '../processes.mjs';
+import { askAll, clusterEnv, engineEnv, Processes, STORE, until } from '../processes.mjs';
 import { cellsOf, costsOf } from './compare.mjs';
 import { canMeasure, withServers } from './systems.mjs';
 
@@ -62,6 +63,16 @@ const GROUPS = [
     ours: engine,
     measures: [{ what: 'write to the Redis engine, one at a time', count: 1_500, lanes: 1, atMost: 2 }],
   },
+  {
+    title: 'bare upsert',
+    theirs: (processes) =>
+      withPostgres(processes, async (env) => [await processes.start(path('../engines/client.mjs'), env)]),
+    ours: (processes, program) => withPostgres(processes, (env) => startOnEngine(processes, program, env)),
+    measures: [
+      { what: 'write to the PostgreSQL engine', count: 2_000 },
+      { what: 'write to the PostgreSQL engine, one at a time', count: 200, lanes: 1 },
+    ],
+  },
 ];
 
 export async function benchCalls(options, row) {
@@ -120,6 +131,20 @@ function engine(processes, program) {
     await node.ask('join');
     return [node];
   });
+}
+
+/** @type {(processes: Processes, start: (env: object) => Promise<object[]>) => Promise<object>} */
+async function withPostgres(processes, start) {
+  const { child, url } = await startEngine('postgres');
+  processes.servers.push(child);
+  return { servers: [child], nodes: await start(engineEnv(url)) };
+}
+
+/** @type {(processes: Processes, program: (file: string) => string, env: object) => Promise<object[]>} */
+async function startOnEngine(processes, program, env) {
+  const nodes = await Promise.all([1, 2, 3].map(() => processes.start(program(STORE), env)));
+  await until(async () => (await askAll(nodes, 'state')).every(({ ready, up }) => ready && up === 3));
+  return nodes;
 }
 
 function redis(open, file, clients = 1) {

@@ -98,11 +98,11 @@ export async function withSystems(
 ) {
   if (!canMeasure()) return;
   // The page shows only the current build.
-  const earlier = (write ? [] : beside).map(({ name, program }) => ({
-    title: `mesh of ${name}`,
-    system: 'cluster',
-    file: program(NODE),
-  }));
+  const earlier = (write ? [] : beside).flatMap(({ name, program }) =>
+    all
+      .filter(({ system }) => system === 'cluster')
+      .map((each) => ({ ...each, title: `${each.title} of ${name}`, file: program(NODE) })),
+  );
   await Processes.using(async (processes) => {
     const systems = [];
     for (const each of [...all, ...earlier].filter(({ title }) => only.test(title))) {

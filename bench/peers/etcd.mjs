@@ -1,50 +1,53 @@
 import { join } from 'node:path';
-import { until } from '../processes.mjs';
+import { SERVER_ENV } from '../../scripts/engines.mjs';
 import { freePorts, isOnPath, listens, memoryFolder, start } from './install.mjs';
+
+/** How the log of a member names itself and its leader. */
+const LEADER_LINE = /raft\.node: (\w+) (?:elected leader|changed leader from \w+ to|(lost) leader) (\w+)/;
 
 /** Three members with their data in memory, or in this folder. */
 export async function startEtcd(owned, folder) {
-  return isOnPath('etcd') ? (await startMembers(owned, folder))[0].url : undefined;
-}
-
-/** Time from the kill of the leader until the other members know the next one, in milliseconds. */
-export async function failOverEtcd(owned) {
   if (!isOnPath('etcd')) return undefined;
-  const members = await startMembers(owned);
-  const statusOf = async ({ url }) =>
-    (await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}' })).json();
-  const follow = async (some, former) =>
-    (await Promise.all(some.map(statusOf))).every(({ leader }) => leader !== undefined && leader !== former);
-  await until(() => follow(members).catch(() => false));
-  const all = await Promise.all(members.map(statusOf));
-  const [{ child }] = members.splice(
-    all.findIndex(({ header, leader }) => header.member_id === leader),
-    1,
-  );
-  const begin = performance.now();
-  child.kill('SIGKILL');
-  await until(() => follow(members, all[0].leader));
-  return performance.now() - begin;
+  const ports = await freePorts(6);
+  const argsOf = describeMembers(ports, folder);
+  for (const index of [0, 1, 2]) start(owned, 'etcd', [...argsOf(index), '--log-level=error']);
+  await listens(ports[0]);
+  return `http://127.0.0.1:${ports[0]}`;
 }
 
-async function startMembers(owned, folder = memoryFolder()) {
-  const ports = await freePorts(6);
-  const url = (index) => `http://127.0.0.1:${ports[index]}`;
-  const members = [0, 1, 2].map((index) => `m${index}=${url(index + 3)}`).join();
-  const started = [0, 1, 2].map((index) => {
-    const args = {
-      'data-dir': join(folder, `m${index}`),
-      name: `m${index}`,
-      'listen-client-urls': url(index),
-      'advertise-client-urls': url(index),
-      'listen-peer-urls': url(index + 3),
-      'initial-advertise-peer-urls': url(index + 3),
-      'initial-cluster': members,
-      'log-level': 'error',
-    };
-    const list = Object.entries(args).flatMap(([name, value]) => [`--${name}`, value]);
-    return { url: url(index), child: start(owned, 'etcd', list) };
+/**
+ * Returns the command of each member of a `Group` by its index. The group reads the log, because polling would add to the idle cost.
+ *
+ * @type {(size: number) => Promise<(index: number) => import('../cluster/group.mjs').Command>}
+ */
+export async function etcdCommands(size) {
+  const argsOf = describeMembers(await freePorts(2 * size));
+  return (index) => ({
+    program: 'etcd',
+    args: [...argsOf(index), '--logger=zap', '--log-outputs=stdout'],
+    env: SERVER_ENV,
+    readLine(line) {
+      const [isNews, name, hasLost, leader] = LEADER_LINE.exec(line) ?? [];
+      return isNews ? { name, leader: hasLost ? 'none' : leader } : {};
+    },
   });
-  await listens(ports[0]);
-  return started;
+}
+
+/**
+ * The first half of the ports is for clients. Returns the arguments of each member by its index.
+ *
+ * @type {(ports: number[], folder?: string) => (index: number) => string[]}
+ */
+function describeMembers(ports, folder = memoryFolder()) {
+  const urls = ports.map((port) => `http://127.0.0.1:${port}`);
+  const peerUrls = urls.slice(urls.length / 2);
+  return (index) => [
+    `--data-dir=${join(folder, `m${index}`)}`,
+    `--name=m${index}`,
+    `--listen-client-urls=${urls[index]}`,
+    `--advertise-client-urls=${urls[index]}`,
+    `--listen-peer-urls=${peerUrls[index]}`,
+    `--initial-advertise-peer-urls=${peerUrls[index]}`,
+    `--initial-cluster=${peerUrls.map((url, at) => `m${at}=${url}`).join()}`,
+  ];
 }

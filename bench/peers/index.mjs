@@ -42,8 +42,8 @@ export async function membershipPeers() {
   installPackages();
   const memberlist = buildMemberlist();
   return [
-    { title: 'Moleculer, TCP', commands: moleculerCommands },
     ...(memberlist === undefined ? [] : [{ title: 'memberlist', commands: memberlist }]),
+    { title: 'Moleculer', commands: moleculerCommands },
   ];
 }
 

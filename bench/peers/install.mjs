@@ -13,6 +13,7 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SERVER_ENV } from '../../scripts/engines.mjs';
 import { freePort } from '../../scripts/free-port.mjs';
 import { until } from '../processes.mjs';
 
@@ -36,7 +37,7 @@ export function installPackages() {
 }
 
 export function isOnPath(...programs) {
-  const folders = (process.env.PATH ?? '').split(':');
+  const folders = SERVER_ENV.PATH.split(':');
   const missing = programs.filter((program) => !folders.some((folder) => existsSync(join(folder, program))));
   if (missing.length > 0) console.log(`not measured: ${missing.join(' and ')} not on the PATH`);
   return missing.length === 0;
@@ -44,7 +45,7 @@ export function isOnPath(...programs) {
 
 /** Starts a server that the benchmark ends. */
 export function start(owned, program, args) {
-  const child = spawn(program, args, { stdio: 'ignore', cwd: FOLDER });
+  const child = spawn(program, args, { stdio: 'ignore', cwd: FOLDER, env: SERVER_ENV });
   owned.push(child);
   return child;
 }
