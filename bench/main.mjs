@@ -73,7 +73,6 @@ const USUAL = [
   'orders',
   'delay',
   'runs',
-  'repeat',
   'timers',
 ];
 /** More than this is worse than another build, because ratios differ from run to run. */
