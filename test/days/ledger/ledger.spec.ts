@@ -169,6 +169,23 @@ it.each([
   expect(judge(lines)).toEqual(faults);
 });
 
+it.each([
+  [0, false],
+  [10, true],
+])('finds a repeated poll that is due at 10 s and runs at %d s: %s', (second, isTwice) => {
+  const poll = { ...began, job: 'poll' } as const;
+  const faults = judge([
+    [second, poll],
+    [second, { ...poll, run: 'b' }],
+  ]);
+  expect(faults.includes('a tick of poll runs twice')).toBe(isTwice);
+});
+
+it('takes an interrupted run as the one that stands in for a missed tick', () => {
+  const lost: Line = [23, { ...interrupted, dueAt: 20_000 }];
+  expect(judge([cut, [22, { ...missed, isReplaced: false }], lost])).toEqual([]);
+});
+
 it('accepts a merged or repeated tick if the story has a cause', () => {
   expect(judge([cut, [22, missed]], ['report'])).toEqual([]);
   expect(judge([cut, ...ran, [12, interrupted], [13, { ...began, run: 'b' }]], ['report'])).toEqual([]);

@@ -96,12 +96,12 @@ export function* findCauselessMisses(journal: Journal): Findings {
     const { job, dueAt, at } = report;
     if (isChanged(journal, report) || isRedeclared(journal, report)) continue;
     const overdueMs = at - dueAt + measureSkew(journal, dueAt, at) + measureSlack(journal);
-    // A node that repeats the report of another does not know whether a run stands in.
+    // A node that repeats the report of another does not know whether a run stands in. A crash may end that run before it begins.
     const isReplaced =
       report.isReplaced ||
-      journal
-        .list('began')
-        .some((run) => run.job === job && run.dueAt > dueAt && run.dueAt <= at + measureSkew(journal, at));
+      [...journal.list('began'), ...journal.list('interrupted')].some(
+        (run) => run.job === job && run.dueAt > dueAt && run.dueAt <= at + measureSkew(journal, at),
+      );
     const isMerged =
       job !== 'timer' &&
       overdueMs >= journal.story.setup.periodMs &&
