@@ -16,6 +16,7 @@ import { Keyv } from 'keyv';
 import { Taxes } from '../../docs/printed/typed-receiver.js';
 import { Carts } from '../../docs/printed/typed-schedules.js';
 import { Mailer } from '../../docs/services.js';
+import { IS_KEYV_6 } from '../../support/keyv.js';
 
 describe('forRootAsync()', () => {
   class Settings implements ClusterOptionsFactory {
@@ -142,7 +143,8 @@ describe('a node', () => {
         return found.sort();
       };
       expect(await cluster.finish(Promise.all([listKeys(true), listKeys()]))).toEqual([keys, keys]);
-      expect(store.namespace).toBe(namespace || undefined);
+      // Keyv 6 keeps the namespace in an adapter of its own.
+      expect(store.namespace).toBe(IS_KEYV_6 ? undefined : namespace || undefined);
     },
   );
 });
