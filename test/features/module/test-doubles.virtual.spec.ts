@@ -48,7 +48,7 @@ describe.each([
   });
 });
 
-it('no call waits for the first copy with fake timers that have no mark, as those of node:test', async () => {
+it('no call waits for the first copy with fake timers that have no mark', async () => {
   const app = await Test.createTestingModule({ imports: [ClusterModule.forRoot()] }).compile();
   app.useLogger(false);
   await app.init();

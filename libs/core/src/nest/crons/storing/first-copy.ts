@@ -8,8 +8,12 @@ import type { StoreLimits } from '../../options/cluster-options.js';
 import { notReady } from '../../store/store-wait.js';
 import { holdsWithin, settlesWithin } from '../../with-timeout.js';
 
-/** The mock timers of `node:test` have no mark. */
 const LOADED_TIMER = setTimeout;
+
+/** Stubs have no mark. The mock timers of `node:test` may be older than this module, and only their name tells them apart. */
+function mayTimersStandStill(): boolean {
+  return hasFakeTimers() || setTimeout !== LOADED_TIMER || setTimeout.name === 'bound #createTimer';
+}
 
 /** The waiting calls for one job or handler. */
 interface Line {
@@ -89,7 +93,7 @@ export class FirstCopy {
     const { node, now, runtime } = this;
     if ((this.hasJoined ||= now.hasJoined()) && now.hasStore()) return false;
     if (runtime.mono() >= (this.deadline ?? Infinity)) return false;
-    if (runtime.passTimeFor === undefined && (hasFakeTimers() || setTimeout !== LOADED_TIMER)) return false;
+    if (runtime.passTimeFor === undefined && mayTimersStandStill()) return false;
     return node.state === 'member' && !node.shutdown.hasBegun;
   }
 }
