@@ -29,7 +29,7 @@ export function expressionOf(periodMs: number): string {
   return `*/${periodMs / 1_000} * * * * *`;
 }
 
-export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs): Type[] {
+export function defineJobs({ story, code, isApi, now, note }: Surroundings, runs: Runs): Type[] {
   const { periodMs, api, concurrency, perKey, guards } = story.setup;
   if (isApi && api === 'lacksJobs') return [];
   const options = { ...story.options, disabled: isApi };
@@ -91,9 +91,11 @@ export function defineJobs({ story, code, isApi, now }: Surroundings, runs: Runs
 
     @OnClusterSchedule('poll', options)
     poll(tick: ClusterTick): Promise<void> {
-      return runs.run('poll', tick, () =>
-        this.crons.schedule('poll', { name: tick.name, at: now() + periodMs }),
-      );
+      return runs.run('poll', tick, () => {
+        const at = now() + periodMs;
+        if (at === tick.scheduledAt) note({ type: 'askedAgain', dueAt: at });
+        return this.crons.schedule('poll', { name: tick.name, at });
+      });
     }
   }
 

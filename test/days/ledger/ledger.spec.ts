@@ -170,16 +170,19 @@ it.each([
 });
 
 it.each([
-  [0, false],
-  [10, true],
-])('finds a repeated poll that is due at 10 s and runs at %d s: %s', (second, isTwice) => {
-  const poll = { ...began, job: 'poll' } as const;
-  const faults = judge([
-    [second, poll],
-    [second, { ...poll, run: 'b' }],
-  ]);
-  expect(faults.includes('a tick of poll runs twice')).toBe(isTwice);
-});
+  [0, 2, true],
+  [1, 2, false],
+  [1, 3, true],
+])(
+  'judges a poll with %d requests for its own time and %d runs as repeated: %s',
+  (requests, runs, isTwice) => {
+    const faults = judge([
+      ...Array.from({ length: requests }, (): Line => [0, { type: 'askedAgain', dueAt: tick.dueAt }]),
+      ...Array.from({ length: runs }, (_, run): Line => [0, { ...began, job: 'poll', run: `${run}` }]),
+    ]);
+    expect(faults.includes('a tick of poll runs twice')).toBe(isTwice);
+  },
+);
 
 it('takes an interrupted run as the one that stands in for a missed tick', () => {
   const lost: Line = [23, { ...interrupted, dueAt: 20_000 }];

@@ -110,8 +110,8 @@ export function* listRepetitions(journal: Journal): Iterable<[Note<'began'>, Not
     const calls = journal.list('called').filter(({ verb, at }) => verb === 'runNow' && at === first.dueAt);
     const manual = Math.min(calls.length, runs.filter(({ isManual }) => isManual).length);
     // The poll schedules itself by the true time. If all clocks are a period ahead, it runs at once, and asks for the same time again.
-    const askedAt = first.dueAt - journal.story.setup.periodMs;
-    const askedAgain = runs.filter(({ job, at }) => job === 'poll' && at === askedAt).length;
+    const requests = first.job === 'poll' ? journal.list('askedAgain') : [];
+    const askedAgain = requests.filter(({ dueAt }) => dueAt === first.dueAt).length;
     if (runs.length > asked + askedAgain + Math.max(0, manual - 1) + repeats) yield [first, last];
   }
 }

@@ -87,6 +87,8 @@ export type Fact =
   | { readonly type: 'led'; readonly token: number }
   | { readonly type: 'balanced'; readonly token: number; readonly since: number }
   | { readonly type: 'aborted'; readonly run: string; readonly code: string }
+  /** A run of the poll has asked for the time of its own tick. */
+  | { readonly type: 'askedAgain'; readonly dueAt: number }
   /** Runs leave entries with their time. `read` has the latest one that a run finds. */
   | { readonly type: 'wrote' | 'read'; readonly run: string; readonly stamp: number }
   | {
