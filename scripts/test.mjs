@@ -39,6 +39,8 @@ const [shard, shards] = (process.env.TEST_SHARD ?? '1/1').split('/').map(Number)
 // The release gate names the runs that it still needs, and the file that collects their results.
 const gate = process.env.TEST_GATE === undefined ? undefined : JSON.parse(process.env.TEST_GATE);
 delete process.env.TEST_GATE;
+// Tests read the messages of npm, which `npm run --silent` turns off for all its children.
+delete process.env.npm_config_loglevel;
 const reports = mkdtempSync(join(tmpdir(), 'nest-cluster-test-'));
 const pathOf = (file) => relative(root, file).split(sep).join('/');
 

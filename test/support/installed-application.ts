@@ -165,9 +165,4 @@ export function expectAddedCluster(folder: string): Promise<void> {
 }
 
 export const NEST_ADD = ['nest', 'add', '@nest-cluster/core', '--skip-install', '--strategy', 'gossip'];
-export const NPM_SETTINGS = {
-  npm_config_audit: 'false',
-  npm_config_prefer_offline: 'true',
-  // Tests read the messages of npm, which `npm run --silent` would turn off for its children.
-  npm_config_loglevel: 'notice',
-};
+export const NPM_SETTINGS = { npm_config_audit: 'false', npm_config_prefer_offline: 'true' };
