@@ -28,8 +28,8 @@ const FOR_SPECS = [
   'reflect-metadata',
 ];
 
-/** Specs that run at the same time must draw their ports from one source. */
-const FREE_PORT = 'scripts/free-port.mjs';
+/** Specs that run at the same time must draw their ports from one source, and a provider is tested in simulated elections. */
+const FILES_FOR_SPECS = ['scripts/free-port.mjs', 'test/simulator/leases/index.js'];
 
 const PROTOCOL = '@nest-cluster/protocol';
 const CORE = '@nest-cluster/core';
@@ -188,7 +188,7 @@ const isPage = ({ lib, folders: [first, second] }) =>
 function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   const own = packageOf(name);
   const ours = own.startsWith('@nest-cluster/');
-  const isPublic = own === name || name === `${CORE}/engine` || name === `${TESTING}/simulator`;
+  const isPublic = own === name || name === `${CORE}/engine`;
   if (ours && !isPublic && name !== `${own}/internal`)
     return 'packages are imported by name, without a path into them';
   if (ours && !isPublic && from.top === 'libs' && ENGINES.includes(from.lib))
@@ -256,7 +256,7 @@ export function violations(files, declared) {
         const to = place(target);
         if (to.home === from.home) rule = from.top === 'libs' ? brokenInside(from, to, isSpec) : undefined;
         else if (target.startsWith('libs/')) rule = 'libs are imported by package name';
-        else if (from.top === 'libs' && !(isSpec && target === FREE_PORT))
+        else if (from.top === 'libs' && !(isSpec && FILES_FOR_SPECS.includes(target)))
           rule = 'a library must not import files outside its folder';
       } else rule = brokenByName(from, used, isSpec, declared);
       if (rule) found.push({ path, line: used.line, what: `imports ${used.name}`, rule });

@@ -17,6 +17,7 @@ export const SHARD_SECONDS_MAX = 20 * 60;
 /** The folders of `test` whose specs are not quick. */
 const TIER_OF_FOLDER = {
   simulation: 'virtual',
+  simulator: 'virtual',
   application: 'system',
   browser: 'system',
   cluster: 'system',

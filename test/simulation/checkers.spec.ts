@@ -1,6 +1,6 @@
 // The checkers accept a correct machine and reject machines that break a promise.
-import type { Implementation, StoreImplementation } from '@nest-cluster/testing/simulator';
-import { PRODUCT, runSeed } from '@nest-cluster/testing/simulator';
+import type { Implementation, StoreImplementation } from '../simulator/index.js';
+import { PRODUCT, runSeed } from '../simulator/index.js';
 import type { Defect } from './toy-machine.js';
 import { ToyMachine } from './toy-machine.js';
 

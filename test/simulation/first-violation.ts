@@ -5,7 +5,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { on } from 'node:events';
 import { join } from 'node:path';
-import type { Violation } from '@nest-cluster/testing/simulator';
+import type { Violation } from '../simulator/index.js';
 
 let simulator: ChildProcess;
 let answers: AsyncIterator<unknown[]>;

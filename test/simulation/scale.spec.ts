@@ -1,5 +1,5 @@
 // M3, M4 and M6 with different cluster sizes.
-import { measureScale, PRODUCT } from '@nest-cluster/testing/simulator';
+import { measureScale, PRODUCT } from '../simulator/index.js';
 
 describe('membership at scale', () => {
   const [few, many] = [10, 60].map((nodes) => measureScale(nodes, PRODUCT));

@@ -8,7 +8,7 @@ import { firstViolation } from './first-violation.js';
 import { LEADERSHIP_MUTANTS } from './mutants/leadership.js';
 import { argumentsFor, buildMutant, storedSeeds } from './mutation.js';
 
-const cli = resolve(__dirname, '../../libs/testing/dist/simulator/cli.js');
+const cli = resolve(__dirname, '../simulator/dist/cli.js');
 
 /** Runs the compiled command-line tool. */
 function sim(...args: readonly string[]): { status: number | null; output: string } {

@@ -1,5 +1,5 @@
 // Runs seeds until one breaks a rule. Sends this seed with the broken rule, or null.
-const simulator = new URL('../../libs/testing/dist/simulator/', import.meta.url);
+const simulator = new URL('../simulator/dist/', import.meta.url);
 const { readArguments } = await import(new URL('arguments.js', simulator));
 const { prepareRuns } = await import(new URL('prepare-runs.js', simulator));
 

@@ -2,7 +2,7 @@
 import { Logger } from '@nestjs/common';
 import { leaseTiming } from '@nest-cluster/core/internal';
 import { type FakeKubernetes, type StoredObject } from '@nest-cluster/testing';
-import { LeaseElection } from '@nest-cluster/testing/simulator';
+import { LeaseElection } from '../../../../../test/simulator/leases/index.js';
 import { HttpsEnvironment } from './https-environment.fixture.js';
 
 /** Requests over HTTPS take real time: about a minute for each hour on a busy machine. */

@@ -9,7 +9,7 @@ import {
   type LeaseElection,
   type LeaseEnvironment,
   type LeaseCandidate,
-} from '@nest-cluster/testing/simulator';
+} from '../../../../../test/simulator/leases/index.js';
 import { ProviderCandidate, type Outside } from './provider-candidate.fixture.js';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases';

@@ -3,7 +3,11 @@
  * separate process.
  */
 import { RegisterLease, SharedServer, type BackgroundRuntime } from '@nest-cluster/core/internal';
-import type { HaltingClock, LeaseElection, LeaseCandidate } from '@nest-cluster/testing/simulator';
+import type {
+  HaltingClock,
+  LeaseElection,
+  LeaseCandidate,
+} from '../../../../../test/simulator/leases/index.js';
 import type { LoadKubeConfig } from '../../api/kube-access.js';
 import { leaseServer } from '../kubernetes-lease.js';
 import { StallingRelay } from './stalling-relay.fixture.js';

@@ -1,7 +1,7 @@
 /** The processes of a run on an engine, their lines to it, and the check that they recover without an operator (G1). */
 import { isDeepStrictEqual } from 'node:util';
 import type { Incarnation } from '@nest-cluster/protocol';
-import type { EngineFault, EngineRequest, MemoryConnection } from '../../engine/index.js';
+import type { EngineFault, EngineRequest, MemoryConnection } from '@nest-cluster/testing/internal';
 import { EngineProcess } from './engine-process.js';
 import type { EngineStage } from './engine-stage.js';
 import { LockUsers } from './lock-users.js';

@@ -11,7 +11,7 @@ import {
   type LeaseInput,
   type LeaseRecord,
 } from '@nest-cluster/protocol';
-import { MemoryLeaseServer } from '../../conformance/memory-lease-server.js';
+import { MemoryLeaseServer } from '@nest-cluster/testing/internal';
 import type { HaltingClock } from './halting-clock.js';
 import type { LeaseElection, LeaseEnvironment, LeaseCandidate } from './lease-election.js';
 

@@ -1,7 +1,7 @@
 /** The shipped backend of one simulated process, with an application that checks what it is told (M1, B1, B2, B6, G6). */
 import { busParts, EngineLockTable, EngineNode } from '@nest-cluster/core/internal';
 import type { Address, Incarnation, NodeEvent, NodeName } from '@nest-cluster/protocol';
-import type { MemoryConnection } from '../../engine/index.js';
+import type { MemoryConnection } from '@nest-cluster/testing/internal';
 import { EngineHost } from './engine-host.js';
 import type { EngineStage } from './engine-stage.js';
 

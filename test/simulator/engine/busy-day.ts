@@ -1,5 +1,5 @@
 /** Scenarios without a fault, in which the load alone must not take a lock from its holder (G8), or stop the work (G9). */
-import type { EngineRequest, MemoryConnection } from '../../engine/index.js';
+import type { EngineRequest, MemoryConnection } from '@nest-cluster/testing/internal';
 import type { EngineFleet } from './engine-fleet.js';
 import type { LockWish } from './lock-users.js';
 

@@ -8,7 +8,7 @@ import {
   type LeaseEffect,
   type LeaseInput,
 } from '@nest-cluster/protocol';
-import type { MemoryLeaseRegister } from '../../conformance/memory-lease-server.js';
+import type { MemoryLeaseRegister } from '@nest-cluster/testing/internal';
 import type { Process } from '../process.js';
 import type { World } from '../world.js';
 import { ENGINE_LEASE_MS } from './deployment.js';

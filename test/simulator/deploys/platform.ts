@@ -1,7 +1,7 @@
 /** What runs the nodes: it starts and stops processes, lists them for discovery, and waits for their readiness. */
 import { directoryIn } from '@nest-cluster/core/internal';
 import { shuffled, type Address, type NodeEvent } from '@nest-cluster/protocol';
-import { MemoryLeaseServer } from '../../conformance/memory-lease-server.js';
+import { MemoryLeaseServer } from '@nest-cluster/testing/internal';
 import type { Checker } from '../checker.js';
 import { crash, leave, loseHost, partition } from '../faults.js';
 import { Network } from '../network.js';

@@ -1,7 +1,7 @@
 /** What all processes of a run on an engine share. */
 import type { EngineMachines } from '@nest-cluster/core/internal';
 import { seededRandom, type createHolder, type Random } from '@nest-cluster/protocol';
-import { MemoryEngine } from '../../engine/index.js';
+import { MemoryEngine } from '@nest-cluster/testing/internal';
 import type { Violation } from '../checker.js';
 import { Scheduler } from '../scheduler.js';
 
