@@ -120,7 +120,7 @@ function brokenInside(from, to, isSpec) {
     // The fence writes the record of the lease, and runs no part of its machine.
     if (room === 'engine' && to.bare === 'lease-record') return undefined;
     if (MACHINES.includes(room)) return `${MACHINES.join(', ')} do not import each other`;
-    const composes = room === undefined && [...COMPOSITIONS, 'deprecated'].includes(from.bare);
+    const composes = room === undefined && COMPOSITIONS.includes(from.bare);
     return composes ? undefined : `only ${COMPOSITIONS.join(' and ')} combine the machines`;
   }
   if (from.lib !== 'core' || room === undefined) return undefined;

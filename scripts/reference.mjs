@@ -5,22 +5,20 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { listExports, PACKAGES, readManifest } from './reference/declarations.mjs';
-import { DEPRECATED, FEATURES, MODULE } from './reference/features.mjs';
+import { FEATURES, MODULE } from './reference/features.mjs';
 import { hasExample, writeSection } from './reference/sections.mjs';
 
 const DEFAULT_TARGET = fileURLToPath(new URL('../docs/api', import.meta.url));
-const GROUPS = ['Essentials', 'Functions and decorators', 'Classes', 'Types', 'Deprecated'];
+const GROUPS = ['Essentials', 'Functions and decorators', 'Classes', 'Types'];
 
 function findGroup(entry) {
   const { flags } = entry.symbol;
-  if (entry.deprecation !== undefined) return 'Deprecated';
   if (hasExample(entry)) return 'Essentials';
   if (flags & ts.SymbolFlags.Class) return 'Classes';
   return flags & ts.SymbolFlags.Type ? 'Types' : 'Functions and decorators';
 }
 
-function findFeature({ file, deprecation }) {
-  if (deprecation !== undefined) return DEPRECATED;
+function findFeature({ file }) {
   // The checkout itself may be in a folder with the name of a feature.
   const path = file.slice(file.lastIndexOf('/dist/'));
   return FEATURES.find(({ files }) => files.test(path)) ?? MODULE;
@@ -28,7 +26,7 @@ function findFeature({ file, deprecation }) {
 
 function listPages() {
   const core = listExports('core');
-  const ofCore = [MODULE, ...FEATURES, DEPRECATED].map((feature) => ({
+  const ofCore = [MODULE, ...FEATURES].map((feature) => ({
     ...feature,
     intro: `These names are in \`@nest-cluster/core\`. [The manual](../${feature.guide}.md) has more on this subject.`,
     entries: core.filter((entry) => findFeature(entry) === feature),
@@ -37,14 +35,14 @@ function listPages() {
     const { name, description } = readManifest(page);
     return { page, title: name, intro: description, entries: listExports(page) };
   });
-  return [...ofCore.slice(0, -1), ...ofOthers, ...ofCore.slice(-1)];
+  return [...ofCore, ...ofOthers];
 }
 
 /** A name that several packages export leads to the first of them. */
 function collectLinks(pages) {
   const links = new Map();
   for (const { page, entries } of pages)
-    for (const { name, symbol } of entries.filter(({ deprecation }) => deprecation === undefined))
+    for (const { name, symbol } of entries)
       for (const key of [name, symbol]) if (!links.has(key)) links.set(key, `${page}.md#${name}`);
   return links;
 }

@@ -38,7 +38,7 @@ export const findSymbol = (identifier) => resolveAlias(checker.getSymbolAtLocati
 
 export const dropRules = (text) => text.replace(RULES, '');
 
-/** Returns the parts of a declaration's docstring. `deprecation` is undefined unless it has that tag. */
+/** Returns the parts of a declaration's docstring. */
 export function readDocs(declaration) {
   const comment = ts.getJSDocCommentsAndTags(declaration).findLast(ts.isJSDoc);
   const readText = (node) => dropRules(ts.getTextOfJSDocComment(node?.comment) ?? '');
@@ -48,23 +48,8 @@ export function readDocs(declaration) {
     text: readText(comment),
     // TypeScript would read a decorator as a tag, so the docstrings escape it.
     examples: readTags('example').map((example) => example.replaceAll('\\@', '@')),
-    deprecation: readTags('deprecated')[0],
     isInternal: readTags('internal').length > 0,
   };
-}
-
-/** An export may rename a declaration and deprecate that name, on any step of its way. */
-function findDeprecation(exported, target) {
-  for (
-    let step = exported;
-    step && step.flags & ts.SymbolFlags.Alias;
-    step = checker.getImmediateAliasedSymbol(step)
-  ) {
-    const { deprecation } = readDocs(step.declarations[0]);
-    if (deprecation !== undefined) return deprecation;
-  }
-  const all = target.declarations.map((declaration) => readDocs(declaration).deprecation);
-  return all.includes(undefined) ? undefined : all[0];
 }
 
 /** Returns what a package exports, each under the name that users import. */
@@ -75,6 +60,6 @@ export function listExports(name) {
     const symbol = resolveAlias(exported);
     if (symbol.declarations === undefined || readDocs(symbol.declarations[0]).isInternal) return [];
     const file = symbol.declarations[0].getSourceFile().fileName;
-    return [{ name: exported.name, symbol, file, deprecation: findDeprecation(exported, symbol) }];
+    return [{ name: exported.name, symbol, file }];
   });
 }

@@ -39,4 +39,3 @@ export const FEATURES = [
 
 /** It has all other names, so a new export needs no entry here. */
 export const MODULE = { page: 'core', title: 'Module and options', guide: 'reference/options' };
-export const DEPRECATED = { page: 'core-deprecated', title: 'Deprecated names', guide: 'upgrading' };

@@ -2,8 +2,6 @@
 import ts from 'typescript';
 import { dropRules, findSymbol, readDocs } from './declarations.mjs';
 
-const BADGE = '<Badge type="warning" text="deprecated" />';
-
 /** Markdown and Vue must read none of these characters. */
 const escapeCode = (code) => code.replace(/[<>&*_[\]{}|`\\]/g, (char) => `&#${char.codePointAt(0)};`);
 const joinBlocks = (blocks) => blocks.filter(Boolean).join('\n\n');
@@ -60,18 +58,13 @@ function writeCode(declaration, links) {
   return joinBlocks([`\`\`\`ts\n${code}\n\`\`\``, used.size > 0 && `Types: ${[...used].join(', ')}`]);
 }
 
-function writeText({ text, deprecation }, links) {
-  return linkText(joinBlocks([deprecation !== undefined && `**Deprecated.** ${deprecation}`, text]), links);
-}
-
-/** Prints the overloads of a function or a method. The one with an example comes first, and deprecated ones come last. */
+/** Prints the overloads of a function or a method. The one with an example comes first. */
 function writeDeclarations(declarations, links) {
-  const rank = ({ examples, deprecation }) => (deprecation === undefined ? -examples.length : 1);
   return declarations
     .map((declaration) => ({ declaration, docs: readDocs(declaration) }))
-    .sort((one, other) => rank(one.docs) - rank(other.docs))
+    .sort((one, other) => other.docs.examples.length - one.docs.examples.length)
     .flatMap(({ declaration, docs }) => [
-      writeText(docs, links),
+      linkText(docs.text, links),
       ...docs.examples.map((example) => `**Example**\n\n${example}`),
       writeCode(declaration, links),
     ]);
@@ -98,18 +91,16 @@ function writeField(member, links) {
   const name = `**\`${member.name.getText()}${member.questionToken ? '?' : ''}\`**`;
   const isNested = member.type?.getText().includes('/**');
   const type = member.type ? writeType(member.type, links) : `\`${member.initializer?.getText()}\``;
-  const head = `${isNested ? name : `${name}: ${type}`}${docs.deprecation === undefined ? '' : ` ${BADGE}`}`;
-  const text = writeText(docs, links);
+  const head = isNested ? name : `${name}: ${type}`;
+  const text = linkText(docs.text, links);
   const item = joinBlocks([text ? `${head}<br>${text}` : head, isNested && writeCode(member, links)]);
   return `- ${item.replace(/\n(?!\n)/g, '\n  ')}`;
 }
 
 function writeMembers(owner, declarations, links) {
-  const isDeprecated = (member) => readDocs(member).deprecation !== undefined;
   const members = declarations
     .filter((each) => ts.isClassDeclaration(each) || ts.isInterfaceDeclaration(each))
-    .flatMap((each) => each.members.filter((member) => isShown(member, links)))
-    .sort((one, other) => Number(isDeprecated(one)) - Number(isDeprecated(other)));
+    .flatMap((each) => each.members.filter((member) => isShown(member, links)));
   const fields = members.filter((member) => member.name !== undefined && !isMethod(member));
   const unnamed = members.filter((member) => member.name === undefined);
   const methods = [...new Set(members.filter(isMethod).map(({ name }) => name.getText()))];
@@ -118,8 +109,7 @@ function writeMembers(owner, declarations, links) {
     ...writeDeclarations(unnamed, links),
     ...methods.flatMap((name) => {
       const overloads = members.filter((member) => member.name?.getText() === name);
-      const badge = overloads.every(isDeprecated) ? ` ${BADGE}` : '';
-      const heading = `#### ${name.replace(/[[\]]/g, '\\$&')}()${badge} {#${owner}-${name.replace(/\W/g, '')}}`;
+      const heading = `#### ${name.replace(/[[\]]/g, '\\$&')}() {#${owner}-${name.replace(/\W/g, '')}}`;
       return [heading, ...writeDeclarations(overloads, links)];
     }),
   ];
@@ -130,9 +120,7 @@ export function hasExample({ symbol }) {
   return nodes.some((node) => readDocs(node).examples.length > 0);
 }
 
-/** A deprecated name gets no declaration, so that nobody begins to use it. */
-export function writeSection({ name, symbol, deprecation }, links) {
-  if (deprecation !== undefined) return `### ${name} ${BADGE} {#${name}}\n\n${linkText(deprecation, links)}`;
+export function writeSection({ name, symbol }, links) {
   // Features add members to some interfaces in declarations of their own.
   const heads = symbol.declarations.filter(
     (each, at, all) => !ts.isInterfaceDeclaration(each) || at === all.findIndex(ts.isInterfaceDeclaration),

@@ -33,11 +33,6 @@ function isAboutFile(symbol: ts.Symbol): boolean {
   return comments.length === 1 && comments[0]?.pos === 0;
 }
 
-/** The tag says what to use instead. */
-function isDeprecated({ declarations = [] }: ts.Symbol): boolean {
-  return declarations.some((each) => ts.getJSDocDeprecatedTag(each)?.comment !== undefined);
-}
-
 function isDocumented(symbol: ts.Symbol): boolean {
   if (symbol.getJsDocTags(checker).some(({ name }) => name === 'internal')) return true;
   return symbol.getDocumentationComment(checker).length > 0 && !isAboutFile(symbol);
@@ -70,8 +65,7 @@ function undocumented(name: string, symbol: ts.Symbol): string[] {
   const isType = (symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)) !== 0;
   const members = isType ? [...(symbol.members?.values() ?? []), ...(symbol.exports?.values() ?? [])] : [];
   const silent = members.filter(
-    (member) =>
-      needsDocs(member) && !isDeprecated(member) && !(isDocumented(member) && isComplete(name, member)),
+    (member) => needsDocs(member) && !(isDocumented(member) && isComplete(name, member)),
   );
   return [...(isDocumented(symbol) ? [] : [name]), ...silent.map((member) => `${name}.${member.name}`)];
 }
@@ -84,7 +78,7 @@ it.each(PACKAGES)('every public name of @nest-cluster/%s has a docstring', (lib)
   const silent = names.flatMap((symbol) => {
     const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     const file = target.declarations?.[0]?.getSourceFile().fileName;
-    return file === undefined || isDeprecated(symbol) ? [] : undocumented(symbol.name, target);
+    return file === undefined ? [] : undocumented(symbol.name, target);
   });
   expect(silent).toEqual([]);
 });

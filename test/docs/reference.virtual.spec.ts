@@ -47,21 +47,8 @@ it.each([
   ['CronRun', 'core-jobs.md'],
   ['WithLock', 'core-locks.md'],
   ['ClusterStore', 'core-store.md'],
-  ['CREATE_DATA_PLANE', 'core-deprecated.md'],
-  ['NodeRefusedEvent', 'core-deprecated.md'],
 ])('has %s on the page %s', (name, page) => {
   expect(findPage(name)).toBe(page);
-});
-
-it('marks deprecated names, and puts them last', () => {
-  for (const page of ['core-deprecated.md', 'management.md', 'testing.md']) {
-    const [current = '', deprecated = ''] = pages.get(page)?.split('\n## Deprecated\n') ?? [];
-    const headings = deprecated.match(/^#+ .*/gm) ?? [];
-    expect(headings).not.toEqual([]);
-    expect(headings.filter((heading) => !heading.includes('text="deprecated"'))).toEqual([]);
-    expect(current).not.toMatch(/^### .*text="deprecated"/m);
-  }
-  expect(readSection('ClusterCrons-list')).toContain('**Deprecated.**');
 });
 
 it('links types to entries that exist', () => {

@@ -138,7 +138,7 @@ it('exists once in an application that imports and requires it', () => {
   expect(execFileSync(process.execPath, ['--input-type=module', '-e', load], options)).toBe('true\n');
 });
 
-/** Nest shows them in its log and in errors. A deprecated alias has the name of its successor. */
+/** Nest shows them in its log and in errors. */
 it('has classes with the names under which they are exported', () => {
   const modules = ['protocol', 'core', 'management', 'prometheus', 'terminus', 'microservices'];
   const renamed = modules.flatMap((name) => {

@@ -34,16 +34,12 @@ export interface Report {
   readonly frames: number;
   /** Number of scenarios. */
   readonly scenarios: number;
-  /** @deprecated Use `scenarios`. */
-  readonly acts: number;
   /** Longest time from a recovery to convergence, in milliseconds. */
   readonly healedMs: number;
 }
 
 /** Options of a run. */
 export interface RunOptions extends SettingsOverrides {
-  /** @deprecated Use `scenarios`. */
-  readonly acts?: readonly string[] | undefined;
   /** Receives the settings and then the trace, line by line. Default: no output. */
   readonly print?: (line: string) => void;
   /** Includes all messages in the trace. Default: false. */
@@ -102,7 +98,7 @@ function prepare(
   bus?: BusImplementation,
 ): Prepared {
   const { print, showsMessages } = options;
-  const settings = settingsOf(seed, { ...options, scenarios: options.scenarios ?? options.acts });
+  const settings = settingsOf(seed, options);
   print?.(`seed ${seed}`);
   print?.(`settings ${JSON.stringify(settings)}`);
   const world = new World(settings, implementation, print && new Trace(print, showsMessages));
@@ -122,7 +118,6 @@ function prepare(
     violation: world.violation,
     frames: world.network.frames,
     scenarios,
-    acts: scenarios,
     healedMs: Math.max(convergence.longestMs, store?.longestMs ?? 0),
   });
   return {

@@ -33,8 +33,6 @@ export interface Scale {
   readonly silenceKnownMs: number;
   /** Number of times that a running node was reported as down with 10 % loss. */
   readonly falseReports: number;
-  /** @deprecated Use `falseReports`. */
-  readonly falseAlarms: number;
 }
 
 const IDLE_MS = 20_000;
@@ -93,7 +91,6 @@ export function measureScale(nodes: number, implementation: Implementation): Sca
     crashKnownMs,
     silenceKnownMs,
     falseReports: countFalseReports(world),
-    falseAlarms: countFalseReports(world),
   };
 }
 

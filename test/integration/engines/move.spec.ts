@@ -57,9 +57,9 @@ describeEngines((engine) => {
     await inEngine.stop();
     await inEngine.start();
     await inEngine.store.whenReady();
-    expectSample(inEngine, Date.now());
+    await expectSample(inEngine, Date.now());
     await after.store.import(sourceOf(await text(inEngine.store.export())));
-    expectSample(after, Date.now());
+    await expectSample(after, Date.now());
     expect(await after.store.update<number>('count', (count = 0) => count + 1)).toBe(8);
 
     await after.store.set('nest-cluster:reserved:x', 1);

@@ -53,7 +53,6 @@ export function runDeploys(seed: number, implementation: FullImplementation, opt
     violation: world.violation,
     frames: world.network.frames,
     scenarios: director.played,
-    acts: director.played,
     healedMs: director.healedMs,
   };
 }

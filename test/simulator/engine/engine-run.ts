@@ -51,7 +51,6 @@ export async function runEngine(seed: number, build: EngineBuild, options: RunOp
     violation: stage.violation,
     frames: stage.engine.requests,
     scenarios,
-    acts: scenarios,
     healedMs: fleet.healedMs,
   };
 }

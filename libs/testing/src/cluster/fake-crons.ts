@@ -190,16 +190,21 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     this.paused.delete(`${handler}/*`);
   }
 
-  list(query?: ScheduleQuery): CronStatus[] {
-    if (query === undefined || query.failing) return [];
-    const { handler, after = '', limit = 100 } = query;
-    return this.schedules
-      .filter((each) => each.id > after && (handler === undefined || each.handler === handler))
-      .slice(0, limit);
+  list(query?: unknown): CronStatus[] {
+    if (query)
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        'crons.list() lists jobs and takes no query; await crons.listSchedules(query) instead',
+      );
+    return [];
   }
 
   async listSchedules(query: ScheduleQuery = {}): Promise<CronStatus[]> {
-    return this.list(query);
+    const { handler, failing, after = '', limit = 100 } = query;
+    if (failing) return [];
+    return this.schedules
+      .filter((each) => each.id > after && (handler === undefined || each.handler === handler))
+      .slice(0, limit);
   }
 
   async getSchedule(handler: string, name: string): Promise<ScheduleStatus | undefined> {

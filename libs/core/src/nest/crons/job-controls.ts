@@ -119,6 +119,11 @@ export class JobControls {
     change: (record: CronRecord) => CronRecord | undefined,
   ): Promise<void> {
     const key = recordKeyOf(name, schedule);
+    if (schedule === undefined && this.meansHandler(name))
+      throw new ClusterError(
+        'CLUSTER_KEY_INVALID',
+        `${name} is a handler; pass the name of its schedule, too. pauseHandler() and resumeHandler() apply to all its schedules`,
+      );
     if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
       throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
     const recordKey = schedule === undefined ? this.placement.findRecordKey(key) : key;
