@@ -4,7 +4,7 @@ import { ClusterLeadership, ClusterLocks, type ClusterStore, type Lock } from '@
 import { messageOf, TextLogger, isRecord, runtimeOf, TransientMap } from '@nest-cluster/core/internal';
 import { Deletions } from './deletions.js';
 import { ClusterKeyv } from './cluster-keyv.js';
-import { entryKeyOf } from './entry-key.js';
+import { entryKeyOf, hideEntry } from './entry-key.js';
 import { Patience } from './patience.js';
 
 /** The required part of `CACHE_MANAGER`, or of a `Keyv`. */
@@ -86,7 +86,7 @@ export class ClusterCacheLoader {
       // Later callers must not get the value of this load.
       if (!isOver) this.loads.delete(key);
       writing
-        ?.then(() => store.delete(entry, { ack: 'local' }))
+        ?.then(() => hideEntry(store.delete(entry, { ack: 'local' }), entry))
         .catch((error: unknown) => this.failed(error));
     });
     try {

@@ -22,7 +22,7 @@ import {
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
-import { entryKeyOf } from './entry-key.js';
+import { entryKeyOf, hideEntry } from './entry-key.js';
 import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
 import { MissBatches } from './miss-batches.js';
@@ -106,7 +106,7 @@ export class ClusterKeyv {
     const entry = entryKeyOf(this.prefix, key);
     if (this.isOutdated(entry)) return undefined;
     this.evictionFor(key)?.used(entry);
-    const value = await this.store.get<Value>(entry);
+    const value = await hideEntry(this.store.get<Value>(entry), entry);
     const batch = value === undefined ? this.misses.joinBatch() : undefined;
     if (batch === undefined) return value;
     await batch;
@@ -120,10 +120,10 @@ export class ClusterKeyv {
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const entry = entryKeyOf(this.prefix, key);
-    return this.change(entry, `${key} was not cached`, async () => {
+    return this.change(entry, 'A value was not cached', async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
-        await this.write(key, value, this.readTtl(key, ttl));
+        await this.write(key, value, this.readTtl(ttl));
       } catch (error) {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
@@ -134,7 +134,9 @@ export class ClusterKeyv {
             Patience.of(this.store).isUnconfirmed(entry));
         if (mayExist && !this.store.ready) this.deleteLater(entry, error);
         else if (mayExist)
-          await this.store.delete(entry, LOCAL).catch((cause: unknown) => this.deleteLater(entry, cause));
+          await hideEntry(this.store.delete(entry, LOCAL), entry).catch((cause: unknown) =>
+            this.deleteLater(entry, cause),
+          );
         throw error;
       }
       return true;
@@ -144,7 +146,7 @@ export class ClusterKeyv {
   /** Resolves with true if the key was cached. */
   async delete(key: string): Promise<boolean> {
     const entry = entryKeyOf(this.prefix, key);
-    return this.change(entry, `${key} was not deleted from the cache`, async () => {
+    return this.change(entry, 'A value was not deleted from the cache', async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
         Deletions.of(this.store).announce({ key: entry });
@@ -213,8 +215,9 @@ export class ClusterKeyv {
     const { store } = this;
     // A mock of the store has no key space.
     const ttl = store.keySpace?.awaitsFill(entry) ? store.ttl(entry) : undefined;
-    if (ttl === undefined) return store.delete(entry, writing);
-    return store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing).then(() => true);
+    if (ttl === undefined) return hideEntry(store.delete(entry, writing), entry);
+    const emptied = store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing);
+    return hideEntry(emptied, entry).then(() => true);
   }
 
   private async deleteAll(namespaces: readonly (string | undefined)[], later: LaterWrites): Promise<void> {
@@ -372,9 +375,9 @@ export class ClusterKeyv {
     return keys;
   }
 
-  private readTtl(key: string, ttl: number | undefined): number | undefined {
+  private readTtl(ttl: number | undefined): number | undefined {
     if (Number.isNaN(ttl))
-      this.warn(`${key} is cached without an expiry`, 'its ttl is NaN; pass milliseconds', 'invalid ttl');
+      this.warn('A value is cached without an expiry', 'its ttl is NaN; pass milliseconds', 'invalid ttl');
     return ttl === Infinity ? undefined : (numberOf(ttl, 'milliseconds') ?? ttl);
   }
 
@@ -389,7 +392,8 @@ export class ClusterKeyv {
   }
 
   private change(entry: string, failure: string, begin: () => Promise<boolean>): Promise<boolean> {
-    const act = (): Promise<boolean> => LateDeletes.of(this.store).supersede(entry, begin());
+    const act = (): Promise<boolean> =>
+      LateDeletes.of(this.store).supersede(entry, hideEntry(begin(), entry));
     if (this.writing.ack !== 'local') return this.attempt(failure, act);
     const patience = Patience.of(this.store);
     return patience.awaitChange(

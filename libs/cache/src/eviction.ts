@@ -4,6 +4,7 @@
  */
 import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
 import { yieldToLoop, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
+import { hideEntry } from './entry-key.js';
 import { Recency } from './recency.js';
 
 const EVICTED_AT_ONCE = 256;
@@ -148,7 +149,7 @@ export class Eviction implements KeyIndex {
     recency.delete(key);
     leaving.set(key, bytes);
     try {
-      await store.delete(key, { ack: 'local' });
+      await hideEntry(store.delete(key, { ack: 'local' }), key);
     } catch (error) {
       if (store.ready && store.has(key)) recency.set(key, bytes);
       throw error;

@@ -97,7 +97,7 @@ describe('ClusterKeyv', () => {
   it('does not cache a value that is too large, and warns once', async () => {
     for (const key of ['large', 'larger']) await cacheOf('a').set(key, 'x'.repeat(20_000));
     expect(await cacheOf('a').get('large')).toBeUndefined();
-    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^large was not cached: .*bytes/u)]]);
+    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^A value was not cached: .*bytes/u)]]);
   });
 
   it('deletes the outdated value on all nodes if the new one cannot be cached', async () => {
@@ -117,7 +117,7 @@ describe('ClusterKeyv', () => {
     for (const ttl of [Infinity, NaN]) await cacheOf('a').set(`for ${ttl}`, 1, ttl);
     expect(await cacheOf('a').mget(['for Infinity', 'for NaN'])).toEqual([1, 1]);
     if (IS_KEYV_6) await oddCacheOf('a').set('for NaN', 1, NaN);
-    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^for NaN is cached without an expiry/u)]]);
+    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^A value is cached without an expiry/u)]]);
   });
 
   it('keeps what its node sets after the call of clear()', async () => {
@@ -147,7 +147,7 @@ describe('ClusterKeyv', () => {
     await cacheOf('a').del('key');
     await cacheOf('a').clear();
     const own = warnings.mock.calls.flat().filter((text) => /\bcached?\b/u.test(String(text)));
-    expect(own).toEqual([expect.stringMatching(/^key was not cached: the store is not running/u)]);
+    expect(own).toEqual([expect.stringMatching(/^A value was not cached: the store is not running/u)]);
     await cluster.finish(cluster.node('a').cluster.rejoin());
     await everywhere('all have the store', ({ store }) => store.ready);
     expect(await cacheOf('a').get('key')).toBe(1);
