@@ -34,7 +34,7 @@ const FILES_FOR_SPECS = ['scripts/free-port.mjs', 'test/simulator/leases/index.j
 const PROTOCOL = '@nest-cluster/protocol';
 const CORE = '@nest-cluster/core';
 const TESTING = '@nest-cluster/testing';
-/** `@nest-cluster/core/internal` is for our own packages, tests and benchmarks. */
+/** The entry `internal` of a package is for our own packages, tests and benchmarks. */
 const MAY_USE_INTERNAL = ['libs', 'test', 'bench'];
 
 /**
@@ -191,7 +191,7 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   const isPublic = own === name || name === `${CORE}/engine`;
   if (ours && !isPublic && name !== `${own}/internal`)
     return 'packages are imported by name, without a path into them';
-  if (ours && !isPublic && from.top === 'libs' && ENGINES.includes(from.lib))
+  if (ours && !isPublic && from.top === 'libs' && ENGINES.includes(from.lib) && own !== TESTING)
     return 'engines may only use the public API';
   if (ours && !isPublic && !MAY_USE_INTERNAL.includes(from.top))
     return 'applications may only use the public API';

@@ -1,9 +1,11 @@
 /** Elections by name with `kubernetesLease()`: each has a Lease of its own (L1, L3). */
 import type { ClusterLeadership } from '@nest-cluster/core';
-import { kubernetesLease, TOKEN_ANNOTATION } from '@nest-cluster/kubernetes';
+import { kubernetesLease } from '@nest-cluster/kubernetes';
 import { ClusterTestingModule, eventually, type TestNode } from '@nest-cluster/testing';
 import { fakeApiServer, type FakeApiServer } from './kubernetes/api-server.js';
 import { leases } from './kubernetes/objects.js';
+
+const TOKEN_ANNOTATION = 'nest-cluster/fencing-token';
 
 const NAMES = ['billing', 'reports', 'mails'];
 const LEASES = ['shop', ...NAMES.map((name) => `shop.${name}`)];

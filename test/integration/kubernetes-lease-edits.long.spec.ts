@@ -4,13 +4,15 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { Logger } from '@nestjs/common';
-import { TOKEN_ANNOTATION, type LoadKubeConfig } from '@nest-cluster/kubernetes';
-import { loopbackCertificate } from '@nest-cluster/testing';
+import type { LoadKubeConfig } from '@nest-cluster/kubernetes';
+import { loopbackCertificate } from '@nest-cluster/testing/internal';
 import { freePort } from '../support/free-port.js';
 import { until } from '../support/until.js';
 import { apiServer, type ApiServer } from './kubernetes/api-server.js';
 import { LEASE_MS, LeaseNode, loggedLines, monotonicNow } from './kubernetes/lease-node.js';
 import { leases } from './kubernetes/objects.js';
+
+const TOKEN_ANNOTATION = 'nest-cluster/fencing-token';
 
 const nodes: LeaseNode[] = [];
 let server: ApiServer;

@@ -6,12 +6,14 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { Logger } from '@nestjs/common';
 import type { LeadershipProvider } from '@nest-cluster/core';
-import { kubernetesLease, TOKEN_ANNOTATION } from '@nest-cluster/kubernetes';
+import { kubernetesLease } from '@nest-cluster/kubernetes';
 import { leadershipConformance, type FakeKubernetes } from '@nest-cluster/testing';
 import { until } from '../support/until.js';
 import { apiServer, type ApiServer } from './kubernetes/api-server.js';
 import { LEASE_MS, LEASE_SECONDS } from './kubernetes/lease-node.js';
 import { leases } from './kubernetes/objects.js';
+
+const TOKEN_ANNOTATION = 'nest-cluster/fencing-token';
 
 interface Report {
   readonly name: string;

@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { CronResponse } from '@nest-cluster/management';
+import type { CronResponse } from '@nest-cluster/management/internal';
 import { Customer } from '../../application/customer.js';
 import { Operator, WAIT_MS, type Variables } from '../../application/operator.js';
 import { Shop } from '../../application/shop.js';

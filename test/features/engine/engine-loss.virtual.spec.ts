@@ -1,5 +1,6 @@
 import type { ClusterError, ClusterStore, StoreEngine } from '@nest-cluster/core';
-import { ClusterTestingModule, MemoryStoreEngine } from '@nest-cluster/testing';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { MemoryStoreEngine } from '@nest-cluster/testing/internal';
 
 it.each([
   ['all entries', true, []],

@@ -1,5 +1,6 @@
 import { ClusterLocks, registerLease } from '@nest-cluster/core';
-import { ClusterTestingModule, MemoryLeaseServer, MemoryStoreEngine } from '@nest-cluster/testing';
+import { ClusterTestingModule, MemoryLeaseServer } from '@nest-cluster/testing';
+import { MemoryStoreEngine } from '@nest-cluster/testing/internal';
 
 const FAIL_OVER = 'While it fails over, two nodes may lead.';
 const CRASH = 'If it crashes, writes may be lost.';

@@ -1,5 +1,6 @@
 import { ClusterCron, ClusterCrons, OnClusterSchedule, registerLease } from '@nest-cluster/core';
-import { MemoryLeaseServer, MemoryStoreEngine } from '@nest-cluster/testing';
+import { MemoryLeaseServer } from '@nest-cluster/testing';
+import { MemoryStoreEngine } from '@nest-cluster/testing/internal';
 import type { TestNode } from '@nest-cluster/testing';
 import { aborted, JobStage } from './jobs.fixture.js';
 

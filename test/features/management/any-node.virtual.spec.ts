@@ -1,6 +1,6 @@
 /** What the dashboard reads, from whichever node a load balancer picks. */
 import { ClusterCrons } from '@nest-cluster/core';
-import type { LoadPoint } from '@nest-cluster/management';
+import type { LoadPoint } from '@nest-cluster/management/internal';
 import { DocumentedApi, type Answer } from '../../support/documented-api.js';
 import { ManagedNode, MemoryDiscovery, startNodes } from '../../support/management-app.js';
 import { answered, time, until } from '../../support/virtual-nodes.js';

@@ -6,7 +6,7 @@ import type {
   LoadHistoryResponse,
   RunCountsResponse,
   RunsResponse,
-} from '@nest-cluster/management';
+} from '@nest-cluster/management/internal';
 import { MemoryEngine } from '@nest-cluster/testing';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ManagedNode, MemoryDiscovery } from '../../support/management-app.js';

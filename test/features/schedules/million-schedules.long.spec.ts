@@ -4,7 +4,7 @@ import { get, request, type IncomingMessage } from 'node:http';
 import { devNull } from 'node:os';
 import { buffer, json } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
-import type { SchedulesResponse } from '@nest-cluster/management';
+import type { SchedulesResponse } from '@nest-cluster/management/internal';
 import { Scope } from '../../integration/engines/nodes.js';
 import {
   describePostgres,

@@ -10,7 +10,7 @@ import {
   WithRateLimit,
   type ClusterTick,
 } from '@nest-cluster/core';
-import type { SchedulesResponse } from '@nest-cluster/management';
+import type { SchedulesResponse } from '@nest-cluster/management/internal';
 import { ClusterMetricsModule } from '@nest-cluster/prometheus';
 import { MemoryEngine } from '@nest-cluster/testing';
 import { DocumentedApi } from '../../support/documented-api.js';

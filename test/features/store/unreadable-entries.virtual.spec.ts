@@ -1,6 +1,7 @@
 /** Entries that a later version or another program has written to the system that keeps the store. */
 import { Logger } from '@nestjs/common';
-import { ClusterTestingModule, MemoryStoreEngine, type TestNode } from '@nest-cluster/testing';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { MemoryStoreEngine } from '@nest-cluster/testing/internal';
 
 const UNREADABLE = { code: 'CLUSTER_ENTRY_UNREADABLE' };
 const LATER = { key: 'stock', bytes: Buffer.from('{"format":2}\n5'), expected: 'absent' } as const;

@@ -10,7 +10,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { LoadKubeConfig } from '@nest-cluster/kubernetes';
-import { loopbackCertificate } from '@nest-cluster/testing';
+import { loopbackCertificate } from '@nest-cluster/testing/internal';
 import { freePorts } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { podAccess, sender } from './kubeconfig.js';

@@ -1,12 +1,8 @@
 export { leadershipConformance, type LeadershipRig } from './leadership-conformance.js';
 export { leaseServerConformance, type LeaseServerRig } from './lease-server-conformance.js';
 export { strategyConformance, type StrategyRig } from './strategy-conformance.js';
-export { MemoryElection } from './memory-election.js';
-export { MemoryDirectory } from './memory-directory.js';
 export { MemoryLeaseRegister, MemoryLeaseServer } from './memory-lease-server.js';
 export { contactRegistryConformance, type ContactRegistryRig } from './contact-registry-conformance.js';
-export { MemoryRegistry } from './memory-registry.js';
 export { storeConformance, type StoreRig } from './store-conformance.js';
 export { engineRecordsConformance, type EngineRecordsRig } from './engine-records-conformance.js';
-export { MemoryStoreEngine } from './memory-store-engine.js';
 export { scheduleIndexConformance, type ScheduleIndexRig } from './schedule-index-conformance.js';

@@ -17,7 +17,7 @@ import type {
   RunsResponse,
   ScheduleCountsResponse,
   SchedulesResponse,
-} from '@nest-cluster/management';
+} from '@nest-cluster/management/internal';
 import { untilReleased } from './pointer.js';
 import type { AccessToken } from './access-token.js';
 

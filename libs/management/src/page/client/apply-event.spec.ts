@@ -1,4 +1,4 @@
-import type { ClusterResponse } from '@nest-cluster/management';
+import type { ClusterResponse } from '@nest-cluster/management/internal';
 import { applyEvent } from './apply-event.js';
 
 const NODES = [

@@ -2,7 +2,7 @@
  * Applies an event to the displayed cluster before the next complete response, so changes are visible at
  * once.
  */
-import type { ClusterResponse, NodeResponse } from '@nest-cluster/management';
+import type { ClusterResponse, NodeResponse } from '@nest-cluster/management/internal';
 import type { StreamedEvent } from './event-source.js';
 
 const STATES = ['green', 'yellow', 'red'] as const;

@@ -1,6 +1,6 @@
 /** One chart over time. Its heading shows the latest values, or those under the pointer. */
 import uPlot from 'uplot';
-import type { LoadPoint } from '@nest-cluster/management';
+import type { LoadPoint } from '@nest-cluster/management/internal';
 import { element, setText } from './dom.js';
 import { clock } from './format.js';
 

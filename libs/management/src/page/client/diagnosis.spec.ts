@@ -1,4 +1,4 @@
-import type { ClusterResponse, NodeResponse } from '@nest-cluster/management';
+import type { ClusterResponse, NodeResponse } from '@nest-cluster/management/internal';
 import { diagnose, disagreements, cutsBetween, connectivityOf, viewsOf } from './diagnosis.js';
 
 const NOW = 1_000_000;

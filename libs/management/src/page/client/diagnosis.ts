@@ -1,7 +1,7 @@
 /**
  * Problems of a cluster, most important first. Derived from the views of all nodes, without state or output.
  */
-import type { ClusterResponse, NodeResponse } from '@nest-cluster/management';
+import type { ClusterResponse, NodeResponse } from '@nest-cluster/management/internal';
 import { named } from './format.js';
 
 /** Age after which a view is ignored, in milliseconds. */

@@ -1,5 +1,5 @@
 /** The first page of elections by name, each with its leader. Hidden if there are none. */
-import type { ElectionsResponse } from '@nest-cluster/management';
+import type { ElectionsResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { arrange, button, element, part, setText, show } from './dom.js';
 import { counted } from './format.js';

@@ -1,5 +1,5 @@
 /** The first page of groups, with the number of members and their nodes. */
-import type { GroupsResponse } from '@nest-cluster/management';
+import type { GroupsResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { arrange, element, part, setText } from './dom.js';
 import { counted, named } from './format.js';

@@ -1,6 +1,6 @@
 /** The handlers of schedules, each with its numbers. Its name and its numbers filter the list. */
 import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { ScheduleCountsResponse } from '@nest-cluster/management';
+import type { ScheduleCountsResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { arrange, button, element, part, setText, show } from './dom.js';
 import { counted, duration, quantity } from './format.js';

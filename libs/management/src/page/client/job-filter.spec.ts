@@ -1,4 +1,4 @@
-import type { CronResponse, SchedulesResponse } from '@nest-cluster/management';
+import type { CronResponse, SchedulesResponse } from '@nest-cluster/management/internal';
 import { countOf, queryOf } from './job-filter.js';
 
 describe('the filters of the jobs view', () => {

@@ -1,5 +1,9 @@
 /** What the filters of the jobs view ask for, and how many jobs and schedules each would show. */
-import type { CronResponse, ScheduleCountsResponse, SchedulesResponse } from '@nest-cluster/management';
+import type {
+  CronResponse,
+  ScheduleCountsResponse,
+  SchedulesResponse,
+} from '@nest-cluster/management/internal';
 
 type Handlers = SchedulesResponse['handlers'];
 

@@ -1,5 +1,5 @@
 /** The jobs, and a page of the schedules that were made at run time, filtered by state, name and handler. */
-import type { ScheduleCountsResponse, SchedulesResponse } from '@nest-cluster/management';
+import type { ScheduleCountsResponse, SchedulesResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import type { Finding } from './diagnosis.js';
 import { arrange, button, field, part, setText, show } from './dom.js';

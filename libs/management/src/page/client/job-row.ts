@@ -1,6 +1,6 @@
 /** One job or schedule in one line. A click on its name opens its data, its error with the stack, and its last runs. */
 import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { CronResponse } from '@nest-cluster/management';
+import type { CronResponse } from '@nest-cluster/management/internal';
 import { arrange, button, element, setText, show } from './dom.js';
 import { counted, dateTime, duration, exactDuration, named } from './format.js';
 import { explainDelay } from './lateness.js';

@@ -1,6 +1,6 @@
 /** Why a job or a schedule is late, as far as the numbers of its handler show that. */
 import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { CronResponse } from '@nest-cluster/management';
+import type { CronResponse } from '@nest-cluster/management/internal';
 import { duration, named, quantity } from './format.js';
 
 /** A shorter delay is usual, and the numbers of a handler are about as old, in milliseconds. */

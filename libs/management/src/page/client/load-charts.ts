@@ -1,5 +1,5 @@
 /** The load of the last hour, for all nodes or for a chosen one. */
-import type { NodeResponse } from '@nest-cluster/management';
+import type { NodeResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { Chart, type ChartKind } from './chart.js';
 import { arrange, element, menu, part, setText } from './dom.js';

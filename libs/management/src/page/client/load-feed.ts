@@ -1,5 +1,5 @@
 /** The load of the last hour, of which each request fetches only the newest steps. */
-import type { LoadHistoryResponse, LoadPoint } from '@nest-cluster/management';
+import type { LoadHistoryResponse, LoadPoint } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import type { Step } from './chart.js';
 

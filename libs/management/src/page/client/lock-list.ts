@@ -1,5 +1,5 @@
 /** The first page of held locks, with their age, the number of calls that wait, and a button that releases them. */
-import type { LocksResponse } from '@nest-cluster/management';
+import type { LocksResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { ask } from './dialog.js';
 import { arrange, button, element, part, setText, show } from './dom.js';

@@ -1,5 +1,5 @@
 /** The page. Polls its node for the state of the cluster, immediately after an event, and displays it. */
-import type { ClusterResponse } from '@nest-cluster/management';
+import type { ClusterResponse } from '@nest-cluster/management/internal';
 import { Api, CallError } from './api.js';
 import { ask, askToken } from './dialog.js';
 import { part, show } from './dom.js';

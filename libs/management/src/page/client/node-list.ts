@@ -1,5 +1,5 @@
 /** All nodes with their own views, and commands for the selected one. */
-import type { ClusterResponse, NodeResponse, NodeDetailResponse } from '@nest-cluster/management';
+import type { ClusterResponse, NodeResponse, NodeDetailResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { isAnswering } from './diagnosis.js';
 import { ask } from './dialog.js';

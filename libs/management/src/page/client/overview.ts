@@ -1,6 +1,6 @@
 /** Overview of the cluster: state, nodes, leader, and problems. */
 import type { ClusterState } from '@nest-cluster/core';
-import type { ClusterResponse } from '@nest-cluster/management';
+import type { ClusterResponse } from '@nest-cluster/management/internal';
 import {
   diagnose,
   hasUrgentLimits,

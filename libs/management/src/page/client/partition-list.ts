@@ -2,7 +2,11 @@
  * Partitions and their manual resolution: the sides, their differences, and choices with a preview of the
  * losses.
  */
-import type { DifferenceResponse, PartitionResponse, PartitionReport } from '@nest-cluster/management';
+import type {
+  DifferenceResponse,
+  PartitionResponse,
+  PartitionReport,
+} from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { ask } from './dialog.js';
 import { arrange, button, element, part, show } from './dom.js';

@@ -1,5 +1,5 @@
 /** The results of the kept runs over time, as stacked bars. */
-import type { RunCountsResponse } from '@nest-cluster/management';
+import type { RunCountsResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { element, part, setText, show } from './dom.js';
 import { dateTime, duration, quantity } from './format.js';

@@ -1,5 +1,5 @@
 /** The history of runs, filtered by name, handler, result and period. */
-import type { RunsResponse } from '@nest-cluster/management';
+import type { RunsResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { arrange, button, element, field, menu, part, setText, show } from './dom.js';
 import { dateTime, named } from './format.js';

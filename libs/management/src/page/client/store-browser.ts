@@ -1,5 +1,5 @@
 /** The keys of the store as folders, which end with a colon or a slash. The list follows the writes. */
-import type { KeyPage } from '@nest-cluster/management';
+import type { KeyPage } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { ask } from './dialog.js';
 import { arrange, button, element, part, setText, show } from './dom.js';

@@ -1,5 +1,5 @@
 /** The times in which the cluster had a state, a leader, or missing nodes, calculated from its history. */
-import type { HistoryResponse } from '@nest-cluster/management';
+import type { HistoryResponse } from '@nest-cluster/management/internal';
 
 export interface Span {
   readonly from: number;

@@ -1,5 +1,5 @@
 /** Draws what happened: the states, the leaders and the missing nodes over time. */
-import type { HistoryResponse } from '@nest-cluster/management';
+import type { HistoryResponse } from '@nest-cluster/management/internal';
 import { element, part, setText, show } from './dom.js';
 import { clock, counted, duration } from './format.js';
 import { timelineOf, type Span } from './timeline-spans.js';

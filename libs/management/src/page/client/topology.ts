@@ -2,7 +2,7 @@
  * Diagram of the links between nodes. Small clusters are drawn with every link. Large ones only show broken
  * links and those of the selected node.
  */
-import type { ClusterResponse, NodeResponse } from '@nest-cluster/management';
+import type { ClusterResponse, NodeResponse } from '@nest-cluster/management/internal';
 import { isAnswering, cutText, cutsBetween, connectivityOf, viewsOf, type Cut } from './diagnosis.js';
 import { drawing, part, setText } from './dom.js';
 import { counted } from './format.js';
