@@ -1,10 +1,10 @@
 /** `wrap` of cache-manager loads a missing value once on each node. This one loads it once in the cluster. */
 import { createHash } from 'node:crypto';
 import { ClusterLeadership, ClusterLocks, type ClusterStore, type Lock } from '@nest-cluster/core';
-import { messageOf, TextLogger, isRecord, runtimeOf, TransientMap } from '@nest-cluster/core/internal';
+import { messageOf, TextLogger, isRecord, TransientMap } from '@nest-cluster/core/internal';
 import { Deletions } from './deletions.js';
 import { ClusterKeyv } from './cluster-keyv.js';
-import { entryKeyOf, hideEntry } from './entry-key.js';
+import { entryKeyOf } from './entry-key.js';
 import { Patience } from './patience.js';
 
 /** The required part of `CACHE_MANAGER`, or of a `Keyv`. */
@@ -19,8 +19,6 @@ type TtlOf = (value: unknown) => number | undefined;
 
 /** Time for which a node waits for the load of another one, in milliseconds. */
 const WAIT_MS = 30_000;
-/** A delete on another node that overlaps with the end of a load may arrive so much later, in milliseconds. */
-const LATE_MS = 2_000;
 
 /** Loads the missing values of a cache whose store is a `ClusterKeyv`. Create one for each cache, and keep it. */
 export class ClusterCacheLoader {
@@ -77,17 +75,12 @@ export class ClusterCacheLoader {
     const { cache, store } = this;
     let isOutdated = false;
     let writing: Promise<unknown> | undefined;
-    let isOver = false;
-    const unwatch = Deletions.of(store).watch(entry, (isLocal) => {
-      unwatch();
-      // A later delete on this node finds the value by itself.
-      if (isOver && isLocal) return;
-      isOutdated = true;
+    const deletions = Deletions.of(store);
+    const unwatch = deletions.watch(entry, () => {
       // Later callers must not get the value of this load.
-      if (!isOver) this.loads.delete(key);
-      writing
-        ?.then(() => hideEntry(store.delete(entry, { ack: 'local' }), entry))
-        .catch((error: unknown) => this.failed(error));
+      if (!isOutdated) this.loads.delete(key);
+      isOutdated = true;
+      return writing?.then(() => deletions.withdraw(entry)).catch((error: unknown) => this.failed(error));
     });
     try {
       const value = await load();
@@ -96,8 +89,7 @@ export class ClusterCacheLoader {
         await (writing = cache.set(key, value, ttlOf(value)));
       return value;
     } finally {
-      isOver = true;
-      runtimeOf(store).background(LATE_MS, unwatch);
+      unwatch();
     }
   }
 

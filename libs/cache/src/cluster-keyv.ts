@@ -26,7 +26,10 @@ import { entryKeyOf, hideEntry } from './entry-key.js';
 import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
 import { MissBatches } from './miss-batches.js';
+import { stopSerializing } from './module-keyvs.js';
+import { isPacked, packValue, unpackValue } from './packed-value.js';
 import { Patience, PROBE_KEY } from './patience.js';
+import { CLEAR_MARK, listOrMarkClear } from './namespace-clears.js';
 import { WholeKeys } from './whole-keys.js';
 
 /** Options of a `ClusterKeyv`. */
@@ -48,6 +51,8 @@ export interface ClusterKeyvOptions {
 const WARNING_INTERVAL_MS = 60_000;
 const DELETED_AT_ONCE = 256;
 const LOCAL: StoreWriteOptions = { ack: 'local' };
+/** Keyv reads this as an entry without a value, whether it serializes or not. */
+const NO_VALUE = '{}';
 const ENTRIES_MAX = 100_000;
 /** Default part of the store's budget for a cache. */
 const BUDGET_SHARE = 0.25;
@@ -74,6 +79,8 @@ export class ClusterKeyv {
   private readonly otherNamespaces = new Set<string | undefined>();
   private hasWarnedOfSharing = false;
   private hasKeyv = false;
+  /** A module that is loaded after the start gets its Keyv only after it has made this adapter, so the first call looks again. */
+  private hasNewKeyv = false;
   private readonly misses: MissBatches;
   /** Keyv has passed a key without its namespace, as it does with `useKeyPrefix: false`. */
   private hasBareKeys = false;
@@ -98,20 +105,26 @@ export class ClusterKeyv {
     };
     this.bytesMax = this.limitOf('bytesMax', options.bytesMax, 'bytes');
     this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
+    // A mock of the store has no access.
+    store.access?.whenStarted(() => {
+      stopSerializing(this, store);
+      Deletions.of(store).guardWrites();
+    });
   }
 
   /** The value; undefined if it is not cached or this node does not have the store. */
   async get<Value>(key: string): Promise<Value | undefined> {
     if (!this.store.ready) return undefined;
+    this.meetKeyv();
     const entry = entryKeyOf(this.prefix, key);
     if (this.isOutdated(entry)) return undefined;
     this.evictionFor(key)?.used(entry);
-    const value = await hideEntry(this.store.get<Value>(entry), entry);
+    const value = await hideEntry(this.store.get(entry), entry);
     const batch = value === undefined ? this.misses.joinBatch() : undefined;
-    if (batch === undefined) return value;
+    if (batch === undefined) return this.unpack(value);
     await batch;
     // The caller of an outdated miss would replace a newer value.
-    return this.store.ready && this.store.has(entry) ? this.store.get<Value>(entry) : undefined;
+    return this.store.ready && this.store.has(entry) ? this.unpack(await this.store.get(entry)) : undefined;
   }
 
   /**
@@ -120,10 +133,11 @@ export class ClusterKeyv {
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const entry = entryKeyOf(this.prefix, key);
+    this.meetKeyv();
     return this.change(entry, 'A value was not cached', async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
-        await this.write(key, value, this.readTtl(ttl));
+        await this.write(key, this.pack(value), this.readTtl(ttl));
       } catch (error) {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
@@ -143,41 +157,39 @@ export class ClusterKeyv {
     });
   }
 
-  /** Resolves with true if the key was cached. */
+  /** Resolves with true if this node or the engine had the key. It wins over earlier writes and running loads of all connected nodes. */
   async delete(key: string): Promise<boolean> {
+    if (key.endsWith(CLEAR_MARK))
+      return this.clearNamespaces([key.slice(0, -CLEAR_MARK.length)]).then(() => true);
     const entry = entryKeyOf(this.prefix, key);
-    return this.change(entry, 'A value was not deleted from the cache', async () => {
+    let announced: Promise<unknown> | undefined;
+    const wasCached = await this.change(entry, 'A value was not deleted from the cache', async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
-        Deletions.of(this.store).announce({ key: entry });
+        announced = Deletions.of(this.store).announceDelete(entry);
         return await this.deleteEntry(entry);
       } catch (error) {
         this.deleteLater(entry, error);
         throw error;
       }
     });
+    await announced;
+    return wasCached;
   }
 
   /** Deletes the keys of the namespace that exist now. While the engine is silent, this node misses them, and deletes them later. */
   async clear(): Promise<void> {
-    await this.attempt('The cache was not cleared', async () => {
-      // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
-      const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
-      const namespaces = isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces];
-      const isDone = await watchWrites(this.store, (later) => this.awaitClear(namespaces, later)).catch(
-        (error: unknown) => {
-          if (!isPassing(error, this.store)) throw error;
-          if (!this.store.ready) this.warn('The cache is not cleared yet', error);
-          return false;
-        },
-      );
-      if (!isDone) this.clearLater(namespaces);
-      return true;
-    });
+    // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
+    const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
+    await this.clearNamespaces(isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces]);
   }
 
   /** Pairs of key and value, unordered. Keys contain the namespace, and Keyv removes it. */
   iterator<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
+    this.meetKeyv();
+    // Only Keyv 6 has a namespace that it does not set here.
+    if (this.hasKeyv && namespace && this.keys.namespace === undefined && !this.keys.isPlaceholder(namespace))
+      return listOrMarkClear(namespace, () => this.listEntries<Value>(namespace));
     return this.keys.iterate(namespace, (own) => this.listEntries<Value>(own));
   }
 
@@ -185,20 +197,38 @@ export class ClusterKeyv {
     if (!this.store.ready) return;
     for (const key of await this.keysOf([namespace])) {
       const value = await this.store.get<Value>(key);
-      if (value !== undefined && !this.isOutdated(key)) yield [key.slice(this.prefix.length), value];
+      // An application that deletes by pattern also needs the keys whose values are misses here.
+      if (value !== undefined && !this.isOutdated(key))
+        yield [key.slice(this.prefix.length), this.unpack<Value>(value) ?? (NO_VALUE as Value)];
     }
   }
 
   /** This store emits no events. Each Keyv calls this once, before it sets its namespace. */
   on(): this {
     if (this.hasKeyv) this.otherNamespaces.add(this.keys.namespace);
-    this.hasKeyv = true;
+    this.hasKeyv = this.hasNewKeyv = true;
     // Keyv sets the namespace next. Without a prefix, only that tells a backup which keys are cached.
     if (this.prefix === '')
       queueMicrotask(
         () => this.keys.namespace && this.store.markTransient(this.startOf(this.keys.namespace)),
       );
     return this;
+  }
+
+  private meetKeyv(): void {
+    if (this.hasNewKeyv && this.store.providers) stopSerializing(this, this.store);
+    this.hasNewKeyv = false;
+  }
+
+  /** A Keyv passes a text if it has serialized the value, and otherwise an object with the value and its expiry. */
+  private pack(value: unknown): unknown {
+    return this.hasKeyv && typeof value === 'object' ? packValue(value) : value;
+  }
+
+  /** An object that 0.8.0 has stored for a Keyv has lost its classes, so it is a miss. */
+  private unpack<Value>(stored: unknown): Value | undefined {
+    if (isPacked(stored)) return unpackValue(stored) as Value | undefined;
+    return this.hasKeyv && typeof stored === 'object' ? undefined : (stored as Value);
   }
 
   /** The copy of this node may still have a value that the application has replaced, deleted or cleared. */
@@ -220,10 +250,23 @@ export class ClusterKeyv {
     return hideEntry(emptied, entry).then(() => true);
   }
 
+  private async clearNamespaces(namespaces: readonly (string | undefined)[]): Promise<void> {
+    await this.attempt('The cache was not cleared', async () => {
+      const isDone = await watchWrites(this.store, (later) => this.awaitClear(namespaces, later)).catch(
+        (error: unknown) => {
+          if (!isPassing(error, this.store)) throw error;
+          if (!this.store.ready) this.warn('The cache is not cleared yet', error);
+          return false;
+        },
+      );
+      if (!isDone) this.clearLater(namespaces);
+      return true;
+    });
+  }
+
   private async deleteAll(namespaces: readonly (string | undefined)[], later: LaterWrites): Promise<void> {
     const { store } = this;
     const patience = Patience.of(store);
-    for (const namespace of namespaces) Deletions.of(store).announce({ start: this.startOf(namespace) });
     const unconfirmed = patience
       .listUnconfirmed()
       .filter((key) => namespaces.some((namespace) => key.startsWith(this.startOf(namespace))));
@@ -250,15 +293,17 @@ export class ClusterKeyv {
     // This read waits for the store, behind the earlier writes.
     if (!this.store.ready) await this.store.get(this.prefix);
     const deleted = this.deleteAll(namespaces, later);
-    return this.writing.ack === 'local'
+    const isDone = await (this.writing.ack === 'local'
       ? Patience.of(this.store).awaitChanges(deleted)
-      : deleted.then(() => true);
+      : deleted.then(() => true));
+    await Promise.all(namespaces.map((each) => Deletions.of(this.store).announceClear(this.startOf(each))));
+    return isDone;
   }
 
   private deleteLater(entry: string, error: unknown): void {
     const { store } = this;
     const act = (): Promise<boolean> => {
-      Deletions.of(store).announce({ key: entry });
+      void Deletions.of(store).announceDelete(entry);
       return Patience.of(store).observe(this.deleteEntry(entry, LOCAL));
     };
     if (isPassing(error, store) && !LateDeletes.of(store).add(entry, act))
@@ -283,6 +328,7 @@ export class ClusterKeyv {
           // With the answer, the copy has the entries that other nodes have written before.
           await patience.observe(store.delete(PROBE_KEY, this.writing));
           await watchWrites(store, (later) => this.deleteAll([namespace], later));
+          await Deletions.of(store).announceClear(this.startOf(namespace));
         })
         .catch((error: unknown) =>
           this.warn('The cache was not cleared. Call clear() on a node that runs', error, 'failed clear'),

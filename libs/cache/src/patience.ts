@@ -3,7 +3,7 @@ import type { ClusterStore } from '@nest-cluster/core';
 import { codeOf, yieldToLoop, runtimeOf, WaitClock, type Cancel } from '@nest-cluster/core/internal';
 
 /** Longest wait for a change, in milliseconds. The engine counts as silent if it answers nothing in this time. */
-const WAIT_MS = 500;
+export const WAIT_MS = 500;
 /** No entry has this key. */
 export const PROBE_KEY = 'nest-cluster:cache:probe';
 

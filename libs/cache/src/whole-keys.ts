@@ -21,6 +21,10 @@ export class WholeKeys {
     return PLACEHOLDER;
   }
 
+  isPlaceholder(namespace: string): boolean {
+    return namespace === PLACEHOLDER;
+  }
+
   async *iterate<Value>(
     given: string | undefined,
     list: (namespace?: string) => Entries<Value>,

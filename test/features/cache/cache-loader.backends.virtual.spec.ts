@@ -91,8 +91,7 @@ describe('ClusterCacheLoader', () => {
   it.each<[string, () => Promise<unknown>, unknown]>([
     ['a delete on its node', () => cacheOf('a').del('7'), undefined],
     ['a delete on another node', () => cacheOf('b').del('7'), undefined],
-    // Keyv 6 clears a namespace by deleting the keys that exist.
-    ['a clear on another node', () => cacheOf('b', IS_KEYV_6 ? '' : 'users').clear(), undefined],
+    ['a clear on another node', () => cacheOf('b').clear(), undefined],
     ['a newer value', () => cacheOf('a').set('7', 'new'), 'new'],
     ['no change of another cache', () => cacheOf('b', 'profiles').clear(), 'old'],
   ])('lets %s win over a running load', async (_name, change, expected) => {

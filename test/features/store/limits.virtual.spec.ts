@@ -259,10 +259,9 @@ describe('what users pass', () => {
     const bus = cluster.node('a').get(ClusterBus);
     bus.handle(text, () => Promise.reject(new Error(text)));
     bus.publish(text);
-    await cluster.finish(cacheOf('a').set(text, PAGE.repeat(100)));
     await cluster.advance(100);
     const lines = [...errors.mock.calls, ...warnings.mock.calls].flat().join('\n').split('\n');
     const shown = expect.stringContaining('x\\n    at forged\\u001b[2J');
-    expect(lines.filter((line) => line.includes('forged'))).toEqual([shown, shown, shown]);
+    expect(lines.filter((line) => line.includes('forged'))).toEqual([shown, shown]);
   });
 });

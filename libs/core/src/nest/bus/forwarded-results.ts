@@ -23,12 +23,15 @@ interface Instance {
   readonly excluded: readonly string[];
 }
 
+/** By class, and by the name of a field. A decorator of the class itself has no name. */
+type DecoratedFields = ReadonlyMap<Class, ReadonlyMap<string | undefined, unknown>>;
+
 /** The registry of class-transformer, which `@nestjs/mapped-types` reads in the same way. */
-interface Registry {
-  readonly _excludeMetadatas: ReadonlyMap<Class, unknown>;
-  readonly _exposeMetadatas: ReadonlyMap<Class, unknown>;
-  readonly _transformMetadatas: ReadonlyMap<Class, unknown>;
-  readonly _typeMetadatas: ReadonlyMap<Class, unknown>;
+export interface TransformerRegistry {
+  readonly _excludeMetadatas: DecoratedFields;
+  readonly _exposeMetadatas: DecoratedFields;
+  readonly _transformMetadatas: DecoratedFields;
+  readonly _typeMetadatas: DecoratedFields;
   getStrategy(type: Class): string;
   getExcludedProperties(type: Class, direction: number): string[];
   getExposedProperties(type: Class, direction: number): string[];
@@ -38,7 +41,7 @@ const CLASS_TO_PLAIN = 1;
 
 export class ResultCodec {
   private readonly registry = exportOf('class-transformer/cjs/storage', 'defaultMetadataStorage') as
-    Registry | undefined;
+    TransformerRegistry | undefined;
 
   encode(value: unknown): Returned {
     const { registry, tables } = this;
@@ -77,19 +80,20 @@ export class ResultCodec {
   }
 
   private get tables(): readonly ReadonlyMap<Class, unknown>[] {
-    const { registry } = this;
-    return registry
-      ? [
-          registry._excludeMetadatas,
-          registry._exposeMetadatas,
-          registry._transformMetadatas,
-          registry._typeMetadatas,
-        ]
-      : [];
+    return this.registry ? tablesOf(this.registry) : [];
   }
 }
 
-function excludedOf(copy: object, type: Class, registry: Registry): string[] {
+export function tablesOf(registry: TransformerRegistry): readonly DecoratedFields[] {
+  return [
+    registry._excludeMetadatas,
+    registry._exposeMetadatas,
+    registry._transformMetadatas,
+    registry._typeMetadatas,
+  ];
+}
+
+function excludedOf(copy: object, type: Class, registry: TransformerRegistry): string[] {
   const excluded = registry.getExcludedProperties(type, CLASS_TO_PLAIN);
   if (registry.getStrategy(type) !== 'excludeAll') return excluded;
   const exposed = registry.getExposedProperties(type, CLASS_TO_PLAIN);

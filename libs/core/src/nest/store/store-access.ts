@@ -41,6 +41,12 @@ export class StoreAccess {
     return this.provider?.isReady ?? false;
   }
 
+  /** Calls the function before the store takes its first call, when Nest has created all providers. A started store calls it at once. */
+  whenStarted(act: () => void): void {
+    if (this.provider === undefined) this.node.register('a user of the store', { bound: act });
+    else act();
+  }
+
   /** Throws `CLUSTER_NOT_STARTED` without a provider. */
   running(): StoreProvider {
     if (this.provider === undefined)
