@@ -89,6 +89,7 @@ const NEEDS = {
   'test/long/runtimes': ['a package registry', 'openssl'],
   'test/long/server-versions': ['Linux', 'micromamba', 'pgbouncer'],
   'test/long/tracer-setups': ['Linux', 'a package registry', 'initdb', 'redis-server'],
+  'test/package/released-manual': ['the git history', 'tar', 'nsd', 'jq', 'initdb'],
   'test/package/': ['a package registry'],
   'test/package/image': ['root'],
 };
