@@ -74,7 +74,6 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
     ['Backup', 'operate/backup'],
     ['Troubleshooting', 'operate/troubleshooting'],
     ['Upgrading', 'upgrading'],
-    ['Upgrading from older releases', 'upgrading-from-0.1'],
   ],
   Runbooks: [
     ['The engine is down', 'runbooks/engine-outage'],

@@ -2,7 +2,6 @@
 import type { EngineRecords } from '@nest-cluster/core';
 import { redisEngine } from '@nest-cluster/redis';
 import { engineRecordsConformance } from '@nest-cluster/testing';
-import { readPages } from '../../docs/pages.js';
 import { until } from '../../support/until.js';
 import { documented } from './documented.js';
 import { signalOf } from './engine-parts.js';
@@ -99,12 +98,7 @@ describeRedis('records under a volatile policy', () => {
     expect(await ask(server.port, 'HKEYS', `${NAME}-dates`)).toBe('extended');
   });
 
-  it('gives the expiry back to Redis under another policy, and by the command for a rollback', async () => {
-    await write('ada');
-    const [, script = '', key = ''] =
-      /EVAL "(.*)" 1 '(.*)'/.exec(readPages('upgrading', 'upgrading-from-0.1')) ?? [];
-    await ask(server.port, 'EVAL', script, '1', key);
-    expect(await ownTtlOf('ada')).toBeCloseTo(HOUR_MS, -5);
+  it('gives the expiry back to Redis under another policy', async () => {
     await write('bob');
     await usePolicy('noeviction');
     await sweep();
