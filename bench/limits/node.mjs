@@ -27,7 +27,7 @@ const app = await NestFactory.create(
 await app.listen(0, '127.0.0.1');
 const [cluster, store] = [app.get(Cluster), app.get(ClusterStore)];
 const cache = new ClusterKeyv(store, { entriesMax: Infinity });
-const throttler = new ClusterThrottlerStorage(store, cluster, { exact: true });
+const throttler = new ClusterThrottlerStorage(store, cluster);
 
 // Processor time, so other programs on the machine do not count. It includes the threads of the garbage collector.
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1_000;

@@ -74,8 +74,8 @@ const [cluster, bus, crons, leadership, limiter, locks, store] = [
   core.ClusterStore,
 ].map((type) => app.get(type));
 const cache = new ClusterKeyv(store, { bytesMax: 4_000_000 });
-const throttler = new ClusterThrottlerStorage(store, cluster);
-const exactThrottler = new ClusterThrottlerStorage(store, cluster, { exact: true });
+const throttler = new ClusterThrottlerStorage(store, cluster, { exact: false });
+const exactThrottler = new ClusterThrottlerStorage(store, cluster);
 const sessions = new ClusterSessions(store);
 const session = (method, ...args) => promisify(sessions[method]).call(sessions, ...args);
 

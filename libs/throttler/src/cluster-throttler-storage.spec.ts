@@ -10,12 +10,12 @@ describe('ClusterThrottlerStorage', () => {
   const clock = jest.spyOn(Date, 'now');
   const lines: unknown[] = [];
   const peek = jest.fn();
-  const update = jest.fn();
+  const changeEntry = jest.fn();
   const store = {
     keys: () => [],
     subscribe: jest.fn(),
     peek,
-    update,
+    changeEntry,
     set: () => Promise.resolve(),
   } as unknown as ClusterStore;
   const cluster = { self: { name: 'a' }, nodes: [] } as unknown as Cluster;
@@ -28,7 +28,7 @@ describe('ClusterThrottlerStorage', () => {
   afterAll(() => jest.restoreAllMocks());
 
   it('counts alone while the store cannot be read, and logs the beginning and the end', async () => {
-    const storage = new ClusterThrottlerStorage(store, cluster);
+    const storage = new ClusterThrottlerStorage(store, cluster, { exact: false });
     const ask = () => storage.increment('ada', 60_000, 100, 60_000, 'default');
     for (let second = 0; second < 60; second++) {
       clock.mockReturnValue(second * 1_000);
@@ -47,7 +47,7 @@ describe('ClusterThrottlerStorage', () => {
   it('keeps the counts that it cannot write, and writes them with the next one', async () => {
     peek.mockReturnValue(undefined);
     const set = jest.spyOn(store, 'set').mockRejectedValue(FAILURE);
-    const storage = new ClusterThrottlerStorage(store, cluster);
+    const storage = new ClusterThrottlerStorage(store, cluster, { exact: false });
     const ask = () => storage.increment('ada', 60_000, 3, 60_000, 'default');
     for (const totalHits of [1, 2, 3]) expect(await ask()).toMatchObject({ totalHits, isBlocked: false });
     expect(await ask()).toMatchObject({ isBlocked: true });
@@ -67,24 +67,25 @@ describe('ClusterThrottlerStorage', () => {
       peek: (key: string) => written.get(key),
       set,
     } as unknown as ClusterStore;
-    const storage = new ClusterThrottlerStorage(slow, cluster);
+    const storage = new ClusterThrottlerStorage(slow, cluster, { exact: false });
     const ask = () => storage.increment('ada', 60_000, 5, 60_000, 'default');
     const answers = await Promise.all(Array.from({ length: 8 }, ask));
     expect(answers.map(({ isBlocked }) => isBlocked)).toEqual([...Array(5).fill(false), true, true, true]);
     expect(await ask()).toMatchObject({ totalHits: 6, isBlocked: true });
   });
 
-  it('with `exact`, waits up to a second for a leader that is silent, and then only with one request', async () => {
+  it('waits up to a second for a leader that is silent, and then only with one request', async () => {
     jest.useFakeTimers();
     peek.mockReturnValue(undefined);
-    update.mockReturnValue(new Promise(() => undefined));
-    const storage = new ClusterThrottlerStorage(store, cluster, { exact: true });
+    changeEntry.mockReturnValue(new Promise(() => undefined));
+    const storage = new ClusterThrottlerStorage(store, cluster);
     const ask = (client: string) => storage.increment(client, 60_000, 1, 60_000, 'default');
     const answer = ask('ada');
-    await jest.advanceTimersByTimeAsync(1_000);
+    await jest.advanceTimersByTimeAsync(1_001);
     expect(await answer).toEqual(ALLOWED);
-    expect(await ask('bob')).toEqual(ALLOWED);
-    expect(await ask('bob')).toMatchObject({ isBlocked: true });
+    const later = Promise.all([ask('bob'), ask('bob')]);
+    await jest.advanceTimersByTimeAsync(1);
+    expect(await later).toMatchObject([ALLOWED, { isBlocked: true }]);
     jest.useRealTimers();
     expect(lines).toEqual([
       'This node counts requests alone, because the cluster cannot: the leader has not answered within 1000 ms',

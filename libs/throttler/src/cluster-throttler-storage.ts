@@ -11,7 +11,7 @@ import {
 } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
-import { CountingNodes, keyOf, type Names } from './counting-nodes.js';
+import { ALL_NODES, CountingNodes, keyOf, type Names } from './counting-nodes.js';
 import { ExactCounts } from './exact-counts.js';
 import { HeldCounts } from './held-counts.js';
 import { LocalCounts } from './local-counts.js';
@@ -19,8 +19,8 @@ import { LocalCounts } from './local-counts.js';
 /** Options of a `ClusterThrottlerStorage`. */
 export interface ClusterThrottlerOptions {
   /**
-   * The leader decides about each request, so no client ever exceeds its limit. Default: each node counts by itself and sends its
-   * counts to the others.
+   * Default true: the leader or the engine decides about each request, so no client exceeds its limit. With false, a request does not
+   * wait for the network: each node counts by itself and sends its counts to the others.
    */
   readonly exact?: boolean;
 }
@@ -33,18 +33,20 @@ const ALONE_MS = 60_000;
 const DURATION_MAX_MS = 2 ** 40;
 
 /**
- * Counts the requests of each client on all nodes. Pass it as `storage` to `ThrottlerModule`. By default, a node decides at once, with
- * what it knows of the other nodes. While the cluster cannot count, each node counts alone, and the log says so.
+ * Counts the requests of each client on all nodes. Pass it as `storage` to `ThrottlerModule`. While the cluster cannot decide, each node
+ * does so alone, with what it knows of the other nodes, and the log says so.
  */
 export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly logger = new TextLogger('ClusterThrottler');
   /** Counts that the store does not return yet, because their write is pending or has failed. */
   private readonly unwritten = new LocalCounts();
-  /** Requests that came while the store could not be read, or without a leader. They add to the counts in the store. */
+  /** Requests that came while the store could not be read. They add to the counts in the store. */
   private readonly alone = new LocalCounts();
   private readonly held: HeldCounts;
   private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
+  /** With `exact: true`, nodes of 0.8.0 use only the key without a node. Without that option, they read only keys with one. */
+  private readonly exactKeyAt: 0 | 1;
   private readonly writes = new Set<Promise<void>>();
   private batch: Promise<Names> | undefined;
   private failedAt: number | undefined;
@@ -61,7 +63,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
       release: () => Promise.all([this.held.writeAll(), ...this.writes]),
     });
     noteUnknown('ClusterThrottlerStorage', options, ['exact']);
-    this.exactCounts = flagOption('exact', options.exact, false) ? new ExactCounts(store) : undefined;
+    this.exactCounts = flagOption('exact', options.exact, true) ? new ExactCounts(store) : undefined;
+    this.exactKeyAt = flagOption('exact', options.exact, false) ? 0 : 1;
   }
 
   /** Counts a request. `ttl` and `blockDuration` are in milliseconds, and the times of the result in seconds. Never rejects. */
@@ -79,30 +82,39 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     };
     // Keys of applications can be longer than those of the store.
     const id = hash('sha256', `${throttlerName}:${key}`, 'base64url');
+    if (this.exactCounts !== undefined)
+      try {
+        return await this.countExactly(this.exactCounts, id, limits);
+      } catch (error) {
+        this.failed(error);
+        this.warnOfInexactLimits(error);
+      }
     try {
-      if (this.exactCounts === undefined) return await this.count(id, limits);
-      const answer = await this.exactCounts.count(`throttler:${id}`, limits, this.countedAlone(id));
-      if (!answer.isBlocked) this.succeeded();
-      return answer;
+      return await this.count(id, limits);
     } catch (error) {
       this.failed(error);
-      if (this.exactCounts !== undefined) this.warnOfInexactLimits(error);
       return this.countAlone(id, limits);
     }
+  }
+
+  private async countExactly(counts: ExactCounts, id: string, limits: Limits): Promise<Answer> {
+    const key = exactKeysOf(id)[this.exactKeyAt];
+    const names = this.nodes.read(runtimeOf(this.store).mono());
+    const own = this.readOwn(id, names);
+    const answer = await counts.count(key, limits, [
+      ...(own ? [own] : []),
+      ...this.readOthers(id, names, key),
+    ]);
+    if (!answer.isBlocked) this.succeeded();
+    return answer;
   }
 
   /** Only this node writes its own count, so counts never conflict. */
   private async count(id: string, limits: Limits): Promise<Answer> {
     const names = await (this.batch ??= this.nextBatch());
     const key = keyOf(id, names.self);
-    const others = this.countedAlone(id);
-    for (const node of names.othersOf(id)) {
-      const count = countIn(this.store.peek(keyOf(id, node)));
-      if (count !== undefined) others.push(count);
-    }
     const now = runtimeOf(this.store).wall();
-    const own = this.unwritten.get(id, now) ?? countIn(this.store.peek(key));
-    const { answer, next } = decide(own, others, limits, now);
+    const { answer, next } = decide(this.readOwn(id, names), this.readOthers(id, names), limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
     this.unwritten.set(id, next, limits.ttl, now);
@@ -128,14 +140,22 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     return this.nodes.read(runtimeOf(this.store).mono());
   }
 
-  private countedAlone(id: string): Count[] {
-    const count = this.alone.get(id, runtimeOf(this.store).wall());
-    return count === undefined ? [] : [count];
+  private readOwn(id: string, { self }: Names): Count | undefined {
+    return this.unwritten.get(id, runtimeOf(this.store).wall()) ?? countIn(this.store.peek(keyOf(id, self)));
+  }
+
+  /** Both ways to count see the counts of the other, so a client gains nothing from an outage, an update or a change of `exact`. */
+  private readOthers(id: string, names: Names, except?: string): Count[] {
+    const keys = [...exactKeysOf(id), ...names.othersOf(id).map((node) => keyOf(id, node))];
+    const stored = keys.map((key) => (key === except ? undefined : countIn(this.store.peek(key))));
+    return [this.alone.get(id, runtimeOf(this.store).wall()), ...stored].filter(
+      (count) => count !== undefined,
+    );
   }
 
   private countAlone(id: string, limits: Limits): Answer {
     const now = runtimeOf(this.store).wall();
-    const known = this.exactCounts?.lastKnown(`throttler:${id}`) ?? this.unwritten.get(id, now);
+    const known = this.unwritten.get(id, now);
     const { answer, next } = decide(this.alone.get(id, now), known === undefined ? [] : [known], limits, now);
     if (next !== undefined) this.alone.set(id, next, limits.ttl, now);
     return answer;
@@ -151,7 +171,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private warnOfInexactLimits(error: unknown): void {
     this.store.budget?.warnings.hold(
       'CLUSTER_COUNTS_ALONE',
-      `the exact throttler of this node counts requests alone, so clients can exceed their limits: ${messageOf(error)}`,
+      `the throttler of this node counts requests alone, so clients can exceed their limits: ${messageOf(error)}`,
       { lastsMs: ALONE_MS },
     );
   }
@@ -161,4 +181,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     this.failedAt = undefined;
     this.logger.log('The cluster counts requests again');
   }
+}
+
+function exactKeysOf(id: string): readonly [string, string] {
+  return [`throttler:${id}`, keyOf(id, ALL_NODES)];
 }

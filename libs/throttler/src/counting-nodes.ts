@@ -8,6 +8,9 @@ const KEYS = 'throttler:*:*';
 /** A list of the nodes is used for this time, in milliseconds. Meanwhile, the counts of a new node are found like those of a forgotten one. */
 const REUSE_MS = 100;
 
+/** Stands for a node in the key of a count that the leader decides. No node has this name. */
+export const ALL_NODES = '(all)';
+
 export function keyOf(id: string, node: string): string {
   return `throttler:${id}:${node}`;
 }
@@ -67,6 +70,7 @@ export class CountingNodes {
   private note(key: string, exists: boolean, known: ReadonlySet<string>): void {
     const [, id = ''] = key.split(':', 2);
     const node = key.slice(keyOf(id, '').length);
+    if (node === ALL_NODES) return;
     const nodes = this.forgotten.get(id);
     if (exists && !known.has(node)) this.forgotten.set(id, (nodes ?? new Set<string>()).add(node));
     else if (nodes?.delete(node) === true && nodes.size === 0) this.forgotten.delete(id);

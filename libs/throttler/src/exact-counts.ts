@@ -1,11 +1,10 @@
-/** Counts that the leader decides, with conditional writes. */
+/** Counts that the leader decides, with conditional writes. A write starts from the copy of this node, so it takes one round trip if that is current. */
 import { ClusterError, type ClusterStore } from '@nest-cluster/core';
 import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
 import { countIn, decide, type Answer, type Count, type Limits } from './count.js';
 
 /** Maximum time that a request waits for the leader, in milliseconds. */
 const WAIT_MS = 1_000;
-const EMPTY: Count = { hits: [], windowEnd: 0, blockedUntil: 0 };
 
 export class ExactCounts {
   /** Requests that the leader has not answered, also those that no longer wait. */
@@ -15,17 +14,7 @@ export class ExactCounts {
 
   constructor(private readonly store: ClusterStore) {}
 
-  /** The copy of this node, if it can be read. */
-  lastKnown(key: string): Count | undefined {
-    try {
-      return countIn(this.store.peek(key));
-    } catch {
-      // `count` has reported the same error.
-      return undefined;
-    }
-  }
-
-  /** `more` are counts that the leader does not have. */
+  /** `more` are the client's counts under other keys. */
   async count(key: string, limits: Limits, more: readonly Count[]): Promise<Answer> {
     // The copy of this node may be outdated, but a block that it shows is real. So floods cost no messages.
     const known = decide(countIn(this.store.peek(key)), more, limits, runtimeOf(this.store).wall());
@@ -49,15 +38,19 @@ export class ExactCounts {
 
   private async write(key: string, limits: Limits, ttl: number, more: readonly Count[]): Promise<Answer> {
     let { answer } = decide(undefined, [], limits, runtimeOf(this.store).wall());
-    const change = (text: string | undefined): string => {
-      const count = countIn(text);
-      const decision = decide(count, more, limits, runtimeOf(this.store).wall());
+    const change = (text: unknown): string | undefined => {
+      const decision = decide(
+        countIn(text as string | undefined),
+        more,
+        limits,
+        runtimeOf(this.store).wall(),
+      );
       answer = decision.answer;
-      return JSON.stringify(decision.next ?? count ?? EMPTY);
+      return decision.next && JSON.stringify(decision.next);
     };
     this.waiting++;
     try {
-      await this.store.update<string>(key, change, { ttl });
+      await this.store.changeEntry(key, change, () => ttl);
       this.isSilent = false;
       return answer;
     } finally {

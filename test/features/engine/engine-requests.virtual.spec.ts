@@ -29,9 +29,18 @@ it('takes a fixed number of requests for each update of a key that all nodes cha
   expect(requests).toBeLessThan(8 * NODES);
 });
 
-it('writes the counts of many throttled requests together, and all nodes learn them', async () => {
+it('takes one request for each allowed request of a throttled client', async () => {
+  const [storage] = cluster.nodes.map((node) => new ClusterThrottlerStorage(node.store, node.get(Cluster)));
+  const askOften = async (): Promise<void> => {
+    for (let count = 0; count < 20; count++) await storage?.increment('bob', 60_000, 100, 0, 'default');
+  };
+  await cluster.finish(askOften());
+  expect(requests).toBe(20);
+});
+
+it('with `exact: false`, writes the counts of many throttled requests together, and all nodes learn them', async () => {
   const [busy, other] = cluster.nodes.map(
-    (node) => new ClusterThrottlerStorage(node.store, node.get(Cluster)),
+    (node) => new ClusterThrottlerStorage(node.store, node.get(Cluster), { exact: false }),
   );
   const hits = async (storage = busy) =>
     (await storage?.increment('ada', 60_000, 10_000, 0, 'default'))?.totalHits;

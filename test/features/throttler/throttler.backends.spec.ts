@@ -10,7 +10,7 @@ const MINUTE = 60_000;
 
 describe('ClusterThrottlerStorage', () => {
   let cluster: ClusterTestingModule;
-  const storageOf = (name: string, options?: ClusterThrottlerOptions) =>
+  const storageOf = (name: string, options: ClusterThrottlerOptions = { exact: false }) =>
     new ClusterThrottlerStorage(cluster.node(name).store, cluster.node(name).get(Cluster), options);
   const ask = (storage: ClusterThrottlerStorage, client: string, ttl = MINUTE) =>
     storage.increment(client, ttl, LIMIT, ttl, 'default');
@@ -53,15 +53,18 @@ describe('ClusterThrottlerStorage', () => {
     expect(await ask(storageOf('a'), 'bob')).toMatchObject({ totalHits: 1, isBlocked: false });
   });
 
-  it.each([{}, { exact: true }])('blocks a client for ever if the block has no end (%j)', async (options) => {
-    const storage = storageOf('a', options);
-    const ask = () => storage.increment('ada', Infinity, 1, Infinity, 'default');
-    expect([(await ask()).isBlocked, (await ask()).isBlocked, (await ask()).isBlocked]).toEqual([
-      false,
-      true,
-      true,
-    ]);
-  });
+  it.each([{ exact: false }, {}])(
+    'blocks a client for ever if the block has no end (%j)',
+    async (options) => {
+      const storage = storageOf('a', options);
+      const ask = () => storage.increment('ada', Infinity, 1, Infinity, 'default');
+      expect([(await ask()).isBlocked, (await ask()).isBlocked, (await ask()).isBlocked]).toEqual([
+        false,
+        true,
+        true,
+      ]);
+    },
+  );
 
   it('with `exact`, counts the requests to all nodes while the node of the leader gets many', async () => {
     let isDone = false;
@@ -193,11 +196,42 @@ describe('ClusterThrottlerStorage', () => {
     expect(await ask(storage, 'ada')).toMatchObject({ isBlocked: true });
   });
 
-  it('allows exactly the limit with `exact`, if all requests arrive at the same time', async () => {
-    const storages = ['a', 'b', 'c'].map((name) => storageOf(name, { exact: true }));
-    const answers = await Promise.all(
-      storages.flatMap((storage) => Array.from({ length: LIMIT }, () => ask(storage, 'ada'))),
-    );
-    expect(answers.filter(({ isBlocked }) => !isBlocked)).toHaveLength(LIMIT);
+  it('adds up the counts of nodes with each setting of `exact`', async () => {
+    const storages = [storageOf('a', { exact: false }), storageOf('b', {}), storageOf('c', { exact: true })];
+    for (const [before, storage] of [...storages, ...storages].entries()) {
+      expect(await cluster.finish(ask(storage, 'ada'))).toMatchObject({ totalHits: before + 1 });
+      await cluster.advance(110);
+      await inSync();
+    }
   });
+
+  it.each([{}, { exact: true }])(
+    'allows exactly the limit with %j, if all requests arrive at the same time',
+    async (options) => {
+      const storages = ['a', 'b', 'c'].map((name) => storageOf(name, options));
+      const answers = await Promise.all(
+        storages.flatMap((storage) => Array.from({ length: LIMIT }, () => ask(storage, 'ada'))),
+      );
+      expect(answers.filter(({ isBlocked }) => !isBlocked)).toHaveLength(LIMIT);
+    },
+  );
+});
+
+itOnMesh('keeps the limit by default in a mesh whose leadership is best-effort', async () => {
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    options: { size: undefined },
+    module: (node) => ({ imports: [node] }),
+  });
+  try {
+    expect(cluster.nodes[0]?.leadership.guarantee).toBe('best-effort');
+    const storages = cluster.nodes.map((node) => new ClusterThrottlerStorage(node.store, node.cluster));
+    const burst = storages.flatMap((storage) =>
+      Array.from({ length: 10 }, () => storage.increment('ada', MINUTE, 5, MINUTE, 'default')),
+    );
+    const answers = await cluster.finish(Promise.all(burst));
+    expect(answers.filter(({ isBlocked }) => !isBlocked)).toHaveLength(5);
+  } finally {
+    await cluster.close();
+  }
 });

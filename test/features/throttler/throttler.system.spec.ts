@@ -34,7 +34,7 @@ it('allows little more than the limit, and remembers what a killed node has coun
     const after = await Promise.all(others.map((url) => flood(url, LIMIT)));
     const allowed = after.reduce((sum, one) => sum + one, before);
     expect(allowed).toBeGreaterThanOrEqual(LIMIT);
-    // Each node also allows what arrives before it knows the latest count of the other one.
+    // If the killed node has led, the others count alone until they have elected another one.
     expect(allowed).toBeLessThan(LIMIT * 1.5);
   } finally {
     await Promise.all(nodes.map((node) => node.end()));

@@ -13,7 +13,7 @@ import { SessionsController } from './sessions.controller.js';
       useFactory: (store: ClusterStore, cluster: Cluster) => ({
         throttlers: [{ ttl: 60_000, limit: 100 }],
         // The leader counts, so that no client gets an additional attempt on another node.
-        storage: new ClusterThrottlerStorage(store, cluster, { exact: true }),
+        storage: new ClusterThrottlerStorage(store, cluster),
       }),
     }),
   ],

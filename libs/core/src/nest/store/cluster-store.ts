@@ -40,7 +40,7 @@ import type {
 import { ReadableStore } from './readable-store.js';
 import { SessionRecords } from './records/session-records.js';
 import { MergedDurations } from './merged-durations.js';
-import { isOwnEntry } from './own-entries.js';
+import { isOwnEntry, isRequestCount } from './own-entries.js';
 import { UNCHANGED, Updates } from './updates.js';
 import { noteUnknown, flagOption } from '../options/call-options.js';
 import { remainingTtl } from './kept-ttl.js';
@@ -325,7 +325,7 @@ export class ClusterStore extends ReadableStore {
   }
 
   private guessEntry(key: string): CurrentEntry<unknown> | undefined {
-    if (!isOwnEntry(key) || !this.ready) return undefined;
+    if (!(isOwnEntry(key) || isRequestCount(key)) || !this.ready) return undefined;
     const write = this.keySpace.lastWrite(key);
     if (write === undefined) return { value: undefined, revision: 'absent' };
     const value = this.keySpace.read(key);

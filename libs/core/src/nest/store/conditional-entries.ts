@@ -157,6 +157,8 @@ export class ConditionalEntries {
   async takeTurn(key: string, isNeeded: boolean): Promise<(() => void) | undefined> {
     const { decisions } = this;
     const name = `turn:${key}`;
+    // A turn is a lease. Without one, a write only takes more attempts.
+    if (!decisions.hasGuarantee) return undefined;
     if (!isNeeded && decisions.registers.peek(name) === undefined) return undefined;
     const value = StoreValue.of(this.runtime.id(), STORE_DEFAULTS.valueBytesMax).text;
     const turn = new HeldLease(

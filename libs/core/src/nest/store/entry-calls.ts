@@ -2,7 +2,7 @@
  * Sends the operations on conditional entries to the leader, in their order. They share one queue on each link with the renewals of locks
  * and the records of jobs. So the values that exceed a window wait here, where they delay neither (S14).
  */
-import { ClusterError, REGISTER_DEFAULTS, type RegisterOperation } from '@nest-cluster/protocol';
+import { ClusterError, kindOf, REGISTER_DEFAULTS, type RegisterOperation } from '@nest-cluster/protocol';
 import { codeOf } from '../../ports/unknown-value.js';
 import type { WaitClock } from '../../ports/wait-clock.js';
 import type { Decided, Decisions } from '../coordination/decisions.js';
@@ -44,9 +44,10 @@ export class EntryCalls {
       );
     }
     const place = this.window.enter('entry', operation.key.length + valueBytes);
+    const allowsBestEffort = kindOf(operation.key) === 'rateLimits';
     return new Promise((resolve, reject) => {
       const send = (): void =>
-        void this.decisions.execute(operation).then(
+        void this.decisions.execute(operation, undefined, { allowsBestEffort }).then(
           (decided) => {
             this.isFailing = false;
             place.leave();

@@ -1,8 +1,13 @@
 /** The entries that the rate limiter and `@nest-cluster/session` keep in the store. They are always conditional. */
-import { RATE_PREFIX, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
+import { kindOf, RATE_PREFIX, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
 
 export function isOwnEntry(key: string): boolean {
   return key.startsWith(RATE_PREFIX) || key.startsWith(WEB_SESSION_PREFIX);
+}
+
+/** A count of the throttler. It needs no guarantee of leadership, because two leaders still count better than each node for itself. */
+export function isRequestCount(key: string): boolean {
+  return kindOf(`store:${key}`) === 'rateLimits';
 }
 
 /** `clear()` leaves the state of rate limits, because calls still wait for the turns that it records (Z3). */

@@ -12,7 +12,6 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   ClusterError,
   hashText,
-  kindOf,
   STORE_DEFAULTS,
   type ComparisonGoal,
   type Condition,
@@ -29,6 +28,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { conditionFailed } from './conditional-store.js';
 import { KeySpace, type PlainEntry } from './key-space.js';
+import { isRequestCount } from './own-entries.js';
 import { StoreAccess } from './store-access.js';
 
 /** A node that gets step 3 before step 2 misses the key for a moment. Step 3 waits this long for such nodes, in milliseconds. */
@@ -76,7 +76,7 @@ export class Takeovers implements ConditionalStore {
 
   /** A read leaves a plain entry plain. */
   async current<Value>(key: string): Promise<CurrentEntry<Value>> {
-    this.decisions.check(false);
+    this.decisions.check(false, isRequestCount(key));
     const found = await this.find(key);
     if (found.type === 'plain')
       return {
@@ -151,7 +151,7 @@ export class Takeovers implements ConditionalStore {
 
   /** The throttler keeps its plain and conditional counts under different keys. */
   private isNeverPlain(key: string): boolean {
-    return this.conditional.isDeclared(key) || kindOf(`store:${key}`) === 'rateLimits';
+    return this.conditional.isDeclared(key) || isRequestCount(key);
   }
 
   /** The current entry. If the key has both kinds, the plain one moves first. */
