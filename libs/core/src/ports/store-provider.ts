@@ -229,6 +229,8 @@ export interface StoreProviderListener {
   lagging(isLagging: boolean, problem?: string): void;
   /** Another system lacks changes that this node had. */
   lost?(loss: StoreLoss, system: string): void;
+  /** This node has copied another system, which may lack writes that it has acknowledged before. */
+  doubted?(): void;
   /** Another system has refused a write. Without a cause, it has taken one. `task` names writes other than those of the store. */
   refused?(cause: string | undefined, system: string, task?: string): void;
   /** A write to another system has failed without a refusal. Without a cause, one has been answered. */

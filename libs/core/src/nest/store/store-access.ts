@@ -4,6 +4,7 @@ import type { StoreProvider } from '../../ports/store-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { notReady, StoreWait } from './store-wait.js';
 import { Inject, Injectable } from '@nestjs/common';
+import { Subject } from 'rxjs';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
 import { RESOLVED_OPTIONS, RUNTIME, STORE_DISK } from '../tokens.js';
@@ -13,6 +14,8 @@ import type { StoreDisk } from './store-disk.js';
 export class StoreAccess {
   /** Undefined before the start and after the end. */
   provider: StoreProvider | undefined;
+  /** This node has copied an engine that may have lost writes, as in a failover. */
+  readonly doubts = new Subject<void>();
   private readonly wait: StoreWait;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;

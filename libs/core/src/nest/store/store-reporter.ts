@@ -129,6 +129,10 @@ export class StoreReporter implements StoreProviderListener {
     if (at - since >= FAILING_MS) this.refused(cause, system, task);
   }
 
+  doubted(): void {
+    this.store.access.doubts.next();
+  }
+
   measured(): void {
     this.store.budget.watch();
   }

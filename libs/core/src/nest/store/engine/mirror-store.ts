@@ -61,6 +61,7 @@ export class MirrorStore implements StoreProvider {
   isLagging = false;
   private unreadableAt = -Infinity;
   private running: Running | undefined;
+  private listedEra: string | undefined;
   private readonly requests: StoreEngineRequests;
   private readonly turns: UpdateTurns;
 
@@ -109,16 +110,19 @@ export class MirrorStore implements StoreProvider {
       },
       (value) => this.logUnreadable(value),
     );
-    const feed = new MirrorFeed(
+    const feed: MirrorFeed = new MirrorFeed(
       this.engine,
       this.name,
       mirror,
       this.reserved,
       {
         ready: () => {
-          if (this.isReady) return;
-          this.isReady = true;
-          listener.ready('complete');
+          if (!this.isReady) {
+            this.isReady = true;
+            listener.ready('complete');
+          }
+          if (feed.era === undefined || feed.era !== this.listedEra) listener.doubted?.();
+          this.listedEra = feed.era;
         },
         lost: (loss) => listener.lost?.(loss, this.name),
         measured: () => listener.measured?.(),
