@@ -33,8 +33,7 @@ const usualRequire = {
 };
 
 /** The programs whose nodes also run on an engine. Those whose tests read stacks or measure memory are left out. */
-const NODES =
-  'computing deploy election limited loaded locking replica schedules session spread users worker';
+const NODES = 'computing deploy limited loaded replica session spread users worker';
 /** A bundle looks for these in its own folder. */
 const WORKERS = [
   'libs/core/dist/planes/control-plane/nest-cluster-worker.js',

@@ -17,7 +17,7 @@ const FOLDERS = [
 const works = (command, ...args) =>
   spawnSync(command, args, { stdio: 'ignore', timeout: 60_000 }).status === 0;
 
-/** @type {Record<'0.1.0a', string>} */
+/** @type {Record<string, string>} */
 const RELEASES = JSON.parse(readFileSync(new URL('../test/support/releases.json', import.meta.url), 'utf8'));
 
 /**
@@ -30,7 +30,7 @@ const PROBES = {
   root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
   namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
   SQLite: hasSqlite,
-  'the git history': () => works('git', 'cat-file', '-e', RELEASES['0.1.0a']),
+  'the git history': () => works('git', 'cat-file', '-e', Object.values(RELEASES).at(-1) ?? ''),
   'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
 };
 
@@ -53,11 +53,9 @@ const NEEDS = {
   'test/cluster/released-engines': ['the git history', 'tar', 'initdb'],
   'test/cluster/releases': ['the git history', 'tar', 'SQLite'],
   'test/cluster/setups': ['Linux', 'SQLite', 'curl', 'initdb', 'nsd'],
-  'test/cluster/single-host': ['the git history', 'tar'],
   'test/cluster/start': ['SQLite'],
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
-  'test/features/history/history-rollback': ['the git history', 'tar'],
   'test/features/module/private-apis.long': ['a package registry', 'initdb', 'nats-server'],
   'test/features/tracing/': ['a package registry'],
   'test/hosts/': ['root', 'ip', 'nft'],

@@ -1,9 +1,9 @@
-/** The adapters in the middle of a rolling update: one process of 0.1.0b, and two of this build. One has a further gateway. */
+/** The adapters in the middle of a rolling update: one process of the last release, and two of this build. One has a further gateway. */
 import { randomBytes } from 'node:crypto';
 import { io, type Socket } from 'socket.io-client';
 import { forkNodes } from '../support/fork-nodes.js';
 import { freePort } from '../support/free-port.js';
-import { programOfRelease } from '../support/release.js';
+import { LAST_RELEASE, programOfRelease } from '../support/release.js';
 import type { StoreDriver } from '../support/store-driver.js';
 import { until } from '../support/until.js';
 
@@ -43,7 +43,7 @@ beforeAll(async () => {
     CLUSTER_GOSSIP_PORT: String(await freePort()),
   };
   for (const name of NAMES) {
-    const program = name === 'old' ? programOfRelease('0.1.0b', PROGRAM) : PROGRAM;
+    const program = name === 'old' ? programOfRelease(LAST_RELEASE, PROGRAM) : PROGRAM;
     nodes.push(
       ...(await forkNodes(program, [name], {
         ...env,
@@ -94,13 +94,13 @@ it('the throttler adds up the requests of both releases', async () => {
   }
 });
 
-it('updated nodes have streams, queue groups and wildcards', async () => {
+it('nodes have streams, queue groups and wildcards', async () => {
   expect(await same.ask('send', 'wider', 'range', 2_000)).toHaveLength(2_000);
   expect(await same.ask('send', 'wider', 'ticks', 3)).toEqual([0, 1, 2]);
   await until('the stream has ended', async () => (await heard('no more ticks')).join() === '0,0,1');
   for (let job = 0; job < 20; job++) await same.ask('emit', 'job.mail', 'job');
   await same.ask('publish', 'audit.login');
-  await until('both have the message', async () => (await heard('audit.login')).join() === '0,1,1');
+  await until('all have the message', async () => (await heard('audit.login')).join() === '1,1,1');
   expect((await heard('job')).reduce((sum, count) => sum + count)).toBe(20);
 });
 

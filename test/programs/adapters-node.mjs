@@ -1,4 +1,4 @@
-// A node with gateways, a microservice and a throttler, controlled by its parent like store-node.mjs. It also runs on 0.1.0b.
+// A node with gateways, a microservice and a throttler, controlled by its parent like store-node.mjs. It also runs on the last release.
 import 'reflect-metadata';
 import { Controller, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';

@@ -1,4 +1,4 @@
-// A node with two handlers, controlled like store-node.mjs. It also runs on the release 0.4.0. Successes are appended to the file JOURNAL.
+// A node with two handlers, controlled like store-node.mjs. Successes are appended to the file JOURNAL.
 // With CLUSTER_MANAGEMENT_TOKEN it serves the dashboard. HANDLERS names further handlers.
 import 'reflect-metadata';
 import { appendFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// A node with many schedules, controlled like store-node.mjs. It also runs on the release 0.2.0. Runs are appended to the file JOURNAL.
+// A node with many schedules, controlled like store-node.mjs. Runs are appended to the file JOURNAL.
 // With CLUSTER_MANAGEMENT_TOKEN it serves the REST API and the metrics.
 import 'reflect-metadata';
 import { openSync, writeSync } from 'node:fs';

@@ -1,12 +1,11 @@
-// A node whose schedules have large data, controlled like store-node.mjs. It also runs on the release 0.6.0.
+// A node whose schedules have large data, controlled like store-node.mjs.
 // Each run appends its name, its node, and the length of its text to the file JOURNAL. With KEYS, the data has a tenant, which is the key.
 // With CLUSTER_MANAGEMENT_TOKEN it serves the REST API.
 import 'reflect-metadata';
 import { randomBytes } from 'node:crypto';
-import { createReadStream, createWriteStream, openSync, writeSync } from 'node:fs';
-import { pipeline } from 'node:stream/promises';
+import { openSync, writeSync } from 'node:fs';
 import { NestFactory } from '@nestjs/core';
-import { Cluster, ClusterCrons, ClusterModule, ClusterStore, OnClusterSchedule } from '@nest-cluster/core';
+import { Cluster, ClusterCrons, ClusterModule, OnClusterSchedule } from '@nest-cluster/core';
 
 const { JOURNAL, KEYS, CLUSTER_MANAGEMENT_TOKEN: token, CLUSTER_NODE_NAME: self } = process.env;
 const journal = openSync(JOURNAL, 'a');
@@ -29,7 +28,7 @@ const app = await NestFactory[token ? 'create' : 'createApplicationContext'](roo
 app.enableShutdownHooks();
 if (token) await app.listen(0, '127.0.0.1');
 process.once('disconnect', () => process.exit(0));
-const [crons, store] = [app.get(ClusterCrons), app.get(ClusterStore)];
+const crons = app.get(ClusterCrons);
 
 const acts = {
   state: () => ({ state: app.get(Cluster).state, ready: true }),
@@ -39,8 +38,6 @@ const acts = {
   listNames: async (limit) => (await crons.listSchedules({ limit })).map(({ name }) => name),
   pause: () => crons.pauseHandler('mail'),
   resume: () => crons.resumeHandler('mail'),
-  exportTo: (file) => pipeline(store.export(), createWriteStream(file)),
-  importFrom: (file) => store.import(() => createReadStream(file)),
   make(prefix, count, length) {
     // The engine cannot compress this text much.
     const text = randomBytes(length).toString('base64').slice(0, length);

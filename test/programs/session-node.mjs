@@ -1,4 +1,4 @@
-// A node with web sessions and a rate limit, which a `ProcessDriver` calls. It also runs with the packages of a release.
+// A node with web sessions and a rate limit, which a `ProcessDriver` calls.
 import 'reflect-metadata';
 import { randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';

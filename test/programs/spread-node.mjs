@@ -1,4 +1,4 @@
-// A node whose handler has runOn: 'any', controlled like store-node.mjs. It also runs on the release 0.3.0, which lacks the option.
+// A node whose handler has runOn: 'any', controlled like store-node.mjs.
 // Each run appends its name, its node and its attempt to the file JOURNAL. With PER_KEY, the letters of a name are its key.
 import 'reflect-metadata';
 import { createReadStream, createWriteStream, openSync, writeSync } from 'node:fs';

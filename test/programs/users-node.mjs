@@ -1,4 +1,4 @@
-// A node with web sessions and indexed schedules, which a `ProcessDriver` calls. It also runs on the release 0.3.0. Runs are appended to
+// A node with web sessions and indexed schedules, which a `ProcessDriver` calls. It also runs on the last release. Runs are appended to
 // the file JOURNAL.
 import 'reflect-metadata';
 import { appendFileSync } from 'node:fs';

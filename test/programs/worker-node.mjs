@@ -1,4 +1,4 @@
-// An API process or a worker of one root module, controlled like store-node.mjs. It also runs on the releases 0.2.0 and 0.3.0.
+// An API process or a worker of one root module, controlled like store-node.mjs. It also runs on the last release.
 // Each completed run appends a line to the file JOURNAL. METHOD names the method of the job, and AHEAD_MS sets the clock ahead.
 import 'reflect-metadata';
 import { appendFileSync } from 'node:fs';

@@ -37,8 +37,5 @@ export function copyDaysToRelease(version: string): string {
   const folder = join(release, `days-${process.env['JEST_WORKER_ID']}`);
   cpSync(DAYS, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  // The engine in memory of 0.3.0 has no revisions that follow the clock.
-  const engine = 'libs/testing/dist/engine';
-  if (version === '0.3.0') cpSync(join(root, engine), join(release, engine), { recursive: true });
   return folder;
 }

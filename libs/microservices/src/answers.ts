@@ -8,26 +8,17 @@ import {
   endWith,
   finalize,
   fromEvent,
-  lastValueFrom,
   map,
   of,
   Subject,
   takeUntil,
   tap,
-  toArray,
   type Observable,
 } from 'rxjs';
 
 const END: WritePacket = { isDisposed: true };
 /** A longer result is streamed, even if it is complete at once. */
 const ONE_ANSWER_PACKETS = 2;
-
-/** All values in one answer, for a caller that reads no streams. */
-export async function wholeAnswer(result$: Observable<unknown>, signal: AbortSignal): Promise<string> {
-  const packets = await lastValueFrom(packetsOf(result$, signal).pipe(toArray()));
-  signal.throwIfAborted();
-  return listOf(packets);
-}
 
 /** Most results are one value and their end. They get a plain answer, which saves the messages of a stream. */
 export function streamedAnswer(

@@ -15,7 +15,7 @@ import {
   TransientSet,
 } from '@nest-cluster/core/internal';
 import { finalize, type Observable } from 'rxjs';
-import { streamedAnswer, wholeAnswer } from './answers.js';
+import { streamedAnswer } from './answers.js';
 import { ClusterContext } from './cluster-context.js';
 import { patternIn, queueIn, topicOf, type Packet, type PatternTopics } from './packet.js';
 import { globOf, type Wildcards } from './patterns.js';
@@ -207,8 +207,6 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
       ended();
       throw error;
     }
-    return packet.streams === true
-      ? streamedAnswer(result$, signal, runtimeOf(this.bus))
-      : wholeAnswer(result$, signal);
+    return streamedAnswer(result$, signal, runtimeOf(this.bus));
   }
 }

@@ -3,11 +3,11 @@
  * transports, so class instances may be sent.
  */
 
-/** A request, or an event, which has no answer. The release 0.1.0 knows none of the optional fields. */
+/** A request, or an event, which has no answer. */
 export interface Packet {
   readonly isEvent: boolean;
   readonly data: unknown;
-  /** The caller reads a stream. Otherwise it needs all values in one answer. */
+  /** Each request has this, because a node of 0.8.0 would otherwise gather all values for one answer. */
   readonly streams?: boolean;
   /** An event for only this node. It comes as a request, so that the sender learns of a refusal. */
   readonly isForOne?: boolean;

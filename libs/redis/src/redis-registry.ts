@@ -12,8 +12,8 @@ ${DESPITE_FULL_MEMORY}${CLOCK}
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 `;
 /**
- * A full server would evict a hash with an expiry, and all nodes would count as down. Nodes of 0.2 and earlier set one, and their
- * users may not call `PERSIST`, so the hash is then written anew.
+ * A full server would evict a hash with an expiry, and all nodes would count as down. A hash of 0.2 and earlier has one, and the
+ * user may not call `PERSIST`, so the hash is then written anew.
  */
 const PUT = `${NOW}
 if redis.call('PTTL', KEYS[1]) >= 0 then

@@ -54,7 +54,7 @@ export class Users {
 
   callAny(): void {
     const verb = this.verbs[Math.floor(this.random() * Math.max(this.verbs.length, VERBS_MIN))];
-    if (verb === undefined || (verb === 'declare' && this.mayRewindSchedule())) return;
+    if (verb === undefined) return;
     const isChange = (verb === 'schedule' || verb === 'fill') && this.random() < 0.25;
     const key = this.pick(this.keys.get(isChange ? verb : FOLLOWS[verb]) ?? []);
     if (verb === 'cancel' && this.random() < 0.3) void this.correctTimer();
@@ -110,17 +110,6 @@ export class Users {
     if (run === undefined || run.key.startsWith('poison')) return;
     const id = this.call('cancel', undefined, run.key);
     if (await fleet.waitFor(() => journal.outcomes.has(id), 1_000)) this.call('schedule', undefined, run.key);
-  }
-
-  /** A node of 0.4.0 sets a schedule back if it changes it while its clock is behind. The days without such nodes try that on this build. */
-  private mayRewindSchedule(): boolean {
-    const {
-      journal,
-      stage: { now },
-    } = this;
-    return (
-      journal.hadFormer(now, now) && journal.list('skewed').some(({ byMs, until }) => byMs < 0 && until > now)
-    );
   }
 
   private pick<Item>(items: readonly Item[]): Item | undefined {

@@ -1,4 +1,5 @@
 /** Mutants of the rules C10 to C19. Each replaces one method, and its scenario must then find a violation. */
+import type { PlacementView } from '@nest-cluster/protocol';
 import {
   createJob,
   type CronRecord,
@@ -61,8 +62,11 @@ function replace(type: string, name: string, mutated: (call: Call) => unknown): 
   };
 }
 
-/** Placement chooses no heir while it knows of a node of version 0.2. */
-const ignoreHandovers = replace('JobPlacement', 'findOldNode', () => 'old');
+/** Placement chooses no heir if it knows of no handover, and of no run that is under way. */
+const ignoreHandovers = replace('JobPlacement', 'viewOf', ({ args, original }) => {
+  const view = original(...args) as PlacementView;
+  return { ...view, handover: undefined, offers: view.offers.map((offer) => ({ ...offer, hasRuns: false })) };
+});
 
 /** The decorator then learns neither of a wait nor of a loss. */
 const hideClaims = replace('ClusterLocks', 'run', ({ args: [key, work, options], original }) =>

@@ -1,4 +1,4 @@
-/** A parked backlog in real processes (Q15): through a crash, a backup, the removal of the option, and a rollback to the release 0.5.0. */
+/** A parked backlog in real processes (Q15): through a crash, a backup, and the removal of the option. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,6 @@ import { Scope } from '../../integration/engines/nodes.js';
 import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
 import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
-import { programOfRelease } from '../../support/release.js';
 import { green, type StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
 
@@ -39,7 +38,7 @@ class Fleet {
     return runs;
   }
 
-  async addNode(program: string, name: string, keys = {}): Promise<void> {
+  async addNode(name: string, keys = {}): Promise<void> {
     const env = {
       JOURNAL: this.journal,
       CONCURRENCY: '20',
@@ -47,7 +46,7 @@ class Fleet {
       CLUSTER_SCHEDULES: 'indexed',
       ...keys,
     };
-    const [node] = (await forkNodes(program, [name], env)) as [StoreDriver];
+    const [node] = (await forkNodes(PROGRAM, [name], env)) as [StoreDriver];
     scope.defer(() => node.end());
     await green([node]);
     await until('it uses the index', () => node.ask('isIndexed'));
@@ -60,8 +59,8 @@ class Fleet {
     await once(node.process, 'exit');
   }
 
-  async replaceOldest(program: string, name: string): Promise<void> {
-    await this.addNode(program, name);
+  async replaceOldest(name: string): Promise<void> {
+    await this.addNode(name);
     await until(`${name} works`, () => readFileSync(this.journal, 'utf8').includes(` ${name} `));
     await this.endOldest('SIGTERM');
   }
@@ -82,23 +81,20 @@ class Fleet {
 }
 
 async function expectEachOnce(startServer: () => Promise<string>): Promise<void> {
-  const released = programOfRelease('0.5.0', PROGRAM);
   const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-keys-'));
   scope.defer(() => rmSync(folder, { recursive: true }));
   const backup = join(folder, 'backup');
   const fleet = new Fleet(await startServer(), join(folder, 'journal'));
-  await fleet.addNode(released, 'first');
+  await fleet.addNode('first');
   await fleet.oldest.ask('make', COUNT);
-  for (const name of ['killed', 'keyed1', 'keyed2']) await fleet.addNode(PROGRAM, name, KEYS);
+  for (const name of ['killed', 'keyed1', 'keyed2']) await fleet.addNode(name, KEYS);
   await fleet.endOldest('SIGTERM');
   await fleet.passBacklog('small');
   await fleet.endOldest('SIGKILL');
   await fleet.passBacklog('tiny');
   await fleet.oldest.ask('exportTo', backup);
   const begun = fleet.readRuns();
-  await fleet.replaceOldest(released, 'old0');
-  for (const name of ['plain0', 'plain1']) await fleet.replaceOldest(PROGRAM, name);
-  for (const name of ['old1', 'old2']) await fleet.replaceOldest(released, name);
+  for (const name of ['plain0', 'plain1']) await fleet.replaceOldest(name);
 
   const runs = await fleet.finishBacklog();
   expect(runs.size).toBe(COUNT + 2);
@@ -108,7 +104,7 @@ async function expectEachOnce(startServer: () => Promise<string>): Promise<void>
   expect(repeated.length).toBeLessThanOrEqual(2 * PER_KEY + 1);
 
   const restored = new Fleet(await startServer(), join(folder, 'restored'));
-  await restored.addNode(PROGRAM, 'restored', { PER_KEY: '10' });
+  await restored.addNode('restored', { PER_KEY: '10' });
   await restored.oldest.ask('importFrom', backup);
   await restored.passBacklog('late');
   const rest = await restored.finishBacklog();

@@ -1,5 +1,4 @@
-/** A backlog with `runOn: 'any'` in real processes (Q13): through a rolling update from the release 0.3.0, a scale-out and a crash. */
-import { once } from 'node:events';
+/** A backlog with `runOn: 'any'` in real processes (Q13): through a scale-out and a crash. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +6,6 @@ import { Scope } from '../../integration/engines/nodes.js';
 import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
 import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
-import { programOfRelease } from '../../support/release.js';
 import { green, type StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
 
@@ -17,7 +15,6 @@ const PATIENCE_MS = 300_000;
 const scope = Scope.ofEachTest();
 
 async function expectEachOnce(url: string): Promise<void> {
-  const released = programOfRelease('0.3.0', PROGRAM);
   const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-spread-'));
   scope.defer(() => rmSync(folder, { recursive: true }));
   const env = {
@@ -27,23 +24,18 @@ async function expectEachOnce(url: string): Promise<void> {
     CLUSTER_SCHEDULES: 'indexed',
   };
   const journal = (): string => readFileSync(env.JOURNAL, 'utf8');
-  const start = async (program: string, name: string): Promise<StoreDriver> => {
-    const [node] = (await forkNodes(program, [name], env)) as [StoreDriver];
+  const start = async (name: string): Promise<StoreDriver> => {
+    const [node] = (await forkNodes(PROGRAM, [name], env)) as [StoreDriver];
     scope.defer(() => node.end());
     await green([node]);
     await until('it uses the index', () => node.ask('isIndexed'));
-    if (program === PROGRAM) await until(`${name} works`, () => journal().includes(` ${name} `));
     return node;
   };
-  const olds = await Promise.all(['old0', 'old1', 'old2'].map((name) => start(released, name)));
-  await olds[0]!.ask('make', COUNT);
-
-  const nodes: StoreDriver[] = [];
-  for (let at = 0; at < 5; at++) {
-    nodes.push(await start(PROGRAM, `new${at}`));
-    const old = olds[at];
-    old?.signal('SIGTERM');
-    if (old) await once(old.process, 'exit');
+  const nodes = [await start('new0')];
+  await nodes[0]!.ask('make', COUNT);
+  for (const name of ['new1', 'new2', 'new3', 'new4']) {
+    nodes.push(await start(name));
+    await until(`${name} works`, () => journal().includes(` ${name} `));
   }
   await until('the backlog is counted', async () => (await nodes[0]!.ask<number>('countDue')) > COUNT / 5);
   await nodes.shift()!.end();

@@ -81,7 +81,7 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     file: 'registers/registers.js',
     find: 'const isMissing = needsCopy',
     replace: 'const isMissing = false && needsCopy',
-    // As with a leader of protocol 5. Otherwise the call moves on before a late answer arrives, except for one round trip.
+    // Without this, the call moves on before a late answer arrives, except for one round trip.
     also: { file: 'registers/calls.js', find: 'call.before === undefined ||', replace: 'true ||' },
     scenarios: ['lateAnswers'],
   },

@@ -27,7 +27,6 @@ const MUTANTS: readonly Mutant[] = [
     file: 'registers/followers.js',
     find: 'Math.min(stored, this.reachedByQuorum(early, sent))',
     replace: 'this.reachedByQuorum(caller, sent)',
-    also: { file: 'registers/registers.js', find: 'disk.version < outcome.version', replace: 'false' },
     scenarios: ['majorityReturns'],
   },
   {

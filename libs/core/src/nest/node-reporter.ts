@@ -46,8 +46,7 @@ const WHY: Readonly<Record<RejectReason, string>> = {
   handshakeInvalid: 'the handshake with a peer failed',
   otherCluster: 'a peer belongs to a cluster of another name',
   otherSettings: 'a peer has another setting that must be the same on all nodes',
-  otherVersion:
-    'a peer supports no protocol version of this node; run the same release on both, see docs/upgrading.md',
+  otherVersion: 'a peer supports no protocol version of this node; see docs/upgrading.md',
   frameTooLarge: 'a peer exceeded the limit for pending data',
   frameInvalid: 'a peer sent invalid data',
   tooManyLinks: 'too many peers are connected',

@@ -190,7 +190,7 @@ export class EtcdStoreEngine implements EngineSpace {
     return error instanceof EtcdError && error.isRefusal && !error.isOverQuota;
   }
 
-  /** The traces of later deletions, with the key that each one names. Those of 0.2 name none. */
+  /** The traces of later deletions, with the key that each one names. Those that 0.2 has stored name none. */
   private async readTraces(
     known: StoreEngineHead,
     signal: AbortSignal,

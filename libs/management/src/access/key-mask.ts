@@ -1,6 +1,6 @@
 /**
- * Hides the names of keys that can be secrets. Applications cache by session token, and the session store of version 0.1 has the id of each
- * session in its key. The read-only token and the log must learn neither.
+ * Hides the names of keys that can be secrets. Applications cache by session token, and a session that 0.1 has stored has its id
+ * in its key. The read-only token and the log must learn neither.
  */
 import { hash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';

@@ -1,11 +1,11 @@
 /** The pause of all schedules of one handler. */
 import { Inject, Post, Req, Res } from '@nestjs/common';
 import { ClusterCrons } from '@nest-cluster/core';
-import { codeOf, JobStatus, messageOf } from '@nest-cluster/core/internal';
+import { JobStatus } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { nameOf } from '../http/input.js';
-import { conflict, notFound } from '../http/problem.js';
+import { notFound } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { scheduleOperations } from '../openapi/operations.js';
@@ -31,10 +31,7 @@ export class HandlersController {
       throw notFound(`no handler is named ${JSON.stringify(name)}`);
     const job = `${name}/*`;
     await this.audit.recordAction(request, { action: `schedule.${action}`, target: job }, () =>
-      this.crons[`${action}Handler`](name).catch((error: unknown) => {
-        // A node of an earlier release would ignore the pause.
-        throw codeOf(error) === 'CLUSTER_HANDLER_INVALID' ? conflict(messageOf(error)) : error;
-      }),
+      this.crons[`${action}Handler`](name),
     );
     answer(response, 202, { job, accepted: action });
   }

@@ -11,8 +11,8 @@ export interface ScheduleCountsResponse {
   readonly total: number;
   /** Their number in each state. */
   readonly states: Readonly<Record<CronResponse['state'], number>>;
-  /** The same numbers for each handler of which a schedule was counted. Nodes before 0.6 leave them out. */
-  readonly handlers?: readonly { readonly name: string; readonly states: ScheduleCountsResponse['states'] }[];
+  /** The same numbers for each handler of which a schedule was counted. */
+  readonly handlers: readonly { readonly name: string; readonly states: ScheduleCountsResponse['states'] }[];
   /** There are too many to look at each, so the numbers in `states` are lower bounds. */
   readonly isPartial: boolean;
 }

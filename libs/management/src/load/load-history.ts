@@ -75,9 +75,7 @@ export class LoadHistory implements OnApplicationBootstrap, OnModuleDestroy {
       throw new Problem(404, 'CLUSTER_NODE_UNKNOWN', `no node is named ${JSON.stringify(name)}`);
     if (node.self) return { stepMs: STEP_MS, points: this.own.listPoints(after, this.runtime.wall()) };
     if (!this.rpc.listPeers().some((peer) => peer.name === name))
-      throw conflict(
-        `${name} keeps no history of its load: it is not up, has version 0.1, or lacks the management module`,
-      );
+      throw conflict(`${name} keeps no history of its load: it is not up, or lacks the management module`);
     return { stepMs: STEP_MS, points: readPoints(await this.rpc.ask(name, 'ownLoad', after)) };
   }
 

@@ -16,17 +16,17 @@ export interface NodeReport {
   readonly store: { readonly ready: boolean; readonly size: number };
   /** Its current problems. */
   readonly warnings: readonly ReportedWarning[];
-  /** Versions of nest-cluster and Node, resident memory, and use of one core since the last report. Null from earlier versions. */
+  /** Versions of nest-cluster and Node, resident memory, and use of one core since the last report. Null if the answer lacks them. */
   readonly process?: {
     readonly version: string;
     readonly nodeVersion: string;
     readonly memoryBytes: number;
     readonly cpuPercent: number;
   } | null;
-  /** The version in the `package.json` of its application; null if there is none, or if the node is older than 0.3. */
+  /** The version in the `package.json` of its application; null if there is none. */
   readonly applicationVersion?: string | null;
-  /** Its option `allowHalt` is set; null if the node is older than 0.3. */
-  readonly allowsHalt?: boolean | null;
+  /** Its option `allowHalt` is set. */
+  readonly allowsHalt: boolean;
   /** Traffic of all its links since they were opened. */
   readonly traffic: { readonly bytesIn: number; readonly bytesOut: number };
 }
@@ -85,7 +85,7 @@ export function readReport(answer: unknown): NodeReport | undefined {
     process: readProcess(answer['process']),
     applicationVersion:
       typeof applicationVersion === 'string' ? applicationVersion.slice(0, VERSION_LENGTH_MAX) : null,
-    allowsHalt: typeof allowsHalt === 'boolean' ? allowsHalt : null,
+    allowsHalt: allowsHalt === true,
     traffic: { bytesIn: count(traffic['bytesIn']), bytesOut: count(traffic['bytesOut']) },
   };
 }

@@ -212,7 +212,6 @@ export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHan
       name: bounded(KEY_CHARS_MAX, 'name of a handler, percent-encoded'),
       action: choice('pause', 'resume'),
     },
-    errors: [404, 409, 503],
   },
 };
 

@@ -64,7 +64,7 @@ const view = object(
       }),
     ),
     applicationVersion: orNull(text('from the package.json of its application')),
-    allowsHalt: orNull(flag('its option allowHalt is set; null if it is older than 0.3')),
+    allowsHalt: flag('its option allowHalt is set'),
     traffic: object({ bytesIn: whole(), bytesOut: whole() }),
     at: milliseconds,
   },

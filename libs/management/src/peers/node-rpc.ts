@@ -7,7 +7,7 @@ import { Cluster, ClusterBus, ClusterMessage, OnClusterMessage, type ClusterNode
 import { isRecord, OWN_BUS, OWN_CLUSTER } from '@nest-cluster/core/internal';
 
 const TOPIC = 'nest-cluster:management';
-/** Nodes of version 0.1 do not handle this topic, and do not know the requests that came with it. */
+/** The nodes that handle this topic are those with the management module. */
 const NEWS_TOPIC = 'nest-cluster:management-news';
 /** Maximum number of concurrent requests from one node. A relay waits for the answer of another node. */
 const CONCURRENCY = 256;

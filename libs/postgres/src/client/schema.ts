@@ -2,7 +2,7 @@
  * The schema of a cluster's tables. The tools of ORMs refuse or drop foreign tables in the application's schema, so a new
  * installation gets one of its own. A cluster that has rows anywhere stays there.
  *
- * Nodes choose alone, and those of 0.2 and earlier always take `public`. So each node keeps looking for rows of its cluster in
+ * Nodes choose alone, and a cluster of 0.2 and earlier has its rows in `public`. So each node keeps looking for rows of its cluster in
  * the schemas that it has not chosen.
  */
 import { hash } from 'node:crypto';

@@ -2,7 +2,7 @@
  * Decides the next step of a job or schedule, so that each tick runs once or is reported (C2 to C4). A tick belongs to the node whose
  * conditional write has claimed it. `states.ts` names the states, and `run-end.ts` has the steps at the end of a run.
  *
- * Nodes of version 0.1 share the records of jobs. They keep the optional fields, but do not update them.
+ * A record that 0.1 has stored may lack the optional fields, or have outdated ones.
  */
 import type { Instants } from './cron-instants.js';
 import type { Claimant, CronRecord, StoredRun, JobChange, JobDecision, JobPlan } from './cron-record.js';

@@ -19,7 +19,7 @@ const KEPT = {
   schedule: { runs: 3, chars: 200, stackChars: 400 },
 };
 
-/** The last runs, latest first. A node of version 0.1 records only `last`. */
+/** The last runs, latest first. A record that 0.1 has stored has only `last`. */
 export function historyOf({ history = [], last }: CronRecord): readonly CronPastRun[] {
   const [latest] = history;
   const isIncluded =

@@ -44,7 +44,7 @@ export function withNewPlan(
   now: number,
 ): CronRecord {
   const isSamePlan = hasPlan(record, plan);
-  // A node of version 0.2 has run the job since, and does not know the field.
+  // A stored record may say this: 0.2 has run the job since, and did not know the field.
   const until = disabledAt < record.upTo ? now : Math.min(disabledAt, now);
   if (isSamePlan && until === now) return record;
   const upTo = Math.max(record.upTo, now);

@@ -56,7 +56,7 @@ export function planRetry(plan: JobPlan, record: CronRecord, run: StoredRun, end
   return waitsLonger ? { ...retry, retryAt } : retry;
 }
 
-/** The run after its node has given up the claim without using an attempt. Earlier releases take it for a retry that waits. */
+/** The run after its node has given up the claim without using an attempt. */
 export function postponeRun(
   run: StoredRun,
   { endedAt, refusal }: Pick<RunEnd, 'endedAt' | 'refusal'>,

@@ -123,7 +123,7 @@ export function isLeaving({ owner, leavingOwner }: StoredRun): boolean {
   return owner === leavingOwner;
 }
 
-/** Whether the method of this run cannot have begun. The note names its owner, because earlier releases copy it into their own claims. */
+/** Whether the method of this run cannot have begun. The note names its owner, because a stored claim may have the note of an earlier one. */
 export function hasWaitNote({ owner, waitingOwner }: StoredRun): boolean {
   return owner === waitingOwner;
 }

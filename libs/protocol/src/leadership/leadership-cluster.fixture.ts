@@ -25,8 +25,8 @@ interface ClusterNode {
 
 export interface LeadershipClusterOptions {
   readonly size?: number;
-  /** If given, these nodes speak protocol 5, and the others can keep a list of voters. */
-  readonly older?: readonly string[];
+  /** The nodes can keep a list of voters. */
+  readonly hasList?: true;
   readonly config?: Pick<LeadershipConfig, 'sizeMin' | 'search'>;
   readonly voters?: readonly string[];
   /** Names of the observers (N8). */
@@ -58,7 +58,6 @@ export class LeadershipCluster {
       dataPort: 0,
       startedAt: this.wall,
       priority,
-      ...(this.options.older && { protocol: this.options.older.includes(id) ? 5 : 6 }),
       ...(this.options.observers?.includes(name) && { role: 'observer' }),
     };
   }
@@ -74,7 +73,7 @@ export class LeadershipCluster {
         random: seededRandom(this.nodes.size + 1),
         members: () => this.membersAt(id),
         ...(size === undefined ? {} : { size }),
-        ...(info.protocol === 6 && { sizeMin: 2 }),
+        ...(this.options.hasList && { sizeMin: 2 }),
         ...(voters === undefined ? {} : { voters }),
         ...this.options.config,
       },

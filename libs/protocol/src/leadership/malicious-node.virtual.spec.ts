@@ -80,7 +80,7 @@ it.each([3, 4])(
 it('W7: after forged lists and the crash of several malicious nodes, the others elect a leader, or ask for a recovery that gives them one', () => {
   const stuck = [];
   for (let seed = FIRST; seed < FIRST + 4 * SEEDS; seed++) {
-    const cluster = new LeadershipCluster({ size: 3, older: [] });
+    const cluster = new LeadershipCluster({ size: 3, hasList: true });
     for (const id of HONEST) cluster.join(id);
     cluster.pass(5_000);
     const dead: string[] = [];

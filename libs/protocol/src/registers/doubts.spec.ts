@@ -5,7 +5,7 @@ import { ABSENT, RegisterCluster, type RegisterNode } from './cluster.fixture.js
 import { REGISTER_DEFAULTS, type RegisterEffect, type RegisterInput } from './machine.js';
 import { createRegisters } from './registers.js';
 
-const nodeOf = (name: string) => ({ name, incarnation: name, protocol: 6 }) as NodeInfo;
+const nodeOf = (name: string) => ({ name, incarnation: name }) as NodeInfo;
 const [a, b] = [nodeOf('a'), nodeOf('b')];
 const LOCK_MS = 60_000;
 

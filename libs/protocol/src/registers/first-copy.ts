@@ -97,7 +97,7 @@ export class FirstCopy {
   private askPeers(): void {
     const { context, round } = this;
     this.nextDeadline = context.now.mono + REPEAT_MS;
-    context.sendNew(this.silentPeers, { type: 'compare', round, keys: [ALL_KEYS], moves: 0 });
+    context.sendToLinked(this.silentPeers, { type: 'compare', round, keys: [ALL_KEYS], moves: 0 });
   }
 
   private takePart(from: Incarnation, { changes, isLast }: RegisterMessageOf<'state'>): void {

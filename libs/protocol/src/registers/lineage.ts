@@ -12,7 +12,7 @@ const BRANCHES_MAX = 64;
 /** A state from before there were lineages. It is older than all others. */
 export const ORIGINAL: Lineage = { id: 'original', founding: 0, generation: 0, earlier: [] };
 
-/** A state without its registers. Nodes of protocol 5 have no lineage, and are taken to be on any branch. */
+/** A state without its registers. One without a lineage is taken to be on any branch. */
 export interface Descent {
   readonly position: Position | null | undefined;
   readonly lineage?: Lineage | undefined;
@@ -35,7 +35,7 @@ export function founded(leader: Incarnation, term: number): Lineage {
 }
 
 /**
- * Why a leader begins a branch. The id of the branch carries the cause, so that earlier releases store it and pass it on.
+ * Why a leader begins a branch. The id of the branch carries the cause, so that it is stored and passed on with it.
  *
  * - `recovered`: an operator or the lease in an engine has decided against the missing voters, or they are too few for a quorum.
  * - `guessed`: the nodes have concluded by themselves that those voters have ended.

@@ -17,7 +17,7 @@ export interface Register {
   readonly revision: number;
   /** The leader deletes the register after this time without a renewal, in milliseconds. 0: never. */
   readonly ttlMs: number;
-  /** Name of the node that wrote an entry of the store. Unknown if it has passed a node of protocol 5. */
+  /** Name of the node that wrote an entry of the store. An entry that 0.1 has stored may lack it. */
   readonly writer?: string;
   /** Hybrid time of that write, which a plain entry keeps when it moves here. Unknown like `writer`. */
   readonly time?: number;
@@ -28,7 +28,6 @@ export interface Register {
 /** What must be true for a write (K2). */
 export type Condition =
   | { readonly type: 'none' }
-  /** A leader of protocol 5 gets `none` instead. */
   | { readonly type: 'present' }
   /** `since`: a version after which no entry with this key was deleted. In doubt, the condition is false. */
   | { readonly type: 'absent'; readonly since?: number }

@@ -16,5 +16,5 @@ export interface PartContext {
   promised: number;
   since: 'nothing' | 'peerLost' | 'recovery';
   emit(effect: RegisterEffect): void;
-  sendNew(to: readonly Incarnation[], message: RegisterMessage): void;
+  sendToLinked(to: readonly Incarnation[], message: RegisterMessage): void;
 }

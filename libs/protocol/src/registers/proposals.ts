@@ -58,7 +58,7 @@ export class Proposals {
     if (open === known && now.mono < this.nextDeadline && this.nextDeadline < Infinity) return false;
     const { proposal, since } = open;
     this.nextDeadline = now.mono + Math.min(Math.max(now.mono - since, REPEAT_MS.min), REPEAT_MS.max);
-    this.context.sendNew(
+    this.context.sendToLinked(
       [...peers.keys()].filter((peer) => !hasConsented(peer)),
       { type: 'propose', proposal },
     );

@@ -1,6 +1,6 @@
 /**
  * Only the leader knows who waits for a lock. It shows the start of that queue as a register that can only be read, so that several
- * calls for permits can see that it is their turn (Z6). A leader of 0.3.0 or before finds no such register.
+ * calls for permits can see that it is their turn (Z6).
  */
 import { hashText } from '../hash.js';
 import type { Incarnation } from '../node.js';

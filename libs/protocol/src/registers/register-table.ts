@@ -20,7 +20,7 @@ export interface Copied extends RegisterChange {
 export class RegisterTable {
   /** Undefined: this replica has no state since it started. */
   position: Position | undefined;
-  /** Undefined without a state, and for one from a node of protocol 5. */
+  /** Undefined without a state. A state that 0.1 has stored may lack it. */
   lineage: Lineage | undefined;
   /**
    * This replica has restarted, and has copied the state of a node that did not lead. The last changes may be missing, so it does not

@@ -51,23 +51,24 @@ describe('registers', () => {
     expect(c.outcomes.get(read)).toMatchObject({ type: 'done', register: { value: 'v' } });
   });
 
-  it('do not acknowledge a write of a leader that was replaced', () => {
+  it('acknowledge a write of a leader that was replaced only when the next one has decided it (K5)', () => {
     const [cluster, a, b, c] = three();
     a.write('k', 'old');
     cluster.pass(10);
     cluster.isolate(a);
-    const lost = a.write('k', 'lost');
+    const repeated = a.write('k', 'repeated');
     cluster.lead(b, 20, [b, c]);
     const kept = c.write('k', 'new');
     cluster.pass(10);
+    expect(a.outcomes.has(repeated)).toBe(false);
     a.lease = undefined;
     cluster.link(a, b);
     cluster.link(a, c);
     a.feed({ type: 'leader', leader: b.info.incarnation, token: 20 });
     cluster.pass(200);
-    expect(a.outcomes.get(lost)).toEqual({ type: 'unknown' });
-    expect(c.outcomes.get(kept)).toMatchObject({ type: 'done' });
-    for (const node of [a, b, c]) expect(node.machine.registers.get('k')?.value).toBe('new');
+    expect(c.outcomes.get(kept)).toMatchObject({ type: 'done', register: { revision: 20_001 } });
+    expect(a.outcomes.get(repeated)).toMatchObject({ type: 'done', register: { revision: 20_002 } });
+    for (const node of [a, b, c]) expect(node.machine.registers.get('k')?.value).toBe('repeated');
   });
 
   it('serve writes that wait for a deleted register in order, also after a new leader (X4, X5)', () => {
@@ -252,10 +253,11 @@ describe('registers', () => {
     a.lease = undefined;
     const late = b.write('k', 'late');
     cluster.pass(10);
-    expect(b.outcomes.get(late)).toEqual({ type: 'unknown' });
+    expect(b.outcomes.has(late)).toBe(false);
     a.lease = 10;
     const next = b.write('k', 'next');
     cluster.pass(200);
+    expect(b.outcomes.get(late)).toMatchObject({ type: 'done', register: { value: 'late' } });
     expect(b.outcomes.get(next)).toMatchObject({ type: 'done', register: { value: 'next' } });
   });
 

@@ -79,7 +79,7 @@ export class Roster {
 
   sendRevision(peer: Incarnation): void {
     const { revision } = this;
-    if (revision !== undefined) this.context.sendNew([peer], { type: 'loaded', revision });
+    if (revision !== undefined) this.context.sendToLinked([peer], { type: 'loaded', revision });
   }
 
   waive(ended: readonly string[]): void {
@@ -88,7 +88,7 @@ export class Roster {
 
   /** An operator recovers on the last node, and an empty one starts later and leads. It needs the waiver, after it has got the roster. */
   sendWaiver(to: Incarnation): void {
-    if (this.ended.length > 0) this.context.sendNew([to], { type: 'waive', names: this.ended });
+    if (this.ended.length > 0) this.context.sendToLinked([to], { type: 'waive', names: this.ended });
   }
 
   /** The highest number that this share of each group has reached. */

@@ -5,7 +5,7 @@ import { REGISTER_DEFAULTS } from './machine.js';
 import { Seating } from './seating.js';
 
 const TOKEN = 7;
-const nodeOf = (name: string) => ({ name, incarnation: name, protocol: 6 }) as NodeInfo;
+const nodeOf = (name: string) => ({ name, incarnation: name }) as NodeInfo;
 const [a, b, c, spare] = [nodeOf('a'), nodeOf('b'), nodeOf('c'), nodeOf('spare')];
 
 /** The voters are a, b and c. The first one leads, with a lease in an engine. */

@@ -125,7 +125,7 @@ export class Survey {
     return source ?? this.sourceOfLockAges;
   }
 
-  /** The lineage of any answer. A state from a node of protocol 5 has none. */
+  /** The lineage of any answer. */
   get lineage(): Lineage | undefined {
     return [...this.answers.values()].find(({ lineage }) => lineage !== undefined)?.lineage;
   }

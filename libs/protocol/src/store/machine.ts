@@ -265,7 +265,7 @@ export type StoreEffect =
       /** `refused`: this node leaves, and keeps its files. `wrongCopy`: it has only begun to copy, and starts again empty. */
       readonly outcome: 'refused' | 'wrongCopy' | 'peerRefused';
       readonly node: NodeInfo;
-      /** The wall times of the two foundings; 1 for one in protocol 5. */
+      /** The wall times of the two foundings; 1 for one whose time 0.1 has not noted. */
       readonly own: number;
       readonly theirs: number;
     }

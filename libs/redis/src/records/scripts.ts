@@ -5,7 +5,7 @@
  * some expire, and a period stops counting at its end. A period is named by that end, by the clock of the node that wrote the record.
  *
  * A policy `volatile-…` evicts exactly the keys that expire. There a record has no expiry of its own, the hash `KEYS[2]` has its date, and
- * the nodes delete it. Version 0.3 reads such a key, and gives it an expiry when it writes, which then counts instead of that date.
+ * the nodes delete it. If a key has an expiry, as those of 0.3 do, that counts instead of the date.
  *
  * `KEYS[3]` has the date of the next sweep, or says that none is needed. Further keys are records. The last of `ARGV` is the date of the node.
  */

@@ -348,7 +348,7 @@ function within({ min, max }: { readonly min: number; readonly max: number }, va
   return Math.floor(Math.min(max, Math.max(min, value)));
 }
 
-/** Earlier releases send only the writer. Another database has other revisions, so its changes never follow those of this one. */
+/** Another database has other revisions, so its changes never follow those of this one. */
 function takeMessage(message: string, follower: ChangeFollower): void {
   const [, notice = '', ...words] = message.split(' ');
   const changes = decodeNotice(notice, (index) => Number(words[2 * index]) || undefined);

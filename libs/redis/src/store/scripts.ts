@@ -9,7 +9,7 @@ import type { EngineSpaceName } from '@nest-cluster/core';
 import { requireWrites } from '../permissions.js';
 import { CLOCK, DESPITE_FULL_MEMORY, PRIMARY, REPLICAS } from '../primary.js';
 
-/** Number of changes that are kept for nodes that were disconnected. Earlier releases keep the smaller number. */
+/** Number of changes that are kept for nodes that were disconnected. */
 export const CHANGES_KEPT = { min: 10_000, max: 100_000 };
 /** Desired length of a response, in bytes. The server does nothing else while it creates one. A page of changes must hold several batches. */
 export const PAGE_BYTES = { min: 256 * 1_024, max: 4 * 1_024 * 1_024 };

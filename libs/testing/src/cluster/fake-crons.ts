@@ -221,6 +221,7 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
       due: this.schedules.filter(({ handler, next }) => handler === name && (next ?? Infinity) <= this.now)
         .length,
       runners: [],
+      concurrency: 0,
       running: 0,
       failing: 0,
       isBlocked: false,

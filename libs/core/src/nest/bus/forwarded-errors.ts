@@ -1,4 +1,4 @@
-/** The error of a forwarded call as plain data, and back (N11). Nodes of version 0.1 send and read only the required fields. */
+/** The error of a forwarded call as plain data, and back (N11). */
 import { types } from 'node:util';
 import * as nest from '@nestjs/common';
 import { ClusterError, type ClusterErrorCode } from '@nest-cluster/protocol';
@@ -25,7 +25,7 @@ const LEVELS_MAX = 5;
 export type Thrown = {
   readonly message: string;
   readonly fields: object;
-  /** The names of its class and of the ancestors of that. */
+  /** The names of its class and of the ancestors of that. What is no error has none. */
   readonly classes?: readonly string[];
   readonly stack?: string | undefined;
   readonly cause?: Thrown;

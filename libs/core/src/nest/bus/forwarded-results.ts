@@ -11,8 +11,7 @@ import { exportOf } from '../options/optional-package.js';
 export interface Returned {
   readonly type: 'result';
   readonly result: unknown;
-  /** Nodes of version 0.1 send none. */
-  readonly instances?: readonly Instance[];
+  readonly instances: readonly Instance[];
 }
 
 interface Instance {
@@ -63,7 +62,7 @@ export class ResultCodec {
     return { type: 'result', result, instances };
   }
 
-  decode({ result, instances = [] }: Returned): unknown {
+  decode({ result, instances }: Returned): unknown {
     if (instances.length === 0) return result;
     const objects: object[] = [];
     visit(result, undefined, (copy) => objects.push(copy));

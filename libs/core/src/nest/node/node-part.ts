@@ -42,7 +42,7 @@ export interface RunningNode {
   readonly plane: Membership;
   readonly data: Messaging;
   readonly store: StoreProvider;
-  /** Set if an engine keeps the records of jobs. `isShared`: nodes of version 0.1 may join, which look for them in the registers. */
+  /** Set if an engine keeps the records of jobs. `isShared`: the registers of a mesh may have records, too. */
   readonly records?: { readonly engine: ReservedStore; readonly isShared: boolean } | undefined;
   /** Set if the engine can keep schedules in an index. */
   readonly schedules?: ScheduleIndex | undefined;

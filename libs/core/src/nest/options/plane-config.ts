@@ -40,7 +40,7 @@ export function planeConfig(
     port: controlPort(options, facts),
     ...(advertise === undefined ? {} : { advertise }),
     priority,
-    // Other nodes see a client as an observer, so those of earlier releases give it no vote and no job either.
+    // Other nodes see a client as an observer, so they give it no vote and no job.
     role: role === 'client' ? 'observer' : role,
     dataPort: options.advertiseData ?? dataPort,
     ...(size === undefined ? {} : { size }),

@@ -18,7 +18,7 @@ export interface Place {
   readonly totalCost: number;
 }
 
-/** What is stored for a key. A node of version 0.2 removes `rate` and `line` when it reserves a turn. */
+/** What is stored for a key. An entry that 0.2 has stored has no `rate` and no `line`. */
 export interface RateState {
   readonly format: 1;
   /** The debt is relative to this date, because a date has too few digits left for short turns. */

@@ -1,7 +1,7 @@
 /**
  * What the nodes know of each other's limits: the memory budget of each store, which limits refuse work, and whether it reads the records
  * of sessions. Each node announces them in one ephemeral entry. Its size is fixed, so it can still change when the ephemeral entries are
- * full. Nodes of version 0.1 ignore it.
+ * full.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, type Incarnation } from '@nest-cluster/protocol';

@@ -63,7 +63,7 @@ export class TopicHandlers {
   private readonly announced: EphemeralSpace;
   private readonly matchers = new Map<TopicHandler, TopicMatcher>();
   private readonly globsByNode = new Map<Incarnation, Map<string, TopicMatcher>>();
-  /** A space of its own, because for earlier releases a `*` in a topic is only a character. */
+  /** A space of its own, because a `*` in a plain topic is only a character. */
   private readonly announcedGlobs: EphemeralSpace;
   private readonly byPrefix = new Map<string, readonly string[]>();
   readonly watchers = new Set<HandlerWatcher>();

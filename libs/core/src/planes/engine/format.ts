@@ -120,7 +120,7 @@ export function storedKeyOf(key: string): string {
     : `sha256:${createHash('sha256').update(key).digest('hex')}`;
 }
 
-/** The body of a packet of the kind `wake`. Nodes of 0.2 write and read only the key and the first call. */
+/** The body of a packet of the kind `wake`. */
 export function encodeWake(key: string, wish?: QueueWish): string {
   const name = Buffer.from(key).toString('base64');
   if (wish === undefined) return name;

@@ -28,7 +28,7 @@ import type {
 import type { LocksDriver, LocksNews } from './locks-driver.js';
 
 const STORED = /^(lock|turn):/;
-/** Begins the key in a packet that announces a free slot. Nodes of 0.2 only find that no lock has this key. */
+/** Begins the key in a packet that announces a free slot. */
 const FREE_SLOT = 'free ';
 const BAR: Register = { value: '', revision: 0, ttlMs: LOCK_TRUST_MS };
 

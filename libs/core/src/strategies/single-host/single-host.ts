@@ -11,7 +11,7 @@ export class SingleHostStrategy implements ClusterStrategy {
   readonly listenMs: number;
   private list: ProcessList | undefined;
 
-  /** `gossip` finds the nodes that do not write the list: those of an earlier release, or with a `size`. */
+  /** `gossip` finds the nodes that do not write the list, because they have a `size`. */
   constructor(
     private readonly folder: string,
     private readonly gossip: ClusterStrategy | undefined,
@@ -28,7 +28,7 @@ export class SingleHostStrategy implements ClusterStrategy {
     try {
       await this.gossip?.start?.({ ...context, loopbackOnly: true });
     } catch (error) {
-      context.note?.(`only processes with the same release and settings are found: ${messageOf(error)}`);
+      context.note?.(`only processes with the same settings are found: ${messageOf(error)}`);
     }
   }
 

@@ -10,6 +10,9 @@ import { joinParts } from './value-encoder.js';
 const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 const body = encodeBody({ price: 7, tags: new Set(['neu', 'größer']) }, 1_000);
 
+/** The first byte of a frame of protocol 7. */
+const LABEL = CHANNELS.bus + 2;
+
 const MESSAGES: BusMessage[] = [
   { type: 'message', topic: 'prices.changed', traceparent: '', body },
   { type: 'message', topic: 'größe', traceparent, body: encodeBody(undefined, 1) },
@@ -89,14 +92,23 @@ describe('bus frames', () => {
     const [good] = MESSAGES.map((message) => encode(message));
     const bytes = [...(good ?? [])];
     for (const bad of [
-      [CHANNELS.bus, 99],
+      [LABEL, 99],
       [...bytes, 99],
       bytes.slice(0, -1),
-      [CHANNELS.bus, 0, 1, 0x61, 0xff, 0xff, 0xff, 0x7f],
-      [CHANNELS.bus, 0, 1, 0x61, 1, 0x78],
-      [CHANNELS.bus, 6, 0xff, 0x1f],
+      [LABEL, 0, 1, 0x61, 0xff, 0xff, 0xff, 0x7f],
+      [LABEL, 0, 1, 0x61, 1, 0x78],
+      [LABEL, 6, 0xff, 0x1f],
     ])
       expect(decode(Uint8Array.from(bad)).isWhole).toBe(false);
+  });
+
+  it('are read with the label of protocol 5, which a node of 0.8.0 sends while a receiver has no link yet', () => {
+    const frame = encode(...MESSAGES);
+    expect(frame[0]).toBe(LABEL);
+    expect(decode(Uint8Array.from(frame).fill(CHANNELS.bus, 0, 1))).toEqual({
+      ...decode(frame),
+      isWhole: true,
+    });
   });
 
   it('decode random bytes without throwing, and only to messages that encode to the same bytes (W5)', () => {
@@ -106,7 +118,7 @@ describe('bus frames', () => {
     };
     const random = fc
       .tuple(fc.nat(7), fc.uint8Array({ maxLength: 200 }))
-      .map(([type, bytes]) => Uint8Array.from([CHANNELS.bus, type, ...bytes]));
+      .map(([type, bytes]) => Uint8Array.from([LABEL, type, ...bytes]));
     fc.assert(fc.property(random, isCanonical), { numRuns: 5_000 });
     const good = encode(...MESSAGES);
     for (let bit = 8; bit < good.length * 8; bit++) {

@@ -30,7 +30,7 @@ describe.each(SECURITIES)('links ($kind)', (security) => {
       a.onOpened = () => a.say(b, 'first');
       b.onOpened = () => b.say(a, 'first');
       await link(a, b);
-      expect(a.linked.get(b.self.incarnation)).toEqual({ ...b.self, protocol: 5 });
+      expect(a.linked.get(b.self.incarnation)).toEqual({ ...b.self, protocol: 7 });
 
       const texts = Array.from({ length: 1_000 }, (__, index) => `${index} ${'x'.repeat(index * 7)}`);
       for (const text of texts) {
@@ -439,7 +439,7 @@ describe('listening and closing', () => {
     raw.send(
       encodeHandshake({
         type: 'hello',
-        versions: { min: 5, max: 5 },
+        versions: { min: 7, max: 7 },
         cluster: 'shop',
         features: [],
         node: b.self,

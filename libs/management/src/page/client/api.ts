@@ -55,7 +55,7 @@ export class Api {
   /** The node whose view the page shows. */
   viewpoint = '';
   isReadOnly = false;
-  /** A proxy may need `Authorization` for itself. It carries our token only if a guard or a node of version 0.1 insists. */
+  /** A proxy may need `Authorization` for itself. It carries our token only if a guard insists. */
   private usesBearer = false;
 
   constructor(private readonly access: AccessToken) {}

@@ -88,9 +88,9 @@ function countRetrying(
   { name, schedules }: ScheduleHandlerStatus,
   counts: ScheduleCountsResponse | undefined,
 ): string {
-  const own = counts?.handlers?.find((each) => each.name === name);
+  const own = counts?.handlers.find((each) => each.name === name);
   if (own === undefined) return schedules === 0 ? '0' : '–';
-  return quantity(own.states.retrying) + (counts?.isPartial && own === counts.handlers?.at(-1) ? '+' : '');
+  return quantity(own.states.retrying) + (counts?.isPartial && own === counts.handlers.at(-1) ? '+' : '');
 }
 
 function fillRow(row: Element, handler: ScheduleHandlerStatus, retrying: string): void {

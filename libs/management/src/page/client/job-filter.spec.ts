@@ -27,7 +27,7 @@ describe('the filters of the jobs view', () => {
       disabled: 0,
     };
     const counts = ['', ...Object.keys(states)].map((state) =>
-      countOf(state, jobs, handlers, { total, states, isPartial: total > 10_000 }),
+      countOf(state, jobs, handlers, { total, states, handlers: [], isPartial: total > 10_000 }),
     );
     expect(counts.map(({ count, isLowerBound }) => `${count}${isLowerBound ? '+' : ''}`).join(' ')).toBe(
       expected,

@@ -73,7 +73,7 @@ export class JobList {
       const [jobs, page, counts] = await Promise.all([
         this.api.jobs(),
         this.readPage(isOpen ? SCHEDULES_PER_PAGE : 1, this.cursors.at(-1)),
-        // A node before 0.3 does not count.
+        // The list is useful without the counts.
         isOpen ? this.api.scheduleCounts(parameterOf('handler')).catch(() => undefined) : undefined,
       ]);
       if (request < this.shownRequest) return;

@@ -53,7 +53,7 @@ export interface LockRecord {
   readonly owner: LockOwner | null;
   /** The waiting calls, with the next holder first. */
   readonly queue: readonly LockTicket[];
-  /** Number of writes of other nodes since the lock has its keeper. Nodes of 0.2 ignore and drop it. Default 0. */
+  /** Number of writes of other nodes since the lock has its keeper. Default 0. */
   readonly edits?: number;
 }
 

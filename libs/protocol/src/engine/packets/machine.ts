@@ -35,7 +35,7 @@ export interface Packet {
   readonly start: readonly [shared: number, direct: number] | null;
   /**
    * The counts after the last part with messages: that of `shared`, and then one for each of `direct`. A later gap has cost only requests
-   * and answers, whose callers learn of it by themselves. Nodes of 0.2 do not send this.
+   * and answers, whose callers learn of it by themselves.
    */
   readonly news?: readonly number[] | undefined;
   /** A part of a frame, the key of a lock with an optional wish, or an `Inquiry`. Other kinds leave it empty. */

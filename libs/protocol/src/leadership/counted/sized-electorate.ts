@@ -1,6 +1,5 @@
 /**
- * How protocol 5 elects with a `size`. It decides until the leader has written the first list of voters, which waits for the last
- * node of protocol 5.
+ * How nodes with a `size` elect until the leader has written the first list of voters, and always if the `size` is too large for a list.
  *
  * The electorate if only the number of nodes is known. Any node may vote (L5). More nodes than that raise the
  * quorum at once. It shrinks one node at a time. A node that left stops counting when all leases that it

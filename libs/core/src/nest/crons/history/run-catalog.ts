@@ -1,6 +1,6 @@
 /**
  * The part of the history that each node has a copy of: a `MethodHistory` for each method, and the nodes that write runs. It is kept
- * where the records of jobs are, under keys that earlier releases do not read.
+ * where the records of jobs are, under keys of its own.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';

@@ -5,7 +5,7 @@ import { firstRunIdAt, type RunRow } from '../../../ports/run-log.js';
 import { handlerKeyOf, idOf, isScheduleKey, keyOf, methodKeyOf } from '../storing/keys-and-encoding.js';
 import type { ClusterRun } from './cluster-run.js';
 
-/** Nodes of 0.5 write rows without these, and remove them from the recent runs. */
+/** Rows that 0.5 has stored lack these. */
 const OPTIONAL: readonly (keyof ClusterRun)[] = ['isGivenUp', 'waitedMs'];
 const FIELDS = [
   'handler',

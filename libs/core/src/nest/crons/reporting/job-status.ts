@@ -107,8 +107,8 @@ export interface ScheduleHandlerStatus {
   readonly nodes: readonly string[];
   /** Names of the nodes that take its schedules now. */
   readonly runners: readonly string[];
-  /** The sum of the `concurrency` of its runners. It is missing while one of them has a release before 0.5. */
-  readonly concurrency?: number;
+  /** The sum of the `concurrency` of its runners. */
+  readonly concurrency: number;
   /** Number of its schedules. */
   readonly schedules: number;
   /** Number of schedules that are due and have not begun; 0 while the handler is paused. */
@@ -183,7 +183,7 @@ export class JobStatus {
           name: idOf(method),
           nodes,
           runners,
-          ...this.sumConcurrency(method, runners),
+          concurrency: this.sumConcurrency(method, runners),
           ...counts,
           due: isPaused ? 0 : counts.due,
           isBlocked,
@@ -265,7 +265,7 @@ export class JobStatus {
   }
 
   countStillFailing(method: string): number {
-    return this.records.countsOf(method).stillFailing ?? 0;
+    return this.records.countsOf(method).stillFailing;
   }
 
   /** The names of the nodes on which the runs of a method keep failing, although they succeed on others. */
@@ -384,7 +384,7 @@ export class JobStatus {
   private dueAtOf(method: string, record: CronRecord): number {
     const { nextAt, upTo } = record;
     if (isScheduleKey(method) || (nextAt ?? 0) > upTo) return waitingSinceOf(record);
-    // A node of version 0.1 does not update `nextAt`.
+    // A record that 0.1 has stored has no current `nextAt`.
     return waitingSinceOf({
       ...record,
       nextAt: this.local.all.get(method)?.method.timing?.schedule?.next(upTo) ?? null,
@@ -409,10 +409,9 @@ export class JobStatus {
     return this.dueAtOf(key, record) < before - (own?.initialDelayMs ?? 0);
   }
 
-  private sumConcurrency(method: string, runners: readonly string[]): { concurrency: number } | undefined {
+  private sumConcurrency(method: string, runners: readonly string[]): number {
     const offers = this.placement.offersOf(method).filter(({ node }) => runners.includes(node.name));
-    const concurrency = offers.reduce((sum, offer) => sum + (offer.concurrency ?? NaN), 0);
-    return Number.isNaN(concurrency) ? undefined : { concurrency };
+    return offers.reduce((sum, { concurrency = 0 }) => sum + concurrency, 0);
   }
 
   private methods(): string[] {

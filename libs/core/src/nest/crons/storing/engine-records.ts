@@ -8,7 +8,7 @@ import { RESERVED_PREFIX } from '../../store/engine/reserved-entries.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
 import { encoded, RECORD_SPACES, type StoredRecord } from './keys-and-encoding.js';
 
-/** Version 0.1 leaves out entries with such a first line, so they are not in its keys, its events or its `clear()`. */
+/** The store leaves out entries with such a first line, so they are not in its keys, its events or its `clear()`. */
 const HEADER = '[null,"job",1]\n';
 
 export class EngineRecords implements RecordStore {

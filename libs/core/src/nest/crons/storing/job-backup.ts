@@ -87,7 +87,7 @@ export class JobBackup implements RecordBackup {
   }
 
   async write(item: Item, existing: Existing): Promise<Outcome> {
-    // A node of version 0.2 exports the notice like a schedule.
+    // An export of 0.2 has the notice among its schedules.
     if (item.key === NOTICE_KEY) return 'kept';
     const saved = recordOf(item);
     const record = await this.records.change(

@@ -56,7 +56,7 @@ export function scheduleKeyOf(handler: string, name: string): string {
   return `${handlerKeyOf(handler)}/${name}`;
 }
 
-/** The pause of a handler is kept like the record of a job that has no ticks, which released versions export but do not list. */
+/** The pause of a handler is kept like the record of a job that has no ticks, so that an export has it. */
 export function pauseKeyOf(method: string): string {
   return keyOf(`${method}/*`);
 }

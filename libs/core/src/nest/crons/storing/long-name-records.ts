@@ -45,7 +45,7 @@ export class HashedRecords implements RecordStore {
 }
 
 /**
- * Stores the records for a mesh. The record is in a register, where released versions look for it. The engine keeps a copy, which restores
+ * Stores the records for a mesh. The record is in a register. The engine keeps a copy, which restores
  * the register after a stop of all nodes.
  */
 export class LongNameRecords implements RecordStore {

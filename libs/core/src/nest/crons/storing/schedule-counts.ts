@@ -14,8 +14,8 @@ export interface HandlerCounts {
   readonly schedules: number;
   readonly running: number;
   readonly failing: number;
-  /** Those of them that were not given up. A node before version 0.6 does not share it. */
-  readonly stillFailing?: number | undefined;
+  /** Those of them that were not given up. */
+  readonly stillFailing: number;
   /** The number of schedules that are due and do not run. */
   readonly due: number;
   /** When the earliest tick that has not begun is or was due; `Infinity` if there is none. */

@@ -1,6 +1,6 @@
 /**
  * The instants of a recurring schedule, and the text that its record keeps of them. An interval and dates are part of that text, such as
- * `every 90000 ms until 2030-01-31T08:00:00.000Z`. A node of version 0.2 finds no cron expression in it, and leaves the schedule alone.
+ * `every 90000 ms until 2030-01-31T08:00:00.000Z`.
  */
 import {
   Interval,

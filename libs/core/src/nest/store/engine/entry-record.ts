@@ -1,6 +1,6 @@
 /**
  * An entry with its writer and expiry, as bytes for a `StoreEngine`: the line `[node, expiresAt, format]`, then the encoded value. A
- * fourth field of 1 says that the write had no condition. Earlier releases ignore it.
+ * fourth field of 1 says that the write had no condition.
  */
 import { ClusterError } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';

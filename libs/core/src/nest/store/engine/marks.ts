@@ -2,7 +2,7 @@
 import type { ReservedStore } from '../../node/node-part.js';
 import { isConditionFailure } from '../conditional-store.js';
 
-/** Version 0.1 leaves out an entry with such a first line. */
+/** The store leaves out an entry with such a first line. */
 const MARK_BYTES = Buffer.from('[null,"mark",1]\n');
 
 export async function addMark(store: ReservedStore, key: string): Promise<void> {

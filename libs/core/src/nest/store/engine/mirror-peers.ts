@@ -73,7 +73,7 @@ export class MirrorPeers implements StorePeers {
       if (!this.others.some((node) => node.incarnation === incarnation)) return;
       throw new ClusterError(
         'CLUSTER_QUORUM_UNAVAILABLE',
-        `the engine has the write, but ${name} has not confirmed it, as ack all requires; a node of version 0.2 never does: ${messageOf(cause)}`,
+        `the engine has the write, but ${name} has not confirmed it, as ack all requires: ${messageOf(cause)}`,
         { cause },
       );
     }

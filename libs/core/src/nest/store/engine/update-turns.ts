@@ -164,7 +164,7 @@ function nameOf(key: string): string {
   return hash('sha1', key, 'base64url');
 }
 
-/** The tickets of earlier releases name no node, so only their deletion ends a turn. */
+/** Stored tickets of earlier releases name no node, so only their deletion ends a turn. */
 function textOf(node: string): string {
   return JSON.stringify({ format: 1, node });
 }

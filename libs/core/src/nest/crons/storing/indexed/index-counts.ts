@@ -135,11 +135,10 @@ export class IndexCounts {
 
   private learn({ node, key, value }: SeenEntry): void {
     const content = value.peek();
-    const [schedules = 0, running = 0, failing = 0, dueAt = Infinity, due = 0, stillFailing] = Array.isArray(
-      content,
-    )
-      ? content.map((each: unknown) => (typeof each === 'number' ? each : undefined))
-      : [];
+    const [schedules = 0, running = 0, failing = 0, dueAt = Infinity, due = 0, stillFailing = 0] =
+      Array.isArray(content)
+        ? content.map((each: unknown) => (typeof each === 'number' ? each : undefined))
+        : [];
     const counts = this.shared.get(node.incarnation) ?? new Map<string, HandlerCounts>();
     this.shared.set(
       node.incarnation,

@@ -94,7 +94,7 @@ export class IndexedSchedules {
     this.order = new CallOrder(options.store, runtime);
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
-    this.rollout = new IndexRollout(entries, cluster, trySwitch);
+    this.rollout = new IndexRollout(entries, cluster, warnings, trySwitch);
     node.register('indexed schedules', {
       connect: () => void (this.life = { ending: new AbortController() }),
       enter: () => this.enter(),

@@ -7,7 +7,7 @@
  * - A node that does not know the marker trusts only entries that its copy has too, because those are older than the marker. After any other
  *   answer it reads the marker.
  * - Such a node can still create an entry. Its copy has the marker when that write returns, so it takes the entry back and writes the row.
- *   If another node is faster, or if the entry comes from version 0.2, it migrates and counts as a call of `schedule()` with its condition.
+ *   If another node is faster, the entry migrates and counts as a call of `schedule()` with its condition.
  */
 import {
   ClusterError,
@@ -42,7 +42,7 @@ import { BATCH_MAX, type IndexRequests } from './index-requests.js';
 import { rowOf, storedOf, unreadableRow } from './rows.js';
 
 const MARKER_KEY = 'index:schedules';
-/** A node of version 0.2 takes this for a schedule that no node can run, and names its handler in a warning. */
+/** Releases up to 0.8.0 store this entry with the marker. It looks like a schedule, but is none. */
 export const NOTICE_KEY = scheduleKeyOf(
   '(ALL HANDLERS: this cluster keeps its schedules in an index that this node cannot read, so update nest-cluster here)',
   'notice',
@@ -68,16 +68,15 @@ export class SwitchedRecords implements RecordStore {
   private readonly indexed: RecordStore;
   /** The revisions of the schedules in this node's copy of the store, by key. */
   private readonly entries = new Map<string, number>();
-  private readonly lacking = new Set([MARKER_KEY, NOTICE_KEY]);
+  private hasMarker = false;
   private readonly migrating = new Map<string, Promise<void>>();
   private caughtUp: Promise<void> | undefined;
 
   constructor(private readonly parts: SwitchParts) {
     parts.engine.reserved.subscribe((key, entry) => {
-      if (key !== MARKER_KEY && key !== NOTICE_KEY) return;
-      if (entry === undefined) return void this.lacking.add(key);
-      this.lacking.delete(key);
-      if (key === MARKER_KEY) this.switchOver();
+      if (key !== MARKER_KEY) return;
+      this.hasMarker = entry !== undefined;
+      if (this.hasMarker) this.switchOver();
     });
     this.former = parts.openEntries((key, stored) => this.takeEntry(key, stored));
     this.indexed = this.migrateOnAccess(parts.indexed);
@@ -140,16 +139,14 @@ export class SwitchedRecords implements RecordStore {
 
   /** Begins the switch, or writes again what the engine has lost. */
   async writeMarker(): Promise<void> {
-    for (const key of [MARKER_KEY, NOTICE_KEY]) {
-      if (!this.lacking.has(key)) continue;
-      const empty = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, this.parts.now());
-      const record = { ...empty, isPaused: true, definition: { id: '', at: empty.upTo, data: '' } };
-      await this.parts.engine
-        .writeReserved(key, bytesOfValue(encoded(record)), 'absent')
-        .catch((error: unknown) => {
-          if (!isConditionFailure(error)) throw error;
-        });
-    }
+    if (this.hasMarker) return;
+    const empty = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, this.parts.now());
+    const record = { ...empty, isPaused: true, definition: { id: '', at: empty.upTo, data: '' } };
+    await this.parts.engine
+      .writeReserved(MARKER_KEY, bytesOfValue(encoded(record)), 'absent')
+      .catch((error: unknown) => {
+        if (!isConditionFailure(error)) throw error;
+      });
   }
 
   /** Resolves when the index has all schedules. One that cannot migrate does not keep the others back. */

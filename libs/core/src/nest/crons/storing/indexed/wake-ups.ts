@@ -14,7 +14,7 @@ const TOPIC = 'nest-cluster:schedules';
 const RETRIES_TOPIC = 'nest-cluster:retries';
 const RETRIES_MAX = 100;
 /**
- * This mark follows the handler in a message that only one runner gets. Nodes of version 0.4 take it for a handler that they lack. It may be
+ * This mark follows the handler in a message that only one runner gets. It may be
  * followed by whether some schedules are committed, and by their revisions. Other roles may listen, so no name or data goes with it.
  */
 const ONLY_YOU = '/';

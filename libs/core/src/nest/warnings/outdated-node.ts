@@ -1,0 +1,17 @@
+/** Reports a member whose release is too old for a rolling update. It speaks the same protocol, so only its announcements tell. */
+import type { NodeInfo } from '@nest-cluster/protocol';
+import { UPDATE_PATH } from '../../wire/index.js';
+import type { ClusterWarnings } from './warnings.js';
+
+/** `isPresent`: the announcement that has revealed the release still exists. */
+export function reportOutdatedNode(
+  warnings: ClusterWarnings,
+  node: NodeInfo,
+  isPresent: () => boolean,
+): void {
+  warnings.raise(
+    'CLUSTER_OTHER_VERSION',
+    `${node.name} runs a release of nest-cluster that is too old to work beside this node; ${UPDATE_PATH}`,
+    { about: node.incarnation, holds: isPresent },
+  );
+}
