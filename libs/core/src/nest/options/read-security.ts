@@ -10,7 +10,7 @@ import { readCertificates } from './read-certificates.js';
 import { readSettingFile } from './setting-file.js';
 import { userKey } from './user-key.js';
 import { savedText, unicodeText } from '../../ports/saved-text.js';
-import { SECRET_BYTES_MIN, secretsIn, type SecretList } from './secret-list.js';
+import { SECRET_BYTES_MIN, secretsIn, type Ambiguity, type SecretList } from './secret-list.js';
 
 const SECRETS_MAX = 8;
 
@@ -71,22 +71,25 @@ function readSecrets(reader: OptionReader): readonly string[] {
   const given = setting.given ?? inVariable;
   const bytes = given === undefined ? readSettingFile(reader, inFile) : undefined;
   if (given === undefined && bytes === undefined) return [];
-  const { secrets, accepted, doubt } =
-    bytes === undefined ? listOf(given) : secretsIn(savedText(bytes), bytes.toString());
+  const list = bytes === undefined ? listOf(given) : secretsIn(savedText(bytes), bytes.toString());
+  if ('rule' in list) {
+    reader.problem(bytes === undefined ? setting : inFile, list.rule);
+    return [];
+  }
+  const { secrets, accepted } = list;
   // A blank secret is a mistake, not a decision against one.
   if (secrets.length === 0 || secrets.length > SECRETS_MAX)
     reader.problem(
       bytes === undefined ? setting : inFile,
-      `a text that is not blank and not only a comment, or up to ${SECRETS_MAX} of them, separated by commas or line breaks; items of an array must contain neither`,
+      `a text that is not blank and not only a comment, or up to ${SECRETS_MAX} of them. An item of an array in code must contain no comma or line break: pass the text '["one,secret"]' instead`,
     );
   if (bytes !== undefined && unicodeText(bytes) === undefined)
     reader.note('the file in CLUSTER_SECRET_FILE is neither UTF-8 nor UTF-16, and is read as Latin-1');
-  if (doubt !== undefined) reader.note(doubt);
   return accepted;
 }
 
 /** An item with a comma is refused: it may be a list from a variable. */
-function listOf(given: unknown): SecretList {
+function listOf(given: unknown): SecretList | Ambiguity {
   if (typeof given === 'string') return secretsIn(given);
   const items: readonly unknown[] = Array.isArray(given) ? given : [];
   const secrets = items.every(

@@ -109,7 +109,7 @@ describe('resolveOptions', () => {
     ['CLUSTER_REBALANCE_AFTER_MS', '950', { rebalanceAfterMs: 950 }],
     ['CLUSTER_THREAD', 'main', { thread: 'main' }],
     ['CLUSTER_INSECURE', 'true', { insecure: true }],
-    ['CLUSTER_SECRET', 'one, two', { security: keysOf('one', 'two') }],
+    ['CLUSTER_SECRET', '["one", "two"]', { security: keysOf('one', 'two') }],
     ['CLUSTER_RENEW_MS', '400', { leadership: { ...DEFAULTS.leadership, renewMs: 400 } }],
     ['CLUSTER_STALL_MS', '700', { leadership: { ...DEFAULTS.leadership, stallMs: 700 } }],
     ['CLUSTER_CANDIDATE', 'false', { leadership: { ...DEFAULTS.leadership, candidate: false } }],
@@ -272,8 +272,10 @@ describe('resolveOptions', () => {
     };
 
     it('can be read from files', () => {
-      const CLUSTER_SECRET_FILE = file('secret', 'new\nold\n');
-      expect(resolveOptions({}, { CLUSTER_SECRET_FILE }).security).toEqual(keysOf('new', 'old'));
+      const CLUSTER_SECRET_FILE = file('secret', `${'ab'.repeat(32)}\n${'cd'.repeat(32)}\n`);
+      expect(resolveOptions({}, { CLUSTER_SECRET_FILE }).security).toEqual(
+        keysOf('ab'.repeat(32), 'cd'.repeat(32)),
+      );
       const env = {
         CLUSTER_TLS_CA_FILE: file('ca', CA),
         CLUSTER_TLS_CERT_FILE: file('cert', NODE.cert),
@@ -292,7 +294,7 @@ describe('resolveOptions', () => {
       ]);
       expect(problems({ certificates: { ca: 'x', cert: 'y', key: 'z' } })).toHaveLength(3);
       expect(problems({ secret: [1] as unknown as string[] })).toHaveLength(1);
-      expect(problems({ secret: [`${secret}, x`] })).toEqual([expect.stringContaining('commas')]);
+      expect(problems({ secret: [`${secret}, x`] })).toEqual([expect.stringContaining('no comma')]);
       expect(() => resolveOptions({}, { CLUSTER_SECRET: '   ' })).toThrow(/secret: .*not blank/);
       expect(problems({ secret, certificates: { ca: CA, ...NODE } })).toHaveLength(1);
       expect(problems({ certificates: { ca: CA } as never })).toHaveLength(1);

@@ -1,16 +1,19 @@
 /**
- * Finds the secrets in a text (W3). A comma may separate two secrets or belong to a password, and a file may have comments. What
- * cannot be a secret of its own admits no node.
+ * Finds the secrets in a text (W3). A comma may separate two secrets or belong to a password, and a file may have comments. A piece of a
+ * secret must admit no node, so a text is only split between generated keys.
  */
 import { isKey } from '../../ports/secret.js';
 import { jsonTextsOf, unquoted } from '../../ports/typed-value.js';
 
 /** Shorter secrets can be guessed despite slow key derivation. */
 export const SECRET_BYTES_MIN = 16;
-/** A shorter part of a text is taken for a piece of a password. */
-const PART_BYTES_MIN = 8;
-/** A generated key is no piece of a password, so a word beside it is the weak secret that it replaces. */
-const BESIDE_KEY_BYTES_MIN = 3;
+/** A spelling with fewer characters of its secret could be that of another text. */
+const SKELETON_CHARS_MIN = 8;
+
+/** At least 128 bits in hex, also as a UUID. */
+const HEX = /^(?:[\da-f]-?){32,}$/i;
+/** At least 120 bits in either alphabet of base64. Words that a person has joined rarely have letters of both cases. */
+const BASE64 = /^(?=.*[a-z])(?=.*[A-Z])[\w+/-]{20,}={0,2}$/;
 
 /** Also lines that frame a text, such as those of PEM and YAML. Base64 can start with slashes, but has no spaces. */
 const COMMENT = /^(?:#|(?:\/\/|;|--|rem\b).*\s|-----|[-=*_]+$)/i;
@@ -18,50 +21,37 @@ const ASSIGNMENT = /^(?:export\s+)?CLUSTER_SECRET\s*=/;
 
 export interface SecretList {
   readonly secrets: readonly string[];
-  /** What admits a node: the secrets, and other spellings of them. The node sends with the first. */
+  /** What admits a node: the secrets, followed by other spellings of them. The node sends with the first. */
   readonly accepted: readonly string[];
-  /** How the text was read, if it may be meant in another way. Contains nothing of the text. */
-  readonly doubt?: string;
+}
+
+/** The text may be meant in two ways. The rule names both, and contains nothing of the text. */
+export interface Ambiguity {
+  readonly rule: string;
 }
 
 /** `raw`: the same file read as UTF-8, with all artefacts; undefined if the text is not from a file. */
-export function secretsIn(text: string, raw?: string): SecretList {
+export function secretsIn(text: string, raw?: string): SecretList | Ambiguity {
   const exact = jsonTextsOf(text)?.filter((secret) => secret.trim() !== '');
-  if (exact !== undefined)
-    return { secrets: exact, accepted: [...exact, ...spellingsOf(exact, raw ?? text)] };
-  const lines = contentOf(text, raw !== undefined);
-  const parts = lines.flatMap((line) => line.split(',').map(unquoted)).filter((part) => part !== '');
-  const sizes = parts.map((part) => Buffer.byteLength(part));
-  // The longest part stays in any case: it is what this node shares with running nodes that split the same text.
-  const bytesMin = Math.min(parts.some(isKey) ? BESIDE_KEY_BYTES_MIN : PART_BYTES_MIN, Math.max(...sizes));
-  const secrets = parts.filter((part) => Buffer.byteLength(part) >= bytesMin);
-  const accepted = [...new Set([...spellingsOf(secrets, raw ?? text), ...secrets])];
-  if (parts.length < 2 || isGenerated(parts)) {
-    const hasComment = raw === undefined && withoutComment(text.trim()) !== text.trim();
-    const doubt =
-      'the end of the secret looks like a comment, and is ignored. Write ["the # secret"] if it belongs to it';
-    return hasComment
-      ? { secrets, accepted: [...new Set([...accepted, text.trim()])], doubt }
-      : { secrets, accepted };
-  }
-  const found =
-    `commas or line breaks split the secret into ${parts.length} parts. ` +
-    `Parts that admit a node by themselves: ${secrets.length}; ignored as too short: ${parts.length - secrets.length}`;
-  const whole = lines.join('\n');
-  if (whole.length < SECRET_BYTES_MIN)
-    return { secrets, accepted, doubt: `${found}. Rotate to a longer secret` };
-  // With the whole text, one rollout leads to the exact form.
-  const doubt = `${found}. Write ["one,secret"] if it is one secret, or ["new","old"] if it is a list`;
-  return { secrets, accepted: [...accepted, whole], doubt };
+  if (exact !== undefined) return { secrets: exact, accepted: exact };
+  const secrets = contentOf(text, raw !== undefined)
+    .flatMap((line) => line.split(',').map(unquoted))
+    .filter((part) => part !== '');
+  if (secrets.length > 1 && !areGenerated(secrets))
+    return {
+      rule: 'a JSON array, because it has a comma or a line break: ["one,secret"] if it is one secret, or ["new","old"] if it is a list',
+    };
+  if (raw === undefined && withoutComment(text.trim()) !== text.trim() && !areGenerated(secrets))
+    return {
+      rule: 'a JSON array, because its end looks like a comment: ["the # secret"] if that belongs to it, or ["secret"] if not',
+    };
+  return { secrets, accepted: [...new Set([...secrets, ...spellingsOf(secrets, raw ?? text)])] };
 }
 
-/** One generator makes hex or base64 of one length. Other parts may be those of a password, or of base64 that was wrapped. */
-function isGenerated(parts: readonly string[]): boolean {
+/** One generator makes keys of one length. Parts of different lengths may be those of a password, or of base64 that was wrapped. */
+function areGenerated(parts: readonly string[]): boolean {
   const others = parts.filter((part) => !isKey(part));
-  return others.every(
-    (part) =>
-      part.length >= SECRET_BYTES_MIN && part.length === others[0]?.length && /^[\w+/=-]+$/.test(part),
-  );
+  return others.every((part) => part.length === others[0]?.length && (HEX.test(part) || BASE64.test(part)));
 }
 
 /** The lines without comments. */
@@ -86,13 +76,13 @@ function withoutComment(line: string): string {
 }
 
 /**
- * Nodes of version 0.1 derive their keys from a secret together with its quotes, its comment or the zeros of UTF-16. Such a spelling
- * contains the whole secret, so accepting it gives nothing away, and these nodes can be replaced one by one.
+ * Nodes of 0.8.0 send with a key from the secret together with its quotes, its comment or the zeros of UTF-16. Such a spelling contains
+ * the whole secret, so accepting it gives nothing away, and these nodes can be replaced one by one.
  */
 function spellingsOf(secrets: readonly string[], raw: string): readonly string[] {
   const skeletons = secrets.flatMap((secret) => {
     const skeleton = skeletonOf(secret);
-    return skeleton.length >= Math.min(secret.length, PART_BYTES_MIN) ? [skeleton] : [];
+    return skeleton.length >= Math.min(secret.length, SKELETON_CHARS_MIN) ? [skeleton] : [];
   });
   return raw
     .split(/[,\n]/)

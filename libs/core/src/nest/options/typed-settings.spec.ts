@@ -8,7 +8,7 @@ import { savedText } from '../../ports/saved-text.js';
 import { gossip, hostsFile, staticHosts } from '../../strategies/index.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { resolveOptions } from '../features.js';
-import { secretsIn } from './secret-list.js';
+import { secretsIn, type SecretList } from './secret-list.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'settings-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -34,16 +34,16 @@ describe.each(FORMS)('a file in %s', (_form, save) => {
     const bytes = save(
       `# clé of the shop, rotated every year\n${NEW} # since May, for one year\n\n#retired-secret-0123456789\n"${OLD}"\n`,
     );
-    const { secrets, accepted } = secretsIn(savedText(bytes), bytes.toString());
+    const { secrets, accepted } = secretsIn(savedText(bytes), bytes.toString()) as SecretList;
     expect(secrets).toEqual([NEW, OLD]);
     for (const text of accepted) expect(text.replaceAll('\0', '')).toMatch(new RegExp(`${NEW}|${OLD}`));
   });
 
-  it('sends with the key that a node of version 0.1 derives from it', () => {
-    const bytes = save(`${NEW}\n`);
-    expect(secretsIn(savedText(bytes), bytes.toString()).accepted[0]).toBe(
-      bytes.toString().split('\n')[0]?.trim(),
-    );
+  it('sends with the clean secret, and accepts the spelling with which 0.8.0 sends', () => {
+    const bytes = save(`"${NEW}"\n`);
+    expect(secretsIn(savedText(bytes), bytes.toString())).toMatchObject({
+      accepted: [NEW, bytes.toString().split('\n')[0]?.trim()],
+    });
   });
 
   it.each([
@@ -69,23 +69,47 @@ describe.each(FORMS)('a file in %s', (_form, save) => {
 });
 
 describe('secrets', () => {
+  const UUIDS = ['3f2b8c1e-7a4d-4e9b-8c55-0d6f1a2b3c4d', '9a8b7c6d-5e4f-4a3b-9c2d-1e0f9a8b7c6d'];
+
   it.each([
-    [`${NEW},${OLD}`, [NEW, OLD], false],
-    [`"${NEW}, ${OLD}"`, [NEW, OLD], false],
-    [`["${NEW},7"]`, [`${NEW},7`], false],
-    [`#${NEW}`, [`#${NEW}`], false],
-    ['my # long passphrase', ['my # long passphrase'], false],
-    [`-----BEGIN PRIVATE KEY-----\n${NEW}\n-----END PRIVATE KEY-----`, [NEW], false],
-    [`${NEW},7`, [NEW], true],
-    [`${NEW} #7`, [NEW], true],
-    [`${NEW}${NEW}\n${OLD}`, [NEW + NEW, OLD], true],
-    [`7,${KEY}`, [KEY], true],
-    [`${NEW}\nQ==`, [NEW], true],
-    [`hunter2,${KEY}`, ['hunter2', KEY], true],
-  ])('in %j are %j', (text, secrets, isDoubtful) => {
-    const list = secretsIn(text);
-    expect([list.secrets, list.doubt !== undefined]).toEqual([secrets, isDoubtful]);
+    [`${NEW},${OLD}`, [NEW, OLD]],
+    [`"${NEW}, ${OLD}"`, [NEW, OLD]],
+    [`${KEY}\n${OLD}`, [KEY, OLD]],
+    [UUIDS.join(), UUIDS],
+    [`["${NEW},7"]`, [`${NEW},7`]],
+    [`["hunter2","${KEY}"]`, ['hunter2', KEY]],
+    ['hunter2,', ['hunter2']],
+    [`#${NEW}`, [`#${NEW}`]],
+    [`${KEY} # since May`, [KEY]],
+    ['my # long passphrase', ['my # long passphrase']],
+    [`-----BEGIN PRIVATE KEY-----\n${NEW}\n-----END PRIVATE KEY-----`, [NEW]],
+  ])('in %j are %j', (text, secrets) => {
+    const list = secretsIn(text) as SecretList;
+    expect([list.secrets, list.accepted[0]]).toEqual([secrets, secrets[0]]);
     expect(list.accepted.filter((one) => !secrets.some((secret) => one.includes(secret)))).toEqual([]);
+  });
+
+  it.each([
+    'Vq7#mZp2xK9!fLw4Rt8$bNc3,h5Jd0sYe1',
+    'correct-horse-battery,staple-donkey-charger',
+    'Vq7mZp2xK9fLw4Rt,8bNc3h5Jd0sYe1aB',
+    `${NEW},7`,
+    `${NEW}${NEW}\n${OLD}`,
+    `${NEW}\nQ==`,
+    `hunter2,${KEY}`,
+  ])('in %j are refused, with the two ways to write them', (text) => {
+    for (const [env, options] of [
+      [{ CLUSTER_SECRET: text }, {}],
+      [{ CLUSTER_SECRET_FILE: saved('secret', text) }, {}],
+      [{}, { secret: text }],
+    ] as const) {
+      expect(() => notesOf(env, options)).toThrow(/\["one,secret"\].*\["new","old"\]/);
+      expect(() => notesOf(env, options)).not.toThrow(text.slice(0, 7));
+    }
+  });
+
+  it('are refused if the end of a password in a variable looks like a comment', () => {
+    expect(() => notesOf({ CLUSTER_SECRET: 'Vq7!mZp2xK9!fLw4 #Rt8' })).toThrow('["the # secret"]');
   });
 
   it('are missing in a file with only a comment', () => {
