@@ -113,7 +113,7 @@ const PLACES: Readonly<Record<string, (port: number, part: string) => Promise<un
   async PostgreSQL(port, part) {
     const from =
       part === 'sessions'
-        ? 'entry as bytes from nest_cluster_contacts where id'
+        ? `entry as bytes from nest_cluster_contacts where split_part(id, ' ', 1)`
         : 'bytes from nest_cluster_entries where key';
     return (await execute(port, `select ${from} = 'a' and cluster = 'shop ${part}'`))[0]?.['bytes'];
   },

@@ -17,7 +17,7 @@ import { ScheduleTable } from '../schedules/schedule-table.js';
 import { PostgresRecords } from '../records/postgres-records.js';
 import { resolveEngine, type PostgresEngineOptions } from '../settings.js';
 import { EntryStore } from '../store/entry-store.js';
-import { PostgresPubSub } from './postgres-pub-sub.js';
+import { markSessions, PostgresPubSub, sessionsOf } from './postgres-pub-sub.js';
 import { provenChannel } from './proven-channel.js';
 
 /** A server that has replayed its log may be a standby that took over a moment ago, long after its start. */
@@ -58,8 +58,7 @@ async function connectCluster(
   facts.reportNewEra = () => schedules.transactions.renewIdentity();
   return {
     lease: await leasesIn(shared, { schema, leaseMs }, cluster, facts),
-    // The name of a cluster has no space.
-    sessions: contactsIn(contactTable(shared, schema), `${cluster} sessions`),
+    sessions: markSessions(contactsIn(contactTable(shared, schema), sessionsOf(cluster))),
     pubSub,
     schedules,
     records: new PostgresRecords(laneOf(bulk), schema, cluster),

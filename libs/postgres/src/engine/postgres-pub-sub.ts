@@ -1,6 +1,9 @@
 /**
  * Messages as notifications. A node behind a pooler can send them, but receives none. It therefore registers as a reader, and
  * while there is one, all nodes also write their packets as entries. So nodes of both kinds hear each other.
+ *
+ * Each channel has a secret name. Nodes of 0.8.0 know only a public one, which any role can work out. So a node listens to both, and
+ * sends to the public one only while a node of 0.8.0 has a session. That session begins before the node is a member.
  */
 import { hash, randomUUID } from 'node:crypto';
 import type { ContactRegistry, EnginePacket, PubSub } from '@nest-cluster/core';
@@ -11,6 +14,7 @@ import {
   pause,
   TextLogger,
   untilAborted,
+  withAnySignal,
   withOwnSignal,
 } from '@nest-cluster/core/engine';
 import { lockKeysOf } from '../client/channel.js';
@@ -19,13 +23,29 @@ import type { Schema } from '../client/schema.js';
 import type { Table } from '../client/table.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
 import { EntryStore } from '../store/entry-store.js';
+import { ChannelSecret } from './channel-secret.js';
 
 /** Time for which a reader stays registered, in milliseconds. */
 const READER_MS = 60_000;
 
+/** The value of `cluster` in the rows of sessions. The name of a cluster has no space. */
+export function sessionsOf(cluster: string): string {
+  return `${cluster} sessions`;
+}
+
+/** The session of a node of 0.8.0 has its entry as its id. Nodes list only the entries, so another id tells later nodes from those. */
+export function markSessions(sessions: ContactRegistry): ContactRegistry {
+  return {
+    ...sessions,
+    put: (id, ...rest) => sessions.put(`${id} private`, ...rest),
+    delete: (id, signal) => sessions.delete(`${id} private`, signal),
+  };
+}
+
 export class PostgresPubSub implements PubSub {
   /** A notification has less than 8,000 bytes. */
   readonly textMax = 7_900;
+  private readonly secret: ChannelSecret;
   private readonly entries: EntryPubSub;
   private readonly readers: ContactRegistry;
   private readonly table: Table;
@@ -42,6 +62,7 @@ export class PostgresPubSub implements PubSub {
     );
     this.table = contactTable(database, schema);
     this.readers = contactsIn(this.table, `${cluster} readers`);
+    this.secret = new ChannelSecret(this.table, cluster);
   }
 
   async listen(
@@ -53,9 +74,17 @@ export class PostgresPubSub implements PubSub {
     const { channel } = this.database;
     const schema = await untilAborted(this.schema.choose(), signal);
     if (schema === undefined) return;
-    const take = (text: string): void => (text === '' ? began() : heard(text));
-    if (channel !== undefined && (await channel.isPooled(signal)) !== true)
-      return channel.listen(this.channelOf(schema.name, name), take, signal);
+    if (channel !== undefined && (await channel.isPooled(signal)) !== true) {
+      await untilAborted(this.secret.renew(), signal);
+      const names = [schema.name, this.secret.text].map((scope) => this.channelOf(scope, name));
+      let awaited = names.length;
+      const take = (text: string): void => (text === '' ? void (--awaited === 0 && began()) : heard(text));
+      return withAnySignal([signal, this.secret.outdated], (current) =>
+        withOwnSignal(current, (ended) =>
+          Promise.race(names.map((each) => channel.listen(each, take, ended))),
+        ),
+      );
+    }
     this.warnOfPolling();
     await this.readers.put(this.id, '', READER_MS, signal);
     await withOwnSignal(signal, (ended) =>
@@ -64,17 +93,26 @@ export class PostgresPubSub implements PubSub {
   }
 
   async publish(packets: readonly EnginePacket[], signal: AbortSignal): Promise<void> {
+    const { table, cluster, secret } = this;
     // Commits that notify run one after another, so this one must not wait for the disk.
-    const sql = `select exists (select from ${this.table.name} where cluster = $1::text and expires > now())::text as readers,
-        count(pg_notify(split_part(line, ' ', 1), substr(line, strpos(line, ' ') + 1))::text)::text as sent,
+    const sql = `select exists (select from ${table.name} where cluster = $1::text and expires > now())::text as readers,
+        count(pg_notify(split_part(line, ' ', (select case when exists (select from ${table.name} where cluster = $3::text and id = entry)
+          then 1 else 2 end)), split_part(line, chr(9), 2))::text)::text as sent,
         set_config('synchronous_commit', 'off', true) as durability
-      from unnest(string_to_array($2::text, chr(10))) as line`;
+      from unnest(string_to_array($2::text, chr(10))) as line
+      where exists (select from ${table.name} where cluster = $4::text and entry = $5::text)`;
     const { name: schema } = await orAborted(this.schema.choose(), signal);
-    const lines = packets.map(({ channel, text }) => `${this.channelOf(schema, channel)} ${text}`).join('\n');
-    const [[hasReaders] = []] = await orAborted(
-      this.table.query(sql, [`${this.cluster} readers`, lines], true),
-      signal,
+    const lines = packets.map(
+      ({ channel, text }) =>
+        `${this.channelOf(schema, channel)} ${this.channelOf(secret.text, channel)} \t${text}`,
     );
+    const values = [`${cluster} readers`, lines.join('\n'), sessionsOf(cluster), secret.row, secret.text];
+    const [[hasReaders, sent] = []] = await orAborted(table.query(sql, values, true), signal);
+    // The stored secret is another one, for example after a restore, so nothing was sent.
+    if (sent === '0' && packets.length > 0) {
+      await orAborted(secret.renew(), signal);
+      return this.publish(packets, signal);
+    }
     if (hasReaders === 'true') await this.entries.publish(packets, signal);
   }
 
@@ -101,9 +139,9 @@ export class PostgresPubSub implements PubSub {
     }
   }
 
-  /** A name has at most 63 bytes, and all schemas share the channels. */
-  private channelOf(schema: string, name: string): string {
-    return `nest_cluster_${hash('sha1', `${schema} ${this.cluster} ${name}`)}`;
+  /** A name has at most 63 bytes, and all schemas share the channels. `scope` is the secret, or the schema for the public name. */
+  private channelOf(scope: string, name: string): string {
+    return `nest_cluster_${hash('sha1', `${scope} ${this.cluster} ${name}`)}`;
   }
 
   private warnOfPolling(): void {
