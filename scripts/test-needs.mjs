@@ -86,8 +86,10 @@ const NEEDS = {
   'test/long/registry': ['Linux', 'a package registry', 'initdb'],
   'test/long/runtimes': ['a package registry', 'openssl'],
   'test/long/server-versions': ['Linux', 'micromamba', 'pgbouncer'],
-  'test/long/tracer-setups': ['Linux', 'a package registry', 'initdb', 'redis-server'],
   'test/package/released-manual': ['the git history', 'tar', 'nsd', 'jq', 'initdb'],
+  'test/long/leaks': ['Linux', 'a package registry', 'initdb', 'redis-server', 'etcd', 'nats-server'],
+  'test/long/postgres-channels': ['the git history', 'tar', 'initdb'],
+  'test/long/secret-spellings': ['the git history', 'tar'],
   'test/package/': ['a package registry'],
   'test/package/image': ['root'],
 };

@@ -3,6 +3,7 @@ import {
   allWork,
   CURRENT,
   expectNothingLost,
+  notes,
   running,
   secret,
   shutDown,
@@ -34,6 +35,7 @@ it.each([
     await allWork();
     await Promise.all([...running.values()].map((node) => node.ask('rest')));
     await expectNothingLost([...running.values()]);
+    expect(notes('log').filter(({ text }) => text.includes(secret))).toEqual([]);
   },
   600_000,
 );

@@ -84,6 +84,7 @@ export { bindRateLimiter } from './nest/rate-limiter/with-rate-limit.decorator.j
 export { sessionCountsOf, storesWithSessions, type SessionCounts } from './nest/store/own-entries.js';
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
 export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
+export { maskKey, SECRET_PREFIXES, SESSION_ID_PREFIX } from './ports/secret-keys.js';
 export { savedText, unicodeText } from './ports/saved-text.js';
 export {
   checkedMs,

@@ -1,10 +1,10 @@
 /** The two clients for Redis, `ioredis` and `redis` (node-redis), behind one interface. */
-import { isAscii } from 'node:buffer';
 import { setMaxListeners } from 'node:events';
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { ClusterError } from '@nest-cluster/core';
-import { asError, isRecord } from '@nest-cluster/core/engine';
+import { isRecord } from '@nest-cluster/core/engine';
+import { errorOf } from './errors.js';
 
 /**
  * A client of `ioredis` or `redis` (node-redis), for one server, Sentinel or Redis Cluster. Only its
@@ -45,8 +45,6 @@ const BULK_STRING = 36;
 const SENTINEL_MS = 2_000;
 /** Delay before a lost sentinel is tried again, in milliseconds. It grows with each failure. */
 const RESUBSCRIBE_MS = { step: 250, max: 60_000 };
-/** Converting more bytes to a text costs more than it saves. */
-const TEXT_BYTES_MAX = 4_096;
 
 interface Emitter {
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
@@ -185,8 +183,8 @@ function openNodeRedis(template: NodeRedis, failed: (error: Error) => void, atte
   // Clients for Sentinel and Redis Cluster also report errors of single nodes that they do not need.
   client.on('error', (error) => isSingle && failed(errorOf(error)));
   const binary = client.withTypeMapping({ [BULK_STRING]: Buffer });
-  const connected = client.connect();
-  connected.catch((error: unknown) => failed(errorOf(error)));
+  const connected = client.connect().catch((error: unknown) => Promise.reject(errorOf(error)));
+  connected.catch(failed);
   return {
     connected,
     eval: (script, keys, args) => binary.eval(script, { keys, arguments: args.map(argumentOf) }),
@@ -240,11 +238,18 @@ function rotated(list: readonly unknown[], by: number): readonly unknown[] {
   return list.map((_, index) => list[(index + by) % list.length]);
 }
 
-/** Both clients accept buffers, but not all arrays of bytes. They are faster with a command that has only texts. */
-function argumentOf(value: string | Uint8Array): string | Buffer {
-  if (typeof value === 'string') return value;
-  const buffer = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  return buffer.length <= TEXT_BYTES_MAX && isAscii(buffer) ? buffer.toString('latin1') : buffer;
+/** Both clients send the bytes of a buffer, and tracers record its text. So even a tracer that cannot be suppressed gets no value. */
+function argumentOf(value: string | Uint8Array): Buffer {
+  const buffer =
+    typeof value === 'string'
+      ? Buffer.from(value)
+      : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  buffer.toString = showPlaceholder;
+  return buffer;
+}
+
+function showPlaceholder(): string {
+  return '?';
 }
 
 async function ioredisFor(url: string): Promise<unknown> {
@@ -285,11 +290,4 @@ function isNodeRedis(client: unknown): client is NodeRedis {
 
 function hasMethods(value: unknown, names: readonly string[]): boolean {
   return isRecord(value) && names.every((name) => typeof value[name] === 'function');
-}
-
-/** If all addresses of a host refuse the connection, Node reports them in one error without a message. */
-function errorOf(error: unknown): Error {
-  const causes = isRecord(error) ? error['errors'] : undefined;
-  const cause: unknown = Array.isArray(causes) ? causes[0] : error;
-  return asError(cause);
 }

@@ -9,11 +9,11 @@ import {
   outsideTrace,
   pause,
   untilAborted,
-  withoutNewTrace,
+  withoutTracing,
   type Cancel,
 } from '@nest-cluster/core/engine';
 import type { OpenClient, OwnClient } from './clients.js';
-import { explained, explainedAtFirst, isLost } from './errors.js';
+import { errorOf, explained, explainedAtFirst, isLost } from './errors.js';
 import { ScriptCalls } from './script-calls.js';
 
 /** Maximum time for connecting, in milliseconds. The clients only limit the time until the socket is open. */
@@ -143,7 +143,7 @@ class Session {
     open: OpenClient,
     readonly attempt: number,
   ) {
-    this.client = withoutNewTrace(() => open((error) => this.end(error), attempt));
+    this.client = withoutTracing(() => open((error) => this.end(error), attempt));
     this.cancelDeadline = BACKGROUND_RUNTIME.after(CONNECT_MS, () =>
       this.end(new Error(`Redis did not accept a connection within ${CONNECT_MS} ms`)),
     );
@@ -170,9 +170,9 @@ class Session {
     try {
       if (!this.isConnected) await Promise.race([answer, this.client.connected]);
       this.isConnected = true;
-      const response = withoutNewTrace(() => act(this.client));
+      const response = withoutTracing(() => act(this.client));
       response.then(this.countAnswer, this.countAnswer);
-      response.then(resolve, reject);
+      response.then(resolve, (error: unknown) => reject(errorOf(error)));
       return await answer;
     } finally {
       this.waiting.delete(reject);

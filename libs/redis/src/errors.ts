@@ -1,5 +1,5 @@
 /** Errors that Redis returns. They begin with a code, such as `NOPERM`. */
-import { messageOf } from '@nest-cluster/core/engine';
+import { bareError, isRecord, messageOf } from '@nest-cluster/core/engine';
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^OOM /, 'raise maxmemory, or delete entries'],
@@ -21,11 +21,17 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/max number of clients/, 'raise maxclients'],
 ];
 
+/** Each error of a client passes this function, because the client and the server quote the arguments, such as a value or the password. */
+export function errorOf(error: unknown): Error {
+  // If all addresses of a host refuse the connection, Node reports them in one error without a message.
+  const causes = isRecord(error) ? error['errors'] : undefined;
+  const cause: unknown = Array.isArray(causes) ? causes[0] : error;
+  return bareError(cause, messageOf(cause).replace(/, with args beginning with.*/s, ''));
+}
+
 /** Adds the remedy. Redis 6 puts the place in the script before the code. */
 export function explained(cause: unknown): unknown {
   const text = messageOf(cause)
-    // The arguments of a login have the password.
-    .replace(/, with args beginning with.*/s, '')
     .replace(/^ERR Error running script .*?: -(?=[A-Z]+ )/, '')
     .trim();
   const [, remedy] = REMEDIES.find(([pattern]) => pattern.test(text)) ?? [];

@@ -122,25 +122,33 @@ describe.each(ADAPTERS)('permissions on %s', (adapter) => {
     }
   });
 
-  it('sends the read-only token events without values or ids of sessions, also when it resumes', async () => {
-    const { store, origin } = await start({ management: { readOnlyToken: 'reader' } });
-    const follow = (headers: Record<string, string>): Promise<Response> =>
-      fetch(`${origin}/cluster/events`, { headers });
-    const readWrite = async ({ body }: Response): Promise<string> => {
-      let text = '';
-      for await (const chunk of body ?? [])
-        if (/"storeWritten".*\n\n/.test((text += Buffer.from(chunk).toString()))) return text;
-      throw new Error('the stream has ended');
-    };
-    const [full, reader] = [await follow({ 'x-cluster-token': TOKEN }), await follow(READER)];
-    await store.set(`session:${SECRET}`, SECRET);
-    const text = await readWrite(full);
-    expect(text).toContain(SECRET);
-    expect(await readWrite(reader)).not.toContain(SECRET);
-    expect(
-      await readWrite(await follow({ ...READER, 'last-event-id': /id: (.*)/.exec(text)?.[1] ?? '' })),
-    ).not.toContain(SECRET);
-  });
+  it.each([
+    ['cache:', true],
+    ['session:', false],
+    ['nest-cluster:session:', false],
+  ])(
+    'hides the events of %s from the read-only token, also when it resumes; the other sees them: %s',
+    async (prefix, isShown) => {
+      const { store, origin } = await start({ management: { readOnlyToken: 'reader' } });
+      const follow = (headers: Record<string, string>): Promise<Response> =>
+        fetch(`${origin}/cluster/events`, { headers });
+      const readWrite = async ({ body }: Response): Promise<string> => {
+        let text = '';
+        for await (const chunk of body ?? [])
+          if (/"storeWritten".*\n\n/.test((text += Buffer.from(chunk).toString()))) return text;
+        throw new Error('the stream has ended');
+      };
+      const [full, reader] = [await follow({ 'x-cluster-token': TOKEN }), await follow(READER)];
+      // The key of such a session has only a hash of its id.
+      await store.set(prefix + (prefix.startsWith('nest-') ? 'hash' : SECRET), SECRET);
+      const text = await readWrite(full);
+      expect(text.includes(SECRET)).toBe(isShown);
+      expect(await readWrite(reader)).not.toContain(SECRET);
+      expect(
+        await readWrite(await follow({ ...READER, 'last-event-id': /id: (.*)/.exec(text)?.[1] ?? '' })),
+      ).not.toContain(SECRET);
+    },
+  );
 
   it.each(['cache:', 'pages/'])(
     'hides the keys of the cache %s from the read-only token, in lists, searches and events',

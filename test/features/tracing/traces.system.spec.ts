@@ -53,10 +53,13 @@ async function expectLinkedTraces(url: string, hasTransactions: boolean): Promis
   const ofDrivers = spans.filter(({ isOfDriver }) => isOfDriver);
   expect(ofDrivers.filter(({ parent }) => parent === undefined).map(({ name }) => name)).toEqual([]);
   expect(
-    select('cron ship', 'listener', 'committed').filter(
+    select('cron ship', 'listener').filter(
       ({ spanId }) => !ofDrivers.some(({ parent }) => parent === spanId),
     ),
   ).toEqual([]);
+  // The statements for a schedule contain its data.
+  const committed = select('committed').map(({ spanId }) => spanId);
+  expect(ofDrivers.filter(({ parent = '' }) => committed.includes(parent))).toEqual([]);
 }
 
 describePostgres('traces on PostgreSQL', () => {

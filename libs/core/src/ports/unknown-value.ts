@@ -76,6 +76,12 @@ export function asError(reason: unknown): Error {
   return new Error(messageOf(reason));
 }
 
+/** A copy of a client's error with only its text and its code. Clients attach the failed request to theirs, with values or the password. */
+export function bareError(error: unknown, message = messageOf(error)): Error {
+  const code = codeOf(error);
+  return Object.assign(new Error(message), code === undefined ? {} : { code });
+}
+
 /** The error, followed by its causes. */
 export function chainOf(error: unknown): unknown[] {
   const chain = [error];

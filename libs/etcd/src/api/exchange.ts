@@ -1,6 +1,6 @@
 /** One request to the JSON gateway of etcd. A response has one message, or one per line. */
 import { StringDecoder } from 'node:string_decoder';
-import { BACKGROUND_RUNTIME, isRecord, withoutNewTrace } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, isRecord, withoutTracing } from '@nest-cluster/core/engine';
 import { EtcdError, refusalError, silenceError } from './etcd-error.js';
 
 /** Sends a request, as `fetch` does. Must support `signal`. */
@@ -47,7 +47,7 @@ export async function* exchange(request: Exchange): AsyncGenerator<Message, void
   if (signal.aborted) abort();
   let isRead = false;
   try {
-    const response = await withoutNewTrace(() =>
+    const response = await withoutTracing(() =>
       fetch(endpoint.replace(/\/$/, '') + path, {
         method: 'POST',
         headers: {
@@ -105,8 +105,17 @@ async function startOf(chunks: Chunks): Promise<string> {
 
 /** Streams wrap each message in `result`. Every message of etcd has a header, unlike those of other servers. */
 function messageFrom(line: string): Message {
-  const value: unknown = JSON.parse(line);
+  const value = parseLine(line);
   const message = isRecord(value) && isRecord(value['result']) ? value['result'] : value;
   if (isRecord(message) && isRecord(message['header'])) return message;
-  throw new Error(`this is no answer of etcd: ${line.slice(0, 200)}`);
+  throw new Error('this is no answer of etcd: it is no JSON with a header');
+}
+
+/** The error of the parser would quote the line, and a response that was cut off contains entries. */
+function parseLine(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return undefined;
+  }
 }

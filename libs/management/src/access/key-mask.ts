@@ -1,26 +1,20 @@
-/**
- * Hides the names of keys that can be secrets. Applications cache by session token, and a session that 0.1 has stored has its id
- * in its key. The read-only token and the log must learn neither.
- */
-import { hash } from 'node:crypto';
+/** Hides the names of keys that can be secrets from the read-only token and the log. It also knows the prefixes of this node's caches. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterStore } from '@nest-cluster/core';
-
-/** A node also holds the entries of adapters that only other nodes have. */
-const DEFAULT_PREFIXES: readonly string[] = ['session:', 'cache:'];
+import { maskKey, SECRET_PREFIXES } from '@nest-cluster/core/internal';
 
 @Injectable()
 export class KeyMask {
   constructor(@Inject(ClusterStore) private readonly store: ClusterStore) {}
 
   maskKey(key: string): string {
-    return hashName(key, this.listPrefixes());
+    return maskKey(key, this.listPrefixes());
   }
 
   /** A search must only see the masked keys, because its number of matches would give a name away letter by letter. */
   *maskKeys(keys: Iterable<string>): Iterable<string> {
     const prefixes = this.listPrefixes();
-    for (const key of keys) yield hashName(key, prefixes);
+    for (const key of keys) yield maskKey(key, prefixes);
   }
 
   mayMatchSecrets(search: string): boolean {
@@ -36,13 +30,6 @@ export class KeyMask {
 
   private listPrefixes(): readonly string[] {
     // A mock of the store has no budget.
-    return [...DEFAULT_PREFIXES, ...(this.store.budget?.cachePrefixes ?? [])];
+    return [...SECRET_PREFIXES, ...(this.store.budget?.cachePrefixes ?? [])];
   }
-}
-
-/** Replaces the name by a short hash, so that different keys stay different. The pattern of a whole prefix has no name. */
-function hashName(key: string, prefixes: readonly string[]): string {
-  const prefix = prefixes.find((each) => key.startsWith(each));
-  if (prefix === undefined || key === `${prefix}*`) return key;
-  return `${prefix}#${hash('sha256', key).slice(0, 16)}`;
 }

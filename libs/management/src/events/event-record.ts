@@ -1,6 +1,11 @@
 /** An event for clients: limited in size, and valid JSON for any value in the store. */
 import type { ClusterEvent, NodeInfo } from '@nest-cluster/core';
-import { describeError, shortenMessage } from '@nest-cluster/core/internal';
+import {
+  describeError,
+  SESSION_ID_PREFIX,
+  shortenMessage,
+  WEB_SESSION_PREFIX,
+} from '@nest-cluster/core/internal';
 import type { KeyMask } from '../access/key-mask.js';
 import { plainValue } from '../http/plain-value.js';
 
@@ -50,11 +55,14 @@ export function eventData(event: ClusterEvent, reporter: string, mask: KeyMask):
       return { ...head, partition, sides: sidesOf(event.sides), merged, conflicts, deletes, dropped };
     }
     case 'storeWritten': {
+      if (isSession(event.key)) return { ...head, key: mask.maskKey(event.key), node: event.node };
       const { value, isCut } = plainValue(event.value, VALUE_CHARS_MAX);
       return { ...head, key: event.key, node: event.node, ...(isCut ? { truncated: true } : { value }) };
     }
-    case 'storeDeleted':
-      return { ...head, key: event.key, node: event.node, reason: event.reason };
+    case 'storeDeleted': {
+      const key = isSession(event.key) ? mask.maskKey(event.key) : event.key;
+      return { ...head, key, node: event.node, reason: event.reason };
+    }
     case 'storeReady':
       return { ...head, size: event.size };
     case 'nameTaken':
@@ -92,6 +100,11 @@ export function eventData(event: ClusterEvent, reporter: string, mask: KeyMask):
     case 'cronInterrupted':
       return { ...head, job: event.job, node: event.node, scheduledAt: event.scheduledAt };
   }
+}
+
+/** An open dashboard gets each event unasked, so no token sees a session in them. */
+function isSession(key: string): boolean {
+  return key.startsWith(WEB_SESSION_PREFIX) || key.startsWith(SESSION_ID_PREFIX);
 }
 
 function nodeOf({ name, incarnation, address }: NodeInfo): EventData {

@@ -6,14 +6,17 @@ import { connect, headers, type Msg, type MsgHdrs, type NatsConnection } from '@
 import {
   answerWithin,
   BACKGROUND_RUNTIME,
+  bareError,
   isRecord,
   messageOf,
   monotonicMs,
   pause,
+  withoutTracing,
 } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import { FAILURES, NatsError, withRemedy } from './nats-error.js';
 import { endAttempt, firstToGreet } from './silent-servers.js';
+import { withoutKeys } from './subjects.js';
 
 /** Maximum time for connecting to one server, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -52,7 +55,7 @@ export class NatsClient {
     if (settings.connection !== undefined) return settings.connection;
     // The client gives up when the servers have rejected the credentials twice.
     if (opened?.isClosed() && !this.closing.signal.aborted) this.opening = this.opened = undefined;
-    return await (this.opening ??= this.open());
+    return await (this.opening ??= withoutTracing(() => this.open()));
   }
 
   /** Aborts at `close`, also if the connection belongs to the application. */
@@ -120,15 +123,15 @@ export class NatsClient {
   }
 
   private explained(error: unknown, subject: string): unknown {
-    const problem = messageOf(error);
+    const problem = withoutKeys(messageOf(error));
     if (problem === 'timeout') return this.late();
     if (/permissions violation/i.test(problem))
       // Without the right to subscribe to the answer, the request is executed all the same.
       return /for publish/i.test(problem)
         ? new NatsError(FAILURES.denied, withRemedy(problem))
         : new Error(withRemedy(problem));
-    if (!problem.startsWith('no responders')) return error;
-    return new NatsError(FAILURES.unanswered, `no stream responds to ${subject}`);
+    if (!problem.startsWith('no responders')) return bareError(error, problem);
+    return new NatsError(FAILURES.unanswered, `no stream responds to ${withoutKeys(subject)}`);
   }
 
   private late(): NatsError {

@@ -18,6 +18,11 @@ export function entrySubject(cluster: string, key?: string): string {
   return `store.${tokenOf(cluster)}.${key === undefined ? '>' : tokenOf(key)}`;
 }
 
+/** For an error that quotes the subject of an entry. Its key can be a token or the id of a session. */
+export function withoutKeys(text: string): string {
+  return text.replace(/(\bstore\.[\w%-]+\.)[\w%-]+(?![\w%.-])/g, '$1*');
+}
+
 /** The last write of one node that is not an entry. It has one token more. */
 export function markSubject(cluster: string, node: string): string {
   return `store.${tokenOf(cluster)}.mark.${tokenOf(node)}`;

@@ -1,5 +1,5 @@
 /** Errors of the clients, whose classes differ. */
-import { answerWithin, codeOf, isRecord, messageOf } from '@nest-cluster/core/engine';
+import { answerWithin, bareError, codeOf, isRecord, messageOf } from '@nest-cluster/core/engine';
 
 /** Maximum time for a connection, and for a statement, in milliseconds. */
 export const TIMEOUT_MS = 5_000;
@@ -47,7 +47,9 @@ export function explained(cause: unknown): Error {
   const text = messageOf(cause) || codeOf(cause);
   const remedy = REMEDIES[codeOf(cause) ?? ''];
   const code = isConnectionError(cause) ? 'CONNECTION' : codeOf(cause);
-  return Object.assign(new Error(remedy === undefined ? text : `${text}: ${remedy}`, { cause }), { code });
+  const message = remedy === undefined ? text : `${text}: ${remedy}`;
+  // The details of the server's error quote the row and the parameters.
+  return Object.assign(new Error(message, { cause: bareError(cause) }), { code });
 }
 
 export class StandbyError extends Error {

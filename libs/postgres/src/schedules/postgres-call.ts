@@ -9,10 +9,11 @@ import {
   type ScheduleTransaction,
   type ScheduleWrite,
 } from '@nest-cluster/core';
-import type { Preparation } from '@nest-cluster/core/engine';
+import { withoutTracing, type Preparation } from '@nest-cluster/core/engine';
 import type { Row } from '../client/rows.js';
 import type { Table } from '../client/table.js';
 import { bytesOf, textOf } from '../store/entry-table.js';
+import { hideValues } from './hidden-values.js';
 import { firstRowOf, type TransactionClient } from './transaction-client.js';
 import { TransactionMark } from './transaction-mark.js';
 import { listOfRuns } from '../history/statements.js';
@@ -181,8 +182,10 @@ export class PostgresCall implements ScheduleTransaction {
     this.signal.throwIfAborted();
     if (this.mark.failure) throw this.mark.failure.error;
     try {
-      return await this.client.run(text, values);
+      // Some clients begin only when their result is awaited.
+      return await withoutTracing(async () => this.client.run(text, values));
     } catch (error) {
+      hideValues(error, values);
       // The application may repeat its transaction after some errors, and recognises them only as its client has made them.
       return this.fail(MISSING.test(inspect(error, { depth: 5 })) ? otherDatabase(error) : error);
     }

@@ -1,5 +1,6 @@
 /** The error of a write whose condition does not hold (K2). */
 import { ClusterError } from '@nest-cluster/protocol';
+import { maskKey } from '../../ports/secret-keys.js';
 
 /** Nothing was written, because the entry has changed. */
 export function isConditionFailure(error: unknown): boolean {
@@ -9,5 +10,5 @@ export function isConditionFailure(error: unknown): boolean {
 /** The error for a condition that does not hold. `revision`: undefined without an entry. */
 export function conditionFailed(key: string, revision: number | undefined): ClusterError {
   const now = revision === undefined ? 'it does not exist' : `its revision is ${revision}`;
-  return new ClusterError('CLUSTER_CONDITION_FAILED', `${key} was not changed: ${now}`);
+  return new ClusterError('CLUSTER_CONDITION_FAILED', `${maskKey(key)} was not changed: ${now}`);
 }

@@ -9,6 +9,7 @@ import { choiceOf } from '../../ports/typed-value.js';
 import { Subject } from 'rxjs';
 import { noteUnknown } from '../options/call-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 export class EphemeralStoreEntries {
   /**
@@ -105,5 +106,5 @@ export class EphemeralStoreEntries {
 }
 
 export function taken(key: string, why: string): ClusterError {
-  return new ClusterError('CLUSTER_KEY_TAKEN', `${key} cannot be set or deleted here: ${why}`);
+  return new ClusterError('CLUSTER_KEY_TAKEN', `${maskKey(key)} cannot be set or deleted here: ${why}`);
 }

@@ -24,6 +24,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { EphemeralStoreEntries } from './ephemeral-store-entries.js';
 import { StoreAccess } from './store-access.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 const KINDS = ['plain', 'conditional', 'ephemeral'] as const;
 
@@ -179,7 +180,7 @@ export class KeySpace {
 
   private withdraw(key: string, how: string): void {
     if (this.ephemeral.withdraw(key))
-      this.logger.warn(`${key} no longer belongs to this node: another node has written it ${how}`);
+      this.logger.warn(`${maskKey(key)} no longer belongs to this node: another node has written it ${how}`);
   }
 
   /** A value that only moves from one kind to another causes no event. */

@@ -33,6 +33,7 @@ import { ConditionalEntries } from './conditional-entries.js';
 import { outlastsClear } from './own-entries.js';
 import type { RestoredEntry, StoreWrites } from './store-writes.js';
 import { Takeovers } from './takeovers.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 const CLEARED_AT_ONCE = 512;
 /** How long a plain delete waits for the leader if no quorum can tell whether the key is conditional, in milliseconds. */
@@ -208,7 +209,7 @@ export class KeyWrites implements StoreWrites {
     } catch (cause) {
       throw new ClusterError(
         'CLUSTER_QUORUM_UNAVAILABLE',
-        `${key} has a conditional entry, and no leader has confirmed this write in time; it may still spread`,
+        `${maskKey(key)} has a conditional entry, and no leader has confirmed this write in time; it may still spread`,
         { cause },
       );
     }
@@ -248,7 +249,7 @@ export class KeyWrites implements StoreWrites {
     if (result === 'late' || result === 'full')
       throw new ClusterError(
         'CLUSTER_QUORUM_UNAVAILABLE',
-        `no quorum has confirmed the delete of ${key === ALL_KEYS ? 'all keys' : key} in time; it may still spread`,
+        `no quorum has confirmed the delete of ${key === ALL_KEYS ? 'all keys' : maskKey(key)} in time; it may still spread`,
       );
     if (result !== 'unsure') return comparison;
     if (decisions.leaderName === '') return { result: 'plain', revision: 0 };

@@ -29,10 +29,10 @@ import {
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { ClusterWarnings, HOW_IT_FAILED } from '../warnings/warnings.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
-import { CACHE_PREFIX } from './backup/transient-keys.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
 import type { StoreDisk } from './store-disk.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 /** Duration of the warning after the last error of the resolver, in milliseconds. */
 const THREW_MS = 60_000;
@@ -284,12 +284,12 @@ export class StoreReporter implements StoreProviderListener {
   /** Reports only errors of the resolver, not its results. */
   conflict(key: string, siblings: number, threw: unknown): void {
     if (threw === undefined) return;
-    this.events.emitFailure(threw, 'resolver', 'the resolver', key);
-    // The read-only token sees warnings, and the key of a cached value can be a session token.
-    const isCached = key.startsWith(CACHE_PREFIX) || this.kindOf(key) === 'cache';
+    // A cache may have a prefix of its own.
+    const subject = this.kindOf(key) === 'cache' ? 'a cached value' : maskKey(key);
+    this.events.emitFailure(threw, 'resolver', 'the resolver', subject);
     this.warnings.raise(
       'CLUSTER_RESOLVER_FAILED',
-      `the resolver threw on ${isCached ? 'a cached value' : key}, ${siblings} concurrent writes: ${messageOf(threw)}; the latest write won. ` +
+      `the resolver threw on ${subject}, ${siblings} concurrent writes: ${messageOf(threw)}; the latest write won. ` +
         'Further errors are not logged until there was none for a minute; ClusterStore.status.resolverFailures counts them',
       { lastsMs: THREW_MS },
     );

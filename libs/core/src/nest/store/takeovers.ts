@@ -30,6 +30,7 @@ import { conditionFailed } from './conditional-store.js';
 import { KeySpace, type PlainEntry } from './key-space.js';
 import { isRequestCount } from './own-entries.js';
 import { StoreAccess } from './store-access.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 /** A node that gets step 3 before step 2 misses the key for a moment. Step 3 waits this long for such nodes, in milliseconds. */
 const SPREAD_MS = 250;
@@ -191,7 +192,7 @@ export class Takeovers implements ConditionalStore {
     if (result === 'full') throw this.decisions.errorOf({ type: 'refused', reason: 'full' }, 0);
     if (result !== 'late') return;
     const cause = this.access.isReady
-      ? `no quorum has confirmed the value of ${key}`
+      ? `no quorum has confirmed the value of ${maskKey(key)}`
       : 'the store of this node was not ready';
     throw new ClusterError(
       'CLUSTER_NO_LEADER',
@@ -252,6 +253,6 @@ function conditionOf(expected: StoreRevision | undefined): Condition {
 function restless(key: string): ClusterError {
   return new ClusterError(
     'CLUSTER_BUSY',
-    `${key} changes too often to become conditional; nothing was written. Add its prefix to store.conditional`,
+    `${maskKey(key)} changes too often to become conditional; nothing was written. Add its prefix to store.conditional`,
   );
 }

@@ -12,6 +12,7 @@ import { TextLogger } from '../text-logger.js';
 import { isConditionFailure } from './conditional-store.js';
 import type { StoreBudget } from './store-budget.js';
 import { remainingTtl, type Expiry } from './kept-ttl.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 /** Maximum number of attempts of a write. */
 const ATTEMPTS_MAX = 100;
@@ -150,7 +151,7 @@ export class Updates {
       reject(
         new ClusterError(
           'CLUSTER_CONDITION_FAILED',
-          `${key} was not updated, because other writers have changed it before each attempt for ${Math.round(now - since)} ms. ` +
+          `${maskKey(key)} was not updated, because other writers have changed it before each attempt for ${Math.round(now - since)} ms. ` +
             'Try again later, or spread these writes over several keys',
         ),
       );
@@ -161,7 +162,7 @@ export class Updates {
     if (this.hasWarned) return;
     this.hasWarned = true;
     new TextLogger('ClusterStore').warn(
-      `the function of update() returned nothing, so ${key} becomes undefined; return the new value`,
+      `the function of update() returned nothing, so ${maskKey(key)} becomes undefined; return the new value`,
     );
   }
 

@@ -11,13 +11,11 @@ import type {
   TextMapPropagator,
   TracerProvider,
 } from '@opentelemetry/api';
-import { inCleanContext } from '../../ports/clean-context.js';
 import { asError, codeOf, isPromiseLike } from '../../ports/unknown-value.js';
 
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
-/** The keys under which a context has its span, and the order to make none. */
+/** The key under which a context has its span. */
 const SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
-const SUPPRESSION = Symbol.for('OpenTelemetry SDK Context Key SUPPRESS_TRACING');
 
 interface Registry {
   readonly trace?: TracerProvider;
@@ -100,21 +98,13 @@ export function describeSpan(): string | undefined {
   return `00-${ids.traceId}-${ids.spanId}-0${ids.traceFlags & 1}`;
 }
 
-/** Makes a call of a driver. Its instrumentation may add spans to a trace that is being recorded, but begins no trace. */
-export function withoutNewTrace<Result>(call: () => Result): Result {
-  const contexts = registered()?.context;
-  if (contexts === undefined || findSpan()?.isRecording()) return call();
-  return contexts.with(contexts.active().setValue(SUPPRESSION, true), call);
-}
-
-/** Handles a notification of a driver. Its socket keeps the context of the call that has opened it, with a span or without tracing. */
-export function outsideTrace(handle: () => void): void {
-  if (isTracing()) inCleanContext(handle);
-  else handle();
+/** Undefined without a registered SDK. */
+export function findContexts(): ContextManager | undefined {
+  return registered()?.context;
 }
 
 function findSpan(): Span | undefined {
-  return registered()?.context?.active().getValue(SPAN) as Span | undefined;
+  return findContexts()?.active().getValue(SPAN) as Span | undefined;
 }
 
 function readLink(text: string): Link {

@@ -10,6 +10,7 @@ import type { KeyState, StoredChanges, StoredRecord, StoredState, WireSibling } 
 import type { DiskBatch, DiskRow } from '../../ports/disk.js';
 import { ByteReader } from './byte-reader.js';
 import { ByteWriter } from './byte-writer.js';
+import { maskKey } from '../../ports/secret-keys.js';
 
 const TYPES: ReadonlySet<unknown> = new Set<StoredRecord['type']>([
   'origin',
@@ -90,6 +91,6 @@ function decodeRecord(key: string, bytes: Uint8Array): StoredRecord {
 function unreadable(key: string): ClusterError {
   return new ClusterError(
     'CLUSTER_DISK_FAILED',
-    `the row ${JSON.stringify(key)} on the disk has an unknown format; start the release that wrote it, or move the directory aside`,
+    `the row ${JSON.stringify(maskKey(key))} on the disk has an unknown format; start the release that wrote it, or move the directory aside`,
   );
 }

@@ -11,6 +11,7 @@ import { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import { EngineWrite, type RequestedWrite, type WriteContext } from './engine-write.js';
 import { isReserved } from './reserved-entries.js';
 import { WriteWindow, type Place } from '../write-window.js';
+import { maskKey } from '../../../ports/secret-keys.js';
 
 /** Deletes free room, so they do not wait behind the writes that take it. Nor does a write in a turn, for which other nodes wait. */
 type LaneName = DataKind | 'delete' | 'turn' | 'reserved' | 'essential';
@@ -198,7 +199,7 @@ export class StoreEngineRequests {
     if (isRefused) listener.refused?.(messageOf(error), this.system);
     else listener.unanswered?.(messageOf(error), this.system);
     return this.unavailable(
-      `${key} ${isRefused || !isSent ? 'was not written' : 'may have been written'}`,
+      `${maskKey(key)} ${isRefused || !isSent ? 'was not written' : 'may have been written'}`,
       error,
     );
   }

@@ -6,6 +6,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';
 import type { ApplicationValue } from '../../../ports/store-provider.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
+import { maskKey } from '../../../ports/secret-keys.js';
 
 export interface EntryRecord {
   readonly value: StoreValue;
@@ -31,7 +32,7 @@ export class UnreadableValue implements ApplicationValue {
   get error(): ClusterError {
     return new ClusterError(
       'CLUSTER_ENTRY_UNREADABLE',
-      `the entry ${JSON.stringify(this.key)} is not in format ${FORMAT}, so this node neither reads nor replaces it: update nest-cluster on this node, or delete the entry if another program wrote it`,
+      `the entry ${JSON.stringify(maskKey(this.key))} is not in format ${FORMAT}, so this node neither reads nor replaces it: update nest-cluster on this node, or delete the entry if another program wrote it`,
     );
   }
 
