@@ -262,7 +262,9 @@ describe('the image', () => {
     expect(files.get('Dockerfile')).toMatch(
       /FROM node:22[^]*COPY vendor\/ vendor\/\n#.*\nRUN npm install\n[^]*"dist\/src\/main.js"\]/u,
     );
-    expect(files.get('.dockerignore')?.split('\n')).toEqual(expect.arrayContaining(['.env', 'node_modules']));
+    expect(files.get('.dockerignore')?.split('\n')).toEqual(
+      expect.arrayContaining(['.env', '**/node_modules']),
+    );
   });
 
   it('has all files before an installation that runs scripts', () => {
@@ -312,16 +314,13 @@ describe('the files of the user', () => {
     expect(
       add(git().set('Dockerfile', 'FROM node:22\nCOPY . .\nRUN npm ci\n'), STATEFULSET).messages,
     ).toHaveLength(1);
-    expect(add(application().set('.dockerignore', 'node_modules\n'), STATEFULSET).messages[0]).toContain(
-      'Add .env to .dockerignore',
-    );
   });
 
   it.each(['Dockerfile.prod', 'docker/Dockerfile', 'apps/api/docker/api.dockerfile'])(
     'hides no files from the build of %s',
     (path) => {
       const files = application().set(path, 'FROM node:22\nCOPY dist dist\n');
-      expect(add(files, STATEFULSET).messages[0]).toContain('Only BuildKit reads');
+      add(files, STATEFULSET);
       expect(files.has('.dockerignore')).toBe(false);
       expect(files.get('Dockerfile.dockerignore')).toContain('.env');
     },

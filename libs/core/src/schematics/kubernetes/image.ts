@@ -1,5 +1,6 @@
 /** The Dockerfile of an application that has none, and what a Dockerfile of its own lacks. */
 import { findPackageManager, findProject, type Context, type Manifest, type Tree } from '../application.js';
+import { ignoreSecrets, OWN_IGNORE_FILE, REGISTRY_FILES } from './ignored-files.js';
 import { onlyIf } from './workload.js';
 
 export interface ImageNeeds {
@@ -14,36 +15,12 @@ const SEARCH_DEPTH = 3;
 /** The tree of the schematics refuses a name with a backslash. */
 const SKIPPED_FOLDER = /^(?:node_modules|\.git|\.devcontainer)$|\\/u;
 
-const IGNORED = `\
-node_modules
-dist
-coverage
-*.tsbuildinfo
-.git
-.env
-.env.*
-k8s
-`;
-
 export function addImage(tree: Tree, context: Context, manifest: Manifest, needs: ImageNeeds): void {
   if (tree.exists('Dockerfile'))
     return checkDockerfile(tree.readText('Dockerfile'), context, manifest, needs);
-  const isSecond = hasDockerfile(tree, '', SEARCH_DEPTH);
-  tree.create('Dockerfile', renderDockerfile(tree, manifest, needs));
-  if (!tree.exists('.dockerignore')) return addIgnoreFile(tree, context, isSecond);
-  const ignored = tree.readText('.dockerignore');
-  const missing = ['node_modules', '.env'].filter((name) => !ignored.includes(name));
-  if (missing.length > 0)
-    context.logger.warn(`Add ${missing.join(' and ')} to .dockerignore, or the image gets your local copy`);
-}
-
-/** A `.dockerignore` applies to every build in this folder, and another Dockerfile may copy `dist`. */
-function addIgnoreFile(tree: Tree, { logger }: Context, isSecond: boolean): void {
-  if (!isSecond) return tree.create('.dockerignore', IGNORED);
-  if (!tree.exists('Dockerfile.dockerignore')) tree.create('Dockerfile.dockerignore', IGNORED);
-  logger.warn(
-    'Only BuildKit reads Dockerfile.dockerignore. For another builder, add node_modules and .env to .dockerignore, or the image gets your local copy',
-  );
+  const isShared = hasDockerfile(tree, '', SEARCH_DEPTH);
+  tree.create('Dockerfile', renderDockerfile(tree, manifest, needs, isShared));
+  ignoreSecrets(tree, context, isShared);
 }
 
 function hasDockerfile(tree: Tree, folder: string, depth: number): boolean {
@@ -68,6 +45,11 @@ function checkDockerfile(text: string, { logger }: Context, manifest: Manifest, 
 const NO_CLEAN_INSTALL =
   '# Installs the locked versions. A clean install may refuse a lock file that another version of npm has written.\n';
 
+const NEEDS_BUILDKIT = `\
+# ${OWN_IGNORE_FILE} excludes itself. If it is here, the builder has not read it, and has copied the files of secrets.
+RUN test ! -e ${OWN_IGNORE_FILE} || { echo 'Build this image with BuildKit: docker buildx build'; exit 1; }
+`;
+
 const COMMANDS = {
   npm: { install: 'npm install', prune: ' && npm prune --omit=dev' },
   pnpm: {
@@ -78,7 +60,12 @@ const COMMANDS = {
   yarn: { install: 'corepack enable && yarn install --frozen-lockfile', prune: '' },
 };
 
-function renderDockerfile(tree: Tree, manifest: Manifest, { sourceRoot, vendor }: ImageNeeds): string {
+function renderDockerfile(
+  tree: Tree,
+  manifest: Manifest,
+  { sourceRoot, vendor }: ImageNeeds,
+  isShared: boolean,
+): string {
   const { scripts = {}, workspaces } = manifest;
   const manager = findPackageManager(tree);
   const { install, prune } = COMMANDS[manager];
@@ -100,7 +87,10 @@ ${needsAllFiles ? 'COPY . .\n' : packageFiles + onlyIf(vendor !== undefined, `CO
 ${onlyIf(manager === 'npm', NO_CLEAN_INSTALL)}\
 RUN ${install}
 ${onlyIf(!needsAllFiles, 'COPY . .\n')}\
-RUN ${manager} run build${onlyIf(project !== undefined, ` ${project}`)}${prune} && rm -f .npmrc
+${onlyIf(isShared, NEEDS_BUILDKIT)}\
+RUN ${manager} run build${onlyIf(project !== undefined, ` ${project}`)}${prune}
+# The settings of registries may have tokens. The image gets only what is left in this stage.
+RUN find . \\( ${REGISTRY_FILES.map((name) => `-name ${name}`).join(' -o ')} \\) -delete
 
 FROM node:22-slim
 ENV NODE_ENV=production
