@@ -59,8 +59,8 @@ export interface Position {
 
 /** The head of a node's own events. */
 export interface ClaimAnswer extends Head {
-  /** The heads of senders that can no longer be asked. Releases up to 0.4.0 send none. */
-  readonly stopped?: readonly Head[];
+  /** The heads of senders that can no longer be asked. */
+  readonly stopped: readonly Head[];
 }
 
 /** The state of a client whose connection broke. */
@@ -75,7 +75,7 @@ export type Call =
   | { readonly type: 'persist'; readonly session: LeftSession }
   /** The sender restores this session, so no other node may. The answer is a `ClaimAnswer` for the time of the offset. */
   | { readonly type: 'claim'; readonly pid: string; readonly since?: number }
-  /** The server closes, and leaves what it would have answered to claims. Releases up to 0.4.0 ignore this. */
+  /** The server closes, and leaves what it would have answered to claims. */
   | { readonly type: 'close'; readonly heads: ClaimAnswer };
 
 /** Sends a part of an answer. Resolves when it has arrived. */

@@ -6,7 +6,7 @@ import { Adapter, type BroadcastOptions } from 'socket.io-adapter';
 import type { Order, Packet, Position, Question, SendPart, ServerEvent, SocketDetails } from './calls.js';
 import { codeOf, type Servers } from './servers.js';
 
-/** Sockets in one part of an answer. Their headers alone can take 16 KiB each, and a message 1 MiB. */
+/** Sockets in one part of an answer. Their headers alone can take 16 KiB each, and a large message pauses both nodes. */
 const SOCKETS_AT_ONCE = 50;
 /** Methods that only act on the sockets of this node. */
 const own = Adapter.prototype;

@@ -59,7 +59,7 @@ export class Recovery {
   }
 
   /** `node` is undefined if its server has closed. */
-  learnHeads({ stopped = [], ...head }: ClaimAnswer, node?: string): void {
+  learnHeads({ stopped, ...head }: ClaimAnswer, node?: string): void {
     for (const each of [head, ...stopped]) this.log.learn(each);
     if (node === undefined) this.sending.delete(head.sender);
     else this.noteSender(head, node);
