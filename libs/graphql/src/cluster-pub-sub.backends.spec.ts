@@ -173,7 +173,7 @@ describe('a pub-sub engine on the cluster', () => {
     circular.self = circular;
     void at(0).publish('added', circular);
     await expect(at(0).publish('added', circular)).rejects.toMatchObject({ code: 'CLUSTER_VALUE_INVALID' });
-    await expect(at(0).publish('added', 'x'.repeat(2 ** 20))).rejects.toMatchObject({
+    await expect(at(0).publish('added', 'x'.repeat(2 ** 24))).rejects.toMatchObject({
       code: 'CLUSTER_VALUE_TOO_LARGE',
     });
     expect(errors).toHaveBeenCalledTimes(3);

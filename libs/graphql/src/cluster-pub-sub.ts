@@ -18,7 +18,7 @@ export interface Topics {
     readonly body: {
       readonly trigger: string;
       readonly payload: unknown;
-      /** The binary data of the payload was a `Buffer`. Releases up to 0.4.0 neither send nor read this. */
+      /** The binary data of the payload was a `Buffer`. */
       readonly hasBuffer?: true;
     };
   };
@@ -65,9 +65,8 @@ export class ClusterPubSub extends PubSubEngine {
     try {
       const marks: { hasBuffer?: true } = {};
       const plain = plainBody(payload, 'typed', () => (marks.hasBuffer = true));
-      // An id may serve as a trigger. A number stays one, because releases up to 0.4.0 tell it from its text.
-      const name = typeof trigger === 'object' ? String(trigger) : trigger;
-      this.bus.publish('graphql', { trigger: name, payload: plain, ...marks });
+      // An id may serve as a trigger.
+      this.bus.publish('graphql', { trigger: String(trigger), payload: plain, ...marks });
       return Promise.resolve();
     } catch (error) {
       this.logger.error(`the event ${trigger} was not sent: ${String(error)}`);

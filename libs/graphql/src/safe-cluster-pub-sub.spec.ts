@@ -18,7 +18,7 @@ it('resolves for an event that cannot be sent, reports it, and sends the next on
   const next = cluster.node('node-2').get(SafeClusterPubSub).asyncIterableIterator('saved').next();
   const circular: unknown[] = [];
   circular.push(circular);
-  for (const payload of ['x'.repeat(1_200_000), circular, 'small']) await pubSub.publish('saved', payload);
+  for (const payload of ['x'.repeat(2 ** 24), circular, 'small']) await pubSub.publish('saved', payload);
   expect((await cluster.finish(next)).value).toBe('small');
   expect(failures).toMatchObject(
     ['CLUSTER_VALUE_TOO_LARGE', 'CLUSTER_VALUE_INVALID'].map((code) => ({

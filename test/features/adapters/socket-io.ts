@@ -135,7 +135,7 @@ export function compareSocketAdapters(setup: Setup): void {
       };
     });
     expect(await Promise.all(results)).toEqual([
-      { joinsAtOnce: true, gotLargeEvent: 2, echoes: [sent], hasAllRooms: false },
+      { joinsAtOnce: true, gotLargeEvent: 4, echoes: [sent], hasAllRooms: false },
       { joinsAtOnce: false, gotLargeEvent: 4, echoes: [JSON.parse(JSON.stringify(sent))], hasAllRooms: true },
     ]);
   });

@@ -227,9 +227,9 @@ describe('ClusterBus', () => {
     const code = 'CLUSTER_VALUE_INVALID';
     await expect(bus.request(nameOf(1), 'cache.size', () => 1)).rejects.toMatchObject({ code });
     await expect(bus.ask('cache.size', () => 1)).rejects.toMatchObject({ code });
-    await expect(bus.ask('cache.size', 'x'.repeat(2 ** 21))).rejects.toMatchObject({
+    await expect(bus.ask('cache.size', 'x'.repeat(2 ** 24))).rejects.toMatchObject({
       code: 'CLUSTER_VALUE_TOO_LARGE',
-      message: expect.stringContaining('raise bus.bodyBytesMax'),
+      message: expect.stringContaining('bus.bodyBytesMax'),
     });
   });
 

@@ -111,7 +111,7 @@ it.each<[string, Parameters<Server['of']>[0]]>([
 it('an event that is too large for the other nodes goes to the error tracker', async () => {
   const failures: unknown[] = [];
   cluster.nodes[0]?.get(ClusterEvents).subscribe('handlerFailed', (event) => void failures.push(event));
-  (await serve(0, { path: '/large' })).emit('test', 'x'.repeat(2 ** 20));
+  (await serve(0, { path: '/large' })).emit('test', 'x'.repeat(2 ** 24));
   await cluster.advance(10);
   expect(failures).toMatchObject([{ error: { code: 'CLUSTER_VALUE_TOO_LARGE' }, subject: 'the event test' }]);
 });
@@ -159,7 +159,7 @@ describe('a client whose connection broke', () => {
 
   it.each<[string, (server: Server) => unknown, string]>([
     ['late', () => cluster.advance(5_001), '/'],
-    ['after-a-lost-event', (server) => server.emit('test', 'x'.repeat(2 ** 20)), '/'],
+    ['after-a-lost-event', (server) => server.emit('test', 'x'.repeat(2 ** 24)), '/'],
     ['in-another-namespace', () => undefined, '/admin'],
   ])('gets a new session: %s', async (name, happen, namespace) => {
     const [near, far] = await pair(`/${name}`);
@@ -239,7 +239,7 @@ describe('in a rolling deploy, a client', () => {
 
   it.each([
     ['did not reach the client', 'small'],
-    ['did not reach its node', 'x'.repeat(2 ** 20)],
+    ['did not reach its node', 'x'.repeat(2 ** 24)],
   ])('starts afresh if the new node lacks an event that %s', async (_, lost) => {
     const { first, second, client, id } = await openOldNodes();
     const before = { _pid: client['_pid'] as string, _lastOffset: client['_lastOffset'] as string };

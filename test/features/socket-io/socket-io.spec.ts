@@ -299,7 +299,7 @@ describe('socket.io servers of three nodes', () => {
 
   it('log what the bus cannot send, and go on', async () => {
     const logged = jest.spyOn(Logger.prototype, 'error').mockImplementation(() => undefined);
-    const text = 'x'.repeat(2 ** 20);
+    const text = 'x'.repeat(2 ** 24);
     const deep = Array.from({ length: 100 }).reduce<unknown[]>((inner) => [inner], []);
     await expect(received(() => servers[0].emit('test', text))).resolves.toEqual([[text], [], []]);
     await expect(received(() => servers[0].emit('test', deep))).resolves.toEqual([[deep], [], []]);

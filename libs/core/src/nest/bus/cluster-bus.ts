@@ -66,7 +66,7 @@ export interface AskResult<Answer> {
 /**
  * Sends messages and requests to other nodes. Inject it anywhere. With an interface of topics,
  * `ClusterBus<Topics>`, bodies and answers are type-checked. Bodies may contain the same values as the store,
- * up to `bus.bodyBytesMax` (1 MiB).
+ * up to `bus.bodyBytesMax` (16 MiB).
  */
 @Injectable()
 export class ClusterBus<Topics extends object = object> {

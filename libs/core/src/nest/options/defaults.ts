@@ -29,7 +29,7 @@ export const DEFAULTS = {
     clockIntervalMs: STORE_DEFAULTS.clockIntervalMs,
     conditional: [],
   },
-  bus: { bodyBytesMax: 1_048_576 },
+  bus: { bodyBytesMax: 16 * 1_048_576 },
 } as const;
 
 /** The default and the greatest value of `scheduleDataBytesMax`. */

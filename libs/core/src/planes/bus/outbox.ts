@@ -14,6 +14,11 @@ import type { TopicHandlers } from './topic-handlers.js';
  * much, and failures are always sent, because a caller waits for them.
  */
 export const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
+/**
+ * A queue also has room for its largest frame above this size, or a single large message would cost the next ones. An engine carries it as
+ * base64, so that room is larger by half.
+ */
+const LARGE_BYTES = 2 * 1024 * 1024;
 /** A frame is sent when it exceeds this size, in bytes. Small frames let the store use the link, too. */
 const FRAME_BYTES = 64 * 1024;
 /** Maximum number of topics with cached recipients. */
@@ -34,6 +39,8 @@ interface Recipient {
   /** Frames that wait until there is a link. */
   waiting: Uint8Array[];
   waitingBytes: number;
+  /** The queue is full beyond this size. */
+  bytesMax: number;
   /** Number of lost messages by topic, since the queue was full. */
   readonly lost: Map<string, number>;
 }
@@ -133,7 +140,8 @@ export class Outbox {
     if (recipient.isFull) {
       if (message.type === 'message') this.lose(recipient, message.topic);
       if (message.type === 'message' || message.type === 'request') return false;
-      if (message.type === 'answer' && this.backlog(recipient) > 2 * QUEUE_BYTES_MAX) return false;
+      if (message.type === 'answer' && this.backlog(recipient) > recipient.bytesMax + QUEUE_BYTES_MAX)
+        return false;
     }
     this.write(recipient.alone, message);
     return true;
@@ -184,7 +192,9 @@ export class Outbox {
       recipient.waiting.push(frame);
       recipient.waitingBytes += frame.length;
     }
-    if (recipient.isFull || this.backlog(recipient) <= QUEUE_BYTES_MAX) return;
+    if (frame.length > LARGE_BYTES)
+      recipient.bytesMax = Math.max(recipient.bytesMax, QUEUE_BYTES_MAX + 1.5 * frame.length);
+    if (recipient.isFull || this.backlog(recipient) <= recipient.bytesMax) return;
     recipient.isFull = true;
     this.full.add(recipient);
     this.changed();
@@ -235,6 +245,7 @@ export class Outbox {
       isFull: false,
       waiting: [],
       waitingBytes: 0,
+      bytesMax: QUEUE_BYTES_MAX,
       lost: new Map(),
     };
     this.recipients.set(incarnation, recipient);
