@@ -26,6 +26,7 @@ import type { ClusterEvents } from './events/cluster-events.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
 import type { Cluster } from './cluster.js';
 import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from './tokens.js';
+import { UPDATE_PATH } from './warnings/outdated-node.js';
 import { ClusterWarnings, REJECTED_MS } from './warnings/warnings.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../ports/runtime.js';
 import { TextLogger } from './text-logger.js';
@@ -46,7 +47,7 @@ const WHY: Readonly<Record<RejectReason, string>> = {
   handshakeInvalid: 'the handshake with a peer failed',
   otherCluster: 'a peer belongs to a cluster of another name',
   otherSettings: 'a peer has another setting that must be the same on all nodes',
-  otherVersion: 'a peer supports no protocol version of this node; see docs/upgrading.md',
+  otherVersion: `a peer supports no protocol version of this node; if it is older, ${UPDATE_PATH}`,
   frameTooLarge: 'a peer exceeded the limit for pending data',
   frameInvalid: 'a peer sent invalid data',
   tooManyLinks: 'too many peers are connected',

@@ -34,6 +34,6 @@ export {
 export { REGISTER_KEY_BYTES_MAX } from './codecs/register-format.js';
 export { decodeRegisters } from './codecs/register-reader.js';
 export { encodeRegisters } from './codecs/register-writer.js';
-export { linkVersion, UPDATE_PATH, VERSIONS } from './versions.js';
+export { linkVersion, VERSIONS } from './versions.js';
 export { containerBytes, usableBytes } from './memory.js';
 export { RenewalCodec } from './codecs/renewal-codec.js';

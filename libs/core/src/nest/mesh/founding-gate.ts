@@ -18,6 +18,7 @@ import type { StrategyFacts } from '../options/strategy-facts.js';
 import { listOptions } from '../options/voting-options.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { RejectReason } from '../../ports/transport.js';
+import { UPDATE_PATH } from '../warnings/outdated-node.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { Inject, Injectable } from '@nestjs/common';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
@@ -107,7 +108,7 @@ export class FoundingGate {
     this.warnings.raise(
       'CLUSTER_OTHER_VERSION',
       `this node cannot join nodes of another release (${detail}). It is not ready, and starts no second cluster. ` +
-        'Run their release here, or stop all of them, which ends their embedded store; see docs/upgrading.md',
+        `If they are older, ${UPDATE_PATH}. Or stop all of them, which ends their embedded store; see docs/upgrading.md`,
     );
     this.close(reason);
   }

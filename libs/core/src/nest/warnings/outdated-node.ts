@@ -1,7 +1,9 @@
 /** Reports a member whose release is too old for a rolling update. It speaks the same protocol, so only its announcements tell. */
 import type { NodeInfo } from '@nest-cluster/protocol';
-import { UPDATE_PATH } from '../../wire/index.js';
 import type { ClusterWarnings } from './warnings.js';
+
+/** What to do about a node that is older than the previous release. */
+export const UPDATE_PATH = 'update all nodes to nest-cluster 0.8.0 first, and then to this release';
 
 /** `isPresent`: the announcement that has revealed the release still exists. */
 export function reportOutdatedNode(

@@ -6,7 +6,7 @@
 import type { NodeInfo } from '@nest-cluster/protocol';
 import type { RejectReason } from '../../ports/transport.js';
 import { decodeHandshake, encodeHandshake, type RejectionReason, type Hello } from './hello.js';
-import { UPDATE_PATH, type Versions } from '../versions.js';
+import type { Versions } from '../versions.js';
 import type { Link, LinkFault } from './link.js';
 import { OFFER_TIMEOUT_MS } from '../limits.js';
 import type { LinkTable } from './link-table.js';
@@ -98,8 +98,10 @@ export class Handshake {
 
   private meetForeign(theirs: Versions): void {
     const ours = this.context.versions;
-    const fact = `the peer speaks protocol versions ${theirs.min} to ${theirs.max}, this node ${ours.min} to ${ours.max}`;
-    this.refuse('otherVersion', theirs.max < ours.min ? `${fact}; ${UPDATE_PATH}` : fact);
+    this.refuse(
+      'otherVersion',
+      `the peer speaks protocol versions ${theirs.min} to ${theirs.max}, this node ${ours.min} to ${ours.max}`,
+    );
   }
 
   private offer(peer: NodeInfo): void {
