@@ -54,6 +54,7 @@ const NEEDS = {
   'test/cluster/releases': ['the git history', 'tar', 'SQLite'],
   'test/cluster/setups': ['Linux', 'SQLite', 'curl', 'initdb', 'nsd'],
   'test/cluster/start': ['SQLite'],
+  'test/cluster/stored-data': ['tar', 'SQLite', 'etcd', 'initdb', 'nats-server', 'redis-server'],
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
   'test/features/module/private-apis.long': ['a package registry', 'initdb', 'nats-server'],

@@ -59,7 +59,7 @@ export async function dumpToFile(url: string, file: string): Promise<void> {
 }
 
 export async function restoreDump(url: string, file: string): Promise<void> {
-  await promisify(execFile)(at('pg_restore'), ['--clean', `--dbname=${url}`, file]);
+  await promisify(execFile)(at('pg_restore'), ['--clean', '--if-exists', `--dbname=${url}`, file]);
 }
 
 /** Leads to a port that may change. */

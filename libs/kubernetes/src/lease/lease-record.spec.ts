@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { readLease, TOKEN_ANNOTATION, writeLease } from './lease-record.js';
 
 describe('the Lease object', () => {
@@ -80,6 +82,16 @@ describe('format 1 of the Lease', () => {
     expect(writeLease('x', { ...record, base: null, era: undefined }, Date.parse(time))).toEqual(numbered);
     for (const object of [numbered, stored(annotations, spec)])
       expect(readLease(object)).toMatchObject({ ...record, isGivenBack: held === null });
+  });
+
+  it('is read as the first release wrote it', () => {
+    const text = readFileSync(join(__dirname, 'lease-of-0.1.0.json'), 'utf8');
+    const term = { token: 1_799_049_600_000, durationMs: 10_000 };
+    expect(Object.values(JSON.parse(text) as Record<string, object>).map(readLease)).toMatchObject([
+      { ...term, holder: { name: 'shop-0', incarnation: 'f'.repeat(32) } },
+      // That release did not mark a Lease as given back, so the next holder waits.
+      { ...term, holder: null, isGivenBack: false },
+    ]);
   });
 
   it('is the only one that is read', () => {
