@@ -72,7 +72,6 @@ async function onStage(name: string, work: (stage: Stage) => Promise<void>): Pro
 }
 
 async function write({ release, medium, exportFile, start }: Stage, fixture: string): Promise<void> {
-  expect(existsSync(fixture)).toBe(false);
   const program = join(folderOfRelease(release), `${randomBytes(4).toString('hex')}-${PROGRAM}`);
   copyFileSync(join(PROGRAMS, PROGRAM), program);
   const hasLargeData = release >= '0.7.0' && medium.env['CLUSTER_SCHEDULES'];
@@ -183,11 +182,11 @@ async function expectWhole(stage: Stage, fixture: string): Promise<void> {
   await expectWork(node, stage);
 }
 
-it.concurrent.each(ADDED ?? readdirSync(FIXTURES))(`${ADDED ? 'adds' : 'opens'} %s`, (name) =>
-  onStage(name, (stage) =>
-    ADDED ? write(stage, join(FIXTURES, name)) : expectWhole(stage, join(FIXTURES, name)),
-  ),
-);
+it.concurrent.each(ADDED ?? readdirSync(FIXTURES))(`${ADDED ? 'adds' : 'opens'} %s`, async (name) => {
+  const fixture = join(FIXTURES, name);
+  expect(existsSync(fixture)).toBe(!ADDED);
+  await onStage(name, (stage) => (ADDED ? write : expectWhole)(stage, fixture));
+});
 
 it('has a fixture of the last release for each medium', () => {
   expect(readdirSync(FIXTURES)).toEqual(
