@@ -98,6 +98,7 @@ describe.each([
   });
 
   it('runs each schedule', async () => {
+    expect(shop.readNotes('scheduled')).not.toEqual([]);
     await until('each order has its reminder', () => {
       const reminded = new Set(distinct(shop.readNotes('reminded'), 'id'));
       return shop.readNotes('scheduled').every(({ id }) => reminded.has(id));

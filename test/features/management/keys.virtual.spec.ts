@@ -103,7 +103,13 @@ describe.each(ADAPTERS)('keys on %s', (adapter) => {
   });
 
   it('support expiry, and wait for the requested acknowledgements', async () => {
-    await calls.call('PUT', `${key('short')}?ttl=50&ack=all`, { json: 1 });
+    const written: unknown[] = [];
+    node.store.subscribe('short', ({ type }) => void written.push(type));
+    const set = jest.spyOn(node.store, 'set');
+    expect((await calls.call('PUT', `${key('short')}?ttl=50&ack=all`, { json: 1 })).status).toBe(200);
+    expect(set).toHaveBeenCalledWith('short', 1, expect.objectContaining({ ack: 'all' }));
+    set.mockRestore();
+    await until('it was written', () => written.includes('storeWritten'));
     await until('it is gone', async () => (await calls.call('GET', key('short'))).status === 404);
   });
 
