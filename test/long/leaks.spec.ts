@@ -53,8 +53,8 @@ const READER_ROUTES = [
   'history',
   'load',
 ];
-/** A node calls its engine several times in each second, and a mesh looks for its missing node. */
-const IDLE_MS = 6_000;
+/** A node calls its engine several times in each second, and a mesh asks its discovery. */
+const IDLE_MS = 4_000;
 const TIMEOUT_MS = 300_000;
 const WAIT_MS = 60_000;
 const scope = Scope.ofEachTest();
@@ -65,8 +65,7 @@ async function startMesh(): Promise<Backend> {
     CLUSTER_SECRET: SECRETS.secret,
     CLUSTER_SIZE: '3',
     CLUSTER_BIND: '127.0.0.1',
-    CLUSTER_STRATEGY: 'static',
-    CLUSTER_HOSTS: [0, 2, 4].map((at) => `localhost:${port + at}`).join(),
+    HOSTS: [0, 2, 4].map((at) => `127.0.0.1:${port + at}`).join(),
   };
   const peers = [2, 4].map((at) => forkNode({ ...env, CLUSTER_PORT: String(port + at) }, []));
   for (const { stdout, stderr } of peers) [stdout, stderr].forEach((stream) => stream?.resume());
@@ -258,6 +257,9 @@ it.each([
         .filter(({ startedAt }) => startedAt > idleFrom && startedAt < idleFrom + IDLE_MS)
         .map(({ name }) => name),
     }).toEqual({ traces: [], log: [], answers: [], eventsOfAdministrator: [], idleSpans: [] });
+    expect(spans.filter(({ text }) => /"eval|\.nest_cluster_/i.test(text)).map(({ name }) => name)).toEqual(
+      [],
+    );
     expect(findSecrets(ofAdministrator.text)).toContain('value');
     expect(ofReader.text).toContain('session:#');
     if (hasClient) expect(collector.bodies.join()).toContain('call_of_request');

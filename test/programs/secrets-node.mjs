@@ -47,8 +47,15 @@ class Mails {
 }
 const decorator = nc.OnClusterSchedule('mail', { backoffMs: 10 });
 decorator(Mails.prototype, 'send', Object.getOwnPropertyDescriptor(Mails.prototype, 'send'));
+// Discovery calls a service again and again, as that of a cloud does.
+const discover = () =>
+  require('node:dns')
+    .promises.lookup('localhost')
+    .then(() => process.env.HOSTS.split(','));
 const options = {
-  ...(url && { engine: client ?? url }),
+  ...(url
+    ? { engine: client ?? url }
+    : { strategy: { name: 'service', discover }, discoveryIntervalMs: 500 }),
   ...(client && { schedules: 'indexed', keepRunsMs: '1h' }),
   waitForQuorum: 'leader',
 };

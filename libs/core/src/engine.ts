@@ -24,7 +24,7 @@ export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { firstRunIdAt, RUN_ID_CHARS } from './ports/run-log.js';
 export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.js';
 // Tracing.
-export { outsideTrace, withoutTracing } from './nest/tracing/untraced.js';
+export { outsideTrace, withoutNewTrace } from './nest/tracing/untraced.js';
 // Answers and errors of clients.
 export { asError, bareError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
 // A logger that keeps the texts of servers on one line.

@@ -9,7 +9,7 @@ import {
   outsideTrace,
   pause,
   untilAborted,
-  withoutTracing,
+  withoutNewTrace,
   type Cancel,
 } from '@nest-cluster/core/engine';
 import type { OpenClient, OwnClient } from './clients.js';
@@ -143,7 +143,7 @@ class Session {
     open: OpenClient,
     readonly attempt: number,
   ) {
-    this.client = withoutTracing(() => open((error) => this.end(error), attempt));
+    this.client = withoutNewTrace(() => open((error) => this.end(error), attempt));
     this.cancelDeadline = BACKGROUND_RUNTIME.after(CONNECT_MS, () =>
       this.end(new Error(`Redis did not accept a connection within ${CONNECT_MS} ms`)),
     );
@@ -170,7 +170,7 @@ class Session {
     try {
       if (!this.isConnected) await Promise.race([answer, this.client.connected]);
       this.isConnected = true;
-      const response = withoutTracing(() => act(this.client));
+      const response = withoutNewTrace(() => act(this.client));
       response.then(this.countAnswer, this.countAnswer);
       response.then(resolve, (error: unknown) => reject(errorOf(error)));
       return await answer;

@@ -1,6 +1,6 @@
 /** One request to the JSON gateway of etcd. A response has one message, or one per line. */
 import { StringDecoder } from 'node:string_decoder';
-import { BACKGROUND_RUNTIME, isRecord, withoutTracing } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, isRecord, withoutNewTrace } from '@nest-cluster/core/engine';
 import { EtcdError, refusalError, silenceError } from './etcd-error.js';
 
 /** Sends a request, as `fetch` does. Must support `signal`. */
@@ -47,7 +47,7 @@ export async function* exchange(request: Exchange): AsyncGenerator<Message, void
   if (signal.aborted) abort();
   let isRead = false;
   try {
-    const response = await withoutTracing(() =>
+    const response = await withoutNewTrace(() =>
       fetch(endpoint.replace(/\/$/, '') + path, {
         method: 'POST',
         headers: {

@@ -5,7 +5,7 @@
  */
 import { request as requestPlain, type IncomingMessage } from 'node:http';
 import { request as requestTls, type RequestOptions } from 'node:https';
-import { withoutTracing } from '@nest-cluster/core/engine';
+import { withoutNewTrace } from '@nest-cluster/core/engine';
 import {
   BACKGROUND_RUNTIME,
   orAborted,
@@ -186,7 +186,7 @@ export class KubernetesApi {
     }
     return await new Promise<IncomingMessage>((resolve, reject) => {
       const send = url.protocol === 'http:' ? requestPlain : requestTls;
-      withoutTracing(() => send(url, options, resolve).on('error', reject).end(text));
+      withoutNewTrace(() => send(url, options, resolve).on('error', reject).end(text));
     });
   }
 }

@@ -11,7 +11,7 @@ import {
   messageOf,
   monotonicMs,
   pause,
-  withoutTracing,
+  withoutNewTrace,
 } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import { FAILURES, NatsError, withRemedy } from './nats-error.js';
@@ -55,7 +55,7 @@ export class NatsClient {
     if (settings.connection !== undefined) return settings.connection;
     // The client gives up when the servers have rejected the credentials twice.
     if (opened?.isClosed() && !this.closing.signal.aborted) this.opening = this.opened = undefined;
-    return await (this.opening ??= withoutTracing(() => this.open()));
+    return await (this.opening ??= withoutNewTrace(() => this.open()));
   }
 
   /** Aborts at `close`, also if the connection belongs to the application. */

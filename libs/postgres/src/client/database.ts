@@ -1,5 +1,5 @@
 /** Runs statements with any client. */
-import { codeOf, ConcurrencyLimit, withoutTracing } from '@nest-cluster/core/engine';
+import { codeOf, ConcurrencyLimit, withoutNewTrace } from '@nest-cluster/core/engine';
 import type { Channel } from './channel.js';
 import { isPgPool, isPostgresJs, poolLike, surviveLostConnections, type PostgresClient } from './client.js';
 import type { OpenConnection } from './connection.js';
@@ -61,7 +61,7 @@ function sharedClient(run: (sql: string, values: string[]) => PromiseLike<unknow
   const limit = new ConcurrencyLimit(STATEMENTS_MAX);
   return {
     query: (sql, values = []) =>
-      inTime((signal) => limit.run(() => withoutTracing(async () => run(sql, [...values])), signal)).then(
+      inTime((signal) => limit.run(() => withoutNewTrace(async () => run(sql, [...values])), signal)).then(
         rowsOf,
         (error: unknown) => {
           throw explained(error);

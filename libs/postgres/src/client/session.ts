@@ -1,6 +1,6 @@
 /** One connection, until its first failure. */
 import { hash, randomBytes } from 'node:crypto';
-import { BACKGROUND_RUNTIME, outsideTrace, withoutTracing } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, outsideTrace, withoutNewTrace } from '@nest-cluster/core/engine';
 import type { Connection, OpenConnection } from './connection.js';
 import { explained, ignoreRefusal, isConnectionError, TIMEOUT_MS } from './errors.js';
 import { rowsOf, type Row } from './rows.js';
@@ -93,7 +93,7 @@ export class Session {
       this.ended.throwIfAborted();
       return await new Promise((resolve, reject) => {
         this.pending.add((fail = reject));
-        withoutTracing(() => void request().then(resolve, reject));
+        withoutNewTrace(() => void request().then(resolve, reject));
       });
     } catch (error) {
       if (!isConnectionError(error)) throw explained(error);

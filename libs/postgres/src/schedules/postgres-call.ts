@@ -9,7 +9,7 @@ import {
   type ScheduleTransaction,
   type ScheduleWrite,
 } from '@nest-cluster/core';
-import { withoutTracing, type Preparation } from '@nest-cluster/core/engine';
+import { withoutNewTrace, type Preparation } from '@nest-cluster/core/engine';
 import type { Row } from '../client/rows.js';
 import type { Table } from '../client/table.js';
 import { bytesOf, textOf } from '../store/entry-table.js';
@@ -183,7 +183,7 @@ export class PostgresCall implements ScheduleTransaction {
     if (this.mark.failure) throw this.mark.failure.error;
     try {
       // Some clients begin only when their result is awaited.
-      return await withoutTracing(async () => this.client.run(text, values));
+      return await withoutNewTrace(async () => this.client.run(text, values));
     } catch (error) {
       hideValues(error, values);
       // The application may repeat its transaction after some errors, and recognises them only as its client has made them.

@@ -20,7 +20,7 @@ interface SentryGlobal {
 }
 
 /** Makes a call of a driver. OpenTelemetry and Sentry record no span for it, or for anything that it starts. */
-export function withoutTracing<Result>(call: () => Result): Result {
+export function withoutNewTrace<Result>(call: () => Result): Result {
   const contexts = findContexts();
   if (contexts === undefined) return withoutSentry(call);
   return contexts.with(contexts.active().setValue(SUPPRESSION, true), () => withoutSentry(call));

@@ -5,7 +5,7 @@
 import type { ClusterStrategy, StrategyContext } from '../../../ports/cluster-strategy.js';
 import { within } from '../../with-timeout.js';
 import type { Runtime } from '../../../ports/runtime.js';
-import { withoutTracing } from '../../tracing/untraced.js';
+import { withoutNewTrace } from '../../tracing/untraced.js';
 
 export class StrategyRunner {
   private starting: Promise<void> | undefined;
@@ -50,7 +50,7 @@ export class StrategyRunner {
       this.starting = undefined;
       throw error;
     }
-    return this.isStopped ? [] : withoutTracing(() => this.strategy.discover(signal));
+    return this.isStopped ? [] : withoutNewTrace(() => this.strategy.discover(signal));
   }
 
   private silent(): Error {

@@ -111,7 +111,7 @@ class ExportParser {
       throw invalidFile(`goes on after its end, in line ${this.line}; import each export by itself`);
     const fields = fieldsOf(text);
     if (fields['type'] !== 'end') this.checksums?.addRecord(fields);
-    if (this.state === 'header') this.readHeader(fields, text);
+    if (this.state === 'header') this.readHeader(fields);
     else if (fields['type'] === 'end') this.readEnd(fields);
     else this.readItem(fields);
     this.hash.update(text).update('\n');
@@ -136,9 +136,14 @@ class ExportParser {
       throw invalidFile(`is cut off after ${this.count} items; export or copy it again`);
   }
 
-  private readHeader({ type, format, prefix }: Fields, line: string): void {
+  private readHeader({ type, format, prefix, statusCode, status = statusCode }: Fields): void {
+    if (type !== HEADER && typeof status === 'number')
+      throw invalidFile(`is no export of nest-cluster, but an HTTP error with the status ${status}`);
+    // The line is not quoted, because it may be an entry with a session.
     if (type !== HEADER)
-      throw invalidFile(`is no export of nest-cluster: it begins with ${JSON.stringify(line.slice(0, 60))}`);
+      throw invalidFile(
+        `is no export of nest-cluster: it does not begin with a record of the type ${HEADER}`,
+      );
     if (format !== FORMAT)
       throw invalidFile(
         `has format ${JSON.stringify(format)}, and this node reads format ${FORMAT}; update nest-cluster`,
