@@ -42,14 +42,19 @@ const MAY_USE_INTERNAL = ['libs', 'test', 'bench'];
  * code or only types of the protocol; `node`: whether it may use Node, or which modules.
  */
 const CORE_ROOMS = {
-  ports: { rooms: [], packages: [], protocol: 'types', node: ['node:async_hooks', 'node:crypto'] },
+  ports: {
+    rooms: [],
+    packages: ['@exodus/bytes', 'fastest-levenshtein', 'parse-duration'],
+    protocol: 'types',
+    node: ['node:async_hooks', 'node:crypto'],
+  },
   wire: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
   planes: { rooms: ['ports', 'wire'], packages: [], protocol: 'code', node: true },
   strategies: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
   schematics: { rooms: [], packages: [], protocol: 'types', node: ['node:fs', 'node:module', 'node:path'] },
   nest: {
     rooms: ['planes', 'ports', 'strategies'],
-    packages: ['@nestjs/*', 'rxjs', 'reflect-metadata', '@opentelemetry/api', 'croner'],
+    packages: ['@nestjs/*', 'rxjs', 'reflect-metadata', '@opentelemetry/api', 'croner', 'lru-cache'],
     protocol: 'code',
     node: true,
   },

@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { bundleLibraries } from './bundle-libraries.mjs';
 import { compilePackages } from './compile-packages.mjs';
 import { joinCommonJs, joinModules } from './join-modules.mjs';
 
@@ -21,5 +22,6 @@ const { values, positionals } = parseArgs({
 const names = positionals.length > 0 ? positionals : readdirSync(libs);
 if (names.includes('management')) await import('./bundle-page.mjs');
 compilePackages(names, { checksTypes: !values['no-check'] });
+if (names.includes('core')) await bundleLibraries(root);
 for (const name of names) await joinModules(join(libs, name));
 for (const name of names) if (LARGE.includes(name)) await joinCommonJs(join(libs, name));

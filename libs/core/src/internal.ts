@@ -85,7 +85,7 @@ export { sessionCountsOf, storesWithSessions, type SessionCounts } from './nest/
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
 export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
 export { maskKey, SECRET_PREFIXES, SESSION_ID_PREFIX } from './ports/secret-keys.js';
-export { savedText, unicodeText } from './ports/saved-text.js';
+export { decodeText, savedText } from './ports/saved-text.js';
 export {
   checkedMs,
   choiceOption,

@@ -1,4 +1,5 @@
 /** Finds the name that a misspelt one stands for. */
+import { distance } from 'fastest-levenshtein';
 import { folded } from './typed-value.js';
 
 /** What other libraries call an option. */
@@ -26,21 +27,4 @@ function costOf(typed: string, known: string): number {
   // An abbreviation is likelier than a further word.
   if (known.startsWith(typed)) return Math.min(edits, 2 + edits / 10_000);
   return known.includes(typed) || typed.includes(known) ? Math.min(edits, 2 + edits / 100) : edits;
-}
-
-/** Number of edits between two names. Swapping two neighbours is one edit (optimal string alignment). */
-function distance(from: string, to: string): number {
-  let earlier: number[] = [];
-  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let line = 1; line <= from.length; line++) {
-    const next = [line];
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = (row[column - 1] ?? 0) + Number(from[line - 1] !== to[column - 1]);
-      const isSwapped = from[line - 1] === to[column - 2] && from[line - 2] === to[column - 1];
-      const swapped = isSwapped ? (earlier[column - 2] ?? 0) + 1 : Infinity;
-      next.push(Math.min(replaced, swapped, (row[column] ?? 0) + 1, (next[column - 1] ?? 0) + 1));
-    }
-    [earlier, row] = [row, next];
-  }
-  return row[to.length] ?? 0;
 }

@@ -1,25 +1,34 @@
-/** Text as editors and shells save it. Windows PowerShell writes UTF-16, and Notepad may add a byte order mark. */
+/** Turns the bytes of files and requests into text. They are UTF-8 unless a byte order mark says otherwise, as Windows PowerShell writes one. */
+import { readByteOrderMark } from './bundled-libraries.js';
 
-/** Undefined if the bytes are neither UTF-8 nor UTF-16. */
-export function unicodeText(bytes: Uint8Array): string | undefined {
-  try {
-    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
+/** Returns the text of the next bytes. Throws an error that names the cause, and contains nothing of the text. */
+export type Decode = (bytes: Uint8Array, isLast: boolean) => string;
+
+/** `start`: at least the first two bytes. */
+export function createDecoder(start: Uint8Array): Decode {
+  const decoder = new TextDecoder(readByteOrderMark(start) ?? 'utf-8', { fatal: true });
+  return (bytes, isLast) => {
+    let text: string;
+    try {
+      text = decoder.decode(bytes, { stream: !isLast });
+    } catch {
+      throw new Error(`it has bytes that are not valid ${decoder.encoding.toUpperCase()}; save it as UTF-8`);
+    }
+    if (!text.includes('\0')) return text;
+    throw new Error('it has a zero byte, as UTF-16 without a byte order mark does; save it as UTF-8');
+  };
+}
+
+/** Throws like `Decode`. */
+export function decodeText(bytes: Uint8Array): string {
+  return createDecoder(bytes)(bytes, true);
 }
 
 /**
- * The content of a file with settings, with `\n` between its lines. What is not Unicode is read as Latin-1, which loses no byte.
- * Joined files have byte order marks in the middle, and `copy` of Windows ends them with Ctrl-Z.
+ * The content of a file with settings, with `\n` between its lines. Throws like `Decode`. Joined files have byte order marks in the
+ * middle, and `copy` of Windows ends them with Ctrl-Z.
  */
 export function savedText(bytes: Uint8Array): string {
-  const text = unicodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+  const text = decodeText(bytes);
   return (text.endsWith('\x1a') ? text.slice(0, -1) : text).replace(/\r+\n?/g, '\n').replaceAll('\ufeff', '');
-}
-
-/** Without a byte order mark, the zero in the first character shows UTF-16. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8';
 }

@@ -2,6 +2,7 @@
  * Values as people type them: in any letter case, in quotes, with units. Variables, options and the options of calls are all read
  * here. Each function returns undefined for a value that is invalid or ambiguous.
  */
+import { parseDuration } from './bundled-libraries.js';
 
 /** Spaces, and the invisible characters that come with copied text. The look behind keeps the time linear. */
 const PADDING = /^[\s\u200b\u2060]+|(?<![\s\u200b\u2060])[\s\u200b\u2060]+$/g;
@@ -30,37 +31,23 @@ export function flagOf(value: unknown): boolean | undefined {
 /** What a number without a unit means. */
 export type Unit = 'count' | 'milliseconds' | 'seconds' | 'bytes';
 
-type Factors = readonly (readonly [unit: RegExp, factor: number])[];
-
-const TIMES: Factors = [
-  [/^(ms|msecs?|millis|milliseconds?)$/, 1],
-  [/^(s|secs?|seconds?)$/, 1_000],
-  [/^(m|mins?|minutes?)$/, 60_000],
-  [/^(h|hrs?|hours?)$/, 3_600_000],
-  [/^(d|days?)$/, 86_400_000],
-  [/^(w|wks?|weeks?)$/, 604_800_000],
-];
-
+/** Months and years have no fixed length. */
+const UNIT_MS_MAX = 7 * 86_400_000;
 const TIME_PART = /(?<!\d)(\d+(?:[.,]\d+)?)\s*([a-z]+)/g;
 const SEVERAL_TIMES = /^(?:\d+(?:\.\d+)?\s*[a-z]+,?(?: and)?\s*){1,5}\d+(?:\.\d+)?\s*[a-z]+$/;
 /** ISO 8601. Some libraries write the years and months even if there are none. */
 const ISO_DURATION = /^p(?:0y)?(?:0m)?((?:\d+(?:[.,]\d+)?[wd]){0,2})(?:t((?:\d+(?:[.,]\d+)?[hms]){1,3}))?$/;
 
-const FACTORS: Readonly<Record<Unit, Factors>> = {
-  count: [],
-  milliseconds: TIMES,
-  seconds: TIMES.map(([unit, factor]) => [unit, factor / 1_000]),
-  // As in Kubernetes.
-  bytes: [
-    [/^(b|bytes?)$/, 1],
-    [/^kb?$/, 1e3],
-    [/^mb?$/, 1e6],
-    [/^gb?$/, 1e9],
-    [/^kib?$/, 2 ** 10],
-    [/^mib?$/, 2 ** 20],
-    [/^gib?$/, 2 ** 30],
-  ],
-};
+/** As in Kubernetes. */
+const SIZES: readonly (readonly [unit: RegExp, bytes: number])[] = [
+  [/^(b|bytes?)$/, 1],
+  [/^kb?$/, 1e3],
+  [/^mb?$/, 1e6],
+  [/^gb?$/, 1e9],
+  [/^kib?$/, 2 ** 10],
+  [/^mib?$/, 2 ** 20],
+  [/^gib?$/, 2 ** 30],
+];
 
 /** `1.500` and `1,500` are 1500 in some countries, and 1.5 in others. */
 export function isAmbiguousNumber(value: unknown): boolean {
@@ -90,29 +77,28 @@ export function numberOf(value: unknown, unit: Unit = 'count'): number | undefin
     .replace(/^[1-9]\d{0,2}([_,'\s])\d{3}(?:\1\d{3})*(?!\d)/, (grouped) => grouped.replace(/\D/g, ''));
   const [, digits, suffix = ''] =
     /^([+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?)\s*([a-z]*)$/.exec(text) ?? [];
-  if (digits === undefined) {
-    const ms = unit === 'milliseconds' || unit === 'seconds' ? sumTimes(text) : undefined;
-    return ms !== undefined && unit === 'seconds' ? ms / 1_000 : ms;
+  if (digits !== undefined && suffix === '') return Number(digits);
+  if (unit === 'count') return undefined;
+  if (unit === 'bytes') {
+    const factor = SIZES.find(([name]) => name.test(suffix))?.[1];
+    return factor && Math.round(Number(digits) * factor);
   }
-  if (suffix === '') return Number(digits);
-  const factor = FACTORS[unit].find(([name]) => name.test(suffix))?.[1];
-  if (factor === undefined) return undefined;
-  // 1.1 * 1000 is not exactly 1100.
-  const product = Number((Number(digits) * factor).toPrecision(15));
-  return unit === 'bytes' ? Math.round(product) : product;
+  const ms = digits === undefined ? sumTimes(text) : readTime([[text, digits, suffix]]);
+  return ms && unit === 'seconds' ? ms / 1_000 : ms;
 }
 
-/** The milliseconds of `1h30m` or `pt15m`. Units must get smaller, because the `m` of `1m2d` would be a month. */
+/** The milliseconds of `1h30m` or `pt15m`. */
 function sumTimes(text: string): number | undefined {
-  let sum: number | undefined;
-  let previous = Infinity;
-  for (const [, digits = '', suffix = ''] of splitTimes(text)) {
-    const factor = TIMES.find(([name]) => name.test(suffix))?.[1] ?? Infinity;
-    if (factor >= previous) return undefined;
-    sum = (sum ?? 0) + Number(digits.replace(',', '.')) * factor;
-    previous = factor;
-  }
-  return sum && Number(sum.toPrecision(15));
+  return readTime(splitTimes(text));
+}
+
+/** The library takes any text, so the units are checked first. They must get smaller, because the `m` of `1m2d` would be a month. */
+function readTime(parts: readonly (readonly string[])[]): number | undefined {
+  const units = parts.map(([, , unit]) => parseDuration(`1${unit}`) ?? 0);
+  const isValid = units.every((ms, at) => ms >= 1 && ms < (units[at - 1] ?? UNIT_MS_MAX + 1));
+  const ms = isValid ? parseDuration(parts.map(([part = '']) => part.replace(',', '.')).join(' ')) : null;
+  // 1.1 * 1000 is not exactly 1100.
+  return ms === null ? undefined : Number(ms.toPrecision(15));
 }
 
 function splitTimes(text: string): readonly RegExpExecArray[] {

@@ -57,10 +57,11 @@ function mergedFiles(files: readonly string[], KubeConfig: Client['KubeConfig'])
 
 function configIn(file: string, KubeConfig: Client['KubeConfig']): KubeConfig {
   const config = new KubeConfig();
-  const text = savedText(readFileSync(file));
-  // The client library rejects empty files.
-  if (text.replace(/^[ \t]*#.*/gm, '').trim() === '') return config;
+  const bytes = readFileSync(file);
   try {
+    const text = savedText(bytes);
+    // The client library rejects empty files.
+    if (text.replace(/^[ \t]*#.*/gm, '').trim() === '') return config;
     config.loadFromString(text);
   } catch (error) {
     throw invalid(`the kubeconfig ${file} cannot be read: ${faultOf(error)}`);

@@ -24,7 +24,7 @@ describe('untrusted JSON', () => {
         expect(parse(text)).toEqual(parsed);
       }),
     );
-    expect(() => parseJson(Buffer.from([0x22, 0xff, 0x22]))).toThrow('not JSON in UTF-8');
+    expect(() => parseJson(Buffer.from([0x22, 0xff, 0x22]))).toThrow('not valid UTF-8');
   });
 
   it('may contain brackets and numbers in strings', () => {

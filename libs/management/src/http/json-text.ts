@@ -5,7 +5,7 @@
 import { isKeptExactly } from './exact-number.js';
 import { DEPTH_MAX } from '../limits.js';
 import { badRequest } from './problem.js';
-import { unicodeText, messageOf } from '@nest-cluster/core/internal';
+import { decodeText, messageOf } from '@nest-cluster/core/internal';
 
 const SHOWN_CHARS = 40;
 
@@ -19,8 +19,7 @@ const CLOSING = new Set([0x5d, 0x7d]);
 const NUMBER = /[-+.\deE]+/y;
 
 export function parseJson(bytes: Uint8Array): unknown {
-  const text = unicodeText(bytes);
-  if (text === undefined) throw badRequest('the body is not JSON in UTF-8 or UTF-16');
+  const text = decodeBody(bytes);
   inspect(text);
   try {
     return JSON.parse(text);
@@ -30,6 +29,14 @@ export function parseJson(bytes: Uint8Array): unknown {
     throw badRequest(
       `the body is not JSON${where}: texts need double quotes, and comments, trailing commas, NaN and Infinity are not allowed`,
     );
+  }
+}
+
+function decodeBody(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes);
+  } catch (error) {
+    throw badRequest(`the body is not JSON: ${messageOf(error)}`);
   }
 }
 

@@ -3,7 +3,6 @@ import { readFileSync, statSync } from 'node:fs';
 // Not a named import: older versions of Bun lack `parseEnv`, and only tests need it.
 import util from 'node:util';
 import type { Environment } from '../../ports/cluster-strategy.js';
-import { savedText } from '../../ports/saved-text.js';
 
 const BYTES_MAX = 1024 * 1024;
 
@@ -13,7 +12,7 @@ export function readServerEnvFiles(): Environment[] {
     `.env${mode}`,
     `.env${mode}.local`,
   ]);
-  return paths.map((path) => util.parseEnv(savedText(contentOf(path) ?? new Uint8Array())) as Environment);
+  return paths.map((path) => util.parseEnv(contentOf(path).trimStart()) as Environment);
 }
 
 /**
@@ -21,10 +20,10 @@ export function readServerEnvFiles(): Environment[] {
  * defaults. Returns a note for the log, without any value of the file.
  */
 export function unreadEnvFile(env: Environment, path = '.env'): readonly string[] {
-  const bytes = contentOf(path);
-  if (!bytes?.includes(0)) return [];
+  const content = contentOf(path);
+  if (!content.includes('\0')) return [];
   // `>>` appends UTF-16 to a file in UTF-8.
-  const text = savedText(bytes).replaceAll('\0', '');
+  const text = content.replaceAll('\0', '').replaceAll('\ufffd', '');
   const names = Array.from(text.matchAll(/^[ \t]*(?:export +)?(CLUSTER_\w+) *=/gm), ([, name = '']) => name);
   const unread = names.filter((name) => env[name] === undefined);
   return unread.length === 0
@@ -32,12 +31,13 @@ export function unreadEnvFile(env: Environment, path = '.env'): readonly string[
     : [`${path} is in UTF-16, so ${unread.join(', ')} had no effect: save it as UTF-8`];
 }
 
-function contentOf(path: string): Uint8Array | undefined {
+/** The text as the application's reader sees it, with all its damage. Empty if the file cannot be read. */
+function contentOf(path: string): string {
   try {
     // Password managers make it a pipe, whose reader would wait.
     const stats = statSync(path);
-    return stats.isFile() && stats.size <= BYTES_MAX ? readFileSync(path) : undefined;
+    return stats.isFile() && stats.size <= BYTES_MAX ? readFileSync(path, 'utf8') : '';
   } catch {
-    return undefined;
+    return '';
   }
 }

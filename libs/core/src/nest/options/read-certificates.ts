@@ -6,8 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { LinkSecurity } from '../../planes/index.js';
 import type { Setting } from '../../ports/setting-reader.js';
 import type { OptionReader } from './option-reader.js';
-import { readSettingFile } from './setting-file.js';
-import { savedText } from '../../ports/saved-text.js';
+import { decodeSetting, readSettingFile } from './setting-file.js';
 import { unquoted } from '../../ports/typed-value.js';
 
 type Certificates = Omit<Extract<LinkSecurity, { kind: 'certificates' }>, 'kind'>;
@@ -62,24 +61,25 @@ function readPem(reader: OptionReader, name: keyof Certificates): Pem | undefine
   const variable = `CLUSTER_TLS_${name.toUpperCase()}_FILE`;
   const { given, option } = setting;
   reader.overrides({ ...setting, variable }, () => false);
-  if (given !== undefined) return { setting, text: pemOf(given), source: `the option ${option}` };
+  if (given !== undefined)
+    return { setting, text: readText(reader, setting, given), source: `the option ${option}` };
   const bytes = readSettingFile(reader, { ...setting, variable });
   return (
     bytes && {
       setting: { ...setting, variable },
-      text: pemOf(bytes),
+      text: readText(reader, { ...setting, variable }, bytes),
       source: String(reader.variable(variable)),
     }
   );
 }
 
+function readText(reader: OptionReader, setting: Setting, given: unknown): string {
+  const text = ArrayBuffer.isView(given) ? decodeSetting(reader, setting, given as Uint8Array) : given;
+  return typeof text === 'string' ? pemOf(text) : '';
+}
+
 /** Restores the lines of each block. They get indented in YAML, and joined by spaces or `\n` in variables. */
-function pemOf(given: unknown): string {
-  const text = ArrayBuffer.isView(given)
-    ? savedText(given as Uint8Array)
-    : typeof given === 'string'
-      ? given
-      : '';
+function pemOf(text: string): string {
   return unquoted(text.replace(/\\[rn]/g, '\n'))
     .replace(
       /(?:(?<![ \t])[ \t]+)?(-----BEGIN [A-Z\d ]+-----)([\w+/=\s]*)(-----END [A-Z\d ]+-----)\s*/g,

@@ -7,9 +7,8 @@ import type { LinkSecurity } from '../../planes/index.js';
 import { stretch } from '../../ports/secret.js';
 import type { OptionReader } from './option-reader.js';
 import { readCertificates } from './read-certificates.js';
-import { readSettingFile } from './setting-file.js';
+import { decodeSetting, readSettingFile } from './setting-file.js';
 import { userKey } from './user-key.js';
-import { savedText, unicodeText } from '../../ports/saved-text.js';
 import { SECRET_BYTES_MIN, secretsIn, type Ambiguity, type SecretList } from './secret-list.js';
 
 const SECRETS_MAX = 8;
@@ -70,8 +69,9 @@ function readSecrets(reader: OptionReader): readonly string[] {
   reader.overrides(inFile, () => false);
   const given = setting.given ?? inVariable;
   const bytes = given === undefined ? readSettingFile(reader, inFile) : undefined;
-  if (given === undefined && bytes === undefined) return [];
-  const list = bytes === undefined ? listOf(given) : secretsIn(savedText(bytes), bytes.toString());
+  const text = bytes && decodeSetting(reader, inFile, bytes);
+  if (given === undefined && text === undefined) return [];
+  const list = text === undefined ? listOf(given) : secretsIn(text, String(bytes));
   if ('rule' in list) {
     reader.problem(bytes === undefined ? setting : inFile, list.rule);
     return [];
@@ -83,8 +83,6 @@ function readSecrets(reader: OptionReader): readonly string[] {
       bytes === undefined ? setting : inFile,
       `a text that is not blank and not only a comment, or up to ${SECRETS_MAX} of them. An item of an array in code must contain no comma or line break: pass the text '["one,secret"]' instead`,
     );
-  if (bytes !== undefined && unicodeText(bytes) === undefined)
-    reader.note('the file in CLUSTER_SECRET_FILE is neither UTF-8 nor UTF-16, and is read as Latin-1');
   return accepted;
 }
 

@@ -1,7 +1,8 @@
 /** Files that contain the value of a setting, such as a secret. Variables name them. */
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import type { Setting } from '../../ports/setting-reader.js';
-import { codeOf } from '../../ports/unknown-value.js';
+import { savedText } from '../../ports/saved-text.js';
+import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { OptionReader } from './option-reader.js';
 
 /** Undefined if the variable is not set, or if the file cannot be read, which is reported. */
@@ -17,6 +18,16 @@ export function readSettingFile(
     // The variable may contain the secret itself by mistake.
     const shown = /^(?:[.~]*|[a-z]:)[/\\][\w./\\ -]*$/i.test(path) ? path : 'the path in the variable';
     reader.problem({ option, variable, given: path }, `in a readable file: ${codeOf(error)} for ${shown}`);
+    return undefined;
+  }
+}
+
+/** Undefined if the bytes are no text, which is reported. */
+export function decodeSetting(reader: OptionReader, setting: Setting, bytes: Uint8Array): string | undefined {
+  try {
+    return savedText(bytes);
+  } catch (error) {
+    reader.problem({ ...setting, given: '(hidden)' }, `a text, but ${messageOf(error)}`);
     return undefined;
   }
 }

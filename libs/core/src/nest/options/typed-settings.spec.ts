@@ -23,8 +23,8 @@ const FORMS: readonly [string, (text: string) => Buffer][] = [
   ['UTF-8 with a mark and CRLF', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
   ['CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
   ['UTF-16', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
-  ['UTF-16 BE without a mark', (text) => Buffer.from(text, 'utf16le').swap16()],
-  ['indented Latin-1', (text) => Buffer.from(text.replace(/^/gm, '  '), 'latin1')],
+  ['UTF-16 BE', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+  ['indented UTF-8', (text) => Buffer.from(text.replace(/^/gm, '  '))],
 ];
 const [NEW, OLD, KEY] = ['k3J9xTq7Lm2Vw8Zr5Hn1', 'Bc6Yd4Fg0PsQ8uE2iA7o', 'ab'.repeat(32)];
 const notesOf = (env: Environment, options: ClusterOptions = {}) => resolveOptions(options, env).notes;
@@ -65,6 +65,27 @@ describe.each(FORMS)('a file in %s', (_form, save) => {
       CLUSTER_TLS_KEY_FILE: saved('key', save(NODE.key)),
     };
     expect(resolveOptions({}, env).security).toEqual({ kind: 'certificates', ca: CA, ...NODE });
+  });
+});
+
+describe.each([
+  ['Windows-1252', (text: string) => Buffer.from(`# clé\n${text}`, 'latin1'), 'not valid UTF-8'],
+  ['UTF-16 without a mark', (text: string) => Buffer.from(text, 'utf16le'), 'a zero byte'],
+  [
+    'half of UTF-16',
+    (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').subarray(0, -1),
+    'not valid UTF-16',
+  ],
+])('a file in %s is refused with the cause', (_form, save, cause) => {
+  it.each(['CLUSTER_SECRET_FILE', 'CLUSTER_TLS_CA_FILE'])('in %s', (variable) => {
+    expect(() => notesOf({ [variable]: saved('file', save(KEY)) })).toThrow(
+      new RegExp(`${cause}.*${variable}`),
+    );
+  });
+
+  it('as a list of hosts', async () => {
+    const strategy = hostsFile({ path: saved('hosts', save('a:1')) }).create({});
+    await expect(strategy.discover(new AbortController().signal)).rejects.toThrow(cause);
   });
 });
 

@@ -53,13 +53,21 @@ class HostsFileStrategy implements ClusterStrategy {
   }
 
   async discover(signal: AbortSignal): Promise<readonly ContactPoint[]> {
-    const text = savedText(await readFile(this.path, { signal }));
+    const text = textOf(await readFile(this.path, { signal }), this.path);
     return entriesOf(text, this.path).map((entry) => {
       const found = typeof entry === 'string' ? parseContactPoint(entry, this.ownPort) : undefined;
       if (found === undefined)
         throw new Error(`${this.path} contains ${JSON.stringify(entry)}, which is not host:port`);
       return contactPoint(found.host, found.port);
     });
+  }
+}
+
+function textOf(bytes: Uint8Array, path: string): string {
+  try {
+    return savedText(bytes);
+  } catch (cause) {
+    throw new Error(`${path} cannot be read: ${messageOf(cause)}`, { cause });
   }
 }
 

@@ -1,4 +1,5 @@
 /** Tells all nodes that this node has a method, whether it takes runs of it, and whether those fail or wait. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Instant, JobOffer } from '@nest-cluster/protocol';
 import { isHandler, type JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from './job-placement.js';
@@ -35,7 +36,7 @@ export class OfferAnnouncer {
       ...this.findWaits(wall),
     };
     const trouble = Object.fromEntries(Object.entries(all).filter(([, value]) => value));
-    if (JSON.stringify(trouble) === JSON.stringify(this.trouble)) return false;
+    if (isDeepStrictEqual(trouble, this.trouble)) return false;
     this.trouble = trouble;
     return true;
   }

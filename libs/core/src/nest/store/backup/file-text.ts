@@ -1,6 +1,7 @@
 /** The text of a file as people save it: compressed with gzip or not, in UTF-8 or UTF-16. */
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { createDecoder } from '../../../ports/saved-text.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
@@ -23,12 +24,12 @@ async function* slices(source: AsyncIterable<Uint8Array | string>): Bytes {
 /** Lets the first two bytes decide how all are read. */
 async function* byStart<Part>(
   source: Bytes,
-  read: (all: Bytes, start: number) => AsyncIterable<Part>,
+  read: (all: Bytes, start: Buffer) => AsyncIterable<Part>,
 ): AsyncIterable<Part> {
   let head = Buffer.alloc(0);
   for await (const chunk of source) {
     head = Buffer.concat([head, chunk]);
-    if (head.length >= 2) return yield* read(joined(head, source), head.readUInt16BE());
+    if (head.length >= 2) return yield* read(joined(head, source), head);
   }
 }
 
@@ -37,18 +38,15 @@ async function* joined(head: Uint8Array, rest: Bytes): Bytes {
   yield* rest;
 }
 
-function unzipped(all: Bytes, start: number): Bytes {
+function unzipped(all: Bytes, start: Buffer): Bytes {
   // An error reaches the reader through the last stream.
-  return start === GZIP
+  return start.readUInt16BE() === GZIP
     ? pipeline(Readable.from(all), createGunzip({ chunkSize: SLICE_BYTES }), () => undefined)
     : all;
 }
 
-/** Without a byte order mark, the zero beside the first character shows UTF-16. */
-async function* decoded(all: Bytes, start: number): AsyncIterable<string> {
-  const isBigEndian = start === 0xfeff || start < 0x100;
-  const isLittleEndian = start === 0xfffe || start % 0x100 === 0;
-  const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : isLittleEndian ? 'utf-16le' : 'utf-8');
-  for await (const chunk of all) yield decoder.decode(chunk, { stream: true });
-  yield decoder.decode();
+async function* decoded(all: Bytes, start: Buffer): AsyncIterable<string> {
+  const decode = createDecoder(start);
+  for await (const chunk of all) yield decode(chunk, false);
+  yield decode(new Uint8Array(), true);
 }

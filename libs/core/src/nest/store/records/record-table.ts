@@ -1,4 +1,5 @@
 /** The records of an engine as conditional entries: requests with deadlines, errors for applications, and the versions that this node saw last. */
+import { LRUCache } from 'lru-cache';
 import { ClusterError, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';
 import type { EngineRecords, EngineRecordWrite } from '../../../ports/engine-records.js';
@@ -22,9 +23,11 @@ export interface StoredRecord {
 }
 
 export class RecordTable {
-  /** Oldest first. It only spares reads, because the engine compares the version of each write. */
-  private readonly seen = new Map<string, StoredRecord>();
-  private seenBytes = 0;
+  /** It only spares reads, because the engine compares the version of each write. */
+  private readonly seen = new LRUCache<string, StoredRecord>({
+    maxSize: SEEN_BYTES_MAX,
+    sizeCalculation: ({ value }) => sizeOf(value),
+  });
 
   constructor(
     private readonly engine: EngineRecords,
@@ -39,7 +42,7 @@ export class RecordTable {
 
   async readRecord(key: string): Promise<StoredRecord | undefined> {
     const record = await this.fetchRecord(key);
-    this.remember(key, record);
+    this.seen.set(key, record);
     return record;
   }
 
@@ -84,7 +87,7 @@ export class RecordTable {
     }
     if (version === 'conflict') return undefined;
     if (!write.isEssential) this.refusals.noteRoom();
-    this.remember(key, write.ttlMs > 0 ? { value, version, expiresAt } : undefined);
+    this.seen.set(key, write.ttlMs > 0 ? { value, version, expiresAt } : undefined);
     return version;
   }
 
@@ -102,25 +105,6 @@ export class RecordTable {
       yield keys.map((key) => WEB_SESSION_PREFIX + key);
       cursor = page.cursor;
     } while (cursor !== undefined);
-  }
-
-  private remember(key: string, record: StoredRecord | undefined): void {
-    this.forget(key);
-    if (record === undefined) return;
-    this.seen.set(key, record);
-    this.seenBytes += sizeOf(record.value);
-    if (this.seenBytes <= SEEN_BYTES_MAX) return;
-    // A `Map` skips its deleted entries anew for each iterator, so many are dropped at once.
-    for (const oldest of this.seen.keys()) {
-      if (this.seenBytes <= SEEN_BYTES_MAX / 2) return;
-      this.forget(oldest);
-    }
-  }
-
-  private forget(key: string): void {
-    const record = this.seen.get(key);
-    if (record !== undefined) this.seenBytes -= sizeOf(record.value);
-    this.seen.delete(key);
   }
 }
 
