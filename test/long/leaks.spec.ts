@@ -212,7 +212,12 @@ it.each([
         headers: { authorization: `Bearer ${SECRETS.readOnlyToken}` },
         signal: AbortSignal.timeout(WAIT_MS),
       });
-    const call = async (route: string): Promise<unknown> => (await get(route)).json();
+    const explain = (error: unknown): never => {
+      throw new Error(
+        `${String(error)}; the exit code is ${node.exitCode}, and the log ends with:\n${log.slice(-3_000)}`,
+      );
+    };
+    const call = async (route: string): Promise<unknown> => (await get(route).catch(explain)).json();
     const readAll = async (): Promise<number[]> => {
       const responses = await Promise.all(
         ['metrics', ...READER_ROUTES.map((route) => `cluster/${route}`)].map(get),

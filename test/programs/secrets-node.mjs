@@ -76,7 +76,8 @@ const cookie = { originalMaxAge: 60_000 };
 
 /** Its errors have the statement, as those of TypeORM do. */
 async function scheduleInTransaction() {
-  const connection = await client.connect();
+  // The pool does not handle the errors of a connection that it has lent.
+  const connection = (await client.connect()).on('error', () => undefined);
   const transaction = (query, values) =>
     connection.query(query, values).catch((error) => Promise.reject(Object.assign(error, { query })));
   try {
