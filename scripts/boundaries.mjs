@@ -79,6 +79,7 @@ const NEST_ORDER = [
   'locks',
   'rate-limiter',
   'crons',
+  'triggers',
   'lifecycle',
   // No feature imports a backend.
   'mesh',

@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdtempSync,
   readdirSync,
+  mkdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -15,7 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { compile } from '../support/installed-application.js';
 import { run } from '../support/packing.js';
 
@@ -85,6 +86,8 @@ function copyPackages(modules: string): void {
   };
   // Disks need this package on Node 20.
   for (const name of [...Object.keys(dependencies), 'better-sqlite3'])
-    if (!name.startsWith('@nest-cluster/'))
+    if (!name.startsWith('@nest-cluster/')) {
+      mkdirSync(dirname(join(modules, name)), { recursive: true });
       symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
+    }
 }

@@ -58,7 +58,7 @@ describe.each([
     const opened = await stage.open(cluster.node('n2@test'), 'Jobs');
     const job = opened.page.locator('#job-list li', { hasText: 'backup' });
     await hand.press(job.getByRole('button', { name: 'Run now' }));
-    await opened.says('[data-key="true backup"]', /ago: done/);
+    await opened.says('[data-key="backup"]', /ago: done/);
     await hand.press(job.getByRole('button', { name: 'Pause' }));
     await opened.says('#job-list', /backup paused/);
     await hand.press(job.getByRole('button', { name: 'Resume' }));

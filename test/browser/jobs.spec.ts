@@ -42,9 +42,9 @@ describe('the jobs on the page', () => {
     await opened.says('#node-rows .memory', /\d+ MB/);
     await opened.says('#node-rows .cpu', /\d+%/);
     await opened.show('Jobs');
-    await opened.says('[data-key="false Jobs.sweep"]', /ago: done[^]*@Cron with @LeaderOnly/);
+    await opened.says('[data-key="Jobs.sweep"]', /ago: done/);
 
-    const invoices = '[data-key="true invoices"]';
+    const invoices = '[data-key="invoices"]';
     await opened.says(invoices, /next run in[^]*0 2 29 2 \* Europe\/Warsaw/);
     await page.locator(invoices).getByRole('button', { name: 'Run now' }).click();
     await page.locator(`${invoices} .opener`).click();
@@ -53,7 +53,7 @@ describe('the jobs on the page', () => {
 
     await node.ask('crons', 'schedule', 'seat', { name: 'z/1', at: Date.now(), data: { fails: true } });
     await page.locator('#schedules-next').click();
-    const failed = page.locator('[data-key="true seat/z/1"]');
+    const failed = page.locator('[data-key="seat/z/1"]');
     await opened.says('[data-job=failed] .last', 'the seat is locked');
     expect(await failed.innerText()).not.toContain('fails: true');
     await failed.getByRole('button', { name: 'seat/z/1' }).click();
@@ -160,7 +160,7 @@ describe('the jobs on the page', () => {
     const opened = await stage.visit(
       `${await node.ask<string>('url')}/cluster/ui?token=${PAGE_TOKEN}#/jobs?state=failed`,
     );
-    const row = opened.page.locator(`[data-key="true seat/${name}"]`);
+    const row = opened.page.locator(`[data-key="seat/${name}"]`);
     await row.locator('.opener').click();
     expect(await row.innerText()).toMatch(/the seat is locked\s+at .*jobs-node\.mjs:\d+/);
     for (const width of [375, 1366]) {

@@ -10,7 +10,7 @@ export class Billing {
     private readonly ledger: Ledger,
   ) {}
 
-  // Skipped on the other nodes: no caller waits for the result.
+  // Each tick starts once, also if the leader changes at that time.
   @Cron('0 3 * * *')
   @LeaderOnly()
   async nightly(): Promise<void> {

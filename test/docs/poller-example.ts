@@ -10,7 +10,7 @@ export class Poller {
     private readonly store: ClusterStore,
   ) {}
 
-  @OnLeadershipAcquired({ retry: true })
+  @OnLeadershipAcquired()
   async poll({ signal, token }: LeadershipAcquiredEvent): Promise<void> {
     let cursor = (await this.store.get<number>('outbox:cursor')) ?? 0;
     try {

@@ -83,6 +83,7 @@ export { checkedPause, checkRateKey, rateRequestOf } from './nest/rate-limiter/r
 export { bindRateLimiter } from './nest/rate-limiter/with-rate-limit.decorator.js';
 export { sessionCountsOf, storesWithSessions, type SessionCounts } from './nest/store/own-entries.js';
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
+export { Task } from './nest/leadership/task.js';
 export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
 export { maskKey, SECRET_PREFIXES, SESSION_ID_PREFIX } from './ports/secret-keys.js';
 export { decodeText, savedText } from './ports/saved-text.js';

@@ -5,7 +5,6 @@ import {
   LeadershipAcquiredEvent,
   OnElectionAcquired,
   OnLeadershipAcquired,
-  OnLeadershipLost,
   OnNodeDown,
   type NodeDownEvent,
 } from '@nest-cluster/core';
@@ -78,40 +77,15 @@ describe('L10: a warning', () => {
   const listWarnings = (node: TestNode): string[] =>
     node.cluster.warnings.flatMap(({ code, message }) => (code === 'CLUSTER_JOB_BLOCKED' ? message : []));
 
-  it('names a handler that can never run, and says what to change', async () => {
+  it('names a handler that has thrown and is not retried, until its term ends', async () => {
     @Injectable()
     class Feed {
-      @OnElectionAcquired('feed')
-      connect(): void {}
-
-      @OnElectionAcquired('prices')
-      @LeaderOnly('prices')
-      poll(): void {}
-
-      @OnLeadershipLost()
-      @LeaderOnly()
-      close(): void {}
-    }
-    const node = await start(Feed, 1);
-    const skipped: unknown = expect.stringMatching(/Feed.close.*remove its @LeaderOnly/);
-    expect(listWarnings(node)).toEqual([
-      expect.stringMatching(/Feed.connect.*Add @LeaderOnly\('feed'\)/),
-      skipped,
-    ]);
-    node.leadership.election('feed');
-    expect(listWarnings(node)).toEqual([skipped]);
-  });
-
-  it('names a handler that has thrown, until its term ends', async () => {
-    @Injectable()
-    class Feed {
-      @OnLeadershipAcquired()
+      @OnLeadershipAcquired({ retry: false })
       connect(): void {
         throw new Error('no route');
       }
 
-      @OnElectionAcquired('prices')
-      @LeaderOnly('prices')
+      @OnElectionAcquired('prices', { retry: false })
       poll(): Promise<void> {
         return Promise.reject(new Error('no prices'));
       }

@@ -256,9 +256,10 @@ describe.each(['mesh', 'engine'] as const)('on the %s', (backend) => {
     cluster.heal();
   });
 
-  it('warns while the leader lacks a method that the other nodes skip', async () => {
+  it('warns while the leader lacks a method, and has one that the other nodes lack', async () => {
+    class Api extends Feed {}
     let lacking: string | undefined;
-    await start(['a', 'b', 'c'], (name) => (name === lacking ? [] : [Feed]));
+    await start(['a', 'b', 'c'], (name) => (name === lacking ? [Api] : [Feed]));
     await cluster.advance(21_000);
     expect(cluster.nodes.flatMap(blocked)).toEqual([]);
     const leader = cluster.leader as TestNode;
@@ -266,7 +267,7 @@ describe.each(['mesh', 'engine'] as const)('on the %s', (backend) => {
     lacking = api.name;
     await restart(api);
     await restart(leader);
-    await cluster.advance(20_000);
+    await cluster.advance(60_000);
     expect(blocked(worker)).toEqual([
       expect.stringContaining(`no node runs Feed.poll(), because the leader ${api.name} lacks`),
     ]);

@@ -1,5 +1,4 @@
 import { Injectable } from '@nestjs/common';
-import { ModulesContainer } from '@nestjs/core';
 import {
   LeaderOnly,
   OnElectionAcquired,
@@ -10,7 +9,7 @@ import {
   type HandlerFailedEvent,
   type Leadership,
 } from '@nest-cluster/core';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { RUNTIME, Task, type Runtime } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { throwError } from 'rxjs';
 
@@ -50,16 +49,15 @@ async function start(backend: 'mesh' | 'engine', provider: new () => object, nod
 const listBlocked = (node: TestNode): string[] =>
   node.cluster.warnings.filter(({ code }) => code === 'CLUSTER_JOB_BLOCKED').map(({ message }) => message);
 
-/** The mutant of L12. The packages do not export the class, so it is looked up by name. */
-function forgetRunningCalls(node: TestNode): void {
-  const providers = [...node.get(ModulesContainer).values()].flatMap((each) => [...each.providers.values()]);
-  const retries = providers.find(({ name }) => name === 'WorkRetries')!.instance as {
-    takeTurn(...args: unknown[]): unknown;
-  };
-  const takeTurn = retries.takeTurn.bind(retries);
-  retries.takeTurn = (handler, method, _turns, event) => takeTurn(handler, method, new Map(), event);
+/** The mutant of L12. */
+function forgetRunningCalls(): void {
+  const begin = Reflect.get(Task.prototype, 'begin');
+  jest.spyOn(Task.prototype, 'begin').mockImplementation(function (this: Task, event) {
+    return begin.call(Object.assign(this, { isRunning: false }), event);
+  });
 }
 
+afterEach(() => jest.restoreAllMocks());
 afterEach(() => cluster.close());
 
 describe.each([
@@ -67,8 +65,7 @@ describe.each([
   ['engine', undefined],
   ['mesh', 'feed'],
 ] as const)('L12: retry on the %s, in the election %s', (backend, election) => {
-  const retry = { retry: true };
-  const OnAcquired = election ? OnElectionAcquired(election, retry) : OnLeadershipAcquired(retry);
+  const OnAcquired = election ? OnElectionAcquired(election) : OnLeadershipAcquired();
   const OnLost = election ? OnElectionLost(election) : OnLeadershipLost();
   let work: ((term: Term) => unknown) | undefined;
   let calls: { at: number; term: Term }[];
@@ -221,7 +218,7 @@ describe.each([
       mostRunning = Math.max(mostRunning, ++running);
       return sleep(20_000).finally(() => running--);
     });
-    if (isMutant) forgetRunningCalls(leader);
+    if (isMutant) forgetRunningCalls();
     await delayRenewal();
     await cluster.advance(25_000);
     expect([calls.length, mostRunning]).toEqual([2, expected]);
@@ -232,7 +229,7 @@ it('L12: runs the elections of one pattern at once, also with @LeaderOnly()', as
   const calls: string[] = [];
   @Injectable()
   class Feeds {
-    @OnElectionAcquired('feed:*', { retry: true })
+    @OnElectionAcquired('feed:*')
     async follow(term: Term): Promise<void> {
       calls.push(term.election!);
       await (term.election === 'feed:broken' ? fail() : untilAborted(term));
@@ -254,24 +251,22 @@ it('L12: runs the elections of one pattern at once, also with @LeaderOnly()', as
   ).toHaveLength(1);
 });
 
-it('does not repeat a call without the option, and names the option', async () => {
-  const [OnFeed] = ['feed'].map(OnElectionAcquired) as [MethodDecorator];
+it('does not repeat a call with retry: false, and names the option', async () => {
   const follow = jest.fn(fail);
   @Injectable()
   class Feed {
-    @OnLeadershipAcquired()
-    @OnFeed
+    @OnLeadershipAcquired({ retry: false })
+    @OnElectionAcquired('feed', { retry: false })
     follow(): void {
       follow();
     }
   }
   await start('mesh', Feed, 1);
-  cluster.nodes[0]!.leadership.election('feed');
   await cluster.advance(10_000);
   expect(follow).toHaveBeenCalledTimes(2);
   expect(listBlocked(cluster.nodes[0]!)).toEqual([
-    expect.stringContaining('@OnLeadershipAcquired({ retry: true })'),
-    expect.stringContaining('@OnElectionAcquired(pattern, { retry: true })'),
+    expect.stringMatching(/leads the cluster.*retry: false/),
+    expect.stringMatching(/leads feed.*retry: false/),
   ]);
 });
 
@@ -280,13 +275,13 @@ it('L12: retries 200 failing elections under one warning, which pushes out no ot
   const broken = new Set(Array.from({ length: 200 }, (_, index) => `feed:${index}`));
   @Injectable()
   class Feeds {
-    @OnElectionAcquired({ retry: true })
+    @OnElectionAcquired()
     follow({ election }: Term): void {
       calls.set(election!, (calls.get(election!) ?? 0) + 1);
       if (broken.has(election!)) fail();
     }
 
-    @OnLeadershipAcquired()
+    @OnLeadershipAcquired({ retry: false })
     prepare(): void {
       fail();
     }

@@ -83,12 +83,12 @@ describe.each([
   it('a leader-only @Interval() does not run before the last bootstrap hook has ended', async () => {
     prepare();
     const intervals = jest.spyOn(globalThis, 'setInterval');
-    const tick = () => intervals.mock.calls.find(([, ms]) => ms === 3_600_000)?.[0]();
+    const tick = () => intervals.mock.calls.find(([, ms]) => ms === 50_000)?.[0]();
     @Injectable()
     class Billing {
       constructor(private readonly leadership: ClusterLeadership) {}
 
-      @Interval(3_600_000)
+      @Interval(50_000)
       @LeaderOnly()
       charge() {
         seen.push('charged');

@@ -1,8 +1,7 @@
 /** What depends on private names of other packages, and no other spec notices. docs/internals/private-apis.md lists all such names. */
 import { Catch, Controller, Get, Sse, UseFilters, type Type } from '@nestjs/common';
-import { OnEvent } from '@nestjs/event-emitter';
 import { MessagePattern } from '@nestjs/microservices';
-import { Cron } from '@nestjs/schedule';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
 import { MessageBody, SubscribeMessage } from '@nestjs/websockets';
 import { ClusterCrons, ClusterLeadership, LeaderOnly } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
@@ -18,7 +17,7 @@ async function start(type: Type) {
   const started = await ClusterTestingModule.start({
     time: 'virtual',
     nodes: 1,
-    module: (node) => ({ imports: [node], controllers: [type] }),
+    module: (node) => ({ imports: [node, ScheduleModule.forRoot()], controllers: [type] }),
   });
   cluster = started;
   return { cluster: started, node: started.nodes[0]! };
@@ -33,7 +32,7 @@ it('lists a leader-only @Cron() with its name, expression and time zone', async 
   }
   const { cluster, node } = await start(Reports);
   await cluster.advance(1_000);
-  expect(node.get(ClusterCrons).leaderOnly()).toMatchObject([
+  expect(node.get(ClusterCrons).list()).toMatchObject([
     { name: 'nightly', expression: '0 2 * * *', timeZone: 'Europe/Warsaw' },
   ]);
 });
@@ -102,7 +101,6 @@ it.each([
   ['@Get()', Get(), 'HttpException'],
   ['@SubscribeMessage()', SubscribeMessage('order'), 'WsException'],
   ['@MessagePattern()', MessagePattern('order'), 'RpcException'],
-  ['@OnEvent()', OnEvent('order'), 'skipped'],
   ['@Cron()', Cron('0 2 * * *'), 'skipped'],
 ])(
   'knows who calls a method with %s, where no guard has refused the call',

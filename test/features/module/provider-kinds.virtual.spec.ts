@@ -115,7 +115,7 @@ async function callMethods(service: Service | undefined): Promise<void> {
 function emitEvents(): void {
   for (const name of Object.keys(OF_EVENTS)) {
     const type = name.replace(/^On(?:Cluster)?(.)/, (_, first: string) => first.toLowerCase());
-    const event = { type, node: leader.get(core.Cluster).self };
+    const event = { type, node: leader.get(core.Cluster).self, signal: new AbortController().signal };
     leader.get(core.ClusterEvents).emit(event as never);
   }
 }

@@ -32,7 +32,7 @@ export class Shop {
   }
 
   @Cron('*/10 * * * * *')
-  @LeaderOnly() // skips a run that is due while no node leads
+  @LeaderOnly() // each tick starts once, on the leader
   cleanUp(): void {
     this.logger.log('cleaned up');
   }
@@ -42,7 +42,7 @@ export class Shop {
     this.logger.log(`bill ${await this.store.update<number>('bills', (count = 0) => count + 1)}`);
   }
 
-  @OnLeadershipAcquired({ retry: true }) // on each new leader, and again after an error
+  @OnLeadershipAcquired() // on each new leader, and again after an error
   async pollPrice({ signal }: LeadershipAcquiredEvent): Promise<void> {
     while (!signal.aborted) {
       const price = Math.ceil(Math.random() * 100); // stands for fetch(url, { signal })

@@ -6,7 +6,7 @@ import { ClusterCron, ClusterModule, ClusterTick, LeaderOnly, gossip } from '@ne
 export class Jobs {
   private readonly logger = new Logger('Jobs');
 
-  /** A job of `@nestjs/schedule`. It needs only the second decorator. A run that falls into an election is skipped. */
+  /** A job of `@nestjs/schedule`. It needs only the second decorator. Each tick starts once. */
   @Cron('*/5 * * * * *')
   @LeaderOnly()
   cleanUp(): void {

@@ -32,6 +32,7 @@ import {
 import { logNotes } from './options/option-reader.js';
 import { JobStatus } from './crons/reporting/job-status.js';
 import { RunSearch } from './crons/history/run-search.js';
+import { NestTimers } from './triggers/nest-timers.js';
 import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 import { ClusterStartModule } from './lifecycle/start.module.js';
@@ -190,6 +191,7 @@ function clusterModule(
       RunSearch,
       ClusterRuntime,
       HookOrder,
+      NestTimers,
       LocalNode,
       RESOLVED_OPTIONS,
       RUNTIME,

@@ -165,12 +165,16 @@ export type ApplicationChange =
       /** Name of the node that wrote it. */
       readonly node: string;
       readonly local: boolean;
+      /** The `time` of this write, as in `LastWrite`. */
+      readonly time: number;
     }
   | {
       readonly type: 'deleted';
       readonly key: string;
       readonly node: string;
       readonly local: boolean;
+      /** The `time` of the write that is gone. */
+      readonly time: number;
       /** The entry expired (S5). */
       readonly expired: boolean;
     };

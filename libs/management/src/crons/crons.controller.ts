@@ -4,7 +4,7 @@ import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { nameOf, oneOf } from '../http/input.js';
+import { nameOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest, notFound } from '../http/problem.js';
 import { maySeeValues } from '../http/request-access.js';
@@ -48,8 +48,6 @@ export interface CronResponse {
   readonly failures: number;
   /** Names of the nodes that can run it. */
   readonly nodes: readonly string[];
-  /** False for a `@Cron()` method with `@LeaderOnly()`, which takes no commands. */
-  readonly recorded: boolean;
 }
 
 const ACTIONS = ['run', 'pause', 'resume', 'cancel'] as const;
@@ -67,11 +65,11 @@ export class CronsController {
   @OpenTo('readers')
   @Operation(cronOperations.list)
   list(@Req() request: HttpRequest, @Res() response: HttpResponse): void {
-    const others = oneOf(request, 'all', ['true', 'false']) === 'true' ? this.crons.leaderOnly() : [];
-    answer(response, 200, [
-      ...this.crons.list().map((job) => responseOf(job, request)),
-      ...others.map((job) => ({ ...responseOf(job, request), recorded: false })),
-    ]);
+    answer(
+      response,
+      200,
+      this.crons.list().map((job) => responseOf(job, request)),
+    );
   }
 
   @Post(':name/:action')
@@ -140,6 +138,5 @@ export function responseOf(status: CronStatus, request: HttpRequest): CronRespon
     history: maySeeValues(request) ? history : history.map(({ stack: _stack, ...run }) => run),
     failures,
     nodes,
-    recorded: true,
   };
 }

@@ -159,7 +159,7 @@ export const lockOperations: Operations<'list' | 'release'> = {
 export const cronOperations: Operations<'list' | 'act'> = {
   list: {
     summary: 'List the scheduled jobs, sorted',
-    query: { all: flag('also @Cron() methods with @LeaderOnly()') },
+    query: { all: flag('the list has all jobs with either value') },
     answer: { description: 'the jobs', schema: { type: 'array', items: answers.cron } },
   },
   act: {

@@ -337,7 +337,6 @@ const cronProperties = {
   ),
   failures: whole('number of runs in a row that have failed'),
   nodes: list(text('name of a node that can run it')),
-  recorded: flag('false for a @Cron() method with @LeaderOnly()'),
 };
 
 export const cron: Schema = object(cronProperties);

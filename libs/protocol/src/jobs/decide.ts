@@ -48,7 +48,14 @@ export function decide(
   isUp: (owner: string, run: StoredRun) => boolean,
   waitedSince = now,
 ): JobDecision {
-  if (record === undefined) return write({ ...emptyRecord(plan, now), createdAt: now });
+  if (record === undefined) {
+    const createdAt = Math.min(plan.since ?? now, now);
+    return write({ ...emptyRecord(plan, createdAt), createdAt, ...(plan.isTimer && { isTimer: true }) });
+  }
+  if (record.isTimer !== plan.isTimer) {
+    const { isTimer, ...rest } = record;
+    return write(isTimer ? rest : { ...rest, isTimer: true });
+  }
   // A record that is far ahead comes from a clock that was wrong.
   if (record.upTo > now + LATE_MAX_MS) return write({ ...record, plan: textOf(plan), upTo: now });
   if (!hasPlan(record, plan) || record.disabledAt !== undefined) return write(withNewPlan(plan, record, now));
@@ -57,7 +64,7 @@ export function decide(
   const state = recordStateOf(record, plan.pause);
   switch (state.type) {
     case 'claimed':
-      return isUp(state.run.owner, state.run) ? wait(Infinity) : decideOpenRun(step, state.run);
+      return decideClaimedRun(step, state.run, isUp);
     case 'released':
       return decideOpenRun(step, state.run);
     case 'requested':
@@ -73,6 +80,15 @@ export function decide(
       if (isRecurring(plan)) return decideTicks(step, plan.schedule);
       return reportPausedTicks(record) ?? awaitOnlyTick(step);
   }
+}
+
+function decideClaimedRun(
+  step: Step,
+  run: StoredRun & { readonly owner: string },
+  isUp: (owner: string, run: StoredRun) => boolean,
+): JobDecision {
+  const until = (step.plan.isTimer && step.record.nextAt) || Infinity;
+  return until > step.now && isUp(run.owner, run) ? wait(until) : decideOpenRun(step, run);
 }
 
 /** No node works on this run: its owner is down, or it has none. */
@@ -194,6 +210,8 @@ function decideNextTick(step: Step, schedule: Instants): JobDecision {
   const { upTo } = record;
   const first = schedule.next(upTo);
   if (first === Infinity) return expire(step);
+  const skipped = Math.min(plan.skipsUntil ?? -Infinity, now);
+  if (first <= skipped) return write({ ...record, upTo: skipped, nextAt: nextAfter(schedule, skipped) });
   if (first > now) return record.nextAt === first ? wait(first) : write({ ...record, nextAt: first });
   const chosen =
     mode === 'each'

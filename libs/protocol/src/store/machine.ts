@@ -157,6 +157,8 @@ export type StoreChange =
       /** The writer. For a value resolved from several writes: the latest writer. */
       readonly node: Replica;
       readonly local: boolean;
+      /** The hybrid time of the latest write. */
+      readonly time: number;
     }
   | {
       readonly type: 'deleted';
@@ -164,6 +166,8 @@ export type StoreChange =
       readonly previous: StoredValue | undefined;
       readonly node: Replica;
       readonly local: boolean;
+      /** The hybrid time of the write that is gone. */
+      readonly time: number;
       /** The key expired (S5). */
       readonly expired: boolean;
     };

@@ -239,10 +239,6 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     return 0;
   }
 
-  leaderOnly(): never[] {
-    return [];
-  }
-
   counters(): never[] {
     return [];
   }

@@ -3,7 +3,6 @@ import { Inject, Injectable } from '@nestjs/common';
 import { EphemeralEntries, LEAVING_TOPIC, isHousekeeping, STARTING_TOPIC } from '../../planes/index.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import type { Leadership } from '../leadership/leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS, RESOLVED_OPTIONS } from '../tokens.js';
@@ -11,14 +10,11 @@ import { RUNNING_BUSES, type ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
-import { electionOf } from '../leadership/leader-only.rules.js';
+import { electionOf, type Elected } from '../leadership/leader-only.rules.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 
 /** Longest wait for peers to confirm that this node leaves, and for the last answers, in milliseconds. */
 const PARTING_MS = 500;
-
-/** An alias, so that this class does not count as an application's use of the leadership. */
-type Elected = Leadership & Pick<ClusterLeadership, 'election'>;
 
 @Injectable()
 export class BusLifecycle {

@@ -290,6 +290,11 @@ export class ClusterBus<Topics extends object = object> {
     return this.inGroups.names();
   }
 
+  /** @internal */
+  hasMember(group: string, member: string): boolean {
+    return this.inGroups.has(group, member);
+  }
+
   /** Reads the counters, for metrics. */
   counters(): BusCounters {
     return this.bus().counters();

@@ -4,7 +4,12 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { plainBody, isStream, FORWARDED } from '../../planes/index.js';
 import { codeOf, isObject } from '../../ports/unknown-value.js';
 import type { HandlerTarget } from '../events/handler.explorer.js';
-import { otherwiseOf, type ForwardSubscription, originOf } from '../leadership/leader-only.rules.js';
+import {
+  isTriggered,
+  otherwiseOf,
+  type ForwardSubscription,
+  originOf,
+} from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { checkTopic, requestLimits } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
@@ -43,7 +48,7 @@ export function forward(
   const topic = FORWARDED + label;
   checkTopic(topic);
   const ask = { topic, missingMs: MISSING_MS, ...requestLimits({ timeoutMs }) };
-  if (otherwiseOf(decorated) === 'skip')
+  if ((otherwiseOf(decorated) ?? (isTriggered(decorated) ? 'skip' : 'throw')) === 'skip')
     throw invalid(
       `${label} is called on every node, so the leader would run it once for each; remove forward`,
     );

@@ -51,6 +51,10 @@ export class Groups {
     }));
   }
 
+  has(group: string, member: string): boolean {
+    return this.members.get(group)?.has(member) ?? false;
+  }
+
   names(): string[] {
     return [...this.members.keys()];
   }

@@ -4,8 +4,9 @@
  * (Cristian 1989).
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { isUp, type NodeInfo } from '@nest-cluster/protocol';
+import { isUp, type Instant, type NodeInfo } from '@nest-cluster/protocol';
 import type { TopicHandler } from '../../planes/index.js';
+import { untilAborted } from '../../ports/abort.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
@@ -27,9 +28,15 @@ const FIRST_ASK_MS = 1_000;
 /** Further clocks are learned at the slow interval, so a large cluster does not start with a query between each two nodes. */
 const CLOCKS_ENOUGH = 4;
 
+/** Stands for the engine among the incarnations. */
+const ENGINE = 'engine';
+
 /** Differences at which the warning starts and ends, in milliseconds. */
 const PARTED_MS = 1_000;
 const EQUAL_MS = 500;
+
+/** Resolves with the clock of the engine in milliseconds since 1970, or with undefined if it has none. */
+type ReadClock = (signal: AbortSignal) => Promise<number | undefined>;
 
 /** The parts of `ClusterBus` that the watch uses. */
 interface AskingBus {
@@ -41,6 +48,7 @@ interface AskingBus {
 export class ClockWatch {
   private cancel: Cancel | undefined;
   private asked = 0;
+  private readEngine: ReadClock | undefined;
   /** Monotonic time of the next query if all clocks are known. */
   private nextAt = 0;
 
@@ -53,8 +61,9 @@ export class ClockWatch {
     bus.handlers.add({ ...CLOCK_QUERY, handle: () => runtime.wall() });
   }
 
-  start(plane: Pick<ControlPlane, 'view'>): void {
+  start(plane: Pick<ControlPlane, 'view'>, readEngine?: ReadClock): void {
     this.stop();
+    this.readEngine = readEngine;
     this.cancel = onGrid(FIRST_ASK_MS, () => this.askDue(plane), inBackground(this.runtime));
   }
 
@@ -85,15 +94,43 @@ export class ClockWatch {
   private async ask({ name, incarnation }: NodeInfo, plane: Pick<ControlPlane, 'view'>): Promise<void> {
     const sentAt = this.runtime.mono();
     const theirs = await this.bus.request(name, CLOCK_QUERY.topic);
-    const wayMs = (this.runtime.mono() - sentAt) / 2;
+    const answered = this.runtime.clocks();
+    const wayMs = (answered.mono - sentAt) / 2;
     if (typeof theirs !== 'number') return;
-    const present = new Set(othersOf(plane).map((other): string => other.incarnation));
-    // A stall may have held back only one direction. The answer then proves just that their clock is within these bounds.
-    const nearest = Math.min(Math.max(this.clock.now(), theirs), theirs + 2 * wayMs);
-    this.clock.learn(incarnation, wayMs < EQUAL_MS ? theirs + wayMs : nearest, present);
+    const aheadMs = theirs + wayMs - answered.wall;
+    const others = othersOf(plane).map((other): string => other.incarnation);
+    const present = new Set(others);
+    // Two clocks cannot outvote a wrong one. The engine is asked only then, so that idle nodes cost it nothing.
+    if (others.length === 1 && Math.abs(aheadMs) >= EQUAL_MS && (await this.learnEngine(present)))
+      present.add(ENGINE);
+    this.learn(incarnation, theirs, wayMs, answered, present);
     const isThere = (): boolean =>
       plane.view().members.some((member) => member.node.incarnation === incarnation && isUp(member));
-    this.compare(name, theirs + wayMs - this.runtime.wall(), wayMs, isThere);
+    this.compare(name, aheadMs, wayMs, isThere);
+  }
+
+  private async learnEngine(present: ReadonlySet<string>): Promise<boolean> {
+    const sentAt = this.runtime.mono();
+    const request = new AbortController();
+    const cancel = this.runtime.background(FIRST_ASK_MS, () => request.abort());
+    const reading = this.readEngine?.(request.signal);
+    const wall = reading && (await untilAborted(reading, request.signal).catch(() => undefined));
+    cancel();
+    const answered = this.runtime.clocks();
+    if (wall !== undefined) this.learn(ENGINE, wall, (answered.mono - sentAt) / 2, answered, present);
+    return this.clock.knows(ENGINE);
+  }
+
+  private learn(
+    who: string,
+    wall: number,
+    wayMs: number,
+    answered: Instant,
+    present: ReadonlySet<string>,
+  ): void {
+    // A stall may have held back only one direction. The answer then proves just that their clock is within these bounds.
+    const nearest = Math.min(Math.max(this.clock.now(answered), wall), wall + 2 * wayMs);
+    this.clock.learn(who, wayMs < EQUAL_MS ? wall + wayMs : nearest, present, answered);
   }
 
   private compare(name: string, aheadMs: number, uncertaintyMs: number, isThere: () => boolean): void {

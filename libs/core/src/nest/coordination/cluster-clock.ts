@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Instant } from '@nest-cluster/protocol';
+import { Subject } from 'rxjs';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { RUNTIME } from '../tokens.js';
 
@@ -19,6 +20,8 @@ const WAIT_MS = 3_000;
 
 @Injectable()
 export class ClusterClock {
+  /** Emits when a clock that was learned has outvoted this node's own. */
+  readonly outvotes = new Subject<void>();
   /** Wall clocks of other nodes, minus the monotonic clock of this one. A change of this node's wall clock does not affect them. */
   private others: ReadonlyMap<string, number> = new Map();
   /** The result of `now` minus the monotonic clock, when another clock was last learned. */
@@ -43,6 +46,12 @@ export class ClusterClock {
     const known = [...this.others].filter(([other]) => present.has(other));
     this.others = new Map([...known, [incarnation, wall - clocks.mono]]);
     if (this.others.size >= ENOUGH) this.surelyFrom = -Infinity;
+    if (this.isOutvoted()) this.outvotes.next();
+  }
+
+  /** Whether most clocks say that this node's own is wrong. */
+  isOutvoted(clocks: Instant = this.runtime.clocks()): boolean {
+    return this.others.size >= ENOUGH && Math.abs(this.now(clocks) - clocks.wall) >= SMALL_MS;
   }
 
   /**

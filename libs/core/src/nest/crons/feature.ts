@@ -10,7 +10,6 @@ import { RUN_HISTORY } from './storing/run-history.js';
 import { JobStatus } from './reporting/job-status.js';
 import { JobUpkeep } from './job-upkeep.js';
 import { JobWarnings } from './reporting/job-warnings.js';
-import { LeaderCrons } from './reporting/leader-crons.js';
 import { JobListeners } from './reporting/job-listeners.js';
 import { RunCatalog } from './history/run-catalog.js';
 import { RunLogAccess } from './history/run-log-access.js';
@@ -32,7 +31,6 @@ export const CRONS: Feature = {
     JobWarnings,
     JobUpkeep,
     WaitRecorder,
-    LeaderCrons,
     JobListeners,
     JobBackup,
     RunCatalog,

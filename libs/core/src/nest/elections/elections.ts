@@ -76,9 +76,9 @@ export class Elections {
     };
     const driver = new ElectionDriver(config, decisions, {
       handOver: (name) => {
-        // The machine asks again after each renewal. An even spread is not worth the restart of a run (C14).
+        // The machine asks again after each renewal. An even spread is worth neither the restart of a run (C14) nor a method (L13).
         const election = leadership.entered.get(name);
-        if (election?.hasJobRun === false) election.stepDown();
+        if (election?.hasJobRun === false && !this.offers.hasPoorerCandidate(name)) election.stepDown();
       },
       failed: (error) =>
         this.logger.error(`elections by name have stopped: ${error.message}`, stackOf(error)),
@@ -136,15 +136,20 @@ export class Elections {
     return this.node.running?.data.isMember === true && this.bus.isStarting(name);
   }
 
-  /** The youngest started candidate takes over an interrupted run, because a deploy stops it last (C14). `last`: the name or incarnation of the last leader. */
+  /**
+   * The started candidate with most methods takes over (L13). So does the youngest one after an interrupted run, because a deploy stops
+   * it last (C14). `last`: the name or incarnation of the last leader.
+   */
   private findHeir(election: string, last: string | undefined): NodeInfo | undefined {
     const { running } = this.node;
-    if (running === undefined || !last || !this.leadership.entered.get(election)?.hasJobRun) return undefined;
-    return [running.plane.view().self, ...otherCandidates(running)]
+    if (running === undefined || !last) return undefined;
+    const candidates = [running.plane.view().self, ...otherCandidates(running)]
       .filter(({ name, incarnation }) => name !== last && incarnation !== last && !this.isStarting(name))
-      .filter(({ incarnation }) => this.offers.isCandidate(incarnation, election))
-      .sort(bySeniority)
-      .at(-1);
+      .filter(({ incarnation }) => this.offers.isCandidate(incarnation, election));
+    const counts = candidates.map(({ incarnation }) => this.offers.countMethods(incarnation, election));
+    const richest = candidates.filter((_, at) => counts[at] === Math.max(...counts));
+    const hasReason = richest.length < candidates.length || this.leadership.entered.get(election)?.hasJobRun;
+    return hasReason ? richest.sort(bySeniority).at(-1) : undefined;
   }
 
   /** Another system holds this election, like that of the cluster's leader. */

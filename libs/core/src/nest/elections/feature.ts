@@ -1,15 +1,13 @@
 import type { Feature } from '../node/node-part.js';
 import { Elections } from './elections.js';
-import { HandlerWarnings } from './handler-warnings.js';
-import { OwedDepartures } from './owed-departures.js';
 import { LeaderOffers } from './leader-offers.js';
 import { LeaderWarnings } from './leader-warnings.js';
-import { StartingCandidate } from './starting-candidate.js';
+import { YieldingCandidate } from './yielding-candidate.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { DEFAULTS } from '../options/defaults.js';
 
 export const ELECTIONS: Feature = {
-  providers: [Elections, LeaderOffers, LeaderWarnings, StartingCandidate, HandlerWarnings, OwedDepartures],
+  providers: [Elections, LeaderOffers, LeaderWarnings, YieldingCandidate],
   options: (reader) => ({
     rebalanceAfterMs: reader.integer(
       reader.at('rebalanceAfterMs', 'CLUSTER_REBALANCE_AFTER_MS'),

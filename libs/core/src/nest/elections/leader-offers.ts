@@ -1,32 +1,59 @@
-/** What each node can do as a leader: its elections by name, and its methods that other nodes skip. Nodes of 0.2 announce neither. */
+/** What each node can do as a leader: its elections by name, and its leader-only methods. */
 import { Inject, Injectable } from '@nestjs/common';
+import type { NodeInfo } from '@nest-cluster/protocol';
+import { Subject } from 'rxjs';
 import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
-import { subscriptionsOf } from '../events/handler.decorators.js';
+import type { Runtime } from '../../ports/runtime.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
-import { isSkippedUnlessLeader } from '../leadership/leader-only.rules.js';
+import {
+  electionNameOf,
+  hasSubscription,
+  isLeaderOnly,
+  isNestTimer,
+} from '../leadership/leader-only.rules.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
+import { RUNTIME } from '../tokens.js';
 
-/** The entry which says that a node announces its offers. */
+/** The entry which says that a node announces its offers. Nodes of 0.8.0 write null, and later ones true. */
 const KNOWN = '';
+const METHOD = 'method:';
+
+export interface Offerer {
+  readonly node: NodeInfo;
+  /** The monotonic time at which its first entry arrived. */
+  readonly metAt: number;
+  /** False until the turn has ended in which its first entries arrived. */
+  isCopied: boolean;
+  /** It runs 0.8.0, so as a leader it records neither ticks nor events. */
+  isFormer: boolean;
+  readonly keys: Set<string>;
+}
 
 @Injectable()
 export class LeaderOffers {
-  private readonly methods = new Set<string>();
-  private readonly byNode = new Map<string, Set<string>>();
+  readonly changes = new Subject<void>();
+  /** The keys of this node's methods, by election. */
+  private readonly methods = new Map<string | undefined, Set<string>>();
+  private readonly byNode = new Map<string, Offerer>();
   private readonly space: EphemeralSpace;
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.space = entries.space('leader', {
-      written: ({ node: { incarnation }, key }) =>
-        void this.byNode.set(incarnation, (this.byNode.get(incarnation) ?? new Set<string>()).add(key)),
+      written: ({ node, key, value }) => {
+        const offerer = this.byNode.get(node.incarnation) ?? this.meet(node);
+        offerer.keys.add(key);
+        if (key === KNOWN) offerer.isFormer = value.peek() === null;
+        this.changes.next();
+      },
       deleted: ({ node: { incarnation }, key }) => {
-        const keys = this.byNode.get(incarnation);
+        const keys = this.byNode.get(incarnation)?.keys;
         if (keys?.delete(key) === true && keys.size === 0) this.byNode.delete(incarnation);
       },
     });
@@ -34,37 +61,90 @@ export class LeaderOffers {
     node.register('leader offers', { bound: () => this.offer(KNOWN) });
   }
 
+  findOfferer(incarnation: string | undefined): Offerer | undefined {
+    return this.byNode.get(incarnation ?? '');
+  }
+
+  listOfferers(): Iterable<Offerer> {
+    return this.byNode.values();
+  }
+
   offerElection(election: string): void {
     this.offer(`election:${election}`);
   }
 
+  offerMethod(label: string, election: string | undefined): void {
+    const key = `${METHOD}${label}${suffixOf(election)}`;
+    this.methods.set(election, (this.methods.get(election) ?? new Set<string>()).add(key));
+    this.offer(key);
+  }
+
   isCandidate(incarnation: string, election: string): boolean {
-    return this.byNode.get(incarnation)?.has(`election:${election}`) ?? false;
+    return this.byNode.get(incarnation)?.keys.has(`election:${election}`) ?? false;
   }
 
-  /** A node that announces nothing may take part in any election. */
+  /** A node whose offers have not arrived may take part in any election. */
   mayBeCandidate(incarnation: string, election: string): boolean {
-    return !this.byNode.get(incarnation)?.has(KNOWN) || this.isCandidate(incarnation, election);
+    return !this.byNode.get(incarnation)?.keys.has(KNOWN) || this.isCandidate(incarnation, election);
   }
 
-  /** The methods of this node that the other one is known to lack. */
+  /** This node's methods for the leader of the cluster that the other node is known to lack. */
   methodsMissingOn(incarnation: string): readonly string[] {
-    const keys = this.byNode.get(incarnation);
-    return keys?.has(KNOWN) ? [...this.methods].filter((label) => !keys.has(`method:${label}`)) : [];
+    const other = this.byNode.get(incarnation);
+    if (!other?.keys.has(KNOWN) || other.isFormer) return [];
+    const missing = [...(this.methods.get(undefined) ?? [])].filter((key) => !other.keys.has(key));
+    return missing.map((key) => key.slice(METHOD.length));
   }
 
+  countMethods(incarnation: string, election: string | undefined): number {
+    const suffix = suffixOf(election);
+    return [...(this.byNode.get(incarnation)?.keys ?? [])].filter(
+      (key) => key.startsWith(METHOD) && (suffix ? key.endsWith(suffix) : !key.includes('\n')),
+    ).length;
+  }
+
+  /** How many more methods the other node has for the election. Negative if it lacks one of this node's. */
+  countFurtherMethods({ node, keys, isFormer }: Offerer, election: string | undefined): number {
+    const own = this.methods.get(election) ?? new Set<string>();
+    if (isFormer || [...own].some((key) => !keys.has(key))) return -1;
+    return this.countMethods(node.incarnation, election) - own.size;
+  }
+
+  /** Whether another candidate lacks one of this node's methods for the election. */
+  hasPoorerCandidate(election: string): boolean {
+    return [...this.byNode.values()].some(
+      (other) =>
+        !other.isFormer &&
+        this.isCandidate(other.node.incarnation, election) &&
+        this.countFurtherMethods(other, election) < 0,
+    );
+  }
+
+  private meet(node: NodeInfo): Offerer {
+    const offerer = {
+      node,
+      metAt: this.runtime.mono(),
+      isCopied: false,
+      isFormer: false,
+      keys: new Set<string>(),
+    };
+    this.byNode.set(node.incarnation, offerer);
+    this.runtime.turnEnd(() => (offerer.isCopied = true));
+    return offerer;
+  }
+
+  /** Jobs and timers may be switched off, so they make their own offers. */
   private offerMethods(instance: object): void {
-    for (const [name, method] of methodsOf(prototypeOf(instance))) {
-      // Jobs have a warning of their own.
-      if (!isSkippedUnlessLeader(method) || subscriptionsOf(method).some(({ type }) => type === 'cron'))
-        continue;
-      const label = `${classNameOf(instance)}.${String(name)}()`;
-      this.methods.add(label);
-      this.offer(`method:${label}`);
-    }
+    for (const [name, method] of methodsOf(prototypeOf(instance)))
+      if (isLeaderOnly(method) && !isNestTimer(method) && !hasSubscription(method, 'cron'))
+        this.offerMethod(`${classNameOf(instance)}.${String(name)}()`, electionNameOf(method));
   }
 
   private offer(key: string): void {
-    void attempt('announce what it does as a leader', () => this.space.write(key, null));
+    void attempt('announce what it does as a leader', () => this.space.write(key, true));
   }
+}
+
+function suffixOf(election: string | undefined): string {
+  return election === undefined ? '' : `\n${election}`;
 }

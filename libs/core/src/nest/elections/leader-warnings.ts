@@ -1,4 +1,4 @@
-/** Warns while the leader does not do the work that all other nodes leave to it. Neither cause can begin within a term. */
+/** Warns while no leader does the work that all other nodes leave to it. */
 import { Inject, Injectable } from '@nestjs/common';
 import type { LeaderView } from '../../ports/leadership-provider.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
@@ -12,11 +12,14 @@ import { LeaderOffers } from './leader-offers.js';
 
 /** An ordinary start ends within this time, in milliseconds. */
 const REVIEW_MS = 20_000;
+/** A leader that lacks methods has yielded within this time, if it can. In milliseconds. */
+const YIELD_MS = 60_000;
+const LABEL = 'the warnings about the leader';
 const NAMED_MAX = 5;
 
 @Injectable()
 export class LeaderWarnings {
-  private timer: Cancel | undefined;
+  private readonly timers = new Map<string, Cancel>();
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
@@ -25,34 +28,58 @@ export class LeaderWarnings {
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_EVENTS) events: ClusterEvents,
-    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     events.subscribe(
       'leaderChanged',
       ({ leader }) => {
-        this.timer?.();
-        if (leader !== null) this.timer = runtime.background(REVIEW_MS, () => this.review(leader));
+        this.reviewLater('start', REVIEW_MS, () => leader && this.reviewStart(leader));
+        this.reviewLater('methods', YIELD_MS, () => leader && this.reviewMethods(leader));
       },
-      'the warnings about the leader',
+      LABEL,
     );
-    node.register('leader warnings', { release: () => this.timer?.() });
+    events.subscribe(
+      'electionLost',
+      ({ election }) => this.reviewLater(`election:${election}`, REVIEW_MS, () => this.reviewEnd(election)),
+      LABEL,
+    );
+    node.register('leader warnings', { release: () => this.timers.forEach((cancel) => cancel()) });
   }
 
-  private review({ name, incarnation }: LeaderView): void {
-    const leads = (): boolean =>
-      this.node.state === 'member' && this.leadership.leader?.incarnation === incarnation;
-    const isStarting = (): boolean => leads() && this.bus.isStarting(name);
+  private reviewLater(what: string, ms: number, review: () => unknown): void {
+    this.timers.get(what)?.();
+    this.timers.set(what, this.runtime.background(ms, review));
+  }
+
+  private leads(incarnation: string): boolean {
+    return this.node.state === 'member' && this.leadership.leader?.incarnation === incarnation;
+  }
+
+  private reviewEnd(name: string): void {
+    const election = this.leadership.election(name);
+    const holds = (): boolean =>
+      election.isWorking && !election.isLeader() && (election.leader === null || election.isLastLeader);
+    const text = `the election ${name} gets no new leader, because work of its last term still runs on this node. Make that work end on its signal, or restart this node`;
+    if (holds()) this.warnings.raise('CLUSTER_JOB_BLOCKED', text, { about: text, holds });
+  }
+
+  private reviewStart({ name, incarnation }: LeaderView): void {
+    const isStarting = (): boolean => this.leads(incarnation) && this.bus.isStarting(name);
     if (isStarting())
       this.warnings.raise(
         'CLUSTER_JOB_BLOCKED',
         `work for the leader waits, because ${name} leads and its bootstrap hooks have not ended. Read its log, and restart it if it hangs`,
         { about: 'starting leader', holds: isStarting },
       );
-    const missing = (): readonly string[] => (leads() ? this.offers.methodsMissingOn(incarnation) : []);
+  }
+
+  private reviewMethods({ name, incarnation }: LeaderView): void {
+    const missing = (): readonly string[] =>
+      this.leads(incarnation) ? this.offers.methodsMissingOn(incarnation) : [];
     if (missing().length > 0)
       this.warnings.raise(
         'CLUSTER_JOB_BLOCKED',
-        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code. Unless a deploy is under way, name an election: @LeaderOnly('name')`,
+        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code, and no candidate has all leader-only methods. Unless a deploy is under way, name an election: @LeaderOnly('name')`,
         { about: 'leader-only methods', holds: () => missing().length > 0 },
       );
   }

@@ -12,7 +12,7 @@ import {
   type EngineTask,
   type Messaging,
 } from '../../planes/index.js';
-import type { EngineConnection } from '../../ports/cluster-engine.js';
+import type { EngineConnection, EngineSpace } from '../../ports/cluster-engine.js';
 import { inBackground, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClockWatch } from '../coordination/clock-watch.js';
@@ -93,7 +93,7 @@ export class EngineBackend implements Backend {
       new SharedServer(() => plane.leases),
       inBackground(runtime),
     );
-    this.registerPart(plane, store);
+    this.registerPart(plane, store, connection.space('locks'));
     const data: Messaging = {
       get isMember() {
         return plane.isMember;
@@ -162,8 +162,10 @@ export class EngineBackend implements Backend {
     );
   }
 
-  private registerPart(plane: EngineNode, store: MirrorStore): void {
+  private registerPart(plane: EngineNode, store: MirrorStore, space: EngineSpace): void {
     const { clocks, warnings } = this;
+    const readClock = async (signal: AbortSignal): Promise<number | undefined> =>
+      space.readClock && (await space.readClock(signal)) / 1_000;
     let isNameTaken = false;
     this.node.register('engine', {
       connect: (self) => {
@@ -172,7 +174,7 @@ export class EngineBackend implements Backend {
         // A client appears as an observer, but may write.
         store.start(this.options.role === 'client' ? { ...self, role: undefined } : self, this.reporter);
       },
-      enter: () => clocks.start(plane),
+      enter: () => clocks.start(plane, readClock),
       viewed: () => {
         if (plane.isBesideMesh) warnings.raise('CLUSTER_MESH_RUNS', MESH_RUNS);
         else warnings.clear('CLUSTER_MESH_RUNS');

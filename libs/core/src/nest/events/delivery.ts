@@ -2,21 +2,33 @@
  * Queue of one listener. Delivers events in order and one at a time: while a promise or Observable of the listener is
  * pending, later events wait. Errors of the listener are caught (N4, S6).
  */
+import { isObject } from '../../ports/unknown-value.js';
 import { callHandler, isAbortOf } from '../application-call.js';
 
-/** Maximum number of queued events for a slow listener. Newer ones are dropped and counted. */
-const WAITING_MAX = 10_000;
+/** So many events wait in their order. Beyond that, only the latest event of each key waits. */
+export const WAITING_MAX = 10_000;
 
-export class Delivery<Event> {
-  /** Also learns of each error of the listener. */
-  onFailure: ((error: unknown, event: Event) => void) | undefined;
-  /** Sees each error first. If it returns true, it takes care of the event, and the error is not reported. */
-  excuseFailure: ((error: unknown, event: Event) => boolean) | undefined;
-  /** The event whose promise or Observable has not ended yet. */
-  pending: Event | undefined;
+/** Most keys that wait for one listener. That is more than a store holds in a heap of the default size. */
+export const KEYS_MAX = 10_000_000;
+
+/** Takes the events of one listener. */
+export interface Receiver<Event> {
+  deliver(event: Event): void;
+  close(): void;
+}
+
+export interface DeliveryListener<Event = unknown> {
+  failed(error: unknown, event: Event): void;
+  /** The queue is full with `waiting` events, and has dropped one. */
+  overflowed(waiting: number): void;
+  /** The queue is empty again; `missed` events were dropped. */
+  caughtUp?(missed: number): void;
+}
+
+export class Delivery<Event> implements Receiver<Event> {
   private waiting: Event[] = [];
-  /** These are older than the waiting events, and do not take their room. */
-  private repeats: Event[] = [];
+  /** The events that follow the waiting ones, by key. They share their values with the store. */
+  private readonly latest = new Map<unknown, Event>();
   private busy = false;
   private dropped = 0;
   private closed = false;
@@ -32,22 +44,8 @@ export class Delivery<Event> {
     if (!this.busy) {
       this.run(event);
       this.deliverNext();
-    } else if (this.waiting.length < WAITING_MAX) {
-      this.waiting.push(event);
-    } else if (this.dropped++ === 0) {
-      this.queueListener.overflowed(WAITING_MAX);
-    }
-  }
-
-  /** Delivers earlier events again, before those that wait. The caller bounds their number. */
-  repeat(events: Iterable<Event>): void {
-    if (this.closed) return;
-    this.repeats.push(...events);
-    this.deliverNext();
-  }
-
-  isWaiting(event: Event): boolean {
-    return this.waiting.includes(event);
+    } else if (this.waiting.length < WAITING_MAX && this.latest.size === 0) this.waiting.push(event);
+    else this.overflow(event);
   }
 
   /** Stops the delivery and drops the queue. */
@@ -55,7 +53,16 @@ export class Delivery<Event> {
     this.closed = true;
     if (this.busy) this.closing.abort();
     this.waiting = [];
-    this.repeats = [];
+    this.latest.clear();
+  }
+
+  private overflow(event: Event): void {
+    const { latest } = this;
+    const size = latest.size;
+    const key = isObject(event) && 'key' in event ? event.key : undefined;
+    if (key !== undefined && (size < KEYS_MAX || latest.has(key))) latest.set(key, event);
+    else if (this.waiting.length < WAITING_MAX) return void this.waiting.push(event);
+    if (latest.size === size && this.dropped++ === 0) this.queueListener.overflowed(WAITING_MAX);
   }
 
   private run(event: Event): void {
@@ -64,51 +71,43 @@ export class Delivery<Event> {
     try {
       const ended = callHandler(() => this.listener(event), this.closing);
       if (ended) {
-        this.pending = event;
         ended.then(
           () => this.settled(),
           (error: unknown) => {
-            if (!isAbortOf(this.closing.signal, error)) this.reportFailure(error, event);
+            if (!isAbortOf(this.closing.signal, error)) this.queueListener.failed(error, event);
             this.settled();
           },
         );
         return;
       }
     } catch (error) {
-      this.reportFailure(error, event);
+      this.queueListener.failed(error, event);
     }
     this.busy = false;
   }
 
-  private reportFailure(error: unknown, event: Event): void {
-    if (this.excuseFailure?.(error, event)) return;
-    this.queueListener.failed(error, event);
-    this.onFailure?.(error, event);
-  }
-
   private settled(): void {
-    this.pending = undefined;
     this.busy = false;
     this.deliverNext();
   }
 
   private deliverNext(): void {
     while (!this.busy) {
-      const event = this.repeats.shift() ?? this.waiting.shift();
+      if (this.waiting.length === 0) this.refill();
+      const event = this.waiting.shift();
       if (event === undefined) break;
       this.run(event);
     }
-    if (this.waiting.length > 0 || this.busy || this.dropped === 0) return;
+    if (this.busy || this.dropped === 0) return;
     const missed = this.dropped;
     this.dropped = 0;
     this.queueListener.caughtUp?.(missed);
   }
-}
 
-export interface DeliveryListener<Event = unknown> {
-  failed(error: unknown, event: Event): void;
-  /** The queue is full with `waiting` events. Newer ones are dropped until it is empty. */
-  overflowed(waiting: number): void;
-  /** The queue is empty again; `missed` events were dropped. */
-  caughtUp?(missed: number): void;
+  private refill(): void {
+    for (const [key, event] of this.latest) {
+      this.latest.delete(key);
+      if (this.waiting.push(event) === WAITING_MAX) return;
+    }
+  }
 }

@@ -17,14 +17,14 @@ class Orders {
   readonly received: string[] = [];
   constructor(private readonly leadership: ClusterLeadership) {}
 
-  @LeaderOnly()
+  @LeaderOnly({ otherwise: 'skip' })
   @OnEvent('order.*')
   above(id: number, item: string): void {
     this.received.push(`above ${id} ${item} under ${this.leadership.token}`);
   }
 
   @OnEvent('order.*')
-  @LeaderOnly()
+  @LeaderOnly({ otherwise: 'skip' })
   below(id: number): number {
     this.received.push(`below ${id}`);
     return id * 2;
@@ -36,7 +36,7 @@ class Orders {
   }
 
   @OnEvent('stock')
-  @LeaderOnly()
+  @LeaderOnly({ otherwise: 'skip' })
   @OnEvent('price')
   either(): void {
     this.received.push('either');

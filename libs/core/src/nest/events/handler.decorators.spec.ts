@@ -26,14 +26,14 @@ it('lets wrappers and map() use the decorators of a new term without options', (
     ...['feed'].map(OnLeadershipAcquired),
     OnElectionAcquired(...forElection),
     ...['feed'].map(OnElectionAcquired),
-    standIn({ retry: true }),
+    standIn({ retry: false }),
   ];
   expect(decorators.flatMap(listSubscriptions)).toEqual([
     { type: 'leadershipAcquired' },
     { type: 'leadershipAcquired' },
     { type: 'electionAcquired', pattern: 'feed' },
     { type: 'electionAcquired', pattern: 'feed' },
-    { type: 'electionAcquired', retry: true },
+    { type: 'electionAcquired', retry: false },
   ]);
   expect(warn).not.toHaveBeenCalled();
 });

@@ -32,7 +32,7 @@ export interface EventSubscription {
 export interface LeaderWorkOptions {
   /**
    * If the method throws or rejects, or its Observable fails, the signal of that call aborts. While this node leads, the method is then
-   * called again with a new signal, after a delay that doubles from 1 to 30 s. A call that returns is not repeated. Default false.
+   * called again with a new signal, after a delay that doubles from 1 to 30 s. A call that returns is not repeated. Default true.
    */
   readonly retry?: boolean;
 }
@@ -69,9 +69,9 @@ export const OnLeaderChanged = (): MethodDecorator => handles({ type: 'leaderCha
 
 // The overload without options comes last, because `Parameters<>`, `call()` and generic wrappers see only the last one.
 
-/** This node became the leader. With `{ retry: true }`, a method that fails is called again while this node leads. */
+/** This node became the leader. With `{ retry: false }`, a method that fails is not called again in this term. */
 export function OnLeadershipAcquired(options: LeaderWorkOptions | undefined): MethodDecorator;
-/** This node became the leader: `LeadershipAcquiredEvent`. */
+/** This node became the leader: `LeadershipAcquiredEvent`. A method that fails is called again while this node leads. */
 export function OnLeadershipAcquired(): MethodDecorator;
 export function OnLeadershipAcquired(options?: LeaderWorkOptions, index?: number): MethodDecorator {
   // `names.map(OnLeadershipAcquired)` passes a name and its index.
@@ -79,25 +79,25 @@ export function OnLeadershipAcquired(options?: LeaderWorkOptions, index?: number
   return handles({ type: 'leadershipAcquired', ...readWorkOptions('@OnLeadershipAcquired()', given) });
 }
 
-/** This node stopped leading: `LeadershipLostEvent`. */
+/** This node stopped leading: `LeadershipLostEvent`. After a shutdown or `stepDown()`, the next leader waits for the method. */
 export const OnLeadershipLost = (): MethodDecorator => handles({ type: 'leadershipLost' });
 
 /**
- * This node became the leader of an election by name. With `{ retry: true }`, a method that fails is called again while this node leads
- * that election, and the calls for different elections run at the same time.
+ * This node became the leader of an election by name. With `{ retry: false }`, a method that fails is not called again in that term.
  */
 export function OnElectionAcquired(
   pattern: string | undefined,
   options: LeaderWorkOptions | undefined,
 ): MethodDecorator;
 // The type parameter keeps `OnElectionLost` assignable to this function: the compiler ignores it when it compares overloads.
-/** This node became the leader of any election by name. With `{ retry: true }`, a method that fails is called again. */
+/** This node became the leader of any election by name. With `{ retry: false }`, a method that fails is not called again. */
 export function OnElectionAcquired<Options extends LeaderWorkOptions | undefined>(
   options: Options,
 ): MethodDecorator;
 /**
  * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
- * every election.
+ * every election. A name without `*` also makes this node a candidate. The calls for different elections run at the same time, and one
+ * that fails is repeated.
  */
 export function OnElectionAcquired(pattern?: string): MethodDecorator;
 export function OnElectionAcquired(
@@ -194,7 +194,7 @@ function isWorkOptions(value: unknown): value is LeaderWorkOptions {
 
 function readWorkOptions(decorator: string, options: LeaderWorkOptions | undefined): LeaderWorkOptions {
   noteUnknown(decorator, options, WORK_OPTIONS);
-  return flagOption(`retry of ${decorator}`, options?.retry, false) ? { retry: true } : {};
+  return flagOption(`retry of ${decorator}`, options?.retry, true) ? {} : { retry: false };
 }
 
 function isGenerator(method: object): boolean {

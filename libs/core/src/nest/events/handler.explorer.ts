@@ -11,7 +11,6 @@ import { ClusterError } from '@nest-cluster/protocol';
 import type { Abortable } from '../application-call.js';
 import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterEvents } from './cluster-events.js';
-import type { Delivery } from './delivery.js';
 import {
   subscriptionsOf,
   type EventSubscription,
@@ -51,16 +50,16 @@ type Connect<Kind> = (
   target: HandlerTarget,
 ) => () => void;
 
-/** A decorated method that is connected to the events. */
+/** A decorated method, with one of its decorators for events. */
 export interface EventHandler extends EventSubscription, HandlerTarget {
   readonly label: string;
-  readonly queue: Delivery<ClusterEvent>;
-  /** The interceptor gets each matching event in place of the method. */
-  intercept(interceptor: Interceptor): void;
+  /** Whether the pattern of the decorator selects this event. */
+  readonly matches: (event: ClusterEvent) => boolean;
+  readonly call: (event: ClusterEvent) => unknown;
 }
 
-/** `next` calls the method. The queue waits for what the interceptor returns. */
-type Interceptor = (event: ClusterEvent, next: (event: ClusterEvent) => unknown) => unknown;
+/** Takes a handler that needs more than a queue, and returns a function that ends it. Returns undefined for any other. */
+type Route = (handler: EventHandler) => (() => void) | undefined;
 
 /** Sees what the application consists of. */
 export interface Inspector {
@@ -70,8 +69,6 @@ export interface Inspector {
   instance?(instance: object): void;
   /** Each singleton and each result of a factory, if it has one of our decorators. */
   decorated?(instance: object): void;
-  /** Each handler of events, once for each of its decorators. */
-  handler?(handler: EventHandler): void;
 }
 
 /** Nest looks for this metadata only on the outermost function of a method. */
@@ -104,6 +101,7 @@ export class HandlerExplorer implements HandlerInstances {
   private isExplored = false;
   private readonly kinds = new Map<string, Connect<never>>();
   private readonly inspectors: Inspector[] = [];
+  private readonly routes: Route[] = [];
   hasHandlers = false;
   /** A second name by which a pattern can select the event. */
   findAlias: (event: ClusterEvent) => string | undefined = () => undefined;
@@ -118,6 +116,10 @@ export class HandlerExplorer implements HandlerInstances {
 
   register<Kind extends keyof HandlerKinds>(kind: Kind, connect: Connect<HandlerKinds[Kind]>): void {
     this.kinds.set(kind, connect);
+  }
+
+  addRoute(route: Route): void {
+    this.routes.push(route);
   }
 
   inspect(inspector: Inspector): void {
@@ -317,27 +319,27 @@ export class HandlerExplorer implements HandlerInstances {
   private subscribeTo(
     subscription: EventSubscription,
     label: string,
-    callMethod: Handler['handle'],
+    handle: Handler['handle'],
     target: HandlerTarget,
   ): () => void {
     const { type, pattern } = subscription;
-    let handle: (event: ClusterEvent) => unknown = callMethod;
-    const intercept = (interceptor: Interceptor): void => {
-      const next = handle;
-      handle = (event) => interceptor(event, next);
-    };
-    const matches = keyMatcher(pattern);
-    const listener = (event: ClusterEvent) => {
+    const matchesName = keyMatcher(pattern);
+    const matches = (event: ClusterEvent): boolean => {
       const subject = subjectOf(event);
-      if (subject === undefined || matches(subject)) return handle(event);
+      if (subject === undefined || matchesName(subject)) return true;
       const alias = this.findAlias(event);
-      return alias !== undefined && matches(alias) ? handle(event) : undefined;
+      return alias !== undefined && matchesName(alias);
     };
-    const end = this.events.subscribe(type, listener, label);
-    const queue = this.events.findQueue(type, listener);
-    const handler = queue && { ...subscription, ...target, label, queue, intercept };
-    if (handler) for (const inspector of this.inspectors) inspector.handler?.(handler);
-    return end;
+    for (const route of this.routes) {
+      const end = route({ ...subscription, ...target, label, matches, call: handle });
+      if (end !== undefined) return end;
+    }
+    const queue = this.events.createQueue(type, handle, label);
+    return this.events.attach(type, {
+      // Other events must not take the room of those that match.
+      deliver: (event) => void (matches(event) && queue.deliver(event)),
+      close: () => queue.close(),
+    });
   }
 }
 

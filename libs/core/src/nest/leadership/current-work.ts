@@ -12,6 +12,7 @@ interface Context {
   readonly works: ReadonlyMap<object, LeaderWork>;
   /** Shared by all contexts, so it is collected with the last one. */
   readonly use: object;
+  onSignalUse: (() => void) | undefined;
 }
 
 const storage = new AsyncLocalStorage<Context>();
@@ -23,8 +24,19 @@ const uses = new FinalizationRegistry<WeakRef<object>>((ended) => {
 
 /** `act`, and all that it starts, belongs to the work. */
 export function runWork<Result>(election: object, work: LeaderWork, act: () => Result): Result {
-  const works = new Map(storage.getStore()?.works).set(election, work);
-  return storage.run({ works, use: lastUse?.deref() ?? beginUse() }, act);
+  const outer = storage.getStore();
+  const works = new Map(outer?.works).set(election, work);
+  return storage.run({ works, use: lastUse?.deref() ?? beginUse(), onSignalUse: outer?.onSignalUse }, act);
+}
+
+/** Calls back if the current work, or work that it starts, takes a signal. Such work may return before it is done. */
+export function watchSignalUse(onSignalUse: () => void): void {
+  const context = storage.getStore();
+  if (context) context.onSignalUse = onSignalUse;
+}
+
+export function noteSignalUse(): void {
+  storage.getStore()?.onSignalUse?.();
 }
 
 /** `act` sees the current work, and nothing else of the caller's context. */

@@ -3,10 +3,9 @@ import { OWN_LEADERSHIP } from '../tokens.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { LeadershipLifecycle } from './leadership-lifecycle.js';
 import { WorkHold } from './work-hold.js';
-import { WorkRetries } from './work-retries.js';
 import { LeaderOnlyExplorer } from './leader-only.explorer.js';
 
 export const LEADERSHIP: Feature = {
-  providers: [LeadershipLifecycle, LeaderOnlyExplorer, WorkHold, WorkRetries],
+  providers: [LeadershipLifecycle, LeaderOnlyExplorer, WorkHold],
   offers: [OWN_LEADERSHIP, ClusterLeadership],
 };

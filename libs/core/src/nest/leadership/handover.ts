@@ -37,7 +37,7 @@ export function limitDeafHandlers(
   return runtime.background(limitMs, () => {
     for (const label of terms.abandonDeafHandlers())
       logger.warn(
-        `${label} still runs ${limitMs} ms after its term ended, so the shutdown and the next leader go on without it. Make it stop on the signal of its event`,
+        `${label} still runs ${limitMs} ms after its term ended, so the shutdown and the next leader go on without it. Make it stop on the signal of its event, or end sooner if it has none`,
       );
   });
 }

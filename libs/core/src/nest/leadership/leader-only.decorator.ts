@@ -1,8 +1,8 @@
 /**
  * `@LeaderOnly()`: a method that runs on the leader only (N5).
  *
- * The decorator wraps the method when the class is defined, so it applies to every caller: cron jobs, events,
- * routes, other code. Each instance belongs to the leadership of one application (N3). Nest injects it into
+ * The decorator wraps the method when the class is defined, so it guards it against every caller. Timers and events ask the term
+ * before they call (see `triggers`). Each instance belongs to the leadership of one application (N3). Nest injects it into
  * classes that it instantiates, and the explorer binds objects from factories. An instance without
  * leadership, or before the start, does not lead.
  */
@@ -14,22 +14,24 @@ import { LeaderOnlyGuard } from './leader-only.guard.js';
 import { Leadership, type LeaderAttempt } from './leadership.js';
 import {
   electionOf,
+  hasSubscription,
+  isLocalListener,
+  isTriggered,
   leads,
   markLeaderOnly,
   originOf,
   otherwiseOf,
   refusesAnyway,
-  watchedCall,
   type LeaderOnlyOptions,
   type ForwardSubscription,
 } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
-import { handles, subscriptionsOf } from '../events/handler.decorators.js';
+import { handles } from '../events/handler.decorators.js';
 import { flagOption, invalidOption } from '../options/call-options.js';
 import { classNameOf, copyIdentity, declareMethod, metadataOf } from '../methods.js';
 import { InstanceMap } from '../instance-map.js';
-import { currentWork } from './current-work.js';
+import { currentWork, noteSignalUse } from './current-work.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
@@ -43,10 +45,12 @@ type Method = (this: object, ...args: unknown[]) => unknown;
  * lost silently. The error is a `ClusterError` in code, such as a queue processor or a CQRS handler; a 503
  * with `{ statusCode, code: 'CLUSTER_NOT_LEADER', message, leader }` on an HTTP route, before pipes and
  * interceptors; an `RpcException` or `WsException` with `{ status, code, message, leader }`; a GraphQL error
- * with that code. Jobs and events without a waiting caller are skipped. `{ otherwise: 'skip' | 'throw' }`
- * overrides this, and `{ forward: true }` sends the call to the leader.
+ * with that code. `{ otherwise: 'skip' }` skips such a call, and `{ forward: true }` sends it to the leader.
  *
- * Works with `@Cron`, `@Interval`, `@Timeout`, `@OnEvent` and route decorators in either order, and keeps
+ * With `@Cron()`, each tick starts once, also if the leader changes at that time. A listener of the store, of nodes or of groups
+ * also gets the changes between two leaders. `@OnEvent()` needs `forward` or `otherwise`.
+ *
+ * Works with Nest's decorators in either order, and keeps
  * name, `this`, arguments, result and metadata. The lease is not released before the method's promise
  * settles, so a long-running method should watch `ClusterLeadership.signal`. Inside the method, also after
  * `await`, this is the signal of the current run, and `ClusterLeadership.token` is the fencing token of its
@@ -138,7 +142,7 @@ function guard(
   const guarded: Method = function (...given) {
     const leadership = electionOf(guarded, bindings.get(this));
     // A forwarded call has a wait of its own, and a skipped one has no caller who waits.
-    const mayWait = isAsync && !forward && otherwiseOf(guarded) === 'throw';
+    const mayWait = isAsync && !forward && (otherwiseOf(guarded) ?? defaultOf(guarded)) === 'throw';
     const election = mayWait && leadership instanceof Leadership && leadership.awaitElection();
     return election
       ? election.then(() => run.call(this, leadership, given))
@@ -154,21 +158,21 @@ function guard(
       : (): unknown => method.apply(this, args);
     // A handover does not wait for server-sent events, which have no end.
     const hasClient = forward !== undefined || (origin !== 'code' && !metadataOf(guarded, '__sse__'));
-    const attempt = attemptUnder(leadership, hasClient, () =>
-      traced(`leader work ${what}`, {}, () => watchedCall(this, guarded, call)),
-    );
+    const attempt = attemptUnder(leadership, hasClient, () => traced(`leader work ${what}`, {}, call));
     if (attempt.isDone) return attempt.result;
     if (forwarder) return forwarder.sendToLeader(args);
-    // The lease has ended since the run of this job began. A skipped method would complete the tick.
-    if (leadership && subscriptionsOf(guarded).some(({ type }) => type === 'cron'))
-      currentWork(leadership)?.signal.throwIfAborted();
+    // The lease has ended since the trigger asked for it. A skipped method must not look like a finished one.
+    noteSignalUse();
+    if (leadership && hasSubscription(guarded, 'cron')) currentWork(leadership)?.signal.throwIfAborted();
     const refusal = notLeader(origin, leadership, `${what}()`);
-    if (otherwiseOf(guarded) === 'throw' || refusesAnyway(origin)) {
+    const otherwise = otherwiseOf(guarded) ?? passOn(this, guarded, given, origin);
+    if (otherwise === 'throw' || refusesAnyway(origin)) {
       // Callers of an asynchronous method expect its errors in the promise.
       if (!isAsync) throw refusal;
       const refused = Promise.reject(refusal);
       return leadership instanceof Leadership ? leadership.turn.spend(refused) : refused;
     }
+    if (otherwise === 'asked') return isAsync ? Promise.resolve() : undefined;
     if (leadership === undefined && !hasWarned) {
       hasWarned = true;
       new TextLogger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
@@ -176,6 +180,23 @@ function guard(
     return undefined;
   };
   return guarded;
+}
+
+function defaultOf(method: object): 'skip' | 'throw' {
+  return isTriggered(method) || isLocalListener(method) ? 'skip' : 'throw';
+}
+
+/** What becomes of a call without `otherwise` on a follower. Under a fake, Nest's timers and the events call the method themselves. */
+function passOn(
+  instance: object,
+  method: object,
+  args: unknown[],
+  origin: string,
+): 'asked' | 'skip' | 'throw' {
+  const cluster = bindings.get(instance);
+  if (!(cluster instanceof ClusterLeadership) || !cluster.askForRun) return defaultOf(method);
+  const isPlain = origin === 'code' && args.every((each) => each === undefined);
+  return isPlain && cluster.askForRun(instance, method) ? 'asked' : 'throw';
 }
 
 /** A test may replace the leadership by a mock without terms. It only needs `isLeader()`. */

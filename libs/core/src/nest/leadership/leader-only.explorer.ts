@@ -1,11 +1,10 @@
 /** Binds leader-only methods to the leadership of their application (N3). */
 import { Inject, Injectable } from '@nestjs/common';
-import { subscriptionsOf } from '../events/handler.decorators.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { methodsOf, prototypeOf } from '../methods.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { bindLeadership } from './leader-only.decorator.js';
-import { electionOf, isLeaderOnly } from './leader-only.rules.js';
+import { electionOf, hasSubscription, isLeaderOnly, isNestTimer } from './leader-only.rules.js';
 
 @Injectable()
 export class LeaderOnlyExplorer {
@@ -16,9 +15,9 @@ export class LeaderOnlyExplorer {
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(ClusterLeadership) leadership: ClusterLeadership,
   ) {
-    // A job enters its election by itself, unless it is disabled.
+    // A job or a timer enters its election by itself, unless it is disabled.
     const enterElection = (method: object): void => {
-      if (!subscriptionsOf(method).some(({ type }) => type === 'cron')) electionOf(method, leadership);
+      if (!hasSubscription(method, 'cron') && !isNestTimer(method)) electionOf(method, leadership);
     };
     explorer.inspect({
       type: (type) => {

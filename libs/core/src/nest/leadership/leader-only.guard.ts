@@ -5,9 +5,15 @@
 import { Inject, Injectable, Optional, type CanActivate, type ExecutionContext } from '@nestjs/common';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { Leadership } from './leadership.js';
-import { electionOf, leads, originOf, otherwiseOf, refusesAnyway } from './leader-only.rules.js';
+import {
+  electionOf,
+  hasSubscription,
+  leads,
+  originOf,
+  otherwiseOf,
+  refusesAnyway,
+} from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
-import { subscriptionsOf } from '../events/handler.decorators.js';
 
 const REQUESTS: readonly string[] = ['http', 'graphql', 'rpc', 'ws'];
 
@@ -22,7 +28,7 @@ export class LeaderOnlyGuard implements CanActivate {
     if (!REQUESTS.includes(transport)) return true;
     const handler = context.getHandler();
     const leadership = electionOf(handler, this.leadership);
-    if (subscriptionsOf(handler).some(({ type }) => type === 'forward')) return true;
+    if (hasSubscription(handler, 'forward')) return true;
     if (otherwiseOf(handler) === 'skip' && !refusesAnyway(transport)) return true;
     const admit = (): boolean => {
       if (leads(leadership)) return true;

@@ -7,8 +7,8 @@ import type { ClusterLeadership } from './cluster-leadership.js';
 import type { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
-import { declarationOf, markOf, metadataOf, type Declaration } from '../methods.js';
-import { InstanceMap } from '../instance-map.js';
+import { markOf, metadataOf, type Declaration } from '../methods.js';
+import type { InstanceMap } from '../instance-map.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
 
 /** Options of `@LeaderOnly()`. */
@@ -18,8 +18,7 @@ export interface LeaderOnlyOptions {
    * the transport: a `ClusterError`, an HTTP 503, a GraphQL error, an `RpcException` or a `WsException`.
    * `skip`: returns `undefined`. Routes and GraphQL fields always fail.
    *
-   * Default: `skip` for `@Cron`, `@Interval`, `@Timeout`, `@OnEvent` and handlers of cluster events, because
-   * no caller waits for their result; `throw` for everything else.
+   * Default: a call of a timer's method asks the leader for one run, and any other call throws. `@OnEvent()` has no default.
    */
   readonly otherwise?: 'skip' | 'throw';
   /**
@@ -32,6 +31,9 @@ export interface LeaderOnlyOptions {
   /** Error classes that a forwarded call keeps, besides those of Nest and those that a `@Catch()` filter names. Default: none. */
   readonly errors?: readonly (abstract new (...args: never[]) => Error)[];
 }
+
+/** An alias, so that a provider of ours does not count as an application's use of the leadership. */
+export type Elected = Leadership & Pick<ClusterLeadership, 'election'>;
 
 /** The two ways of a forwarded call. They give the same answer. */
 export interface Forwarder {
@@ -57,9 +59,6 @@ declare module '../events/handler.decorators.js' {
 }
 
 const LEADER_ONLY = 'nest-cluster:leader-only';
-
-/** Metadata of `@Cron`, `@Interval` and `@Timeout`, and of `@OnEvent`. */
-const WITHOUT_CALLER = ['SCHEDULER_TYPE', 'EVENT_LISTENER_METADATA'];
 
 /** Value of `microservices:handler_type` for `@MessagePattern`. `@EventPattern` has another one. */
 const MESSAGE_HANDLER = 1;
@@ -89,10 +88,7 @@ export function electionNameOf(method: object): string | undefined {
 }
 
 /** The election whose leader runs this method. A mock of the leadership may have no elections. */
-export function electionOf(
-  method: object,
-  leadership: (Leadership & Pick<ClusterLeadership, 'election'>) | undefined,
-): Leadership | undefined {
+export function electionOf(method: object, leadership: Elected | undefined): Leadership | undefined {
   const name = electionNameOf(method);
   if (name === undefined || typeof leadership?.election !== 'function') return leadership;
   return leadership.election(name) ?? leadership;
@@ -103,33 +99,38 @@ export function isLeaderOnly(method: object): boolean {
   return markOf(method, LEADER_ONLY) !== undefined;
 }
 
-/** The given option, or the default for the method. Includes decorators above `@LeaderOnly()`. */
-export function otherwiseOf(method: object): 'skip' | 'throw' {
+/** The option `otherwise`, if the application has given it. */
+export function otherwiseOf(method: object): LeaderOnlyOptions['otherwise'] {
   const options = markOf(method, LEADER_ONLY);
   const asked: unknown = isObject(options) ? Reflect.get(options, 'otherwise') : undefined;
-  if (asked === 'skip' || asked === 'throw') return asked;
-  const isUnattended =
-    WITHOUT_CALLER.some((key) => metadataOf(method, key) !== undefined) ||
-    // A message may be a request with a waiting caller.
-    subscriptionsOf(method).some(({ type }) => type !== 'message' && type !== 'forward');
-  return isUnattended ? 'skip' : 'throw';
+  return asked === 'skip' || asked === 'throw' ? asked : undefined;
 }
 
-/** True for a leader-only handler that other nodes skip, although the application has not asked for that. */
-export function isSkippedByDefault(method: object): boolean {
-  const options = markOf(method, LEADER_ONLY);
-  if (!isObject(options) || Reflect.get(options, 'otherwise') !== undefined) return false;
-  return subscriptionsOf(method).every(({ type }) => type !== 'forward');
+/** True for `@Cron()`, `@Interval()` and `@Timeout()`. */
+export function isNestTimer(method: object): boolean {
+  return metadataOf(method, 'SCHEDULER_TYPE') !== undefined;
+}
+
+/** True for `@OnEvent()`. */
+export function isLocalListener(method: object): boolean {
+  return metadataOf(method, 'EVENT_LISTENER_METADATA') !== undefined;
+}
+
+export function hasSubscription(method: object, kind: string): boolean {
+  return subscriptionsOf(method).some(({ type }) => type === kind);
+}
+
+/** True if a timer or an event of the cluster calls the method, so that no caller waits for it. A message may be a request. */
+export function isTriggered(method: object): boolean {
+  return (
+    isNestTimer(method) ||
+    subscriptionsOf(method).some(({ type }) => type !== 'message' && type !== 'forward')
+  );
 }
 
 /** True while a leader-only method of this election would run. */
 export function mayWork(election: Leadership): boolean {
   return election.isLeader() && !election.isSuspended;
-}
-
-/** True for a method that only the leader of the cluster runs, and that other nodes skip without an error. */
-export function isSkippedUnlessLeader(method: object): boolean {
-  return isLeaderOnly(method) && markOf(method, ELECTION) === undefined && otherwiseOf(method) === 'skip';
 }
 
 /** On these transports an empty response would look like success. */
@@ -150,19 +151,4 @@ export function originOf(method: object): 'http' | 'graphql' | 'rpc' | 'ws' | 'e
 /** Also accepts a mock of the leadership. An automatic one gives no answer, and must not keep a unit test from its method. */
 export function leads(leadership: Pick<Leadership, 'isLeader'> | undefined): boolean {
   return leadership !== undefined && leadership.isLeader?.() !== false;
-}
-
-/** Makes the call, and returns or throws what it does. */
-type CallWatcher = (call: () => unknown) => unknown;
-
-const watchers = new InstanceMap<Map<Declaration | undefined, CallWatcher>>();
-
-/** The watcher gets each call of this method that runs on this node. */
-export function watchCalls(instance: object, method: object, watcher: CallWatcher): void {
-  watchers.set(instance, new Map(watchers.get(instance)).set(declarationOf(method), watcher));
-}
-
-export function watchedCall(instance: object, method: object, call: () => unknown): unknown {
-  const watcher = watchers.get(instance)?.get(declarationOf(method));
-  return watcher ? watcher(call) : call();
 }

@@ -14,7 +14,7 @@ export interface LeaderWork {
   readonly signal: AbortSignal;
 }
 
-/** A running handler of the start of a term. */
+/** A running handler of the start or of the end of a term. */
 export interface TermHandler {
   readonly label: string;
   /** It has taken its signal, so it can end when the term does. */
@@ -26,7 +26,7 @@ export class LeaderTerm {
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
   private readonly running = new TransientMap<LeaderWork, AbortController>();
-  /** The running handlers of the start of this term. */
+  /** The running handlers of the start and of the end of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
   private readonly guarded = new Set<LeaderWork>();
@@ -77,9 +77,9 @@ export class LeaderTerm {
     return this.running.size > 0;
   }
 
-  /** Keeps the lease until `endHandler`. A slow handler may get its event after the term. */
+  /** Keeps the lease until `endHandler`. A slow handler may get its event after the lease has ended. */
   beginHandler(handler: TermHandler): void {
-    if (!this.over) this.handlers.add(handler);
+    if (!this.settled) this.handlers.add(handler);
   }
 
   endHandler(handler: TermHandler): void {

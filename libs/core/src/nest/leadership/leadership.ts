@@ -17,7 +17,7 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import { currentWork, runWork } from './current-work.js';
+import { currentWork, noteSignalUse, runWork } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
@@ -82,6 +82,8 @@ export abstract class Leadership {
   protected abstract reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void;
   /** Reports the end of a term of this node. */
   protected abstract reportLost(token: number, reason: LossReason, call?: ListenerCall): void;
+  /** Calls `act` when the listeners have received all reports. */
+  protected abstract afterEvents(act: () => void): void;
   /** Reports an error of leader work that no caller receives. */
   protected abstract reportError(error: unknown): void;
   /** Reports another leader, or none. */
@@ -136,6 +138,7 @@ export abstract class Leadership {
    */
   get signal(): AbortSignal {
     const work = currentWork(this);
+    noteSignalUse();
     if (work !== undefined) return work.signal;
     this.reports?.noteSignalTaken();
     return this.isLeader() ? (this.term?.signal ?? NOT_LEADING) : NOT_LEADING;
@@ -172,6 +175,7 @@ export abstract class Leadership {
     work: (signal: AbortSignal, token: number) => Promise<Result> | Result,
   ): Promise<Awaited<Result>> {
     return this.turn.run(async (): Promise<Awaited<Result>> => {
+      noteSignalUse();
       const election = this.awaitElection();
       if (election !== undefined) await election;
       const attempt = this.attempt((signal, token) => traced('leader work', {}, () => work(signal, token)));
@@ -460,17 +464,22 @@ export abstract class Leadership {
     if (term.isOver) return;
     term.end(why);
     this.renewals.stop();
-    if (!term.needsRenewals) return provider.stepDown();
-    // A provider that has stepped down renews nothing, and the lease may be shorter than the last batch of the work.
-    const cancelLimit = this.runtime.background(
-      CLEAN_UP_MS,
-      () => this.isEndingWork || term.abandonCalledWork(),
-    );
-    term.renewalsEnded = () => {
-      cancelLimit();
-      provider.stepDown();
+    const stepDown = (): void => {
+      if (!term.needsRenewals) return provider.stepDown();
+      // A provider that has stepped down renews nothing, and the lease may be shorter than the last batch of the work.
+      const cancelLimit = this.runtime.background(
+        CLEAN_UP_MS,
+        () => this.isEndingWork || term.abandonCalledWork(),
+      );
+      term.renewalsEnded = () => {
+        term.renewalsEnded = undefined;
+        cancelLimit();
+        provider.stepDown();
+      };
     };
     this.reports?.reportEnd('steppedDown');
+    // A listener that steps down has delayed the handlers of the loss until its own event is delivered.
+    this.afterEvents(stepDown);
   }
 }
 

@@ -42,6 +42,10 @@ export class NamedLeadership extends Leadership {
     this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
   }
 
+  protected override afterEvents(act: () => void): void {
+    this.events.afterPending(act);
+  }
+
   protected override reportError(error: unknown): void {
     this.events.emitFailure(error, 'leaderWork', 'leader work', this.election);
   }

@@ -17,11 +17,9 @@ import type { LeaderTerm, TermHandler } from './leader-term.js';
 /** Longest time for which aborted work and its handlers delay the next start, in milliseconds. */
 export const CLEAN_UP_MS = 10_000;
 
-const sharedEvents = new WeakMap<object, object>();
-
 interface TermListener {
   acquired(signal: AbortSignal, call: ListenerCall): void;
-  lost(reason: LossReason, call?: ListenerCall): void;
+  lost(reason: LossReason, call: ListenerCall): void;
   isShuttingDown(): boolean;
 }
 
@@ -61,10 +59,21 @@ export class TermReports {
     for (const handler of this.calling ? [this.calling] : this.term.handlers) handler.hasSignal = true;
   }
 
+  /** While this node still has the lease, it keeps it for the handlers of the loss (L4). */
   reportEnd(reason: LossReason): void {
-    const wasReported = this.state.type === 'reported';
+    if (this.state.type !== 'reported') return void (this.state = { type: 'silent' });
+    const { signal } = this.state;
     this.state = { type: 'silent' };
-    if (wasReported) this.listener.lost(reason);
+    this.listener.lost(reason, (handle, event, label) => {
+      const release = this.holdLease({ label, hasSignal: false }, signal);
+      let ended: Promise<void> | undefined;
+      try {
+        ended = endOf(handle(event));
+      } finally {
+        if (ended === undefined) release();
+      }
+      return ended?.finally(release);
+    });
   }
 
   /** A handler of the loss that still closes the old connection would also close the new one. */
@@ -135,12 +144,5 @@ export function replaceSignal<Event extends object>(event: Event, get: () => unk
     ...Object.getOwnPropertyDescriptors(event),
     signal: { enumerable: true, get },
   }) as Event;
-  Object.freeze(view);
-  sharedEvents.set(view, event);
-  return view;
-}
-
-/** The event behind the view that a handler has got. The queues of the other handlers hold that one. */
-export function findSharedEvent<Event extends object>(view: Event): Event {
-  return (sharedEvents.get(view) as Event | undefined) ?? view;
+  return Object.freeze(view);
 }

@@ -7,17 +7,18 @@ import { ModulesContainer } from '@nestjs/core';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { ClusterRuntime } from './cluster-runtime.js';
 import { HookOrder } from './hook-order.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { RESOLVED_OPTIONS } from '../tokens.js';
 import { isObject } from '../../ports/unknown-value.js';
-import { skipEarlyTicks } from '../leadership/early-ticks.js';
-import { LocalNode } from '../node/local-node.js';
+import { NestTimers } from '../triggers/nest-timers.js';
+import { refuseSilentMethods } from '../triggers/refusals.js';
 
 @Module({})
 export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap {
-  private restores: (() => void)[] = [];
-
   constructor(
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
-    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(NestTimers) private readonly timers: NestTimers,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
     @Inject(HookOrder) private readonly order: HookOrder,
   ) {
@@ -29,16 +30,18 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
 
   onModuleInit(): void {
     this.order.noteCall('ClusterStartModule', 'onModuleInit');
-    this.restores = [...this.modules.values()]
-      .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])
-      .flatMap(({ instance }) =>
-        isObject(instance) ? skipEarlyTicks(instance, () => this.node.isOpen) : [],
-      );
+    const instances = new Set(
+      [...this.modules.values()]
+        .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])
+        .flatMap(({ instance }) => (isObject(instance) ? [instance] : [])),
+    );
+    refuseSilentMethods(instances, this.options);
+    this.timers.replaceMethods(instances);
   }
 
   onApplicationBootstrap(): Promise<void> {
     this.order.noteCall('ClusterStartModule', 'onApplicationBootstrap');
-    for (const restore of this.restores.splice(0)) restore();
+    this.timers.restoreMethods();
     return inCleanContext(() => this.runtime.bootstrap());
   }
 }

@@ -226,8 +226,9 @@ describe('ClusterStore', () => {
     for (let n = 0; n < 10_011; n++) await store.set('k', n);
     go();
     await until(() => seen.at(-1)?.type === 'storeMissed');
-    expect(seen).toHaveLength(10_002);
-    expect(seen.at(-1)).toMatchObject({ missed: 10 });
+    expect(seen).toHaveLength(10_003);
+    expect(seen.at(-2)).toMatchObject({ value: 10_010 });
+    expect(seen.at(-1)).toMatchObject({ missed: 9 });
   });
 
   it.each([

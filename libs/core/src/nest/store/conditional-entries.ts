@@ -199,11 +199,20 @@ export class ConditionalEntries {
     this.bytes += bytesOf(key, register?.value) - bytesOf(key, previous?.value);
     if (register === undefined) {
       this.values.delete(key);
-      this.changes.next({ type: 'deleted', key, node, local: false, expired: false, replaced });
+      const time = previous?.revision ?? 0;
+      this.changes.next({ type: 'deleted', key, node, local: false, time, expired: false, replaced });
     } else {
       const value = new StoreValue(register.value);
       this.values.set(key, value);
-      this.changes.next({ type: 'written', key, value, node, local: false, replaced });
+      this.changes.next({
+        type: 'written',
+        key,
+        value,
+        node,
+        local: false,
+        time: register.revision,
+        replaced,
+      });
     }
   }
 }

@@ -93,7 +93,7 @@ export class EphemeralStoreEntries {
 
   private announce({ key, node, isOwn }: SeenEntry, first: SeenEntry | undefined): void {
     if (first === undefined)
-      this.changes.next({ type: 'deleted', key, node: node.name, local: isOwn, expired: false });
+      this.changes.next({ type: 'deleted', key, node: node.name, local: isOwn, time: 0, expired: false });
     else
       this.changes.next({
         type: 'written',
@@ -101,6 +101,7 @@ export class EphemeralStoreEntries {
         value: first.value,
         node: first.node.name,
         local: first.isOwn,
+        time: 0,
       });
   }
 }

@@ -6,17 +6,16 @@ import { StoreBackup } from './backup/store-backup.js';
 import { ChosenWrites } from './chosen-writes.js';
 import { ClusterStore } from './cluster-store.js';
 import { ConditionalEntries } from './conditional-entries.js';
-import { EarlyEvents } from './early-events.js';
 import { MirrorPeers } from './engine/mirror-peers.js';
 import { KeySpace } from './key-space.js';
 import { KeyWrites } from './key-writes.js';
 import { SessionBackup } from './records/session-backup.js';
 import { SessionRecords } from './records/session-records.js';
-import { SkippedEvents } from './skipped-events.js';
 import { Takeovers } from './takeovers.js';
 import { StoreAccess } from './store-access.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { StoreBudget } from './store-budget.js';
+import { ChangeReporter } from './change-reporter.js';
 import { StoreReporter } from './store-reporter.js';
 
 export const STORE: Feature = {
@@ -30,9 +29,8 @@ export const STORE: Feature = {
     StoreSubscriptions,
     StoreBudget,
     MirrorPeers,
+    ChangeReporter,
     StoreReporter,
-    EarlyEvents,
-    SkippedEvents,
     SessionRecords,
     SessionBackup,
     EntryBackup,

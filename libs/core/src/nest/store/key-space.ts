@@ -189,14 +189,15 @@ export class KeySpace {
     if (this.readBeside(this.owner(key), key) === undefined) this.overlaps.delete(key);
     if (isSame(value, overlap.shown)) return;
     overlap.shown = value;
-    const node = this.lastWrite(key)?.node ?? cause?.node ?? '';
-    if (value !== undefined) this.changes.next({ type: 'written', key, value, node, local: false });
+    const { node = '', time = 0 } = this.lastWrite(key) ?? cause ?? {};
+    if (value !== undefined) this.changes.next({ type: 'written', key, value, node, local: false, time });
     else
       this.changes.next({
         type: 'deleted',
         key,
         node,
         local: false,
+        time,
         expired: cause?.type === 'deleted' && cause.expired,
       });
   }

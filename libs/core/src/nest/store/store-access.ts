@@ -16,6 +16,8 @@ export class StoreAccess {
   provider: StoreProvider | undefined;
   /** This node has copied an engine that may have lost writes, as in a failover. */
   readonly doubts = new Subject<void>();
+  /** The listeners still get the entries of the start. Code that has waited for the store counts on their work. */
+  isReplaying = false;
   private readonly wait: StoreWait;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;
@@ -65,7 +67,7 @@ export class StoreAccess {
   }
 
   async whenReady(timeoutMs: number | undefined): Promise<void> {
-    if (this.isReady) return;
+    if (this.isReady && !this.isReplaying) return;
     await this.wait.wait(timeoutMs, () => notReady(`after ${timeoutMs} ms`, this.provider?.copyFailure));
   }
 

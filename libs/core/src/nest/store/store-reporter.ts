@@ -19,13 +19,8 @@ import { NodeReporter } from '../node-reporter.js';
 import { OWN_EVENTS, OWN_STORE, RUNTIME, STORE_DISK } from '../tokens.js';
 import type { ClusterStore } from './cluster-store.js';
 import { MirrorPeers } from './engine/mirror-peers.js';
-import {
-  StoreConnectedEvent,
-  StoreDeletedEvent,
-  StoreDisconnectedEvent,
-  StoreReadyEvent,
-  StoreWrittenEvent,
-} from './store-event.js';
+import { StoreConnectedEvent, StoreDisconnectedEvent, StoreReadyEvent } from './store-event.js';
+import { ChangeReporter } from './change-reporter.js';
 import { StoreSubscriptions } from './store-subscriptions.js';
 import { ClusterWarnings, HOW_IT_FAILED } from '../warnings/warnings.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
@@ -69,15 +64,14 @@ export class StoreReporter implements StoreProviderListener {
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
+    @Inject(ChangeReporter) private readonly changes: ChangeReporter,
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(NodeReporter) private readonly nodes: NodeReporter,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(STORE_DISK) private readonly disk: StoreDisk,
     @Inject(MirrorPeers) readonly peers: MirrorPeers,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
-  ) {
-    store.keySpace.changes.subscribe((change) => this.report(change));
-  }
+  ) {}
 
   handOverFailed(): void {
     this.logger.warn(
@@ -142,12 +136,7 @@ export class StoreReporter implements StoreProviderListener {
   }
 
   get isObserved(): boolean {
-    return this.store.indexes.size > 0 || this.hasListeners;
-  }
-
-  private get hasListeners(): boolean {
-    const { events, subscriptions } = this;
-    return subscriptions.size > 0 || events.hasListener('storeWritten') || events.hasListener('storeDeleted');
+    return this.store.indexes.size > 0 || this.changes.hasListeners;
   }
 
   watches(key: string): boolean {
@@ -158,28 +147,10 @@ export class StoreReporter implements StoreProviderListener {
     this.store.keySpace.changed('plain', change);
   }
 
-  private report(change: ApplicationChange): void {
-    this.store.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
-    const { events, subscriptions } = this;
-    const hasListener = events.hasListener(change.type === 'written' ? 'storeWritten' : 'storeDeleted');
-    if (!hasListener && subscriptions.size === 0) return;
-    const { key, node } = change;
-    let event: StoreWrittenEvent | StoreDeletedEvent | undefined;
-    const make = () => {
-      event ??=
-        change.type === 'written'
-          ? new StoreWrittenEvent(key, change.value, node, this.runtime.wall())
-          : new StoreDeletedEvent(key, change.expired ? 'expired' : 'deleted', node, this.runtime.wall());
-      return event;
-    };
-    subscriptions.emit(key, make);
-    if (hasListener) events.emit(make());
-  }
-
   /** Decorated handlers get no event for this, so it is also logged. */
   missed(count: number): void {
     this.subscriptions.missed(count);
-    if (!this.hasListeners || this.runtime.mono() < this.missedLoggedAt + MISSED_LOG_MS) return;
+    if (!this.changes.hasListeners || this.runtime.mono() < this.missedLoggedAt + MISSED_LOG_MS) return;
     this.missedLoggedAt = this.runtime.mono();
     this.logger.warn(
       `listeners of the store missed intermediate values (about ${count}), because this node was new, disconnected or too slow; they got the latest ones`,
@@ -201,8 +172,10 @@ export class StoreReporter implements StoreProviderListener {
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
           { holds: () => unmet === undefined || !this.hasCaughtUp(unmet) },
         );
-      store.noticeReady();
-      events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
+      this.changes.replayChanges(() => {
+        store.noticeReady();
+        events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
+      });
     }
     this.nodes.reviewState();
   }

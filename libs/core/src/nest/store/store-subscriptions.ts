@@ -2,8 +2,8 @@
  * Subscriptions to keys (S6), one per listener and pattern. Each receives all changes of its keys in order,
  * one at a time. Errors and delays of a listener do not affect other listeners or the replica.
  *
- * Changes for a slow listener are queued up to a limit. Beyond it they are dropped and logged. Once the queue
- * is empty, the listener receives one `StoreMissedEvent` with their number.
+ * Changes for a slow listener are queued up to a limit. Beyond it, only the latest change of each key waits. Once the queue
+ * is empty, the listener receives one `StoreMissedEvent` with the number of the others.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
@@ -110,7 +110,7 @@ export class StoreSubscriptions {
       },
       overflowed: (waiting) =>
         this.logger.error(
-          `${label} is too slow: ${waiting} changes wait, newer ones are dropped until it catches up`,
+          `${label} is too slow: ${waiting} changes wait, so it gets only the latest one of each key until it catches up`,
         ),
       caughtUp: (missed) => delivery.deliver(new StoreMissedEvent(missed, this.runtime.wall())),
     });

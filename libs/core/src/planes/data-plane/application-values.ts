@@ -4,11 +4,11 @@ import type { ApplicationChange } from '../../ports/store-provider.js';
 import { StoreValue } from '../../wire/index.js';
 
 export function applicationChange(change: StoreChange): ApplicationChange {
-  const { key, local } = change;
+  const { key, local, time } = change;
   const node = change.node.name;
   if (change.type === 'written')
-    return { type: 'written', key, value: applicationValue(change.value), node, local };
-  return { type: 'deleted', key, node, local, expired: change.expired };
+    return { type: 'written', key, value: applicationValue(change.value), node, local, time };
+  return { type: 'deleted', key, node, local, time, expired: change.expired };
 }
 
 export function applicationValue(value: StoredValue): StoreValue {

@@ -22,7 +22,6 @@ const TOO_LARGE =
 
 export type SpaceName =
   | 'counts'
-  | 'crons'
   | 'glob'
   | 'group'
   | 'hold'
@@ -31,8 +30,8 @@ export type SpaceName =
   | 'leader'
   | 'limits'
   | 'store'
-  | 'topic'
-  | 'departures';
+  | 'timeouts'
+  | 'topic';
 
 /** An entry of this node or of another live one. */
 export interface SeenEntry {

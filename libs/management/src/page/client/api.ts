@@ -78,7 +78,7 @@ export class Api {
     this.call<LocksResponse>('GET', `/locks${prefix && `?${new URLSearchParams({ prefix })}`}`);
   releaseLock = (key: string, token: number) =>
     this.call('DELETE', `/locks/${encodeURIComponent(key)}?fencingToken=${token}`);
-  jobs = () => this.call<readonly CronResponse[]>('GET', '/crons?all=true');
+  jobs = () => this.call<readonly CronResponse[]>('GET', '/crons');
   schedules = (query: URLSearchParams) => this.call<SchedulesResponse>('GET', `/schedules?${query}`);
   scheduleCounts = (handler: string) =>
     this.call<ScheduleCountsResponse>(

@@ -56,7 +56,7 @@ export class JobList {
 
   /** The names of the jobs and handlers that can have a history. */
   get methods(): readonly string[] {
-    return [...this.page.handlers, ...this.jobs.filter(({ recorded }) => recorded)].map(({ name }) => name);
+    return [...this.page.handlers, ...this.jobs].map(({ name }) => name);
   }
 
   /** A slow search is not repeated before it has ended. */
@@ -262,7 +262,7 @@ export class JobList {
     arrange(
       part(list),
       jobs,
-      ({ name, recorded }) => `${recorded} ${name}`,
+      ({ name }) => name,
       (job) =>
         jobRow(
           job.name,

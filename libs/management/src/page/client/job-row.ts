@@ -18,7 +18,7 @@ export function kindOf(job: ShownJob): 'crons' | 'schedules' {
 }
 
 export function takesAction(job: ShownJob, action: JobAction): boolean {
-  if (!job.recorded || job.state === 'disabled') return false;
+  if (job.state === 'disabled') return false;
   return action !== 'cancel' || kindOf(job) === 'schedules' || job.nodes.length === 0;
 }
 
@@ -83,7 +83,7 @@ export function fillJobRow(
     handler,
   }: { readonly isSelected: boolean; readonly handler: ScheduleHandlerStatus | undefined },
 ): void {
-  const { history, next, running, recorded, nodes } = job;
+  const { history, next, running, nodes } = job;
   const [latest] = history;
   const failed = history.find(({ stack }) => stack !== undefined);
   const find = (selector: string): HTMLElement => row.querySelector(selector) as HTMLElement;
@@ -105,7 +105,6 @@ export function fillJobRow(
     '.pause': job.paused ? 'Resume' : 'Pause',
     '.timing': [
       timing,
-      !recorded && '@Cron with @LeaderOnly',
       running && job.state === 'running'
         ? `attempt ${running.attempt} on ${running.node}`
         : next && `next run at ${dateTime(next)}`,
@@ -126,7 +125,6 @@ export function fillJobRow(
   for (const selector of ['input', '.actions']) show(find(selector), takesAction(job, 'run'));
   // Resuming one schedule does not end the pause of its handler.
   show(find('.pause'), !handler?.isPaused);
-  show(find('.past'), recorded);
   if (kindOf(job) === 'crons') find('.past').setAttribute('href', addressOf('runs', { handler: job.name }));
   show(find('.danger'), takesAction(job, 'cancel'));
   find('.last').classList.toggle('bad', job.failures > 0);

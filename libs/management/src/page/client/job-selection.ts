@@ -112,5 +112,5 @@ export class JobSelection {
 }
 
 function keyOf(job: ShownJob): string {
-  return `${kindOf(job)} ${job.recorded} ${job.name}`;
+  return `${kindOf(job)} ${job.name}`;
 }

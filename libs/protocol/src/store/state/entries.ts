@@ -82,7 +82,7 @@ export class Entries {
     const bucket = this.reportedBuckets++;
     for (const key of this.table.keysIn(bucket)) {
       const entry = this.hasSubscriber(key) ? this.table.getIn(bucket, key) : undefined;
-      if (entry !== undefined) this.written(key, entry.value, undefined, this.causeOf(entry.origin));
+      if (entry !== undefined) this.written(key, entry, undefined, this.causeOf(entry.origin));
     }
     return this.table.bucketSize(bucket);
   }
@@ -271,11 +271,11 @@ export class Entries {
   }
 
   private create(key: string, bucket: number, write: Write, origin: number, cause: Cause): void {
-    const { value, expiresAt, counter } = write;
+    const { expiresAt, counter } = write;
     this.table.add(bucket, key, write, origin);
     this.digests.toggle(bucket, this.origins.at(origin), counter);
     this.expiry.change(key, 0, expiresAt);
-    this.written(key, value, undefined, cause);
+    this.written(key, write, undefined, cause);
   }
 
   private replace(key: string, bucket: number, entry: Entry, by: Sibling, cause: Cause): string {
@@ -283,7 +283,7 @@ export class Entries {
     const storedKey = this.table.update(bucket, key, by);
     this.digests.toggle(bucket, this.origins.at(by.origin), by.counter);
     this.expiry.change(key, entry.expiresAt, by.expiresAt);
-    this.written(key, by.value, entry.value, cause);
+    this.written(key, by, entry.value, cause);
     return storedKey;
   }
 
@@ -294,7 +294,15 @@ export class Entries {
     if (!cause.expired) this.tally?.('deletes', key, cause.node);
     if (!this.isObserved(key)) return;
     const { node, local, expired } = cause;
-    const change = { type: 'deleted', key, previous: entry.value, node, local, expired } as const;
+    const change = {
+      type: 'deleted',
+      key,
+      previous: entry.value,
+      node,
+      local,
+      time: entry.time,
+      expired,
+    } as const;
     this.emit({ type: 'change', change });
   }
 
@@ -330,7 +338,7 @@ export class Entries {
     const isShown = previous !== undefined && textOf(previous) === textOf(value);
     // Without a new sibling, the removal of one has uncovered an earlier write.
     const writer = isConflict ? cause : { ...this.causeOf(latest.origin), local: false };
-    if (!isShown) this.written(key, value, previous, writer);
+    if (!isShown) this.written(key, shown, previous, writer);
     if (!isConflict) return;
     this.conflicts++;
     this.tally?.('conflicts', key, cause.node);
@@ -342,10 +350,15 @@ export class Entries {
     return hasExpired(sibling, wall + this.skewMaxMs);
   }
 
-  private written(key: string, value: StoredValue, previous: StoredValue | undefined, cause: Cause): void {
+  private written(
+    key: string,
+    { value, time }: Pick<Write, 'value' | 'time'>,
+    previous: StoredValue | undefined,
+    cause: Cause,
+  ): void {
     if (!this.isObserved(key)) return;
     const { node, local } = cause;
-    this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });
+    this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local, time } });
   }
 
   private forgetDots(bucket: number, entry: Entry): void {

@@ -42,7 +42,11 @@ export class OfferAnnouncer {
   }
 
   /** A closed offer mentions the current runs, so that the other nodes choose who takes them over. */
-  announceOffer(isOpen: boolean, runs: { readonly hasRuns: boolean; readonly stoodIn: boolean }): void {
+  announceOffer(
+    isOpen: boolean,
+    runs: { readonly hasRuns: boolean; readonly stoodIn: boolean },
+    times: Partial<JobOffer>,
+  ): void {
     const { key, label, timing, isDisabled, source, formerKeys, concurrency, keepRunsMs } = this.method;
     const { expression = '', timeZone = '' } = timing ?? {};
     const otherwise = isDisabled ? 'disabled' : 'closed';
@@ -51,6 +55,7 @@ export class OfferAnnouncer {
     for (const former of formerKeys) this.placement.offer(former, { ...offer, isFormer: true });
     this.placement.offer(key, {
       ...offer,
+      ...times,
       ...(isOpen && this.trouble),
       ...(source && { source }),
       ...(!timing && { concurrency }),

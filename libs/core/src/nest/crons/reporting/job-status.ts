@@ -153,7 +153,10 @@ export class JobStatus {
     return this.methods().flatMap((key) => {
       if (isScheduleKey(key)) return [];
       const status = this.of(key);
-      const isLeft = status.problem === 'blocked' && this.placement.offersOf(key).length === 0;
+      const isLeft =
+        status.problem === 'blocked' &&
+        this.placement.offersOf(key).length === 0 &&
+        !this.records.readable(key)?.isTimer;
       return this.isOffered(key) || isLeft ? [status] : [];
     });
   }

@@ -4,6 +4,7 @@
  */
 import {
   awaitsRetry,
+  isEnabled,
   ClusterError,
   createScheduler,
   mayStartTicks,
@@ -70,6 +71,8 @@ export class CronJob {
   private readonly turns: KeyTurns | undefined;
   private readonly announcer: OfferAnnouncer;
   private reportedAt = -Infinity;
+  /** Since when this node has had the job, in monotonic time. Undefined once it has seen a record, which knows better. */
+  private owedSince: number | undefined;
 
   constructor(
     readonly method: JobMethod,
@@ -77,6 +80,8 @@ export class CronJob {
     private readonly listener: JobListener,
   ) {
     const { records, leadership } = parts;
+    if (!isHandler(method) && records.readable(this.recordKey) === undefined)
+      this.owedSince = method.since ?? parts.runtime.mono();
     this.owners = new RunOwners(parts, {
       awaited: (node) => listener.awaited(idOf(method.key), node),
       gone: () => this.wakeScheduler(),
@@ -242,6 +247,10 @@ export class CronJob {
   /** Lets the scheduler decide again, because this record has changed. Without a key, the nodes have changed. */
   wakeScheduler(key?: string): void {
     if (key === undefined) this.tokens.noteLeader();
+    else if (this.owedSince !== undefined && this.parts.records.readable(key)) {
+      this.owedSince = undefined;
+      this.announceOffer();
+    }
     if (!this.takesRuns && this.machine.isIdle) return;
     if (key === undefined) {
       this.health?.update();
@@ -301,9 +310,23 @@ export class CronJob {
     this.driver.step({ type: isOpen ? 'changed' : 'tick' });
   }
 
-  private announceOffer(): void {
+  announceOffer(): void {
+    const { key, timer } = this.method;
+    const { clock, runtime } = this.parts;
     const runs = { hasRuns: this.runs.all.size > 0, stoodIn: this.caller.standInRuns > 0 };
-    this.runGuarded(this.method.key, () => this.announcer.announceOffer(this.isOpen, runs));
+    const owedMs = this.owedSince === undefined ? undefined : Math.floor(runtime.mono() - this.owedSince);
+    const times = { ...timer?.describe(), ...(owedMs !== undefined && { owedSince: clock.now() - owedMs }) };
+    this.runGuarded(key, () => this.announcer.announceOffer(this.isOpen, runs, times));
+  }
+
+  /** Since when a job without a record owes its ticks. If any node has seen a record, its ticks may have run before it was lost. */
+  private findOwedSince(): number | undefined {
+    if (this.owedSince === undefined) return undefined;
+    const { placement, clock, runtime } = this.parts;
+    const offered = placement.offersOf(this.method.key).filter(isEnabled);
+    if (offered.some(({ owedSince }) => owedSince === undefined)) return undefined;
+    const own = clock.now() - Math.floor(runtime.mono() - this.owedSince);
+    return Math.min(own, ...offered.map(({ owedSince = own }) => owedSince));
   }
 
   private planOf(record: CronRecord | undefined, key: string): JobPlan | undefined {
@@ -313,7 +336,9 @@ export class CronJob {
       // A former record that has just been renamed must not be made again.
       if (key !== this.recordKey || (key !== this.method.key && record === undefined)) return undefined;
       const former = record && !hasPlan(record, timing) ? readFormerInstants(record) : undefined;
-      return { ...rules, ...timing, former, waits: readWaits(this.parts.records, key) };
+      const since = record ? undefined : this.findOwedSince();
+      const plan = { ...rules, ...timing, former, since, waits: readWaits(this.parts.records, key) };
+      return this.method.timer ? this.method.timer.adjustPlan(plan, record) : plan;
     }
     if (record?.definition === undefined) return undefined;
     const { expression, timeZone } = timingOf(record);

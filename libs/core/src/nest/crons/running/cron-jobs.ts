@@ -6,10 +6,11 @@ import type { Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
+import { LeaderOffers } from '../../elections/leader-offers.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
-import { electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js';
+import { electionNameOf, electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js';
 import type { Leadership } from '../../leadership/leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
@@ -54,6 +55,7 @@ export class CronJobs {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -62,6 +64,7 @@ export class CronJobs {
     this.quarantine = new Quarantine(runtime, () => this.wakeSchedulers());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
       const settings = settingsOf(instance);
+      if (isLeaderOnly(method) && !settings.isDisabled) offers.offerMethod(label, electionNameOf(method));
       const source = settings.isNamed
         ? undefined
         : hash('sha1', Function.prototype.toString.call(method)).slice(0, SOURCE_CHARS);
@@ -108,7 +111,7 @@ export class CronJobs {
   }
 
   /** Returns a function that ends the job with its module. Throws `CLUSTER_HANDLER_INVALID` if its name is taken. */
-  private add(method: JobMethod, leadership: Leadership): () => void {
+  add(method: JobMethod, leadership: Leadership): () => void {
     const { key, label, timing, formerKeys } = method;
     for (const each of [key, ...formerKeys]) {
       const other = this.jobs.get(each) ?? this.renamed.get(each);

@@ -1,5 +1,12 @@
 /** What a job is made of: the application's method, the parts of its node, and the receiver of its reports. */
-import type { EndedRun, JobChange, SchedulerEffect } from '@nest-cluster/protocol';
+import type {
+  CronRecord,
+  EndedRun,
+  JobChange,
+  JobOffer,
+  JobPlan,
+  SchedulerEffect,
+} from '@nest-cluster/protocol';
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { Leadership } from '../../leadership/leadership.js';
 import type { Declaration } from '../../methods.js';
@@ -12,6 +19,13 @@ import type { OwnerParts } from './run-owners.js';
 
 export type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 
+export interface TimerState {
+  /** What the other nodes must know. */
+  describe(): Pick<JobOffer, 'runningSince' | 'doneUntil'>;
+  /** Returns undefined while the ticks must wait. */
+  adjustPlan(plan: JobPlan, record: CronRecord | undefined): JobPlan | undefined;
+}
+
 export interface JobMethod extends JobSettings {
   /** The names of the class and the method, for messages. */
   readonly label: string;
@@ -21,6 +35,10 @@ export interface JobMethod extends JobSettings {
   readonly source?: string | undefined;
   /** What the decorators of the method share. */
   readonly declaration?: Declaration | undefined;
+  /** When the method could first have been due on this node, in monotonic time. Default: when the job is made. */
+  readonly since?: number | undefined;
+  /** Set for a timer of Nest, whose times and state change at run time. */
+  readonly timer?: TimerState | undefined;
   handle(tick: ClusterTick): unknown;
 }
 

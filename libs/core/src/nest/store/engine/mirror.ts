@@ -146,7 +146,7 @@ export class Mirror {
     this.bytes += bytesOf(key, entry) - bytesOf(key, known);
     this.expiring.change(key, known?.expiresAt ?? 0, expiresAt);
     if (value instanceof UnreadableValue) this.unreadable(value);
-    else this.report({ type: 'written', key, value, node, local: node === this.self });
+    else this.report({ type: 'written', key, value, node, local: node === this.self, time: revision });
   }
 
   private remove(key: string, now: number): void {
@@ -156,7 +156,7 @@ export class Mirror {
     this.bytes -= bytesOf(key, entry);
     this.expiring.change(key, entry.expiresAt, 0);
     const expired = mayHaveExpired(entry, now);
-    this.report({ type: 'deleted', key, node: this.system, local: false, expired });
+    this.report({ type: 'deleted', key, node: this.system, local: false, time: entry.revision, expired });
   }
 }
 

@@ -1,0 +1,13 @@
+/** What calls leader-only methods without a caller: terms, events and timers. Each asks the term before it calls. */
+import type { Feature } from '../node/node-part.js';
+import { Listeners } from './listeners.js';
+import { NestTimers } from './nest-timers.js';
+import { RunRequests } from './run-requests.js';
+import { Subjects } from './subjects.js';
+import { Tasks } from './tasks.js';
+import { Timeouts } from './timeouts.js';
+import { TimerJobs } from './timer-jobs.js';
+
+export const TRIGGERS: Feature = {
+  providers: [Tasks, Subjects, Listeners, RunRequests, Timeouts, TimerJobs, NestTimers],
+};

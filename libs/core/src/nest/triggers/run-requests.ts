@@ -1,0 +1,110 @@
+/** On a follower, a direct call of a timer's method asks the leader for one run (L14). Requests that arrive together share it. */
+import { Inject, Injectable } from '@nestjs/common';
+import { inCleanContext } from '../../ports/clean-context.js';
+import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
+import { callHandler } from '../application-call.js';
+import type { ClusterBus } from '../bus/cluster-bus.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import { InstanceMap } from '../instance-map.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { electionNameOf, electionOf, mayWork } from '../leadership/leader-only.rules.js';
+import type { Leadership } from '../leadership/leadership.js';
+import { declarationOf, type Declaration } from '../methods.js';
+import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
+import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+
+/** The leader gathers requests for so long before the run, in milliseconds. */
+const GATHER_MS = 250;
+/** The timeout of a request, and the delay before the next one, in milliseconds. */
+const REQUEST_MS = { timeout: 5_000, delay: 250 };
+
+/** A leader-only method of a timer or a job. */
+export interface TimedMethod {
+  readonly instance: object;
+  readonly method: object;
+  readonly label: string;
+  readonly call: () => unknown;
+}
+
+interface Target extends TimedMethod {
+  readonly topic: string;
+  /** `again`: a further call came while a request was under way. */
+  state: 'idle' | 'asking' | 'again';
+  /** On the leader, resolves when the next run has begun. */
+  begun?: Promise<void> | undefined;
+}
+
+@Injectable()
+export class RunRequests {
+  private readonly targets = new InstanceMap<Map<Declaration | undefined, Target>>();
+  private readonly closing = new AbortController();
+
+  constructor(
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    leadership.askForRun = (instance, method) => {
+      const target = this.targets.get(instance)?.get(declarationOf(method));
+      if (target !== undefined && !leadership.holdsWork) void inCleanContext(() => this.ask(target));
+      return target !== undefined;
+    };
+    node.register('requests for runs', { closed: () => this.closing.abort() });
+  }
+
+  add(timed: TimedMethod): void {
+    let topic = `nest-cluster:run:${timed.label}`;
+    while (this.bus.handlers.topics.includes(topic)) topic += '+';
+    const target: Target = { ...timed, topic, state: 'idle' };
+    const { instance, method } = timed;
+    this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
+    this.bus.handle(topic, () => (target.begun ??= this.runSoon(target)), { concurrency: 1_000 });
+  }
+
+  private findElection({ method }: Target): Leadership {
+    return electionOf(method, this.leadership) ?? this.leadership;
+  }
+
+  /** Asks until some leader has begun a run. */
+  private async ask(target: Target): Promise<void> {
+    if (target.state !== 'idle') return void (target.state = 'again');
+    const { signal } = this.closing;
+    target.state = 'asking';
+    // Calls of the same turn share the first request.
+    await pause(0, signal, inBackground(this.runtime));
+    while (!signal.aborted) {
+      target.state = 'asking';
+      const hasBegun = await this.request(target).then(
+        () => true,
+        () => false,
+      );
+      if (hasBegun && target.state === 'asking') break;
+      if (!hasBegun) await pause(REQUEST_MS.delay, signal, inBackground(this.runtime));
+    }
+    target.state = 'idle';
+  }
+
+  private async request(target: Target): Promise<void> {
+    const leader = this.findElection(target).leader?.name;
+    if (leader === undefined || !this.bus.handlersOf(target.topic).includes(leader))
+      throw new Error('no leader has the method');
+    await this.bus.request(leader, target.topic, undefined, { timeoutMs: REQUEST_MS.timeout });
+  }
+
+  private async runSoon(target: Target): Promise<void> {
+    await pause(GATHER_MS, this.closing.signal, this.runtime);
+    target.begun = undefined;
+    const election = this.findElection(target);
+    if (!this.node.isOpen || !mayWork(election)) throw election.refusal();
+    void (async () => callHandler(target.call))().catch((error: unknown) => {
+      new TextLogger('ClusterLeadership').reportFailure(
+        `${target.label} failed in a run that another node has asked for`,
+        error,
+      );
+      this.events.emitFailure(error, 'leaderWork', 'leader work', electionNameOf(target.method));
+    });
+  }
+}

@@ -1,0 +1,173 @@
+/** Names the changes of the store, of nodes and of groups in the same way on every node, so that a backlog can pass between nodes. */
+import { Inject, Injectable } from '@nestjs/common';
+import { bySeniority, hashText, isUp, type DownReason, type NodeInfo } from '@nest-cluster/protocol';
+import { StoreValue } from '../../planes/index.js';
+import type { Runtime } from '../../ports/runtime.js';
+import type { ApplicationChange, ApplicationValue } from '../../ports/store-provider.js';
+import type { ClusterBus } from '../bus/cluster-bus.js';
+import { GroupJoinedEvent, GroupLeftEvent } from '../bus/group-event.js';
+import { LeaderOffers } from '../elections/leader-offers.js';
+import { NodeDownEvent, NodeUpEvent, type ClusterEvent } from '../events/cluster-event.js';
+import type { Change } from '../leadership/backlog.js';
+import { LocalNode } from '../node/local-node.js';
+import { eventOf } from '../store/change-reporter.js';
+import { KeySpace } from '../store/key-space.js';
+import { StoreDeletedEvent, StoreWrittenEvent } from '../store/store-event.js';
+import { OWN_BUS, RUNTIME } from '../tokens.js';
+
+/** The versions of a node or a member. A key without an entry is also `GONE`. */
+export const [THERE, GONE] = ['+', '-'];
+const DEPARTED_MAX = 1_024;
+const METADATA_BYTES_MAX = 8_192;
+
+/** An event as plain data. The value of a key stays behind, because the receiver has it in its store. */
+export type SentEvent =
+  | { readonly type: 'storeWritten'; readonly key: string; readonly node: string }
+  | Pick<StoreDeletedEvent, 'type' | 'key' | 'reason' | 'node'>
+  | { readonly type: 'nodeUp'; readonly node: NodeInfo }
+  | { readonly type: 'nodeDown'; readonly node: NodeInfo; readonly reason: DownReason }
+  | Pick<GroupJoinedEvent | GroupLeftEvent, 'type' | 'group' | 'member' | 'node' | 'metadata'>;
+
+export interface SharedChange extends Change<ClusterEvent> {
+  /** It only tells a starting node what there was before. */
+  readonly isReplay: boolean;
+}
+
+@Injectable()
+export class Subjects {
+  /** The incarnations that have been down, so that their return is news. */
+  private readonly departed = new Set<string>();
+
+  constructor(
+    @Inject(KeySpace) private readonly keys: KeySpace,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(LeaderOffers) private readonly offers: LeaderOffers,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {}
+
+  describeWrite(change: ApplicationChange): SharedChange {
+    const { key, time, node } = change;
+    return {
+      subject: `k${key}`,
+      version: change.type === 'written' ? versionOf(time, node, change.value) : GONE + time,
+      event: eventOf(change, this.runtime.wall()),
+      isReplay: time === 0 && change.type === 'written' && this.isCopying(node),
+    };
+  }
+
+  /** Returns undefined for an event that is not about a node or a group. */
+  describeEvent(event: ClusterEvent): SharedChange | undefined {
+    switch (event.type) {
+      case 'nodeUp':
+        return {
+          subject: `n${event.node.incarnation}`,
+          version: THERE,
+          event,
+          isReplay: this.isOlder(event.node),
+        };
+      case 'nodeDown':
+        if (this.departed.size >= DEPARTED_MAX) this.departed.clear();
+        this.departed.add(event.node.incarnation);
+        return { subject: `n${event.node.incarnation}`, version: GONE, event, isReplay: false };
+      case 'groupJoined':
+        return {
+          subject: `m${event.member} ${event.group}`,
+          version: THERE,
+          event,
+          isReplay: this.isCopying(event.node),
+        };
+      case 'groupLeft':
+        return { subject: `m${event.member} ${event.group}`, version: GONE, event, isReplay: false };
+      default:
+        return undefined;
+    }
+  }
+
+  /** The version that the subject has on this node now. */
+  readVersion(subject: string): string {
+    const name = subject.slice(1);
+    if (subject.startsWith('k')) {
+      const [write, value] = [this.keys.lastWrite(name), this.keys.read(name)];
+      return write && value ? versionOf(write.time, write.node, value) : GONE;
+    }
+    const end = name.indexOf(' ');
+    const isThere = subject.startsWith('m')
+      ? this.bus.hasMember(name.slice(end + 1), name.slice(0, end))
+      : this.node.running?.plane.view().members.some((each) => each.node.incarnation === name && isUp(each));
+    return isThere ? THERE : GONE;
+  }
+
+  /** Returns undefined for an event that only this node has. */
+  pack(event: ClusterEvent): SentEvent | undefined {
+    switch (event.type) {
+      case 'storeWritten':
+        return { type: event.type, key: event.key, node: event.node };
+      case 'storeDeleted':
+        return { type: event.type, key: event.key, reason: event.reason, node: event.node };
+      case 'nodeUp':
+        return { type: event.type, node: event.node };
+      case 'nodeDown':
+        return { type: event.type, node: event.node, reason: event.reason };
+      case 'groupJoined':
+      case 'groupLeft':
+        return {
+          type: event.type,
+          group: event.group,
+          member: event.member,
+          node: event.node,
+          metadata: event.metadata,
+        };
+      default:
+        return undefined;
+    }
+  }
+
+  /** Returns undefined for the write of a key that is gone. */
+  unpack(sent: SentEvent): ClusterEvent | undefined {
+    const at = this.runtime.wall();
+    switch (sent.type) {
+      case 'storeWritten': {
+        const value = this.keys.read(sent.key);
+        return value && new StoreWrittenEvent(sent.key, value, sent.node, at);
+      }
+      case 'storeDeleted':
+        return new StoreDeletedEvent(sent.key, sent.reason, sent.node, at);
+      case 'nodeUp':
+        return new NodeUpEvent(sent.node, at);
+      case 'nodeDown':
+        return new NodeDownEvent(sent.node, sent.reason, at);
+      case 'groupJoined':
+      case 'groupLeft': {
+        const Event = sent.type === 'groupJoined' ? GroupJoinedEvent : GroupLeftEvent;
+        return new Event(
+          sent.group,
+          sent.member,
+          sent.node,
+          StoreValue.of(sent.metadata, METADATA_BYTES_MAX),
+          at,
+        );
+      }
+    }
+  }
+
+  /** The other nodes have seen an older node come up before this one started. */
+  private isOlder(other: NodeInfo): boolean {
+    const self = this.node.running?.plane.view().self;
+    return self !== undefined && bySeniority(other, self) < 0 && !this.departed.has(other.incarnation);
+  }
+
+  /** Whether the first entries of an older node with this name are arriving. */
+  private isCopying(name: string): boolean {
+    const view = this.node.running?.plane.view();
+    const other = view?.members.find((each) => each.node.name === name && isUp(each))?.node;
+    return (
+      other !== undefined && this.isOlder(other) && !this.offers.findOfferer(other.incarnation)?.isCopied
+    );
+  }
+}
+
+/** An entry with a lifetime has no time. */
+function versionOf(time: number, node: string, value: ApplicationValue): string {
+  return time === 0 && value instanceof StoreValue ? `${node} ${hashText(value.text)}` : String(time);
+}

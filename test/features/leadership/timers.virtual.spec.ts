@@ -1,0 +1,328 @@
+import { Injectable, type Type } from '@nestjs/common';
+import { Cron, Interval, SchedulerRegistry, Timeout, type CronOptions } from '@nestjs/schedule';
+import { ClusterCron, ClusterCrons, LeaderOnly, OnCronFailed, OnCronInterrupted } from '@nest-cluster/core';
+import type { TestNode } from '@nest-cluster/testing';
+import { CronTime } from 'cron';
+import { until } from '../../support/until.js';
+import { BACKENDS, stage } from './leader-work.fixture.js';
+
+const NIGHT = Date.parse('2030-06-01T02:00:00Z');
+const before = (ms: number): string => new Date(NIGHT - ms).toISOString();
+
+/** The seconds after the nightly tick at which the runs began. */
+let runs: number[];
+let reports: string[];
+let work: () => unknown;
+beforeEach(() => void ([runs, reports, work] = [[], [], () => undefined]));
+
+function defineJob(...decorators: MethodDecorator[]): Type<{ run(...args: unknown[]): Promise<void> }> {
+  @Injectable()
+  class Job {
+    async run(): Promise<void> {
+      runs.push(stage.cluster ? Math.floor((stage.cluster.now - NIGHT) / 1_000) : NaN);
+      await work();
+    }
+
+    @OnCronFailed()
+    @OnCronInterrupted()
+    report({ type }: { type: string }): void {
+      reports.push(type);
+    }
+  }
+  const descriptor = Object.getOwnPropertyDescriptor(Job.prototype, 'run');
+  Object.defineProperty(Job.prototype, 'run', Reflect.decorate(decorators, Job.prototype, 'run', descriptor));
+  return Job;
+}
+const defineCron = (expression = '0 2 * * *', options: Partial<CronOptions> = {}, election?: string) =>
+  defineJob(
+    Cron(expression, { name: 'job', timeZone: 'UTC', ...options } as CronOptions),
+    election ? LeaderOnly(election) : LeaderOnly(),
+  );
+const findCron = (node: TestNode) => node.get(SchedulerRegistry).getCronJob('job');
+const advanceTo = (seconds: number): Promise<void> =>
+  stage.cluster.advance(NIGHT + seconds * 1_000 - stage.cluster.now);
+
+describe.each(BACKENDS)('L15: a leader-only @Cron() on the %s', (backend) => {
+  it('runs a tick that falls between two leaders, and no tick twice', async () => {
+    const cluster = await stage.start([defineCron()], { backend, now: before(500) });
+    const first = cluster.leader!;
+    first.leadership.standBack(true);
+    for (const node of stage.followers) node.leadership.standBack(true);
+    await advanceTo(3_600);
+    for (const node of cluster.nodes) node.leadership.standBack(node === first);
+    await cluster.eventually('it runs', () => runs.length > 0);
+    for (const node of cluster.nodes) await stage.replace(node);
+    await cluster.advance(10_000);
+    expect(runs).toHaveLength(1);
+  });
+
+  it('makes one run of several missed ticks', async () => {
+    const cluster = await stage.start([defineCron('*/10 * * * * *')], { backend, now: before(1_000) });
+    for (const node of cluster.nodes) node.leadership.standBack(true);
+    runs = [];
+    await advanceTo(42);
+    for (const node of cluster.nodes) node.leadership.standBack(false);
+    await advanceTo(61);
+    expect(runs).toEqual([expect.any(Number), 50, 60]);
+  });
+
+  it.each([
+    [4, 1],
+    [7, 0],
+  ])(
+    'after a stop of all nodes that ends %i minutes after the tick, runs %i times',
+    async (minutes, count) => {
+      const cluster = await stage.start([defineCron()], {
+        backend,
+        disks: backend === 'mesh',
+        now: before(60_000),
+      });
+      await Promise.all(cluster.nodes.map((node) => node.stop()));
+      await advanceTo(minutes * 60);
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+      await cluster.advance(30_000);
+      expect(runs).toHaveLength(count);
+    },
+  );
+
+  it('reports a run that throws or loses its node, repeats neither, and goes on with the next leader', async () => {
+    const cluster = await stage.start([defineCron('*/5 * * * * *')], { backend, now: before(1_000) });
+    runs = [];
+    work = () => Promise.reject(new Error('no ledger'));
+    await advanceTo(4);
+    work = () => new Promise(() => undefined);
+    await advanceTo(6);
+    work = () => undefined;
+    const others = stage.followers;
+    stage.cutOff(cluster.leader!);
+    await cluster.eventually('another node leads', () => others.some(({ isLeader }) => isLeader));
+    const ledAt = Math.ceil((cluster.now - NIGHT) / 1_000);
+    await advanceTo(14);
+    expect(runs).toEqual([0, 5, expect.any(Number)]);
+    expect(runs[2]).toBeLessThanOrEqual(Math.max(10, ledAt));
+    expect(reports).toEqual(['cronFailed', 'cronInterrupted']);
+  });
+
+  it('runs a tick from before the first leader, as a @ClusterCron() does', async () => {
+    const jobs = [defineCron(), defineJob(ClusterCron('0 2 * * *', { name: 'other' }))];
+    // The nodes start ten seconds before `now`.
+    const cluster = await stage.start(jobs, { backend, now: before(-9_900) });
+    await cluster.advance(10_000);
+    expect(runs).toHaveLength(2);
+  });
+});
+
+describe('L15: as under Nest, a leader-only @Cron()', () => {
+  const start = async (options: Partial<CronOptions> = {}, nodes = 1) => {
+    const cluster = await stage.start([defineCron('*/10 * * * * *', options)], { nodes, now: before(1_000) });
+    runs = [];
+    return cluster.leader!;
+  };
+
+  it.each([
+    [false, [0, 10, 20, 30]],
+    [true, [0, 30]],
+  ])('overlaps its runs unless waitForCompletion is %s', async (waitForCompletion, expected) => {
+    await start({ waitForCompletion });
+    work = () => stage.sleep(25_000).then(() => Promise.reject(new Error('late')));
+    await advanceTo(31);
+    expect([runs, reports]).toEqual([expected, ['cronFailed']]);
+  });
+
+  it('skips its ticks while it is stopped or deleted, and records no run for them', async () => {
+    const node = await start();
+    void findCron(node).stop();
+    await advanceTo(15);
+    findCron(node).start();
+    await advanceTo(25);
+    node.get(SchedulerRegistry).deleteCronJob('job');
+    await advanceTo(45);
+    const recorded = node
+      .get(ClusterCrons)
+      .list()[0]!
+      .history.map(({ scheduledAt }) => (scheduledAt - NIGHT) / 1_000);
+    expect([runs, recorded.filter((second) => second >= 0)]).toEqual([[20], [20]]);
+  });
+
+  it('may stand below @LeaderOnly()', async () => {
+    await stage.start([defineJob(LeaderOnly(), Cron('0 2 * * *', { timeZone: 'UTC' }))], {
+      now: before(1_000),
+    });
+    await advanceTo(5);
+    expect(runs).toEqual([0]);
+  });
+
+  it('begins with start() if it is disabled', async () => {
+    const node = await start({ disabled: true });
+    await advanceTo(15);
+    findCron(node).start();
+    await advanceTo(25);
+    expect(runs).toEqual([20]);
+  });
+
+  it('follows setTime(), also to a date', async () => {
+    const node = await start();
+    findCron(node).setTime(new CronTime('7 * * * * *'));
+    await advanceTo(20);
+    findCron(node).setTime(new CronTime(new Date(NIGHT + 33_000)));
+    await advanceTo(130);
+    expect(runs).toEqual([7, 33]);
+  });
+
+  it('runs once for fireOnTick(), on any node', async () => {
+    const cluster = await stage.start([defineCron()], { now: before(60_000) });
+    for (const node of [cluster.leader!, stage.followers[0]!]) {
+      await findCron(node).fireOnTick();
+      await cluster.advance(1_000);
+    }
+    expect(runs).toHaveLength(2);
+  });
+
+  it('leaves no warning when a deploy removes it', async () => {
+    let jobs = [defineCron('*/10 * * * * *')];
+    const cluster = await stage.start(() => jobs, { backend: 'engine', nodes: 1 });
+    jobs = [];
+    await stage.replace(cluster.leader!);
+    await cluster.advance(600_000);
+    expect([cluster.leader!.cluster.warnings, cluster.leader!.get(ClusterCrons).list()]).toEqual([[], []]);
+  });
+});
+
+describe('L15: a leader-only @Interval()', () => {
+  it('keeps its rate although no process lives as long', async () => {
+    const job = defineJob(Interval(100_000), LeaderOnly());
+    const cluster = await stage.start([job], { backend: 'engine', nodes: 2, now: before(-10_000) });
+    for (let deploy = 1; deploy <= 4; deploy++) {
+      await advanceTo(deploy * 80 - 15);
+      for (const node of cluster.nodes) await stage.replace(node);
+    }
+    expect(runs).toEqual([100, 200, 300]);
+  });
+
+  it.each([
+    [
+      'clearInterval()',
+      (registry: SchedulerRegistry) => clearInterval(registry.getInterval('job') as number),
+    ],
+    ['deleteInterval()', (registry: SchedulerRegistry) => registry.deleteInterval('job')],
+  ])('ends with %s', async (_how, end) => {
+    const cluster = await stage.start([defineJob(Interval('job', 60_000), LeaderOnly())], { nodes: 1 });
+    await cluster.advance(60_000);
+    end(cluster.leader!.get(SchedulerRegistry));
+    await cluster.advance(120_000);
+    expect(runs).toHaveLength(1);
+  });
+});
+
+it('L15: a leader-only @Timeout() runs on the first leader, and again only on a process that started later', async () => {
+  let fired = 0;
+  class Counter {
+    @Timeout(2)
+    count(): void {
+      fired++;
+    }
+  }
+  const cluster = await stage.start([defineJob(Timeout(1), LeaderOnly()), Counter], { backend: 'engine' });
+  await until('the timers of Nest have fired', () => fired === 3);
+  await cluster.advance(1_000);
+  const first = cluster.leader!;
+  await stage.replace(first);
+  await until('the timer of the new process has fired', () => fired === 4);
+  expect([runs.length, cluster.leader === first]).toEqual([1, false]);
+  for (const node of cluster.nodes) node.leadership.standBack(node !== first);
+  await cluster.eventually('the new process leads', () => first.isLeader);
+  await cluster.advance(1_000);
+  expect(runs).toHaveLength(2);
+});
+
+describe.each([
+  ['@Cron()', () => Cron('0 0 29 2 *')],
+  ['@Interval()', () => Interval(50_000)],
+  ['@ClusterCron()', () => ClusterCron('0 0 29 2 *')],
+])('L14: a direct call of a method with %s', (_name, decorator) => {
+  it('asks the leader for one run, also between two leaders, and rejects only with arguments', async () => {
+    const Job = defineJob(decorator(), LeaderOnly());
+    const cluster = await stage.start([Job]);
+    await Promise.all([...stage.followers, ...stage.followers].map((node) => node.get(Job).run()));
+    await cluster.advance(2_000);
+    expect(runs).toHaveLength(1);
+    await expect(stage.followers[0]!.get(Job).run('now')).rejects.toMatchObject({
+      code: 'CLUSTER_NOT_LEADER',
+    });
+    for (const node of cluster.nodes) node.leadership.standBack(true);
+    await cluster.nodes[0]!.get(Job).run();
+    await cluster.advance(10_000);
+    for (const node of cluster.nodes) node.leadership.standBack(false);
+    await cluster.advance(10_000);
+    expect(runs).toHaveLength(2);
+  });
+
+  it("does nothing with otherwise: 'skip'", async () => {
+    const Job = defineJob(decorator(), LeaderOnly({ otherwise: 'skip' }));
+    const cluster = await stage.start([Job]);
+    await stage.followers[0]!.get(Job).run();
+    await cluster.advance(2_000);
+    expect(runs).toEqual([]);
+  });
+});
+
+describe.each(BACKENDS)('L13: on the %s, the lead', (backend) => {
+  const nodes = ['api-1', 'api-2', 'worker'];
+  const isApi = (name: string): boolean => name !== 'worker';
+  const EACH_MINUTE = '* * * * *';
+
+  it.each([
+    ['lacks it', (name: string) => (isApi(name) ? [] : [defineCron(EACH_MINUTE)]), false],
+    ['has it disabled', (name: string) => [defineCron(EACH_MINUTE, { disabled: isApi(name) })], false],
+    ['has cronJobs: false', () => [defineCron(EACH_MINUTE)], true],
+  ])('returns to the node with the method after 30 s, from one that %s', async (_what, providers, isOff) => {
+    const cluster = await stage.start(providers, { backend, nodes, now: before(-1_000) }, (name) => ({
+      cronJobs: !(isOff && isApi(name)),
+    }));
+    const worker = cluster.node('worker');
+    await worker.stop();
+    await advanceTo(50);
+    await worker.start();
+    runs = [];
+    await advanceTo(78);
+    expect([worker.isLeader, runs]).toEqual([false, []]);
+    await advanceTo(130);
+    expect([worker.isLeader, runs]).toEqual([true, [expect.any(Number), 120]]);
+  });
+
+  it('of an election by name goes to the node with most methods, and stays there', async () => {
+    const cluster = await stage.start(
+      (name) => [
+        defineJob(LeaderOnly('reports')),
+        ...(isApi(name)
+          ? []
+          : [Object.defineProperty(defineJob(LeaderOnly('reports')), 'name', { value: 'More' })]),
+      ],
+      { backend, nodes },
+    );
+    await stage.replace(cluster.node('worker'));
+    await cluster.advance(40_000);
+    const election = cluster.node('worker').leadership.election('reports');
+    const { token } = election;
+    await cluster.advance(120_000);
+    expect([election.isLeader(), election.token]).toEqual([true, token]);
+  });
+
+  it.each([
+    ['has stopped its job', () => [defineCron(EACH_MINUTE)]],
+    [
+      'has other methods',
+      (name: string) => [
+        defineCron(EACH_MINUTE),
+        Object.defineProperty(defineJob(LeaderOnly()), 'name', { value: name }),
+      ],
+    ],
+  ])('stays with a node that %s', async (_what, providers) => {
+    const cluster = await stage.start(providers, { backend, nodes });
+    const { leadership } = cluster.leader!;
+    const { token } = leadership;
+    void findCron(cluster.leader!).stop();
+    await cluster.advance(120_000);
+    expect(leadership.token).toBe(token);
+  });
+});
