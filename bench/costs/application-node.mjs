@@ -1,4 +1,4 @@
-// An application with a plain, a cached and two throttled routes, and socket.io. Its adapters are those of the cluster, of Redis, or none.
+// An application with a plain, a cached and three throttled routes, and socket.io. Its adapters are those of the cluster, of Redis, or none.
 import 'reflect-metadata';
 import { setImmediate as turn } from 'node:timers/promises';
 import { CACHE_MANAGER, CacheModule } from '@nestjs/cache-manager';
@@ -9,6 +9,8 @@ import { Server } from 'socket.io';
 import { callLoad, orderOf, serve } from '../load.mjs';
 import { fromPeers } from '../peers/install.mjs';
 
+/** A module has one storage, so the limit tells which route a request has. */
+const INEXACT_LIMIT = 999_999;
 const TTL_MS = 60_000;
 const { BENCH_SERVER: url } = process.env;
 const system = url === undefined ? await withCluster() : url === 'none' ? withMap() : withRedis();
@@ -23,16 +25,20 @@ class Routes {
   strict(client) {
     return orderOf(client);
   }
+  inexact(client) {
+    return orderOf(client);
+  }
   throttled(client) {
     return orderOf(client);
   }
 }
-for (const name of ['plain', 'cached', 'throttled', 'strict']) {
+for (const name of ['plain', 'cached', 'throttled', 'inexact', 'strict']) {
   const method = [Routes.prototype, name, Object.getOwnPropertyDescriptor(Routes.prototype, name)];
   Get(name)(...method);
   Headers('client')(Routes.prototype, name, 0);
   if (name === 'strict') Throttle({ default: { limit: 5 } })(...method);
-  if (name === 'throttled' || name === 'strict') UseGuards(ThrottlerGuard)(...method);
+  if (name === 'inexact') Throttle({ default: { limit: INEXACT_LIMIT } })(...method);
+  if (name !== 'plain' && name !== 'cached') UseGuards(ThrottlerGuard)(...method);
 }
 Controller()(Routes);
 
@@ -73,7 +79,14 @@ async function withCluster() {
     imports: [ClusterModule.forRoot()],
     inject: [ClusterStore, Cluster],
     cache: (store) => new ClusterKeyv(store),
-    storage: (store, cluster) => new ClusterThrottlerStorage(store, cluster),
+    storage: (store, cluster) => {
+      const usual = new ClusterThrottlerStorage(store, cluster);
+      const inexact = new ClusterThrottlerStorage(store, cluster, { exact: false });
+      return {
+        increment: (key, ttl, limit, ...rest) =>
+          (limit === INEXACT_LIMIT ? inexact : usual).increment(key, ttl, limit, ...rest),
+      };
+    },
     io: () => new ClusterIoAdapter(app).createIOServer(0),
     state: () => ({ up: app.get(Cluster).size.current, ...app.get(ClusterStore).status }),
   };

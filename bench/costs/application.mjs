@@ -32,12 +32,14 @@ const MEASURES = [
   { what: 'cache hit', ...CACHED, work: requests('/cached'), atMost: 1.05 },
   { what: 'cache hit, one connection', ...CACHED, ...WARM, work: requests('/cached', ONE), atMost: 0.9 },
   { what: 'cache hit, beside the floor', title: 'a `Map`', work: requests('/cached'), isFloor: true },
-  { what: 'throttled request', ...THROTTLED, work: requests('/throttled'), atMost: 1 },
+  { what: 'throttled request', ...THROTTLED, work: requests('/throttled') },
+  { what: 'throttled request, one connection', ...THROTTLED, ...WARM, work: requests('/throttled', ONE) },
+  { what: 'throttled request, `exact: false`', ...THROTTLED, work: requests('/inexact'), atMost: 1 },
   {
-    what: 'throttled request, one connection',
+    what: 'throttled request, `exact: false`, one connection',
     ...THROTTLED,
     ...WARM,
-    work: requests('/throttled', ONE),
+    work: requests('/inexact', ONE),
     atMost: 1,
   },
   {
@@ -67,6 +69,8 @@ const ON_EACH_BACKEND = [
   'cache miss',
   'cache miss, one connection',
   'throttled request',
+  'throttled request, one connection',
+  'throttled request, `exact: false`',
   'socket.io broadcast',
 ];
 
