@@ -22,7 +22,8 @@ import {
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
 import { Deletions } from './deletions.js';
-import { entryKeyOf, hideEntry } from './entry-key.js';
+import { entryKeyOf } from './entry-key.js';
+import { hideEntry } from './hidden-entry.js';
 import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
 import { MissBatches } from './miss-batches.js';

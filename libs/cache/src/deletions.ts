@@ -4,7 +4,7 @@
  */
 import { Cluster, ClusterBus, type ClusterStore } from '@nest-cluster/core';
 import { inBatches, inSlices, runtimeOf, settlesWithin } from '@nest-cluster/core/internal';
-import { hideEntry } from './entry-key.js';
+import { hideEntry } from './hidden-entry.js';
 import { Patience, WAIT_MS } from './patience.js';
 
 /** One key of the store, or all that begin with a text. `seen`: the time of the write that the deleting node has deleted itself. */

@@ -1,5 +1,4 @@
 import { hash } from 'node:crypto';
-import { hideKey } from '@nest-cluster/core/internal';
 
 const KEY_BYTES_MAX = 512;
 const START_BYTES = 448;
@@ -13,9 +12,4 @@ export function entryKeyOf(prefix: string, key: string): string {
   if (Buffer.byteLength(whole) <= KEY_BYTES_MAX) return whole;
   const { read } = new TextEncoder().encodeInto(whole, new Uint8Array(START_BYTES));
   return `${whole.slice(0, Math.max(read, prefix.length))} sha256=${hash('sha256', whole, 'base64url')}`;
-}
-
-/** The key of a cached value is often a token, so no error may name it. */
-export function hideEntry<Result>(call: Promise<Result>, entry: string): Promise<Result> {
-  return hideKey(call, entry, 'the entry');
 }

@@ -4,7 +4,7 @@
  */
 import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
 import { yieldToLoop, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
-import { hideEntry } from './entry-key.js';
+import { hideEntry } from './hidden-entry.js';
 import { Recency } from './recency.js';
 
 const EVICTED_AT_ONCE = 256;

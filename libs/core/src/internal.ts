@@ -108,7 +108,6 @@ export { resolveOptions } from './nest/features.js';
 export type { ResolvedOptions } from './nest/options/resolve-options.js';
 export { TTL_MS_MAX } from './nest/store/store-input.js';
 export { tablesOf, type TransformerRegistry } from './nest/bus/forwarded-results.js';
-export { hideKey } from './ports/hidden-key.js';
 export { keyMatcher } from './nest/key-pattern.js';
 export { plainBody, withBuffers, type BodyForm } from './planes/bus/plain-body.js';
 export { RequestRefusal } from './planes/bus/topic-handlers.js';

@@ -30,3 +30,22 @@ it('resolves for an event that cannot be sent, reports it, and sends the next on
   await sender.stop();
   await expect(pubSub.publish('saved', 'late')).resolves.toBeUndefined();
 });
+
+it.each(['mesh', 'engine'] as const)(
+  'sends an event of nearly 16 MiB on a %s, and also the next ones',
+  async (backend) => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      nodes: 2,
+      backend,
+      module: (node) => ({ imports: [node], providers: [SafeClusterPubSub] }),
+    });
+    const [sender, receiver] = cluster.nodes.map((node) => node.get(SafeClusterPubSub));
+    const got: number[] = [];
+    await receiver?.subscribe('saved', (text) => got.push(String(text).length));
+    const sizes = [2 ** 24 - 100, 100_000, 10];
+    for (const size of sizes) await sender?.publish('saved', 'x'.repeat(size));
+    await cluster.advance(5_000);
+    expect(got).toEqual(sizes);
+  },
+);

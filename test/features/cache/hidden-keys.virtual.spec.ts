@@ -39,7 +39,8 @@ it.each<[string, (cache: ClusterKeyv) => Promise<unknown>]>([
   ['A value is cached without an expiry', (cache) => cache.set(SECRET, SECRET, NaN)],
   ['A value was not deleted', (cache) => cache.delete(SECRET)],
 ])('the warning "%s" names no key', async (warning, act) => {
-  const cache = new ClusterKeyv(node.store);
+  // Without a prefix, the store cannot tell that the key belongs to a cache.
+  const cache = new ClusterKeyv(node.store, { prefix: '' });
   await cluster.finish(cache.set(SECRET, SECRET));
   const told = await runInOutage(() => act(cache));
   expect(told).toContain(warning);
@@ -47,8 +48,10 @@ it.each<[string, (cache: ClusterKeyv) => Promise<unknown>]>([
 });
 
 it('a failed eviction names no key', async () => {
-  await cluster.finish(new ClusterKeyv(node.store).set(SECRET, 1));
-  const told = await runInOutage(() => new ClusterKeyv(node.store, { entriesMax: 0 }).set('other', 1));
+  await cluster.finish(new ClusterKeyv(node.store, { prefix: 'pages/' }).set(SECRET, 1));
+  const told = await runInOutage(() =>
+    new ClusterKeyv(node.store, { prefix: 'pages/', entriesMax: 0 }).set('other', 1),
+  );
   expect(told).toContain('were not evicted');
   expect(told).not.toContain(SECRET);
 });
@@ -68,7 +71,7 @@ it('a failed save of a session of version 0.1 names no id', async () => {
   });
   await cluster.finish(promisify(sessions.set.bind(sessions))(SECRET, session).catch(note));
   const told = inspect(seen, { depth: null });
-  expect(told).toMatch(/a session (was not|may have been) written/u);
+  expect(told).toMatch(/session:#\w+ (was not|may have been) written/u);
   expect(told).not.toContain(SECRET);
 });
 
