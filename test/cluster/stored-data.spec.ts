@@ -1,7 +1,6 @@
 /**
  * What a release has stored opens whole in this build. A release has written each fixture with storing-node.mjs, and was killed in the
  * middle of its work. Never change a fixture. `STORE_FIXTURES="0.9.0-redis.tar.gz 0.9.0-export.jsonl"` builds that release and adds these.
- * They pass ten minutes later, when their postponed run is due.
  */
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

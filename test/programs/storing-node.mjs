@@ -70,7 +70,7 @@ if (since('0.4.0'))
   );
 if (since('0.5.0')) {
   declareHandler('kept', { keepRunsMs: 200 * YEAR_MS, attempts: 1 }, ({ data }) => data && fail());
-  declareHandler('gated', {}, undefined, nc.WithRateLimit('smtp', { limit: 10, intervalMs: 1_000 }));
+  declareHandler('gated', {}, undefined, nc.WithRateLimit(() => 'smtp', { limit: 10, intervalMs: 1_000 }));
 }
 if (since('0.6.0')) {
   declareHandler('later', {}, () => Promise.reject(new nc.PostponeError(new Date(FAR))));
@@ -134,8 +134,8 @@ async function storeState() {
     await crons.schedule('kept', { name: 'done', at: Date.now() });
     await crons.schedule('kept', { name: 'failed', at: Date.now(), data: true });
     await until(async () => (await crons.listRuns({ handler: 'kept' })).runs.length === 2);
-    // The run would have to wait for longer than it may, so it is postponed.
-    await app.get(nc.ClusterRateLimiter).pause('smtp', 600_000);
+    // The run would have to wait for longer than it may. With a key of its own, it is postponed at once.
+    await app.get(nc.ClusterRateLimiter).pause('smtp', 60_000);
     await scheduleSoon('gated', 1);
   }
   if (since('0.6.0')) await scheduleSoon('later', 1);
