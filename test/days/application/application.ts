@@ -3,9 +3,11 @@ import 'reflect-metadata';
 import { ClusterModule, type ClusterOptions } from '@nest-cluster/core';
 import type { INestApplicationContext, LoggerService } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
+import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import type { Order } from '../story/notes.js';
-import { hasOffice } from '../story/story.js';
+import { hasChores, hasOffice } from '../story/story.js';
 import { OfficeCalls } from './calls/office-calls.js';
+import { ChoreCalls, clearTimers, defineChores } from './chores.js';
 import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
 import { Runs } from './runs.js';
@@ -15,6 +17,7 @@ import { WORLD, type Surroundings } from './surroundings.js';
 export class Application {
   private readonly runs: Runs;
   private app: INestApplicationContext | undefined;
+  private timers: SchedulerRegistry | undefined;
   private shop: Shop | undefined;
 
   constructor(private readonly world: Surroundings) {
@@ -32,6 +35,16 @@ export class Application {
       ...(keepsRuns(world) && { keepRunsMs: 30 * 86_400_000 }),
       ...(isIndexed && { schedules: 'indexed' }),
     };
+    const chores = hasChores(world.story.setup) && [
+      ChoreCalls,
+      defineChores(world, this.runs),
+      {
+        provide: 'timers',
+        inject: [SchedulerRegistry],
+        useFactory: (timers: SchedulerRegistry) => void (this.timers = timers),
+      },
+    ];
+    const imports = [ClusterModule.forRoot(options), ...(chores ? [ScheduleModule.forRoot()] : [])];
     const providers = [
       { provide: WORLD, useValue: world },
       Shop,
@@ -42,11 +55,12 @@ export class Application {
       defineAlerts(world),
       ...defineJobs(world, this.runs),
       ...defineListeners(world),
+      ...(chores || []),
     ];
     const logger: LoggerService = { log: () => undefined, warn: log, error: log };
     class ShopModule {}
     this.app = await NestFactory.createApplicationContext(
-      { module: ShopModule, imports: [ClusterModule.forRoot(options)], providers },
+      { module: ShopModule, imports, providers },
       { logger, abortOnError: false },
     );
     world.note({ type: 'opened' });
@@ -56,6 +70,11 @@ export class Application {
     const { app } = this;
     this.app = undefined;
     await app?.close();
+  }
+
+  /** Ends what the end of a real process would end. */
+  clearTimers(): void {
+    if (this.timers) clearTimers(this.timers);
   }
 
   obey(order: Order): void {

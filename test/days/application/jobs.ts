@@ -17,6 +17,7 @@ import {
 import { Injectable, type Type } from '@nestjs/common';
 import type { Tick } from '../story/notes.js';
 import { JOBS, PERMITS, RATE, tenantOf, type Guard, type Job } from '../story/story.js';
+import { CHIME, isChore } from './chores.js';
 import { KNOWS_TENANTS, type Runs } from './runs.js';
 import { nameError, type Surroundings } from './surroundings.js';
 
@@ -114,17 +115,20 @@ export function defineAlerts({ note }: Surroundings): Type {
   class Alerts {
     @OnCronMissed()
     noteMissed({ job, since, missed, isReplaced }: CronMissedEvent): void {
-      note({ type: 'missed', ...tickOf(job, since), count: missed, isReplaced });
+      if (!isChore(job)) note({ type: 'missed', ...tickOf(job, since), count: missed, isReplaced });
     }
 
     @OnCronFailed()
     noteFailed({ job, scheduledAt, isRepeated, attempt, error }: CronFailedEvent): void {
-      note({ type: 'failed', ...tickOf(job, scheduledAt), isRepeated, attempt, code: nameError(error) });
+      if (!isChore(job))
+        note({ type: 'failed', ...tickOf(job, scheduledAt), isRepeated, attempt, code: nameError(error) });
     }
 
     @OnCronInterrupted()
     noteInterrupted({ job, scheduledAt, isRepeated }: CronInterruptedEvent): void {
-      note({ type: 'interrupted', ...tickOf(job, scheduledAt), isRepeated });
+      if (isChore(job))
+        note({ type: 'dropped', chore: job === CHIME ? 'chime' : 'round', dueAt: scheduledAt });
+      else note({ type: 'interrupted', ...tickOf(job, scheduledAt), isRepeated });
     }
   }
   return Alerts;

@@ -2,7 +2,7 @@
 import type { Journal } from '../ledger/journal.js';
 import type { Code, Fact, Launch, Note, Order } from '../story/notes.js';
 import type { Stage, StageProcess } from '../story/stage.js';
-import type { Ending, Story, Target } from '../story/story.js';
+import { chimeMsOf, hasChores, type Ending, type Story, type Target } from '../story/story.js';
 
 export interface Replica extends Launch {
   readonly process: StageProcess;
@@ -19,6 +19,9 @@ const HOLDER_MS = 5_000;
 
 const takesLock = (note: Note): boolean =>
   note.type === 'took' && note.right !== 'feed' && note.right !== 'prices';
+
+const beginsChime = (note: Note): boolean =>
+  note.type === 'chore' && note.chore === 'chime' && note.step === 'began';
 
 export class Fleet {
   code: Code = {
@@ -109,7 +112,7 @@ export class Fleet {
   /** Undefined while no process runs. */
   async find(who: Target): Promise<Replica | undefined> {
     if (who === 'holder') return (await this.findAuthor(HOLDER_MS, takesLock)) ?? this.replicas.at(-1);
-    const runner = who === 'runner' ? await this.findRunner(this.story.setup.periodMs) : undefined;
+    const runner = who === 'runner' ? await this.findNextRunner() : undefined;
     const { replicas } = this;
     const named =
       typeof who === 'number'
@@ -127,6 +130,14 @@ export class Fleet {
     const deadline = this.stage.now + patienceMs;
     while (!holds() && this.stage.now < deadline) await this.stage.wait(LOOK_MS);
     return holds();
+  }
+
+  /** The runs of the `@Cron()` are short and rare, so a fault would hardly meet one by chance. */
+  private findNextRunner(): Promise<Replica | void> {
+    const { setup } = this.story;
+    return hasChores(setup)
+      ? this.findAuthor(chimeMsOf(setup), beginsChime)
+      : this.findRunner(setup.periodMs);
   }
 
   private async findAuthor(patienceMs: number, isWanted: (note: Note) => boolean): Promise<Replica | void> {

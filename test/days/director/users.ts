@@ -4,7 +4,7 @@ import type { Journal } from '../ledger/journal.js';
 import { isOrdinaryRefusal } from '../ledger/calls.js';
 import type { Verb } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
-import { hasOffice, type Recipe, type Story } from '../story/story.js';
+import { hasChores, hasOffice, type Recipe, type Story } from '../story/story.js';
 import type { Fleet, Replica } from './fleet.js';
 
 const VERBS: Partial<Record<Recipe, readonly Verb[]>> = {
@@ -24,6 +24,7 @@ const VERBS: Partial<Record<Recipe, readonly Verb[]>> = {
   digest: ['declare'],
 };
 const OFFICE: readonly Verb[] = ['route', 'route', 'inspect', 'blunder'];
+const CHORES: readonly Verb[] = ['order', 'order', 'order', 'order', 'order', 'order'];
 /** These calls take the key of a recent call with another verb. */
 const FOLLOWS: Partial<Record<Verb, Verb>> = {
   delete: 'set',
@@ -48,7 +49,11 @@ export class Users {
     private readonly journal: Journal,
     { recipes, setup }: Story,
   ) {
-    this.verbs = [...recipes.flatMap((recipe) => VERBS[recipe] ?? []), ...(hasOffice(setup) ? OFFICE : [])];
+    this.verbs = [
+      ...recipes.flatMap((recipe) => VERBS[recipe] ?? []),
+      ...(hasOffice(setup) ? OFFICE : []),
+      ...(hasChores(setup) ? CHORES : []),
+    ];
     this.random = seededRandom(setup.seed + 1);
   }
 

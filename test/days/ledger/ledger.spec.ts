@@ -1,7 +1,7 @@
 /** Each rule of the ledger notices its fault in a few notes. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Fact, Verb } from '../story/notes.js';
+import type { Chore, Fact, Verb } from '../story/notes.js';
 import type { Recipe, Setup } from '../story/story.js';
 import { EXCUSES } from './finding.js';
 import { Journal } from './journal.js';
@@ -65,8 +65,8 @@ const refuse = (id: number): Line[] => [
   [id, { type: 'refused', id, code: 'CLUSTER_BUSY' }],
 ];
 
-function judge(lines: readonly Line[], recipes: readonly Recipe[] = []): string[] {
-  const journal = new Journal({ setup, recipes, options: {}, acts: [] });
+function judge(lines: readonly Line[], recipes: readonly Recipe[] = [], seed = setup.seed): string[] {
+  const journal = new Journal({ setup: { ...setup, seed }, recipes, options: {}, acts: [] });
   const frame: Fact[] = [
     { type: 'launched', name: 'a', isApi: false, ...code },
     { type: 'opened' },
@@ -192,6 +192,37 @@ it('takes an interrupted run as the one that stands in for a missed tick', () =>
 it('accepts a merged or repeated tick if the story has a cause', () => {
   expect(judge([cut, [22, missed]], ['report'])).toEqual([]);
   expect(judge([cut, ...ran, [12, interrupted], [13, { ...began, run: 'b' }]], ['report'])).toEqual([]);
+});
+
+describe('on a day with chores', () => {
+  const step = (second: number, chore: Chore, how: 'began' | 'ended' | 'threw' = 'began', pid = 1): Line => [
+    second,
+    { type: 'chore', chore, step: how, key: 'k', id: 1 },
+    pid,
+  ];
+  const lead = (...seconds: number[]): Line[] => seconds.map((second) => [second, { type: 'led', token: 1 }]);
+  const chimes = [20, 40, 60].map((second) => step(second, 'chime'));
+  const dropped: Line = [30, { type: 'dropped', chore: 'chime', dueAt: 20_000 }];
+  const seen: Line[] = [...answer(1, 'order'), [2, { type: 'witnessed', key: 'k', id: 1 }]];
+  const shipped = [step(3, 'shipment'), step(4, 'shipment', 'ended')];
+
+  it.each<[string[], Line[]]>([
+    [[], [...lead(1, 25, 65), ...chimes, step(60, 'round'), ...seen, ...shipped]],
+    [['a tick of a @Cron() is skipped'], lead(1, 25)],
+    [[], [...lead(1, 25), dropped]],
+    [['a tick of a @Cron() starts twice, or early'], [...lead(1, 5), ...chimes, step(65, 'chime')]],
+    [['an @Interval() loses its rate'], [...lead(1, 65), ...chimes]],
+    [['an @Interval() runs too often'], [step(60, 'round'), step(90, 'round')]],
+    [['a task begins before the last farewell has ended'], [step(0.5, 'farewell', 'began', 2)]],
+    [
+      ['a task does not restart after an error', '0 nodes run the task'],
+      [...lead(1, 35), step(20, 'chime'), step(2, 'task', 'threw')],
+    ],
+    [['a listener misses a key'], seen],
+    [['a listener gets a change twice without a cause'], [...seen, ...shipped, step(9, 'shipment')]],
+  ])('finds %j', (faults, lines) => {
+    expect(judge([step(1, 'task'), ...lines], [], 17)).toEqual(faults);
+  });
 });
 
 it.each(Object.entries(EXCUSES))('has the excuse %s from the page on guarantees', (_, sentence) => {

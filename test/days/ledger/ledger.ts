@@ -1,6 +1,16 @@
 /** Judges a day by what the manual guarantees. It knows what the application has seen, and nothing of how the cluster works. */
 import { findFailedCalls, findLostMessages, findWrongMessages } from './calls.js';
 import {
+  findDeadTasks,
+  findDoubledChimes,
+  findHastyRounds,
+  findLostChanges,
+  findOverlappingTasks,
+  findRepeatedChanges,
+  findSkippedChimes,
+  findSkippedRounds,
+} from './chores.js';
+import {
   findDifferentCopies,
   findLostWrites,
   findOutdatedValues,
@@ -94,6 +104,10 @@ const WRONGS = [
   findSilentWaits,
   findSilentLosses,
   findWrongHistory,
+  unlessVotersAreLost(findDoubledChimes),
+  unlessVotersAreLost(findHastyRounds),
+  findOverlappingTasks,
+  findRepeatedChanges,
 ];
 /** What the cluster may still make up for in the evening. */
 const DEBTS = [
@@ -106,6 +120,10 @@ const DEBTS = [
   findEndedPoll,
   findLostTimers,
   findLostTicks,
+  unlessVotersAreLost(findSkippedChimes),
+  unlessVotersAreLost(findSkippedRounds),
+  findDeadTasks,
+  findLostChanges,
 ];
 
 export function isSettled(journal: Journal): boolean {

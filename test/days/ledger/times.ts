@@ -52,7 +52,8 @@ export function* findLateReports(journal: Journal): Findings {
 export function* findLateLeaders(journal: Journal): Findings {
   const terms = journal.list('took').filter(({ right }) => right === 'feed');
   for (const { note, how, until } of listFailures(journal)) {
-    const dueAt = note.at + chooseTable(journal).replaced[how] + measureSlack(journal);
+    const workedAt = how === 'stop' ? (journal.list('chore', note.pid).at(-1)?.at ?? 0) : 0;
+    const dueAt = Math.max(note.at, workedAt) + chooseTable(journal).replaced[how] + measureSlack(journal);
     const term = terms.findLast(({ at }) => at <= dueAt);
     // Work that outlasts a shutdown keeps the lease, which must then expire.
     const isHeldUp =

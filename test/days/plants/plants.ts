@@ -15,6 +15,8 @@ export interface Plant {
 
 const NEST = 'core/src/nest';
 const CRON_JOB = `${NEST}/crons/running/cron-job.ts`;
+const TIMER_JOBS = `${NEST}/triggers/timer-jobs.ts`;
+const LISTENER = `${NEST}/triggers/listener.ts`;
 const RETRIES = 'protocol/src/jobs/retries.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
@@ -222,7 +224,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 27,
   },
   'a starting leader never steps down': {
-    file: `${NEST}/elections/starting-candidate.ts`,
+    file: `${NEST}/elections/yielding-candidate.ts`,
     from: 'election.stepDown();',
     to: 'if (!PLANTED) $&',
     fault: 'a starting leader',
@@ -292,8 +294,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 38,
   },
   'a subscriber gets no deletes': {
-    file: `${NEST}/store/store-reporter.ts`,
-    from: 'subscriptions.emit(key, make);',
+    file: `${NEST}/store/change-reporter.ts`,
+    from: 'subscriptions.emit(change.key, make);',
     to: "if (!PLANTED || change.type === 'written') $&",
     fault: 'subscribers differ',
     seed: 1,
@@ -374,5 +376,61 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: "$& if (PLANTED && this.current) return void (await (this.leaving ??= Promise.resolve().then(() => this.end('it left'))));",
     fault: 'a stop is reported late',
     seed: 11,
+  },
+  'a tick between two leaders is dropped': {
+    file: TIMER_JOBS,
+    from: 'threshold || Infinity',
+    to: 'PLANTED ? 500 : $&',
+    fault: 'a tick of a @Cron() is skipped',
+    seed: 17,
+  },
+  'an interrupted run of a @Cron() is repeated': {
+    file: TIMER_JOBS,
+    from: "guarantee: 'atMostOnce'",
+    to: "guarantee: PLANTED ? undefined : 'atMostOnce'",
+    fault: 'a tick of a @Cron() starts twice',
+    seed: 17,
+  },
+  'each node has its own record of a @Cron()': {
+    file: TIMER_JOBS,
+    from: 'let { name } = timer;',
+    to: '$& if (PLANTED) name += this.runtime.id();',
+    fault: 'a tick of a @Cron() starts twice',
+    seed: 17,
+  },
+  'an @Interval() begins anew on each node': {
+    file: TIMER_JOBS,
+    from: 'const isOff = ',
+    to: 'if (PLANTED && label.includes("round")) restedUntil = findStart() + 59_000; $&',
+    fault: 'an @Interval() loses its rate',
+    seed: 17,
+  },
+  'a task dies at its first error': {
+    file: `${NEST}/leadership/task.ts`,
+    from: 'if (delayMs === Infinity) return;',
+    to: 'if (PLANTED) return; $&',
+    fault: 'a task does not restart',
+    seed: 17,
+  },
+  'the next leader does not wait for the handler of the loss': {
+    file: `${NEST}/leadership/term-reports.ts`,
+    from: 'const release = this.holdLease({ label, hasSignal: false }, signal);',
+    to: '$& if (PLANTED) release();',
+    fault: 'a task begins before the last farewell has ended',
+    seed: 17,
+  },
+  'a follower keeps no backlog': {
+    file: LISTENER,
+    from: 'change.isReplay ||',
+    to: 'PLANTED || $&',
+    fault: 'a listener misses a key',
+    seed: 17,
+  },
+  'a follower ignores receipts': {
+    file: `${NEST}/leadership/backlog.ts`,
+    from: 'takeReceipt(subject: string, version: string, isCurrent: boolean): void {',
+    to: '$& if (PLANTED) return;',
+    fault: 'a listener gets a change twice',
+    seed: 17,
   },
 };

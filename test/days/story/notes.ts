@@ -39,7 +39,7 @@ export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';
 export type JobVerb =
   'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
 export type OfficeVerb = 'route' | 'inspect' | 'blunder';
-export type Verb = OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type Verb = 'order' | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -71,6 +71,9 @@ export interface KeptRun extends Tick {
 
 /** What only one process may have at a time. */
 export type Right = 'feed' | 'prices' | 'wallet' | 'import' | `export ${number}`;
+
+/** Leader-only work: a `@Cron()`, an `@Interval()`, a task, a handler of the loss, and listeners for the store and for nodes. */
+export type Chore = 'chime' | 'round' | 'task' | 'farewell' | 'shipment' | 'takeover';
 
 export type Disturbance = 'cut' | 'link' | 'flap' | 'block' | 'slow' | 'outage';
 
@@ -147,6 +150,17 @@ export type Fact =
       readonly count: number;
       readonly keys: readonly string[];
     }
+  /** `key` names an entry or a node, and `id` an order or a term. */
+  | {
+      readonly type: 'chore';
+      readonly chore: Chore;
+      readonly step: 'began' | 'ended' | 'threw';
+      readonly key?: string;
+      readonly id?: number;
+    }
+  /** The run of a leader-only timer is reported as interrupted. */
+  | { readonly type: 'dropped'; readonly chore: Chore; readonly dueAt: number }
+  | { readonly type: 'witnessed'; readonly key: string; readonly id: number }
   | { readonly type: 'heard' | 'served'; readonly id: number };
 
 /** `pid` is 0 for what concerns no single process. */

@@ -127,6 +127,19 @@ export function hasOffice({ seed }: Setup): boolean {
   return seed % 7 === 5;
 }
 
+/** The longest duration of a piece of leader-only work, and the time between two runs of the `@Interval()`. */
+export const [CHORE_MS, ROUND_MS] = [1_000, 60_000];
+
+/** About each fourth day has leader-only timers, a task and listeners. The former release promised less for them. */
+export function hasChores({ seed, isUpdate }: Setup): boolean {
+  return seed % 23 >= 17 && !isUpdate;
+}
+
+/** The period of the `@Cron()`. It outlasts most changes of the leader, so that no later run hides a skipped tick. */
+export function chimeMsOf({ periodMs }: Setup): number {
+  return 2 * periodMs;
+}
+
 export function describeFields(fields: object): string {
   return Object.entries(fields)
     .map(([key, value]) => `${key}=${String(value)}`)

@@ -14,6 +14,7 @@ import type { Wiring } from './wiring.js';
 export class VirtualStage implements Stage {
   private readonly clock = new Clock();
   private readonly wiring: Wiring;
+  private readonly applications: Application[] = [];
   private slowness = { latencyMs: 0, until: 0 };
   /** By how much the clock of each host is wrong, and those of all. */
   private readonly skews = new Map<number, number>();
@@ -68,6 +69,7 @@ export class VirtualStage implements Stage {
       sleep,
       note,
     });
+    this.applications.push(application);
     const options = { ...plug.options, runtime, [ISOLATED]: true };
     runtime.soon(() => {
       application.open(options, log).catch((error: unknown) => {
@@ -104,5 +106,6 @@ export class VirtualStage implements Stage {
 
   close(): void {
     this.clock.stop();
+    for (const application of this.applications) application.clearTimers();
   }
 }

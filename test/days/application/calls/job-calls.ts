@@ -2,6 +2,7 @@
 import { ClusterCrons, type RunPage } from '@nest-cluster/core';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Call, JobVerb, KeptRun } from '../../story/notes.js';
+import { isChore } from '../chores.js';
 import { expressionOf, keepsRuns, tickOf } from '../jobs.js';
 import { WORLD, type Surroundings } from '../surroundings.js';
 
@@ -53,10 +54,14 @@ export class JobCalls implements Record<JobVerb, (call: Call) => unknown> {
     for (let page: RunPage | undefined; page?.next !== null;) {
       page = await crons.listRuns({ after: page?.next, limit: 300 });
       for (const { handler, name, scheduledAt, result, attempt, node } of page.runs)
-        runs.push({ ...tickOf(handler ? `${handler}/${name}` : name, scheduledAt), result, attempt, node });
+        if (!isChore(name))
+          runs.push({ ...tickOf(handler ? `${handler}/${name}` : name, scheduledAt), result, attempt, node });
     }
     const keptSince: Record<string, number | null> = {};
-    for (const { name: handler } of [...crons.list(), ...crons.handlers()])
+    for (const { name: handler } of [
+      ...crons.list().filter(({ name }) => !isChore(name)),
+      ...crons.handlers(),
+    ])
       for (const result of ['done', 'failed', 'interrupted', 'cancelled', 'missed'] as const)
         keptSince[`${handler} ${result}`] = (await crons.listRuns({ handler, result, limit: 1 })).keptSince;
     world.note({ type: 'reviewed', since, runs, keptSince });
