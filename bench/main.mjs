@@ -20,6 +20,7 @@ import { benchBulk, benchDelay, benchLone, benchRuns } from './jobs/queues.mjs';
 import { benchCancel } from './jobs/cancel.mjs';
 import { benchStored } from './jobs/stored.mjs';
 import { benchKeys, benchTenants } from './jobs/tenants.mjs';
+import { benchLeader } from './leader/main.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
 import { hasSection, writeSection } from './page.mjs';
@@ -37,6 +38,7 @@ const BENCHES = {
   history: benchHistory,
   timers: benchTimers,
   ticks: benchTicks,
+  leader: benchLeader,
   repeat: benchRepeat,
   spread: benchSpread,
   crowd: benchCrowd,
@@ -83,7 +85,7 @@ const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
   --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, application and calls;
-                     for disk: writes or starts; for replicas: redis, postgres or redlock
+                     for leader: mesh, PostgreSQL or Redis; for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
