@@ -382,7 +382,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'threshold || Infinity',
     to: 'PLANTED ? 500 : $&',
     fault: 'a tick of a @Cron() is skipped',
-    seed: 17,
+    seed: 111,
   },
   'an interrupted run of a @Cron() is repeated': {
     file: TIMER_JOBS,
@@ -403,21 +403,21 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'const isOff = ',
     to: 'if (PLANTED && label.includes("round")) restedUntil = findStart() + 59_000; $&',
     fault: 'an @Interval() loses its rate',
-    seed: 17,
+    seed: 41,
   },
   'a task dies at its first error': {
     file: `${NEST}/leadership/task.ts`,
     from: 'if (delayMs === Infinity) return;',
     to: 'if (PLANTED) return; $&',
     fault: 'a task does not restart',
-    seed: 17,
+    seed: 21,
   },
   'the next leader does not wait for the handler of the loss': {
     file: `${NEST}/leadership/term-reports.ts`,
     from: 'const release = this.holdLease({ label, hasSignal: false }, signal);',
     to: '$& if (PLANTED) release();',
     fault: 'a task begins before the last farewell has ended',
-    seed: 17,
+    seed: 40,
   },
   'a follower keeps no backlog': {
     file: LISTENER,
@@ -431,6 +431,6 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'takeReceipt(subject: string, version: string, isCurrent: boolean): void {',
     to: '$& if (PLANTED) return;',
     fault: 'a listener gets a change twice',
-    seed: 17,
+    seed: 21,
   },
 };
