@@ -229,9 +229,12 @@ async function playStory(backend: Backend): Promise<void> {
   expect(Math.max(...pauses)).toBeLessThanOrEqual(Math.max(...formerPauses) + PHASE_MS);
 }
 
-const TITLE = 'is neither skipped nor doubled on %s';
 describe('leader-only work', () => {
-  it.each(['mesh'] as const)(TITLE, playStory, STORY_MS);
-  describePostgres('with a database', () => it.each(['PostgreSQL'] as const)(TITLE, playStory, STORY_MS));
-  describeRedis('with a server', () => it.each(['Redis'] as const)(TITLE, playStory, STORY_MS));
+  it.each(['mesh'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS);
+  describePostgres('with a database', () =>
+    it.each(['PostgreSQL'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS),
+  );
+  describeRedis('with a server', () =>
+    it.each(['Redis'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS),
+  );
 });
