@@ -177,6 +177,37 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
   });
 });
 
+it('L11: a listener gets the end of a node that its leader never knew, however late another node sees it', async () => {
+  @Injectable()
+  class Members {
+    @OnNodeDown()
+    @OnGroupLeft('room')
+    @LeaderOnly()
+    note(event: ClusterEvent): void {
+      seen.push(describeEvent(event));
+    }
+  }
+  const cluster = await stage.start([Members], { backend: 'engine' });
+  const { engine, leader } = cluster;
+  const [witness, gone] = stage.followers as [TestNode, TestNode];
+  gone.get(ClusterBus).join('room', 'ada');
+  witness.leadership.standBack(true);
+  await cluster.advance(1_000);
+  engine.isAvailable = false;
+  await Promise.all([leader!.stop(), gone.stop()]);
+  await cluster.advance(30_000);
+  engine.isAvailable = true;
+  stage.cutOff(witness);
+  await leader!.start();
+  await cluster.advance(30_000);
+  cluster.heal();
+  await cluster.advance(60_000);
+  expect(seen.filter((line) => line !== `nodeDown ${leader!.name}`).sort()).toEqual([
+    'groupLeft ada',
+    `nodeDown ${gone.name}`,
+  ]);
+});
+
 it('L11: a listener of the view of a node gets only what holds when that node begins to lead', async () => {
   @Injectable()
   class Watch {

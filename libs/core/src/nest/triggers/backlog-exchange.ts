@@ -191,7 +191,8 @@ export class BacklogExchange {
     const [watchStart, seenAt] = [findWatchStart(), runtime.mono() - ageMs];
     if (this.backlog.has(subject)) return 'kept';
     if (watchStart === undefined || subjects.readVersion(subject) !== current) return 'unsure';
-    if (this.backlog.hasFollowed(subject) || seenAt > watchStart + LAG_MS) return 'finished';
+    const wasWatching = seenAt > watchStart + LAG_MS && !subjects.isUnseenEnd(subject, version);
+    if (wasWatching || this.backlog.hasFollowed(subject)) return 'finished';
     const built = subjects.unpack(event);
     return built && this.adopt({ subject, version, event: built }, seenAt) ? 'kept' : 'finished';
   }

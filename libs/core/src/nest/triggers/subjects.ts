@@ -37,6 +37,8 @@ export interface SharedChange extends Change<ClusterEvent> {
 export class Subjects {
   /** The incarnations that have been down, so that their return is news. */
   private readonly departed = new Set<string>();
+  /** The subjects of the members that have left their groups. */
+  private readonly left = new Set<string>();
 
   constructor(
     @Inject(KeySpace) private readonly keys: KeySpace,
@@ -67,8 +69,7 @@ export class Subjects {
           isReplay: this.isOlder(event.node),
         };
       case 'nodeDown':
-        if (this.departed.size >= DEPARTED_MAX) this.departed.clear();
-        this.departed.add(event.node.incarnation);
+        rememberEnd(this.departed, event.node.incarnation);
         return { subject: `n${event.node.incarnation}`, version: GONE, event, isReplay: false };
       case 'groupJoined':
         return {
@@ -78,10 +79,17 @@ export class Subjects {
           isReplay: this.isCopying(event.node),
         };
       case 'groupLeft':
+        rememberEnd(this.left, `m${event.member} ${event.group}`);
         return { subject: `m${event.member} ${event.group}`, version: GONE, event, isReplay: false };
       default:
         return undefined;
     }
+  }
+
+  /** Whether a node or a member has ended without this node seeing it. Another node may see that minutes late, after an outage. */
+  isUnseenEnd(subject: string, version: string): boolean {
+    if (version !== GONE) return false;
+    return subject.startsWith('n') ? !this.departed.has(subject.slice(1)) : !this.left.has(subject);
   }
 
   /** The version that the subject has on this node now. */
@@ -165,6 +173,11 @@ export class Subjects {
       other !== undefined && this.isOlder(other) && !this.offers.findOfferer(other.incarnation)?.isCopied
     );
   }
+}
+
+function rememberEnd(ended: Set<string>, name: string): void {
+  if (ended.size >= DEPARTED_MAX) ended.clear();
+  ended.add(name);
 }
 
 /** An entry with a lifetime has no time. */
