@@ -49,6 +49,8 @@ export class TimerJobs {
   private readonly pasts = new Map<string, Past & { readonly election: Leadership }>();
   /** The elections that a node of 0.8.0 leads, as far as this node knows. */
   private readonly underFormer = new Set<Leadership>();
+  /** The last term of this node in each election, and when it began by the fastest clock. */
+  private readonly terms = new Map<Leadership, { readonly token: number; readonly since: number }>();
 
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
@@ -147,10 +149,25 @@ export class TimerJobs {
     if (past === undefined) return;
     const offers = this.placement.offersOf(key);
     const runningSince = Math.min(past.runningSince, ...offers.map((each) => each.runningSince ?? Infinity));
-    const doneUntil = Math.max(past.doneUntil, ...offers.map((each) => each.doneUntil ?? 0));
+    const told = Math.max(0, ...offers.map((each) => each.doneUntil ?? 0));
+    // Another node may notice the end of a term late, but no earlier leader has run a tick of this node's term.
+    const doneUntil = Math.max(past.doneUntil, Math.min(told, this.findTermStart(past.election)));
     if (runningSince === past.runningSince && doneUntil === past.doneUntil) return;
     Object.assign(past, { runningSince, doneUntil });
     this.runtime.turnEnd(() => this.jobs.all.get(key)?.announceOffer());
+  }
+
+  /** Returns `Infinity` unless this node leads. */
+  private findTermStart(election: Leadership): number {
+    if (!election.isLeader()) return Infinity;
+    const { token } = election;
+    let term = this.terms.get(election);
+    if (term?.token !== token) this.terms.set(election, (term = { token, since: this.readFastestClock() }));
+    return term.since;
+  }
+
+  private readFastestClock(): number {
+    return this.runtime.wall() + this.clock.measureLead();
   }
 
   /** A leader of 0.8.0 records no tick, so all ticks of its term count as done. Its clock may be ahead. */
@@ -158,10 +175,11 @@ export class TimerJobs {
     const ended = new Set<Leadership>();
     for (const [key, past] of this.pasts) {
       const { election } = past;
+      this.findTermStart(election);
       if (this.offers.findOfferer(election.leader?.incarnation)?.isFormer) this.underFormer.add(election);
       else if (this.underFormer.has(election)) {
         ended.add(election);
-        past.doneUntil = this.runtime.wall() + this.clock.measureLead();
+        past.doneUntil = this.readFastestClock();
         this.jobs.all.get(key)?.announceOffer();
       }
     }
