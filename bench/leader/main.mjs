@@ -10,7 +10,8 @@ import { systemMicros } from '../processor-time.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const BACKENDS = { mesh: undefined, PostgreSQL: 'postgres', Redis: 'redis' };
-const TICKS_MS = 5_000;
+/** Idle requests recur every few seconds, and would distort a shorter window. */
+const TICKS_MS = 15_000;
 /** What follows a change of the times or a write, such as a receipt, has ended after this time. */
 const SETTLE_MS = 300;
 const WORKS = {
