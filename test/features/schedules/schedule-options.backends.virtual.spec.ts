@@ -68,7 +68,7 @@ it('the tick at startAt runs once, although the interval changes right after it'
 it('a paused handler runs its timers afterwards, drops recurring ticks, and reports no problem', async () => {
   await start({ missed: 'each' }, ['shop@a', 'shop@b', 'shop@c']);
   await schedule({ name: 'often', every: '5s' });
-  await stage.call((crons) => crons.pause('mail'));
+  await stage.call((crons) => crons.pauseHandler('mail'));
   await schedule({ name: 'once', at: stage.cluster.now });
   await stage.restart(stage.leader);
   await stage.cluster.advance(35_000);
