@@ -224,9 +224,9 @@ describe('parked schedules (Q15)', () => {
   it('run oldest first, and count as due since their own time', async () => {
     await start('the index', 2_000, keyed({ concurrencyPerKey: 1 }));
     const { now } = stage.cluster;
-    await stage.call((crons) => crons.pause('mail'));
+    await stage.call((crons) => crons.pauseHandler('mail'));
     await addEach(20, (at) => ({ at: now - 1_000 * at, data: 'large' }));
-    await stage.call((crons) => crons.resume('mail'));
+    await stage.call((crons) => crons.resumeHandler('mail'));
     await stage.cluster.advance(5_000);
     for (const tenant of 'abc') await add(tenant, 10);
     await add('large', 1);
@@ -257,11 +257,11 @@ describe('parked schedules (Q15)', () => {
     await start('the index', 500, keyed({ concurrencyPerKey: 1 }));
     await add('large', 20);
     await stage.cluster.advance(1_200);
-    await stage.call((crons) => crons.pause('mail'));
+    await stage.call((crons) => crons.pauseHandler('mail'));
     await add('ancient', 3, { at: Date.UTC(1990, 0) });
     await stage.cluster.advance(2_000);
     await stage.pass(20 * 86_400_000);
-    await stage.call((crons) => crons.resume('mail'));
+    await stage.call((crons) => crons.resumeHandler('mail'));
     await expectEachOnce(23);
   });
 
