@@ -10,8 +10,8 @@ import { systemMicros } from '../processor-time.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const BACKENDS = { mesh: undefined, PostgreSQL: 'postgres', Redis: 'redis' };
-/** Idle requests recur every few seconds, and would distort a shorter window. */
-const TICKS_MS = 15_000;
+/** A multiple of the intervals of all idle requests. */
+const TICKS_MS = 20_000;
 /** What follows a change of the times or a write, such as a receipt, has ended after this time. */
 const SETTLE_MS = 300;
 const WORKS = {
