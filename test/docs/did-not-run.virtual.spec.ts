@@ -184,6 +184,12 @@ describe.each(['a mesh', 'the index'])('on %s', (backend) => {
   });
 });
 
+/** With a method of its own, the leader does not yield to the worker. */
+class LeaderRoute {
+  @LeaderOnly()
+  answer(): void {}
+}
+
 it('a leader without the leader-only handler leaves it scheduled, and blocks the handler', async () => {
   cluster = await ClusterTestingModule.start({
     time: 'virtual',
@@ -191,7 +197,7 @@ it('a leader without the leader-only handler leaves it scheduled, and blocks the
     nodes: ['api', 'worker'],
     module: (clusterModule, name) => ({
       imports: [clusterModule],
-      providers: name === 'worker' ? [LeaderHandler] : [],
+      providers: name === 'worker' ? [LeaderHandler] : [LeaderRoute],
     }),
   });
   await cluster.node('worker').stop();

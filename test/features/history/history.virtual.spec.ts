@@ -139,7 +139,9 @@ describe.each(SETUPS)('the history of runs on %s', (setup, backend, options) => 
     await stage.call((crons) => crons.pause('sync'));
     await stage.cluster.advance(2_000);
     expect(await tell({ name: 'sync', result: 'done' })).toHaveLength(stage.ticks.length - 1);
-    expect((await list({ handler: 'sync', result: 'missed' })).runs).toMatchObject([
+    const { runs } = await list({ handler: 'sync', result: 'missed' });
+    // The first run has replaced the ticks before the first leader.
+    expect(runs.filter(({ scheduledAt }) => scheduledAt > stage.ticks[0]!.scheduledAt)).toMatchObject([
       { handler: null, node: null, missed: 2, scheduledAt: stage.ticks[slow - 1]!.scheduledAt + 1_000 },
     ]);
   });

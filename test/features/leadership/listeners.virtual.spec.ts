@@ -224,6 +224,60 @@ it('L11: a listener of the view of a node gets only what holds when that node be
   expect(seen).toEqual([first.name, cluster.leader!.name]);
 });
 
+it('L11: a deploy that renames a listener repeats none of the events before its first term', async () => {
+  let type = Orders;
+  const cluster = await stage.start(() => [type], { backend: 'engine', nodes: 2 });
+  type = class Shipping extends Orders {};
+  await stage.replace(stage.followers[0]!);
+  await write(cluster.leader!, 0, 5);
+  await cluster.advance(1_000);
+  await cluster.leader!.stop();
+  await cluster.advance(10_000);
+  await write(cluster.leader!, 5, 6);
+  await cluster.advance(1_000);
+  expect(seen).toEqual(listOrders(0, 6));
+});
+
+it('L11: the last node empties its backlog before it stops, and names what is left', async () => {
+  const cluster = await stage.start([Orders], { nodes: 1 });
+  callMs = 1_100;
+  await write(cluster.leader!, 0, 8);
+  await cluster.leader!.stop();
+  expect([seen, stage.lines]).toEqual([
+    listOrders(0, 5),
+    [expect.stringContaining('Orders.ship() loses 3 unfinished')],
+  ]);
+});
+
+it.each([
+  ['any', () => undefined],
+  ['a leader-only', LeaderOnly()],
+])('S6: the full queue of %s listener sheds the writes of keys that are gone', async (_kind, Only) => {
+  let open = (): void => undefined;
+  const gate = new Promise<void>((resolve) => (open = resolve));
+  class Slow {
+    @OnStoreWritten()
+    @(Only as MethodDecorator)
+    async note({ key }: { key: string }): Promise<void> {
+      await gate;
+      seen.push(key);
+    }
+  }
+  const cluster = await stage.start([Slow], { nodes: 1 });
+  const { store } = cluster.leader!;
+  for (let round = 0; round < 60; round++) {
+    await cluster.finish(
+      Promise.all(listOrders(0, 1_000).map((key) => store.set(key + round, 1, { ttl: 100 }))),
+    );
+    await cluster.advance(200);
+  }
+  await cluster.finish(store.set('lasting', 1));
+  open();
+  await cluster.eventually('the queue is empty', () => seen.at(-1) === 'lasting');
+  expect(seen.length).toBeLessThan(32_000);
+  expect(stage.lines).toEqual([expect.stringContaining('is too slow')]);
+});
+
 it('L11: a listener of a module that loads during a term begins at once', async () => {
   const cluster = await stage.start([], { nodes: 1 });
   const node = cluster.leader!;

@@ -52,6 +52,11 @@ it.each([
     () => define('onApplicationBootstrap', LeaderOnly({ otherwise: 'skip' })),
     /@OnLeadershipAcquired/,
   ],
+  [
+    'onModuleDestroy',
+    () => define('onModuleDestroy', LeaderOnly({ otherwise: 'skip' })),
+    /@OnLeadershipLost/,
+  ],
   ['@OnLeadershipLost()', () => define('close', OnLeadershipLost(), LeaderOnly()), /Remove @LeaderOnly/],
   ['@OnCronFailed()', () => define('alert', OnCronFailed(), LeaderOnly()), /each cronFailed event/],
   [

@@ -144,6 +144,37 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     expect([runs, recorded.filter((second) => second >= 0)]).toEqual([[20], [20]]);
   });
 
+  it('keeps the arguments and the binding of a call in onModuleInit', async () => {
+    const calls: unknown[] = [];
+    @Injectable()
+    class Files {
+      bound = (_isDry: boolean): unknown => undefined;
+
+      onModuleInit(): void {
+        this.bound = this.purge.bind(this);
+        expect(() => this.purge(true)).toThrow('runs on the leader only');
+      }
+
+      @Interval(3_600_000)
+      @LeaderOnly()
+      purge(isDry = false): void {
+        calls.push(isDry);
+      }
+    }
+    const cluster = await stage.start([Files], { nodes: 1 });
+    cluster.leader!.get(Files).bound(true);
+    await cluster.advance(1_000);
+    expect(calls).toEqual([true]);
+  });
+
+  it('does not let fireOnTick() overlap a run with waitForCompletion', async () => {
+    const node = await start({ waitForCompletion: true });
+    work = () => stage.sleep(5_000);
+    await advanceTo(2);
+    await findCron(node).fireOnTick();
+    expect(runs).toEqual([0]);
+  });
+
   it('may stand below @LeaderOnly()', async () => {
     await stage.start([defineJob(LeaderOnly(), Cron('0 2 * * *', { timeZone: 'UTC' }))], {
       now: before(1_000),
@@ -176,6 +207,20 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
       await cluster.advance(1_000);
     }
     expect(runs).toHaveLength(2);
+  });
+
+  it('keeps a tick of maintenance mode through the restart that ends it', async () => {
+    const env = jest.replaceProperty(process, 'env', { ...process.env, CLUSTER_HOLD_WORK: 'true' });
+    const cluster = await stage.start([defineCron()], {
+      backend: 'engine',
+      nodes: 1,
+      now: before(60_000),
+    });
+    await advanceTo(1_800);
+    env.restore();
+    await stage.replace(cluster.nodes[0]!);
+    await cluster.advance(10_000);
+    expect(runs).toHaveLength(1);
   });
 
   it('leaves no warning when a deploy removes it', async () => {
@@ -235,6 +280,15 @@ it('L15: a leader-only @Timeout() runs on the first leader, and again only on a 
   expect(runs).toHaveLength(2);
 });
 
+it('L15: two @Timeout() methods with the same names both run', async () => {
+  const cluster = await stage.start(
+    [1, 2].map(() => defineJob(Timeout(1), LeaderOnly())),
+    { nodes: 1 },
+  );
+  await until('both have run', () => cluster.advance(100).then(() => runs.length === 2));
+  expect(runs).toHaveLength(2);
+});
+
 describe.each([
   ['@Cron()', () => Cron('0 0 29 2 *')],
   ['@Interval()', () => Interval(50_000)],
@@ -255,6 +309,19 @@ describe.each([
     for (const node of cluster.nodes) node.leadership.standBack(false);
     await cluster.advance(10_000);
     expect(runs).toHaveLength(2);
+  });
+
+  it('shares the run of a simultaneous call on the leader, but not that of an earlier one', async () => {
+    const Job = defineJob(decorator(), LeaderOnly());
+    const cluster = await stage.start([Job]);
+    await Promise.all(cluster.nodes.map((node) => node.get(Job).run()));
+    await cluster.advance(2_000);
+    expect(runs).toHaveLength(1);
+    await cluster.leader!.get(Job).run();
+    await cluster.advance(100);
+    await stage.followers[0]!.get(Job).run();
+    await cluster.advance(2_000);
+    expect(runs).toHaveLength(3);
   });
 
   it("does nothing with otherwise: 'skip'", async () => {
@@ -288,6 +355,17 @@ describe.each(BACKENDS)('L13: on the %s, the lead', (backend) => {
     expect([worker.isLeader, runs]).toEqual([false, []]);
     await advanceTo(130);
     expect([worker.isLeader, runs]).toEqual([true, [expect.any(Number), 120]]);
+  });
+
+  it('does not flap while the node with the method cannot take it', async () => {
+    const cluster = await stage.start((name) => (isApi(name) ? [] : [defineCron()]), { backend, nodes });
+    cluster.node('worker').leadership.standBack(true);
+    const tokens = new Set<number | undefined>();
+    for (let second = 0; second < 300; second++) {
+      await cluster.advance(1_000);
+      tokens.add(cluster.leader?.leadership.token);
+    }
+    expect(tokens.size).toBeLessThan(20);
   });
 
   it('of an election by name goes to the node with most methods, and stays there', async () => {

@@ -205,8 +205,8 @@ describe('the rate limiter', () => {
     expect(await cluster.finish(takeMany(1))).toEqual([300]);
     expect(store.peek(key)).toEqual({
       format: 1,
-      at: startedAt,
-      debtMs: 400,
+      at: startedAt + 280,
+      debtMs: 120,
       pausedUntil: 7,
       rate: { turnMs: 100, burst: 1 },
       line: [],

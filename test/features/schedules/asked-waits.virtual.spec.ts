@@ -29,7 +29,8 @@ it('a resting key blocks nothing, until no node runs the handler', async () => {
   ];
   stage.nodes = ['shop@a', 'shop@b'];
   await stage.startWith(...limited);
-  await stage.giveFollowers([]);
+  // With a method of its own, the other node does not yield the lead again.
+  await stage.giveFollowers([[], [LeaderOnly()]]);
   const other = stage.cluster.nodes.find((node) => node !== stage.leader)!;
   await stage.cluster.finish(other.get(ClusterRateLimiter).pause('ada', 3_600_000));
   await stage.add(40, { delay: 0, data: 'ada' });

@@ -155,9 +155,9 @@ export const STORE_MUTANTS = [
     fault: 'some replaced values are not reported',
     breaks: ['S6'],
     file: 'store/state/entries.js',
-    find: "this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });",
+    find: "this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local, time } });",
     replace:
-      "if (previous === undefined || value.byteLength % 7 !== 0) this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });",
+      "if (previous === undefined || value.byteLength % 7 !== 0) this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local, time } });",
     scenarios: ['concurrentWrites'],
   },
   {
@@ -172,7 +172,7 @@ export const STORE_MUTANTS = [
     fault: 'some changes are reported twice',
     breaks: ['S6'],
     file: 'store/state/entries.js',
-    find: "this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local } });",
+    find: "this.emit({ type: 'change', change: { type: 'written', key, value, previous, node, local, time } });",
     replace: `const change = { type: 'written', key, value, previous, node, local };
         this.emit({ type: 'change', change });
         if (key.endsWith('2')) this.emit({ type: 'change', change });`,

@@ -91,6 +91,12 @@ export function peekProperty(instance: object, name: PropertyKey): unknown {
   }
 }
 
+/** Looks up the method on each call, so spies and proxies on the instance work. */
+export function callMethod(instance: object, name: PropertyKey, args: readonly unknown[]): unknown {
+  const method: unknown = Reflect.get(instance, name);
+  return typeof method === 'function' ? Reflect.apply(method, instance, args) : undefined;
+}
+
 export function classNameOf(instance: object): string {
   const type = peekProperty(instance, 'constructor');
   return typeof type === 'function' ? type.name : (classesOf(instance)[0]?.name ?? 'Object');

@@ -37,6 +37,8 @@ export class LeaderOffers {
   /** The keys of this node's methods, by election. */
   private readonly methods = new Map<string | undefined, Set<string>>();
   private readonly byNode = new Map<string, Offerer>();
+  /** The monotonic time at which the last node of 0.8.0 went. */
+  private formerLeftAt = -Infinity;
   private readonly space: EphemeralSpace;
 
   constructor(
@@ -53,7 +55,8 @@ export class LeaderOffers {
         this.changes.next();
       },
       deleted: ({ node: { incarnation }, key }) => {
-        const keys = this.byNode.get(incarnation)?.keys;
+        const { keys, isFormer } = this.byNode.get(incarnation) ?? {};
+        if (isFormer) this.formerLeftAt = runtime.mono();
         if (keys?.delete(key) === true && keys.size === 0) this.byNode.delete(incarnation);
       },
     });
@@ -67,6 +70,23 @@ export class LeaderOffers {
 
   listOfferers(): Iterable<Offerer> {
     return this.byNode.values();
+  }
+
+  /** For how many milliseconds no node of 0.8.0 has been up. Infinite if this node has never seen one. */
+  measureSinceFormer(): number {
+    return [...this.byNode.values()].some(({ isFormer }) => isFormer)
+      ? 0
+      : this.runtime.mono() - this.formerLeftAt;
+  }
+
+  /** Whether the other node lacks this method, but has one of the same class or the same name that this node lacks. */
+  hasRenamed({ keys }: Offerer, label: string, election: string | undefined): boolean {
+    const own = `${METHOD}${label}${suffixOf(election)}`;
+    if (keys.has(own)) return false;
+    const dot = own.indexOf('.');
+    const [start, end] = [own.slice(0, dot + 1), own.slice(dot)];
+    const isOwn = (key: string): boolean => [...this.methods.values()].some((each) => each.has(key));
+    return [...keys].some((key) => (key.startsWith(start) || key.endsWith(end)) && !isOwn(key));
   }
 
   offerElection(election: string): void {

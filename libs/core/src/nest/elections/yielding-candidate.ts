@@ -18,7 +18,7 @@ import { TextLogger } from '../text-logger.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { LeaderOffers } from './leader-offers.js';
 
-const REVIEW_MS = 250;
+const REVIEW_MS = { idle: 250, working: 1_000 };
 /** Nodes that start together end their hooks at different times, which should not change the leader. In milliseconds. */
 const PATIENCE_MS = 2_000;
 /** The patience doubles up to this while no other node takes the lease, for example because none has a vote. In milliseconds. */
@@ -85,7 +85,7 @@ export class YieldingCandidate {
 
   /** The reviews end while this node has no reason to yield, and begin again with the next offer. */
   private reviewLater(): void {
-    this.timer ??= this.runtime.background(REVIEW_MS, () => {
+    this.timer ??= this.runtime.background(this.isIdle ? REVIEW_MS.idle : REVIEW_MS.working, () => {
       this.timer = undefined;
       const { running, state } = this.node;
       if (running === undefined || state !== 'member') return;
@@ -118,6 +118,10 @@ export class YieldingCandidate {
       );
       // An election by name chooses its heir instead.
       if (name === undefined) election.deferToOthers(better !== undefined);
+      // The patience must outlast a term of a third node, or the lead would flap while the better one cannot take it.
+      const isYielded =
+        isIdle || richer.some(({ node }) => node.incarnation === election.leader?.incarnation);
+      if (isYielded && election.leader !== null && !election.isLastLeader) this.overstays.delete(election);
       this.reviewTerm(election, better);
       mayYield ||= richer.length > 0;
     }
@@ -125,7 +129,6 @@ export class YieldingCandidate {
   }
 
   private reviewTerm(election: Leadership, started: NodeInfo | undefined): void {
-    if (election.leader !== null && !election.isLastLeader) return void this.overstays.delete(election);
     const overstay = this.overstays.get(election) ?? {
       since: undefined,
       workedAt: 0,
@@ -141,7 +144,7 @@ export class YieldingCandidate {
     const isQuiet = !election.isWorking && now >= quietAt + overstay.patienceMs;
     const limitMs = this.isIdle || election.hasJobRun ? WORK_MS : Math.max(CALLS_MS, overstay.patienceMs);
     if (!isQuiet && now < overstay.since + limitMs) return;
-    overstay.patienceMs = Math.min(2 * overstay.patienceMs, PATIENCE_MAX_MS);
+    overstay.patienceMs = Math.min(2 * overstay.patienceMs, this.isIdle ? PATIENCE_MAX_MS : WORK_MS);
     const why = this.isIdle
       ? `because ${election.holdsWork ? 'it holds its work' : 'its bootstrap hooks still run'} and ${started.name} has started`
       : this.timed.has(election) && this.clock.isOutvoted()

@@ -4,12 +4,7 @@
  */
 import { isObject } from '../../ports/unknown-value.js';
 import { callHandler, isAbortOf } from '../application-call.js';
-
-/** So many events wait in their order. Beyond that, only the latest event of each key waits. */
-export const WAITING_MAX = 10_000;
-
-/** Most keys that wait for one listener. That is more than a store holds in a heap of the default size. */
-export const KEYS_MAX = 10_000_000;
+import { Overflow, WAITING_MAX, type Standing } from './overflow.js';
 
 /** Takes the events of one listener. */
 export interface Receiver<Event> {
@@ -19,6 +14,8 @@ export interface Receiver<Event> {
 
 export interface DeliveryListener<Event = unknown> {
   failed(error: unknown, event: Event): void;
+  /** Default: `current`. */
+  judge?(event: Event): Standing;
   /** The queue is full with `waiting` events, and has dropped one. */
   overflowed(waiting: number): void;
   /** The queue is empty again; `missed` events were dropped. */
@@ -29,6 +26,7 @@ export class Delivery<Event> implements Receiver<Event> {
   private waiting: Event[] = [];
   /** The events that follow the waiting ones, by key. They share their values with the store. */
   private readonly latest = new Map<unknown, Event>();
+  private readonly overflow = new Overflow();
   private busy = false;
   private dropped = 0;
   private closed = false;
@@ -45,7 +43,7 @@ export class Delivery<Event> implements Receiver<Event> {
       this.run(event);
       this.deliverNext();
     } else if (this.waiting.length < WAITING_MAX && this.latest.size === 0) this.waiting.push(event);
-    else this.overflow(event);
+    else this.keepLatest(event);
   }
 
   /** Stops the delivery and drops the queue. */
@@ -56,13 +54,16 @@ export class Delivery<Event> implements Receiver<Event> {
     this.latest.clear();
   }
 
-  private overflow(event: Event): void {
-    const { latest } = this;
+  private keepLatest(event: Event): void {
+    const { latest, queueListener } = this;
     const size = latest.size;
-    const key = isObject(event) && 'key' in event ? event.key : undefined;
-    if (key !== undefined && (size < KEYS_MAX || latest.has(key))) latest.set(key, event);
+    if (isObject(event) && 'key' in event) latest.set(event.key, event);
     else if (this.waiting.length < WAITING_MAX) return void this.waiting.push(event);
-    if (latest.size === size && this.dropped++ === 0) this.queueListener.overflowed(WAITING_MAX);
+    const judge = ([, each]: [unknown, Event]): Standing => queueListener.judge?.(each) ?? 'current';
+    for (const [key] of this.overflow.findSurplus(size, () => latest, judge)) latest.delete(key);
+    const dropped = size + 1 - latest.size;
+    if (dropped > 0 && this.dropped === 0) queueListener.overflowed(WAITING_MAX);
+    this.dropped += dropped;
   }
 
   private run(event: Event): void {

@@ -19,7 +19,15 @@ import {
   type HandlerKinds,
 } from './handler.decorators.js';
 import { keyMatcher } from '../key-pattern.js';
-import { classNameOf, methodsOf, peekProperty, prototypeOf, declarationOf, metadataOf } from '../methods.js';
+import {
+  callMethod,
+  classNameOf,
+  methodsOf,
+  peekProperty,
+  prototypeOf,
+  declarationOf,
+  metadataOf,
+} from '../methods.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -242,7 +250,7 @@ export class HandlerExplorer implements HandlerInstances {
         target: { instance, method },
         label,
         subscription,
-        handle: (event: object): unknown => call(instance, name, event),
+        handle: (event: object): unknown => callMethod(instance, name, [event]),
       }));
     });
   }
@@ -273,7 +281,7 @@ export class HandlerExplorer implements HandlerInstances {
           const own = await resolve(tick);
           // A slow factory may have outlasted the right to this run.
           tick.signal?.throwIfAborted();
-          if (typeof Reflect.get(own, name) === 'function') return call(own, name, tick);
+          if (typeof Reflect.get(own, name) === 'function') return callMethod(own, name, [tick]);
           throw new ClusterError(
             'CLUSTER_HANDLER_INVALID',
             `${label} is hidden by a property of its instance; rename one of them`,
@@ -355,10 +363,4 @@ function subjectOf(event: ClusterEvent): string | undefined {
 
 function isSingleton(wrapper: InstanceWrapper): boolean {
   return wrapper.isDependencyTreeStatic() && !wrapper.isTransient;
-}
-
-/** Looks up the method on each call, so spies and proxies on the instance work. */
-function call(instance: object, name: PropertyKey, event: object): unknown {
-  const method: unknown = Reflect.get(instance, name);
-  return typeof method === 'function' ? Reflect.apply(method, instance, [event]) : undefined;
 }

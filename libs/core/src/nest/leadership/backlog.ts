@@ -5,7 +5,7 @@
  * Versions are only compared for equality, because neither clocks nor revisions order all changes of a key. An event ends only by a
  * receipt for itself or for a later event of its subject, so any doubt repeats an event, and loses none.
  */
-import { KEYS_MAX, WAITING_MAX } from '../events/delivery.js';
+import { WAITING_MAX } from '../events/overflow.js';
 
 /** Each generation of what a backlog remembers has at most so many subjects. */
 const REMEMBERED_MAX = 50_000;
@@ -56,7 +56,7 @@ export class Backlog<Entry extends Change<unknown>> {
     return this.recall(subject) !== undefined;
   }
 
-  /** Returns false if the backlog was full, so that this event or an earlier one of its subject is dropped. */
+  /** Returns false if the backlog was full, so that this event has replaced an earlier one of its subject. */
   add(entry: Entry): boolean {
     const { subject, version } = entry;
     const early = this.recall(subject) ?? NONE;
@@ -67,7 +67,6 @@ export class Backlog<Entry extends Change<unknown>> {
       return true;
     }
     const entries = this.bySubject.get(subject) ?? [];
-    if (entries.length === 0 && this.bySubject.size >= KEYS_MAX) return false;
     const last = entries.at(-1);
     const replaces = this.queue.size >= WAITING_MAX && last !== undefined && last !== this.running;
     if (replaces) this.queue.delete(entries.pop() ?? last);

@@ -9,7 +9,7 @@
 import { Inject, Optional, UseGuards } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { traced } from '../tracing/traced.js';
-import { ClusterLeadership } from './cluster-leadership.js';
+import { ClusterLeadership, type TimerCalls } from './cluster-leadership.js';
 import { LeaderOnlyGuard } from './leader-only.guard.js';
 import { Leadership, type LeaderAttempt } from './leadership.js';
 import {
@@ -159,7 +159,10 @@ function guard(
     // A handover does not wait for server-sent events, which have no end.
     const hasClient = forward !== undefined || (origin !== 'code' && !metadataOf(guarded, '__sse__'));
     const attempt = attemptUnder(leadership, hasClient, () => traced(`leader work ${what}`, {}, call));
-    if (attempt.isDone) return attempt.result;
+    if (attempt.isDone) {
+      if (given.length === 0) findRunRequests(this)?.noteRun(this, guarded);
+      return attempt.result;
+    }
     if (forwarder) return forwarder.sendToLeader(args);
     // The lease has ended since the trigger asked for it. A skipped method must not look like a finished one.
     noteSignalUse();
@@ -182,6 +185,11 @@ function guard(
   return guarded;
 }
 
+function findRunRequests(instance: object): TimerCalls | undefined {
+  const cluster = bindings.get(instance);
+  return cluster instanceof ClusterLeadership ? cluster.runRequests : undefined;
+}
+
 function defaultOf(method: object): 'skip' | 'throw' {
   return isTriggered(method) || isLocalListener(method) ? 'skip' : 'throw';
 }
@@ -193,10 +201,10 @@ function passOn(
   args: unknown[],
   origin: string,
 ): 'asked' | 'skip' | 'throw' {
-  const cluster = bindings.get(instance);
-  if (!(cluster instanceof ClusterLeadership) || !cluster.askForRun) return defaultOf(method);
+  const requests = findRunRequests(instance);
+  if (requests === undefined) return defaultOf(method);
   const isPlain = origin === 'code' && args.every((each) => each === undefined);
-  return isPlain && cluster.askForRun(instance, method) ? 'asked' : 'throw';
+  return isPlain && requests.askForRun(instance, method) ? 'asked' : 'throw';
 }
 
 /** A test may replace the leadership by a mock without terms. It only needs `isLeader()`. */

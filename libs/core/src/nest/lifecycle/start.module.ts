@@ -36,12 +36,12 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
         .flatMap(({ instance }) => (isObject(instance) ? [instance] : [])),
     );
     refuseSilentMethods(instances, this.options);
-    this.timers.replaceMethods(instances);
+    this.timers.watch(instances);
   }
 
   onApplicationBootstrap(): Promise<void> {
     this.order.noteCall('ClusterStartModule', 'onApplicationBootstrap');
-    this.timers.restoreMethods();
+    this.timers.noteStart();
     return inCleanContext(() => this.runtime.bootstrap());
   }
 }

@@ -108,6 +108,7 @@ export class StoreSubscriptions {
         this.logger.reportFailure(`${label} failed`, error);
         this.events.emitFailure(error, 'listener', label, pattern);
       },
+      judge: (event) => this.events.judgeChange(event),
       overflowed: (waiting) =>
         this.logger.error(
           `${label} is too slow: ${waiting} changes wait, so it gets only the latest one of each key until it catches up`,

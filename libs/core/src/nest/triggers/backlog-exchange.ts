@@ -75,6 +75,15 @@ export class BacklogExchange {
     ];
   }
 
+  /** Another node has this listener. */
+  get hasPeers(): boolean {
+    return this.listPeers().length > 0;
+  }
+
+  isPeer(name: string): boolean {
+    return this.listPeers().includes(name);
+  }
+
   addReceipt({ subject, version }: Entry): void {
     if (this.unsent.push([subject, version]) >= PAGE) this.publishReceipts();
     else this.gathering ??= this.parts.runtime.background(GATHER_MS, () => this.publishReceipts());
@@ -99,7 +108,6 @@ export class BacklogExchange {
     const now = this.parts.runtime.mono();
     const due = [...backlog.listLatest()].filter(({ offerAt }) => offersAll || offerAt <= now);
     for (const entry of due) entry.offerAt = now;
-    if (!this.listPeers().includes(leader)) return;
     await this.sendOffers(leader, due, Infinity, (entry, verdict) => {
       if (verdict === 'finished') backlog.finish(entry);
       if (verdict === 'kept') entry.offerAt = now + AGAIN_MS;
@@ -132,7 +140,7 @@ export class BacklogExchange {
 
   private publishReceipts(): void {
     const receipts = this.takeUnsent();
-    if (this.listPeers().length === 0) return;
+    if (!this.hasPeers) return;
     this.hasPublished = true;
     try {
       this.parts.bus.publish(this.topics.receipts, receipts, { self: false });

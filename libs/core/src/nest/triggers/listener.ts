@@ -6,16 +6,18 @@ import { endOf, isAbortOf } from '../application-call.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { EventHandler } from '../events/handler.explorer.js';
+import { Overflow, type Standing } from '../events/overflow.js';
 import { Backlog, type Change } from '../leadership/backlog.js';
 import { watchSignalUse } from '../leadership/current-work.js';
-import { mayWork } from '../leadership/leader-only.rules.js';
+import { electionNameOf, mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LoopBudget } from '../loop-budget.js';
 import { TextLogger } from '../text-logger.js';
 import { BacklogExchange, type Entry, type ExchangeParts } from './backlog-exchange.js';
 import { isOwnEvent } from './refusals.js';
-import { THERE, type SharedChange } from './subjects.js';
+import { holdsWithin } from '../with-timeout.js';
+import { GONE, THERE, type SharedChange } from './subjects.js';
 
 /** An event without a receipt is offered to the leader after about this time, in milliseconds. */
 const OFFER_MS = 1_000;
@@ -28,6 +30,7 @@ export class Listener {
   readonly handlers: EventHandler[] = [];
   private readonly backlog = new Backlog<Entry>();
   private readonly exchange: BacklogExchange;
+  private readonly overflow = new Overflow();
   private readonly turn: LoopBudget;
   /** The subjects of the events that describe only the view of this node. */
   private readonly views = new Set<string>();
@@ -41,7 +44,7 @@ export class Listener {
   constructor(
     name: string,
     private readonly label: string,
-    private readonly election: Leadership,
+    readonly election: Leadership,
     private readonly events: ClusterEvents,
     private readonly parts: ExchangeParts,
   ) {
@@ -56,7 +59,7 @@ export class Listener {
     if (!mayWork(election)) {
       // A node that was cut off has seen all others go. It must not report that once they are back.
       if (change.version === THERE) this.backlog.drop(change.subject);
-      if (change.isReplay || election.holdsWork || this.isLeftToFormer(change)) return;
+      if (change.isReplay || election.holdsWork || this.isLeftToLeader(change)) return;
     }
     this.add(change);
   }
@@ -98,8 +101,25 @@ export class Listener {
     await exchange.confirmReceipts();
   }
 
-  handOver(timeoutMs: number): Promise<void> {
-    return this.exchange.offerToAll(timeoutMs);
+  /** A leader of 0.8.0 has handled this departure. */
+  noteDeparture(incarnation: string): void {
+    this.backlog.takeReceipt(`n${incarnation}`, GONE, false);
+  }
+
+  /** The last node has no successor, so it empties its backlog before it stops. */
+  async drain(timeoutMs: number): Promise<void> {
+    const isDone = (): boolean =>
+      this.backlog.size === 0 || !mayWork(this.election) || this.exchange.hasPeers;
+    await holdsWithin(timeoutMs, isDone, this.parts.runtime);
+  }
+
+  async handOver(timeoutMs: number): Promise<void> {
+    const { size } = this.backlog;
+    if (size > 0 && !this.exchange.hasPeers)
+      new TextLogger('ClusterEvents').warn(
+        `${this.label} loses ${size} unfinished events, because no other node has that method`,
+      );
+    await this.exchange.offerToAll(timeoutMs);
   }
 
   close(): void {
@@ -112,10 +132,24 @@ export class Listener {
     return this.election.leader !== null && !this.election.isLastLeader;
   }
 
-  /** A leader of 0.8.0 handles its events without receipts. Its own departure must still reach the next one. */
-  private isLeftToFormer({ event }: Change<ClusterEvent>): boolean {
-    const leader = this.parts.offers.findOfferer(this.election.leader?.incarnation);
-    return leader?.isFormer === true && event.type !== 'nodeDown';
+  /**
+   * A leader of 0.8.0 handles its events without receipts, and one that has this method under another name sends none for this name. Its
+   * own departure must still reach the next leader.
+   */
+  private isLeftToLeader({ event }: Change<ClusterEvent>): boolean {
+    const { offers } = this.parts;
+    const leader = offers.findOfferer(this.election.leader?.incarnation);
+    if (leader === undefined) return false;
+    if (event.type === 'nodeDown' && (leader.isFormer || event.node.incarnation === leader.node.incarnation))
+      return false;
+    return (
+      leader.isFormer || offers.hasRenamed(leader, this.label, electionNameOf(this.handlers[0]?.method ?? {}))
+    );
+  }
+
+  private judge({ subject, version }: Entry): Standing {
+    if (version.startsWith(GONE)) return 'end';
+    return version !== LOCAL && this.parts.subjects.readVersion(subject) === GONE ? 'outdated' : 'current';
   }
 
   private selects(event: ClusterEvent): boolean {
@@ -136,7 +170,14 @@ export class Listener {
       seenAt: seenAt ?? now,
       offerAt: now + OFFER_MS,
     });
-    if (!fits && !this.hasOverflowed && mayWork(this.election)) {
+    const { backlog } = this;
+    const surplus = this.overflow.findSurplus(
+      backlog.size,
+      () => backlog.listLatest(),
+      (each) => this.judge(each),
+    );
+    for (const entry of surplus) backlog.finish(entry);
+    if (!this.hasOverflowed && (surplus.length > 0 || (!fits && mayWork(this.election)))) {
       this.hasOverflowed = true;
       new TextLogger('ClusterEvents').error(
         `${this.label} is too slow: ${this.backlog.size} events wait, so it gets only the latest event of each key until it catches up`,
@@ -163,7 +204,10 @@ export class Listener {
       return void (this.reviews = undefined);
     }
     if (leader === null || election.isLastLeader || this.isOffering) return;
-    for (const entry of backlog.listLatest()) if (this.isLeftToFormer(entry)) backlog.finish(entry);
+    if (!this.exchange.isPeer(leader.name)) {
+      for (const entry of backlog.listLatest()) if (this.isLeftToLeader(entry)) backlog.finish(entry);
+      return;
+    }
     const isNew = leader.token !== this.offeredToken;
     this.offeredToken = leader.token;
     this.isOffering = true;

@@ -1,5 +1,6 @@
 /** Brings the events of this node to the backlogs of the leader-only listeners (L11). */
 import { Inject, Injectable } from '@nestjs/common';
+import { EphemeralEntries } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
@@ -16,6 +17,7 @@ import {
 } from '../leadership/leader-only.rules.js';
 import { ElectionAcquiredEvent, LeadershipAcquiredEvent } from '../leadership/leadership-event.js';
 import type { Leadership } from '../leadership/leadership.js';
+import { NamedLeadership } from '../leadership/named-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import { ChangeReporter } from '../store/change-reporter.js';
@@ -55,6 +57,7 @@ export class Listeners {
     @Inject(OWN_BUS) bus: ClusterBus,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     const findWatchStart = (): number | undefined =>
@@ -65,7 +68,9 @@ export class Listeners {
     events.subscribe('storeReady', () => void (this.readyAt = runtime.mono()), LABEL);
     for (const type of ['leaderChanged', 'electionChanged'] as const)
       events.subscribe(type, () => this.byName.forEach((listener) => listener.noteLeader()), LABEL);
+    entries.space('departures', { written: ({ key }) => this.noteDeparture(key), deleted: () => undefined });
     node.register('leader-only listeners', {
+      drain: (timeoutMs) => Promise.all(Array.from(this.byName.values(), (each) => each.drain(timeoutMs))),
       settle: (timeoutMs) =>
         Promise.all(Array.from(this.byName.values(), (each) => each.handOver(timeoutMs))),
       closed: () => this.byName.forEach((listener) => listener.close()),
@@ -92,6 +97,15 @@ export class Listeners {
     if (type === '*' || !isShared) this.events.attach(type, { deliver, close: () => undefined });
     // A backlog may be needed until its node leaves, and no term outlasts the modules of the application.
     return () => undefined;
+  }
+
+  /** A leader of 0.8.0 announces the incarnation, and after a space its election. */
+  private noteDeparture(key: string): void {
+    const [incarnation = '', ...words] = key.split(' ');
+    for (const listener of this.byName.values()) {
+      const election = listener.election instanceof NamedLeadership ? listener.election.election : '';
+      if (election === words.join(' ')) listener.noteDeparture(incarnation);
+    }
   }
 
   private followOnce(source: string, follow: () => unknown): void {

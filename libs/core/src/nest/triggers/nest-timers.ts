@@ -2,9 +2,10 @@
  * `@Cron()`, `@Interval()` and `@Timeout()` with `@LeaderOnly()`. Nest keeps its timer and its entry in `SchedulerRegistry`, which say
  * whether and when the method is due. The timer gets a function of ours in place of the method, so a tick never looks like a call.
  */
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
+import { endOf } from '../application-call.js';
 import { zoneOfOffset } from '../crons/timing/cron-expression.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
@@ -19,7 +20,15 @@ import {
   type Elected,
 } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
-import { classNameOf, copyIdentity, metadataOf, methodsOf, peekProperty, prototypeOf } from '../methods.js';
+import {
+  callMethod,
+  classNameOf,
+  copyIdentity,
+  metadataOf,
+  methodsOf,
+  peekProperty,
+  prototypeOf,
+} from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -51,7 +60,11 @@ interface Registry {
   getInterval(name: string): object;
 }
 
-interface NestTimer extends TimedMethod {
+interface Target extends TimedMethod {
+  readonly key: PropertyKey;
+}
+
+interface NestTimer extends Target {
   readonly kind: NonNullable<(typeof KINDS)[number]>;
   /** Its name in `SchedulerRegistry`, and that of its job. */
   readonly entry: string;
@@ -60,12 +73,13 @@ interface NestTimer extends TimedMethod {
   /** A job runs its ticks. */
   isRecorded: boolean;
   lastDate?: Date | null;
+  /** The number of its recorded runs that are under way. */
+  runs: number;
 }
 
 @Injectable()
 export class NestTimers {
   private readonly timers: NestTimer[] = [];
-  private readonly restores: (() => void)[] = [];
   private registries: Registry[] | undefined;
   private since = 0;
 
@@ -82,54 +96,59 @@ export class NestTimers {
     node.register('timers of Nest', { opened: () => this.timers.forEach((timer) => this.takeOver(timer)) });
   }
 
-  /** `ScheduleModule` takes the methods from their instances in `onModuleInit`, so for that time they are replaced. */
-  replaceMethods(instances: ReadonlySet<object>): void {
+  /** Call it before the `onModuleInit` of `ScheduleModule`. Its classes are found by their methods, because a bundler may rename them. */
+  watch(instances: ReadonlySet<object>): void {
     // Under a fake, the method itself asks that whether it leads. `init()` of a microservice calls the hook twice.
     if (this.offered !== this.leadership || this.registries) return;
-    this.registries = [...instances].filter(
-      (each) => classNameOf(each) === 'SchedulerRegistry',
-    ) as Registry[];
-    for (const instance of instances)
-      for (const [key, method] of methodsOf(prototypeOf(instance))) {
-        if (!isLeaderOnly(method) || !(isNestTimer(method) || hasSubscription(method, 'cron'))) continue;
-        const own = peekProperty(instance, key);
-        if (typeof own !== 'function') continue;
-        const name = `${classNameOf(instance)}.${String(key)}`;
-        const target = { instance, method, label: `${name}()`, call: (): unknown => own.call(instance) };
-        this.requests.add(target);
-        if (isNestTimer(method)) this.replace(target, key, name, own);
-      }
+    const findAll = (name: string): object[] =>
+      [...instances].filter((each) => Object.hasOwn(prototypeOf(each), name));
+    this.registries = findAll('getCronJobs').filter((each): each is Registry => 'doesExist' in each);
+    const explorers = findAll('lookupSchedulers') as OnModuleInit[];
+    const targets = [...instances].flatMap(listTimedMethods);
+    // A tick that looks like a call must not ask the leader for a further run.
+    if (explorers.length > 0 || this.registries.length === 0)
+      for (const target of targets) this.requests.add(target);
+    explorers.forEach((explorer, index) => {
+      const explore = explorer.onModuleInit.bind(explorer);
+      explorer.onModuleInit = (): unknown => {
+        const timers = targets.filter(({ method }) => isNestTimer(method));
+        // A second `ScheduleModule.forRoot()` mounts each timer again.
+        const restores = timers.map((target) =>
+          replaceMethod(target, index === 0 ? this.createTick(target) : () => undefined),
+        );
+        try {
+          return explore();
+        } finally {
+          for (const restore of restores) restore();
+        }
+      };
+    });
   }
 
   /** Nest mounts its timers after this, so they owe their ticks from now on. */
-  restoreMethods(): void {
+  noteStart(): void {
     this.since ||= this.runtime.mono();
-    for (const restore of this.restores.splice(0)) restore();
   }
 
-  private replace(target: TimedMethod, key: PropertyKey, defaultName: string, own: object): void {
-    const { instance, method } = target;
-    const kind = KINDS[Number(metadataOf(method, 'SCHEDULER_TYPE'))];
-    if (kind === undefined) return;
+  private createTick(target: Target): () => unknown {
+    const { method, label } = target;
+    const kind = KINDS[Number(metadataOf(method, 'SCHEDULER_TYPE'))] ?? 'interval';
     const found = metadataOf(method, kind === 'cron' ? 'SCHEDULE_CRON_OPTIONS' : 'SCHEDULE_INTERVAL_OPTIONS');
     const options = isRecord(found) ? found : {};
     const given = metadataOf(method, 'SCHEDULER_NAME');
+    const twins = this.timers.filter((each) => each.label === label).length;
+    const defaultName = label.slice(0, -'()'.length) + (twins === 0 ? '' : ` ${twins + 1}`);
     const [entry, name] =
       typeof given === 'string' && given ? [given, given] : [this.runtime.id(), defaultName];
-    const timer: NestTimer = { ...target, kind, entry, name, options, isRecorded: false };
+    const timer: NestTimer = { ...target, kind, entry, name, options, isRecorded: false, runs: 0 };
     this.timers.push(timer);
     const tick = (): unknown => this.takeTick(timer);
-    copyIdentity(own, tick);
+    const own = peekProperty(target.instance, target.key);
+    if (typeof own === 'function') copyIdentity(own, tick);
     // Nest would choose a random name, by which we could not find the entry.
     Reflect.defineMetadata('SCHEDULER_NAME', entry, tick);
     if (kind === 'cron') Reflect.defineMetadata('SCHEDULE_CRON_OPTIONS', { ...options, name: entry }, tick);
-    const before = Object.getOwnPropertyDescriptor(instance, key);
-    Reflect.defineProperty(instance, key, { value: tick, configurable: true, writable: true });
-    this.restores.push(() => {
-      if (Reflect.get(instance, key) !== tick) return;
-      if (before) Reflect.defineProperty(instance, key, before);
-      else Reflect.deleteProperty(instance, key);
-    });
+    return tick;
   }
 
   private findRegistry({ kind, entry }: NestTimer): Registry | undefined {
@@ -143,15 +162,14 @@ export class NestTimers {
   private takeTick(timer: NestTimer): unknown {
     const { kind, name, call } = timer;
     const registry = this.findRegistry(timer);
-    // A hook has called the method while it was replaced.
-    if (registry === undefined && this.restores.length > 0) return call();
     if (kind === 'timeout')
       return this.timeouts.runOnce(name, this.findElection(timer), () => this.findRegistry(timer) && call());
     if (kind === 'cron' && registry) {
       // Only the timer changes `lastDate()`. Any other call is a `fireOnTick()` of the application.
       const [before = null, last] = [timer.lastDate, registry.getCronJob(timer.entry).lastDate() ?? null];
       timer.lastDate = last;
-      if (last === before && this.node.isOpen) return call();
+      const isBusy = timer.runs > 0 && Boolean(timer.options['waitForCompletion']);
+      if (last === before) return this.node.isOpen && !isBusy ? call() : undefined;
     }
     return !timer.isRecorded && this.node.isOpen && mayWork(this.findElection(timer)) ? call() : undefined;
   }
@@ -216,7 +234,12 @@ export class NestTimers {
     timer: NestTimer,
     rest: Omit<Timer, 'name' | 'label' | 'election' | 'call'>,
   ): ReturnType<TimerJobs['add']> | undefined {
-    const { name, label, call } = timer;
+    const { name, label } = timer;
+    const call = (): Promise<void> | undefined => {
+      const run = endOf(timer.call());
+      if (run) timer.runs++;
+      return run?.finally(() => timer.runs--);
+    };
     let setTiming: ReturnType<TimerJobs['add']> | undefined;
     void attempt(`record the ticks of ${label}, so it skips those between two leaders`, () => {
       setTiming = this.jobs.add({ ...rest, name, label, call, election: this.findElection(timer) });
@@ -224,6 +247,26 @@ export class NestTimers {
     });
     return setTiming;
   }
+}
+
+function listTimedMethods(instance: object): Target[] {
+  return methodsOf(prototypeOf(instance))
+    .filter(([, method]) => isLeaderOnly(method) && (isNestTimer(method) || hasSubscription(method, 'cron')))
+    .map(([key, method]) => ({
+      instance,
+      key,
+      method,
+      label: `${classNameOf(instance)}.${String(key)}()`,
+      call: () => callMethod(instance, key, []),
+    }));
+}
+
+/** Returns a function that puts the method back. */
+function replaceMethod({ instance, key }: Target, value: () => unknown): () => void {
+  const before = Object.getOwnPropertyDescriptor(instance, key);
+  Reflect.defineProperty(instance, key, { value, configurable: true, writable: true });
+  return () =>
+    void (before ? Reflect.defineProperty(instance, key, before) : Reflect.deleteProperty(instance, key));
 }
 
 function readTiming({ cronTime }: NestCronJob): Pick<Timer, 'expression' | 'timeZone'> {

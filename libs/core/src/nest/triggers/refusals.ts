@@ -11,6 +11,11 @@ import {
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 
+const SHUTDOWN_HOOKS: readonly PropertyKey[] = [
+  'onModuleDestroy',
+  'beforeApplicationShutdown',
+  'onApplicationShutdown',
+];
 const SKIP = "pass { otherwise: 'skip' } to @LeaderOnly()";
 
 /** Only one node gets each of these events, so the leader cannot stand in for it. */
@@ -32,10 +37,14 @@ export function refuseSilentMethods(instances: Iterable<object>, { waitForQuorum
 function findProblem(name: PropertyKey, method: object, awaitsLeader: boolean): string | undefined {
   if (name === 'onModuleInit' || (name === 'onApplicationBootstrap' && !awaitsLeader))
     return 'has @LeaderOnly(), but no node may lead yet when Nest calls it. Move the work to a method with @OnLeadershipAcquired(), which runs on each new leader';
+  if (SHUTDOWN_HOOKS.includes(name))
+    return 'has @LeaderOnly(), but its node no longer leads when Nest calls it. Move the work to a method with @OnLeadershipLost()';
   if (otherwiseOf(method) !== undefined) return undefined;
   if (isLocalListener(method) && !hasSubscription(method, 'forward'))
     return `has @OnEvent() and @LeaderOnly(), so the events of the other nodes would be lost. If one node emits each event, pass { forward: true } to @LeaderOnly(). If every node emits it, pass { otherwise: 'skip' }`;
   const own = subscriptionsOf(method).find((each) => isOwnEvent(each.type) && !beginsOwnTerm(each, method));
+  if (own?.type.endsWith('Lost'))
+    return 'has @LeaderOnly(), but its node no longer leads when it gets that event. Remove @LeaderOnly()';
   return (
     own &&
     `has @LeaderOnly(), but only one node gets each ${own.type} event, and that node may not lead. Remove @LeaderOnly(), or ${SKIP} to drop those events`

@@ -1,4 +1,4 @@
-/** On a follower, a direct call of a timer's method asks the leader for one run (L14). Requests that arrive together share it. */
+/** On a follower, a direct call of a timer's method asks the leader for one run (L14). Calls at the same time share it. */
 import { Inject, Injectable } from '@nestjs/common';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
@@ -6,7 +6,7 @@ import { callHandler } from '../application-call.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { InstanceMap } from '../instance-map.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { ClusterLeadership, TimerCalls } from '../leadership/cluster-leadership.js';
 import { electionNameOf, electionOf, mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
@@ -16,6 +16,8 @@ import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 
 /** The leader gathers requests for so long before the run, in milliseconds. */
 const GATHER_MS = 250;
+/** A request takes about so long to reach the leader, so a run that is no older has begun at the time of its call. In milliseconds. */
+const WAY_MS = 25;
 /** The timeout of a request, and the delay before the next one, in milliseconds. */
 const REQUEST_MS = { timeout: 5_000, delay: 250 };
 
@@ -33,10 +35,13 @@ interface Target extends TimedMethod {
   state: 'idle' | 'asking' | 'again';
   /** On the leader, resolves when the next run has begun. */
   begun?: Promise<void> | undefined;
+  /** The monotonic time at which the last run on this node began, and at which the last request came. */
+  ranAt?: number;
+  askedAt?: number;
 }
 
 @Injectable()
-export class RunRequests {
+export class RunRequests implements TimerCalls {
   private readonly targets = new InstanceMap<Map<Declaration | undefined, Target>>();
   private readonly closing = new AbortController();
 
@@ -47,11 +52,7 @@ export class RunRequests {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    leadership.askForRun = (instance, method) => {
-      const target = this.targets.get(instance)?.get(declarationOf(method));
-      if (target !== undefined && !leadership.holdsWork) void inCleanContext(() => this.ask(target));
-      return target !== undefined;
-    };
+    leadership.runRequests = this;
     node.register('requests for runs', { closed: () => this.closing.abort() });
   }
 
@@ -61,7 +62,18 @@ export class RunRequests {
     const target: Target = { ...timed, topic, state: 'idle' };
     const { instance, method } = timed;
     this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
-    this.bus.handle(topic, () => (target.begun ??= this.runSoon(target)), { concurrency: 1_000 });
+    this.bus.handle(topic, () => this.takeRequest(target), { concurrency: 1_000 });
+  }
+
+  askForRun(instance: object, method: object): boolean {
+    const target = this.targets.get(instance)?.get(declarationOf(method));
+    if (target !== undefined && !this.leadership.holdsWork) void inCleanContext(() => this.ask(target));
+    return target !== undefined;
+  }
+
+  noteRun(instance: object, method: object): void {
+    const target = this.targets.get(instance)?.get(declarationOf(method));
+    if (target !== undefined) target.ranAt = this.runtime.mono();
   }
 
   private findElection({ method }: Target): Leadership {
@@ -94,9 +106,15 @@ export class RunRequests {
     await this.bus.request(leader, target.topic, undefined, { timeoutMs: REQUEST_MS.timeout });
   }
 
+  private takeRequest(target: Target): Promise<void> {
+    target.askedAt = this.runtime.mono();
+    return (target.begun ??= this.runSoon(target));
+  }
+
   private async runSoon(target: Target): Promise<void> {
     await pause(GATHER_MS, this.closing.signal, this.runtime);
     target.begun = undefined;
+    if ((target.ranAt ?? -Infinity) >= (target.askedAt ?? 0) - WAY_MS) return;
     const election = this.findElection(target);
     if (!this.node.isOpen || !mayWork(election)) throw election.refusal();
     void (async () => callHandler(target.call))().catch((error: unknown) => {

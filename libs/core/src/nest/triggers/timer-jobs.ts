@@ -1,6 +1,6 @@
 /** Runs a leader-only `@Cron()` or a long `@Interval()` as a recorded job, so that each tick starts once (L15). */
 import { Inject, Injectable } from '@nestjs/common';
-import { hasPlan, type JobOffer, type Timing } from '@nest-cluster/protocol';
+import { hasPlan, type ImposedWait, type JobOffer, type Timing } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { endOf } from '../application-call.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
@@ -80,7 +80,13 @@ export class TimerJobs {
     const key = keyOf(name);
     const findStart = (): number => this.clock.now() - Math.floor(this.runtime.mono() - since) + initialDelay;
     const timing = { ...readTiming(timer.expression, timer.timeZone, findStart()) };
-    const past = { runningSince: findStart(), doneUntil: 0, election };
+    // If this is the first node with the job, only a leader of 0.8.0 can have run the ticks since its start.
+    const formerMs = this.placement.offersOf(key).length === 0 ? this.offers.measureSinceFormer() : Infinity;
+    const past = {
+      runningSince: findStart(),
+      doneUntil: Math.max(0, Math.ceil(this.readFastestClock() - formerMs)),
+      election,
+    };
     let restedUntil = timer.isLate ? past.runningSince : 0;
     const state: TimerState = {
       describe: () => ({ runningSince: past.runningSince, doneUntil: past.doneUntil }),
@@ -90,7 +96,7 @@ export class TimerJobs {
         const anchor = (record && hasPlan(record, timing) ? record.nextAt : plan.since) ?? this.clock.now();
         Object.assign(timing, readTiming(timing.expression, timing.timeZone, anchor));
         const isOff = !timer.isActive() || this.underFormer.has(election);
-        const owedFrom = Math.min(past.runningSince, findStart()) - GAP_MS;
+        const owedFrom = findOwedFrom(Math.min(past.runningSince, findStart()), plan.waits ?? []);
         const skipsUntil = isOff ? Infinity : Math.max(owedFrom, past.doneUntil, restedUntil);
         return { ...plan, ...timing, skipsUntil, lateMs: threshold || Infinity, isTimer: true };
       },
@@ -185,6 +191,12 @@ export class TimerJobs {
     }
     for (const election of ended) this.underFormer.delete(election);
   }
+}
+
+/** Maintenance mode keeps its ticks also if it ends with a restart of all nodes. Its record may lag behind it by a further gap. */
+function findOwedFrom(runningSince: number, waits: readonly ImposedWait[]): number {
+  const holds = waits.filter(({ until }) => until >= runningSince - 2 * GAP_MS);
+  return Math.min(runningSince - GAP_MS, ...holds.map(({ since }) => since));
 }
 
 function readTiming(expression: string, timeZone: string, anchor: number): Timing {

@@ -22,6 +22,7 @@ const TOO_LARGE =
 
 export type SpaceName =
   | 'counts'
+  | 'departures'
   | 'glob'
   | 'group'
   | 'hold'

@@ -53,6 +53,7 @@ class Node {
         },
       },
       placement: {
+        offersOf: () => [],
         offer: () => undefined,
         findPlacement: () => ({ role: this.isLeader ? 'leader' : 'none' }),
       },
