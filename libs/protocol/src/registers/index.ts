@@ -4,6 +4,6 @@ export { createRegisters } from './registers.js';
 export * from './holder.js';
 export { ALL_LOCKS_BAR, barOf } from './keys.js';
 export { sizeOf as registerBytes } from './register-table.js';
-export { FILL_MAX, kindOf, RATE_PREFIX, SCHEDULES_MAX, WEB_SESSION_PREFIX } from './room.js';
+export { kindOf, RATE_PREFIX, RegisterFill, SCHEDULES_MAX, WEB_SESSION_PREFIX } from './room.js';
 export { ALL_KEYS } from './keys.js';
 export { countCallsAhead, queueViewOf } from './queue-view.js';

@@ -8,7 +8,7 @@ import { differByRestarts, isForgotten, joined, outranks, seenUntil, type Side }
 import type { RegisterOptions } from './machine.js';
 import type { Conflict } from './message.js';
 import { isBefore, sizeOf, type Copied } from './register-table.js';
-import { FILL_MAX, kindOf } from './room.js';
+import { RegisterFill } from './room.js';
 import { versionInMark } from './commit-mark.js';
 
 export interface WholeState extends Side {
@@ -82,19 +82,19 @@ export function merged(
 class Result {
   readonly copies = new Map<string, Copied>();
   version: number;
-  private bytes = 0;
+  private readonly fill = new RegisterFill();
 
   constructor(private readonly merging: Merging) {
     this.version = merging.version;
   }
 
   keep(copy: Copied): void {
-    this.bytes += this.growthBy(copy);
+    this.fill.addBytes(copy.key, this.growthBy(copy));
     this.copies.set(copy.key, copy);
   }
 
   hasRoomFor(copy: Copied): boolean {
-    return this.bytes + this.growthBy(copy) <= this.merging.options.bytesMax * FILL_MAX[kindOf(copy.key)];
+    return this.fill.hasRoomFor(copy.key, this.growthBy(copy), this.merging.options.bytesMax);
   }
 
   add(copy: Copied): void {

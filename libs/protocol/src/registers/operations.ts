@@ -12,7 +12,7 @@ import type { Register, RegisterChange, RegisterOutcome } from './message.js';
 import { showQueue } from './queue-view.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
-import { fillMaxOf, isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
+import { isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
 import {
   ALL_KEYS,
   ALL_LOCKS_BAR,
@@ -232,12 +232,12 @@ export class Operations {
     if (writer !== undefined) register.writer = writer;
     if (time !== undefined) register.time = time;
     if (movedTime !== undefined) register.movedTime = movedTime;
-    const bytes = table.bytes + sizeOf(key, register) - sizeOf(key, previous);
+    const growth = sizeOf(key, register) - sizeOf(key, previous);
     const kind = kindOf(key);
     if (
       (isNew &&
         table.counts[kind] >= Math.min(registersMax, kind === 'schedules' ? SCHEDULES_MAX : Infinity)) ||
-      bytes > Math.max(table.bytes, bytesMax * fillMaxOf(kind, isNew))
+      !table.fill.hasRoomFor(key, growth, bytesMax, isNew)
     )
       return this.answer(asked.from, asked.id, FULL);
     invariant(isNew || asked.operation.condition.type !== 'absent', 'a register has one holder');

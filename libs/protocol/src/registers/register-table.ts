@@ -3,7 +3,7 @@
  */
 import type { Lineage, Position, Register, RegisterChange } from './message.js';
 import type { RegisterEffect } from './machine.js';
-import { kindOf, type RegisterKind } from './room.js';
+import { kindOf, RegisterFill, type RegisterKind } from './room.js';
 import { ALL_LOCKS_BAR, isBar, isEntry, isLock, isRenewable } from './keys.js';
 import { LockAges } from './lock-ages.js';
 import { Receipts } from './receipts.js';
@@ -29,7 +29,7 @@ export class RegisterTable {
   isSpare = false;
   /** The state is from the disk, and this replica has followed no leader since. */
   isLoaded = false;
-  bytes = 0;
+  readonly fill = new RegisterFill();
   /** The longest time to live of a lock that this replica has seen, in milliseconds. */
   lockMs = 0;
   readonly counts: Record<RegisterKind, number> = {
@@ -97,7 +97,7 @@ export class RegisterTable {
    * election without its session would look vacant.
    */
   preload(copy: Copied, bytesMax: number): void {
-    if (this.position !== undefined || this.bytes > bytesMax || kindOf(copy.key) === 'records') return;
+    if (this.position !== undefined || this.fill.bytes > bytesMax || kindOf(copy.key) === 'records') return;
     if (!isEqual(this.registers.get(copy.key), copy.register)) this.apply(copy);
   }
 
@@ -121,7 +121,7 @@ export class RegisterTable {
       // A renewal repeats the register, and changes only its age.
       if (register !== undefined && isEqual(previous, register)) return;
     } else if (isBar(key)) this.gaps++;
-    this.bytes += sizeOf(key, register) - sizeOf(key, previous);
+    this.fill.addBytes(key, sizeOf(key, register) - sizeOf(key, previous));
     if (previous === undefined || register === undefined)
       this.counts[kindOf(key)] += previous === undefined ? 1 : -1;
     if (register === undefined) this.registers.delete(key);

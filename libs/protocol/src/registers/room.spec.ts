@@ -24,6 +24,31 @@ describe('room in the registers', () => {
     },
   );
 
+  it.each(['store:nest-cluster:session:', 'store:nest-cluster:rate:', 'store:', 'lock:', 'cron:'])(
+    'is the same for %s with and without a flood of the throttler',
+    (prefix) => {
+      const countAccepted = (prefixes: readonly string[]): number[] => {
+        const [cluster, , b] = led({ bytesMax: 8_000 });
+        return prefixes.map((each) => {
+          const ids = Array.from({ length: 200 }, (_, index) => b.write(`${each}${index}`, 'v'));
+          cluster.pass(20);
+          return ids.filter((id) => b.outcomes.get(id)?.type === 'done').length;
+        });
+      };
+      const [counts = 0, accepted] = countAccepted(['store:throttler:', prefix]);
+      expect(counts).toBeGreaterThan(0);
+      expect(countAccepted([prefix, 'store:throttler:'])).toEqual([accepted, counts]);
+    },
+  );
+
+  it('is left for a session while calls of the throttler wait', () => {
+    const [cluster, , b] = led({ callsMax: 4 });
+    for (let index = 0; index < 8; index++) b.write(`store:throttler:${index}`, 'v');
+    const login = b.write('store:nest-cluster:session:1', 'v');
+    cluster.pass(20);
+    expect(b.outcomes.get(login)?.type).toBe('done');
+  });
+
   it('is left for a lock while calls for entries wait', () => {
     const [cluster, , b] = led({ callsMax: 4 });
     const ids = ['store:1', 'store:2', 'store:3', 'store:4', 'store:5', 'lock:1'].map((key) =>

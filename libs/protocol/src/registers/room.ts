@@ -19,12 +19,12 @@ const RATE_NAME = `store:${RATE_PREFIX}`;
 export const SCHEDULES_MAX = 10_000;
 
 /**
- * How full the table may be for a kind to grow, as a multiple of `bytesMax`. All are below 2, where a follower stops to believe its
- * leader (W5).
+ * How full the table may be for a kind to grow, as a multiple of `bytesMax`. Anyone can cause counts of the throttler, and it has a fallback,
+ * so they have a room of their own beside that of all others. Both together are below 2, where a follower stops to believe its leader (W5).
  */
-export const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
+const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
+  rateLimits: 0.21875,
   webSessions: 0.8125,
-  rateLimits: 0.875,
   rates: 0.9375,
   entries: 1,
   schedules: 1.25,
@@ -35,9 +35,24 @@ export const FILL_MAX: Readonly<Record<RegisterKind, number>> = {
 /** New sessions stop earlier, so that those of users who are logged in can still grow during a flood. */
 const NEW_SESSIONS_FILL_MAX = 0.75;
 
-/** How full the table may be after a write, as a multiple of `bytesMax`. */
-export function fillMaxOf(kind: RegisterKind, isNew: boolean): number {
-  return isNew && kind === 'webSessions' ? NEW_SESSIONS_FILL_MAX : FILL_MAX[kind];
+/** The bytes that a set of registers takes. */
+export class RegisterFill {
+  bytes = 0;
+  private rateLimitBytes = 0;
+
+  addBytes(key: string, growth: number): void {
+    this.bytes += growth;
+    if (kindOf(key) === 'rateLimits') this.rateLimitBytes += growth;
+  }
+
+  hasRoomFor(key: string, growth: number, bytesMax: number, isNew = false): boolean {
+    const kind = kindOf(key);
+    // A merge or an earlier leader may have left more counts than their room holds. The excess must count, or the table had no bound.
+    const apart = Math.min(this.rateLimitBytes, bytesMax * FILL_MAX.rateLimits);
+    const used = kind === 'rateLimits' ? this.rateLimitBytes : this.bytes - apart;
+    const fillMax = isNew && kind === 'webSessions' ? NEW_SESSIONS_FILL_MAX : FILL_MAX[kind];
+    return growth <= 0 || used + growth <= bytesMax * fillMax;
+  }
 }
 
 /** The kind of the register with this name. */
@@ -52,7 +67,9 @@ export function kindOf(key: string): RegisterKind {
   return key.startsWith('store:') || key.startsWith('turn:') || !key.includes(':') ? 'entries' : 'records';
 }
 
-/** Whether a call for this key is refused because so many wait. Locks and records have a reserve here, too. */
+/** Whether a call for this key is refused because so many wait. The throttler leaves half to others, and locks and records have a reserve. */
 export function isCrowded(key: string, waiting: number, callsMax: number): boolean {
-  return waiting >= callsMax && waiting >= callsMax * FILL_MAX[kindOf(key)];
+  if (waiting < callsMax / 2) return false;
+  const kind = kindOf(key);
+  return kind === 'rateLimits' || waiting >= callsMax * Math.max(1, FILL_MAX[kind]);
 }

@@ -2,10 +2,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   ClusterError,
-  FILL_MAX,
   kindOf,
   REGISTER_DEFAULTS,
   registerBytes,
+  RegisterFill,
   STORE_DEFAULTS,
   storedBytes,
 } from '@nest-cluster/protocol';
@@ -33,7 +33,7 @@ export interface Room {
   readonly cachedBytes: number;
   /** The smallest `store.bytesMax` that admits each of their writes. */
   budget: number;
-  registerBytes: number;
+  readonly fill: RegisterFill;
   readonly registers: Map<string, number>;
 }
 
@@ -78,7 +78,7 @@ export class EntryBackup {
         cachedBytes += storedBytes(key, byteLength);
     });
     const bytes = Math.max(0, this.budget.bytes - cachedBytes);
-    const room: Room = { bytes, cachedBytes, budget: 0, registerBytes: 0, registers: new Map() };
+    const room: Room = { bytes, cachedBytes, budget: 0, fill: new RegisterFill(), registers: new Map() };
     for (const space of ['store', 'schedule', 'cron', 'lock'])
       await inSlices(this.conditional.decisions.registers.entries(space), this.runtime, ([key, { value }]) =>
         addRegister(room, `${space}:${key}`, value),
@@ -149,13 +149,14 @@ export class EntryBackup {
     const { bytesMax, registersMax } = REGISTER_DEFAULTS;
     const name = `store:${key}`;
     const previous = this.conditional.read(key);
-    const bytesAllowed = Math.max(room.registerBytes, bytesMax * FILL_MAX[kindOf(name)]);
-    if (previous) room.registerBytes += value.byteLength - previous.byteLength;
+    const growth = previous ? value.byteLength - previous.byteLength : bytesOfRegister(name, value.text);
+    const hasRoom = room.fill.hasRoomFor(name, growth, bytesMax);
+    if (previous) room.fill.addBytes(name, growth);
     else {
       addRegister(room, name, value.text);
       room.bytes += storedBytes('', 0);
     }
-    if (room.registerBytes > bytesAllowed || (room.registers.get(kindOf(name)) ?? 0) > registersMax)
+    if (!hasRoom || (room.registers.get(kindOf(name)) ?? 0) > registersMax)
       throw new ClusterError(
         'CLUSTER_STORE_FULL',
         `conditional entries would exceed ${registersMax} keys or ${bytesMax} bytes; delete some, or keep the store in an engine`,
@@ -179,7 +180,11 @@ export class EntryBackup {
   }
 }
 
+function bytesOfRegister(name: string, value: string): number {
+  return registerBytes(name, { value, ttlMs: 0, revision: 0 });
+}
+
 function addRegister(room: Room, name: string, value: string): void {
-  room.registerBytes += registerBytes(name, { value, ttlMs: 0, revision: 0 });
+  room.fill.addBytes(name, bytesOfRegister(name, value));
   room.registers.set(kindOf(name), (room.registers.get(kindOf(name)) ?? 0) + 1);
 }
