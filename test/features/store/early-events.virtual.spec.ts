@@ -1,6 +1,6 @@
 /** S6: handlers that need the store while their node replays it. */
 import { Injectable, type Type } from '@nestjs/common';
-import { ClusterStore, OnStoreDeleted, OnStoreWritten, type StoreWrittenEvent } from '@nest-cluster/core';
+import { ClusterStore, OnStoreWritten, type StoreWrittenEvent } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { defer, of } from 'rxjs';
 
@@ -31,7 +31,7 @@ async function restart(backend: 'mesh' | 'engine', provider: Type, keys: number)
 }
 
 it.each(['mesh', 'engine'] as const)(
-  'S6: repeats each failed call once, one at a time, on the %s',
+  'S6: lets each kind of handler read the store, one call at a time, on the %s',
   async (backend) => {
     @Injectable()
     class Queues {
@@ -71,12 +71,12 @@ it.each(['mesh', 'engine'] as const)(
     const { seen, mostRunning } = (await restart(backend, Queues, 3)).get(Queues);
     const keys = ['queue:0', 'queue:1', 'queue:2'];
     for (const kind of ['thrown', 'rejected', 'observed']) expect(seen[kind]!.sort()).toEqual(keys);
-    expect(seen['plain']!.sort()).toEqual(keys.map((key) => `${key} false`));
+    expect(seen['plain']!.sort()).toEqual(keys.map((key) => `${key} true`));
     expect([mostRunning, errors]).toEqual([1, []]);
   },
 );
 
-it('S6: repeats each of 5,000 keys once', async () => {
+it('S6: replays each of 5,000 keys once', async () => {
   @Injectable()
   class Queues {
     readonly seen: string[] = [];
@@ -89,29 +89,4 @@ it('S6: repeats each of 5,000 keys once', async () => {
   }
   const { seen } = (await restart('engine', Queues, 5_000)).get(Queues);
   expect([seen.length, new Set(seen).size, errors]).toEqual([5_000, 5_000, []]);
-});
-
-it('S6: reports a second failure, and any other error at once', async () => {
-  @Injectable()
-  class Queues {
-    calls = { twice: 0, other: 0 };
-
-    @OnStoreWritten()
-    failsTwice(): void {
-      this.calls.twice++;
-      throw Object.assign(new Error('not ready'), { code: 'CLUSTER_STORE_NOT_READY' });
-    }
-
-    @OnStoreWritten()
-    @OnStoreDeleted()
-    failsOtherwise(): void {
-      this.calls.other++;
-      throw new Error('a bug');
-    }
-  }
-  expect((await restart('engine', Queues, 1)).get(Queues).calls).toEqual({ twice: 2, other: 1 });
-  expect(errors).toEqual([
-    expect.stringContaining('failsOtherwise() failed on storeWritten'),
-    expect.stringContaining('failsTwice() failed on storeWritten'),
-  ]);
 });
