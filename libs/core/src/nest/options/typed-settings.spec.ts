@@ -1,4 +1,5 @@
 /** Settings as people type and save them. */
+import { hash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -114,6 +115,8 @@ describe('secrets', () => {
     'Vq7#mZp2xK9!fLw4Rt8$bNc3,h5Jd0sYe1',
     'correct-horse-battery,staple-donkey-charger',
     'Vq7mZp2xK9fLw4Rt,8bNc3h5Jd0sYe1aB',
+    'Summer2024ShopCluster,Winter2025ShopCluster',
+    `${NEW.repeat(3)}abcd\n${OLD.repeat(3)}efgh`,
     `${NEW},7`,
     `${NEW}${NEW}\n${OLD}`,
     `${NEW}\nQ==`,
@@ -129,8 +132,32 @@ describe('secrets', () => {
     }
   });
 
-  it('are refused if the end of a password in a variable looks like a comment', () => {
-    expect(() => notesOf({ CLUSTER_SECRET: 'Vq7!mZp2xK9!fLw4 #Rt8' })).toThrow('["the # secret"]');
+  it.each([
+    'Vq7!mZp2xK9!fLw4 #Rt8',
+    'Tr0ub4dor-and-three #9f8!xQ',
+    'Tr0ub4dor-and-three-x // 9f8!xQ',
+    'Summer2024ShopCluster #1',
+    'correct horse\n-- battery staple',
+    '#9f8!xQ\nsecond-half',
+    'first-half\n====',
+  ])('in %j are refused, because what looks like a comment may belong to the password', (text) => {
+    for (const env of [{ CLUSTER_SECRET: text }, { CLUSTER_SECRET_FILE: saved('secret', `${text}\n`) }]) {
+      expect(() => notesOf(env)).toThrow(/\["the # secret"\].*\["secret"\]/);
+      expect(() => notesOf(env)).not.toThrow(text.slice(0, 7));
+    }
+  });
+
+  it.each(['[new,old]', `[${KEY}, ${KEY}]`])('in %j are refused as an array without its quotes', (text) => {
+    expect(() => notesOf({ CLUSTER_SECRET: text })).toThrow(/a shell.*'\["new","old"\]'/);
+  });
+
+  it.each(['hex', 'base64', 'base64url'] as const)('may be any two keys of 32 bytes in %s', (encoding) => {
+    for (let seed = 0; seed < 500; seed++) {
+      const secrets = ['new', 'old'].map((name) => hash('sha256', name + seed, encoding));
+      expect(secretsIn(secrets.join())).toMatchObject({ secrets });
+      const file = `# rotated in May\n${secrets.join('\n')}\n`;
+      expect(secretsIn(file, file)).toMatchObject({ secrets });
+    }
   });
 
   it('are missing in a file with only a comment', () => {
