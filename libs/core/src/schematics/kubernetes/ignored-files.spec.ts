@@ -8,11 +8,13 @@ import { add, application } from '../application.fixture.js';
 const CERTIFICATE = '-----BEGIN CERTIFICATE-----\n';
 const SECRETS = [
   ...'.env apps/shop/.env prisma/.env.production .development.env .envrc key.pem certs/tls.key'.split(' '),
+  ...'apps/api/secrets/db_password deploy/secrets/prod.yaml prod.env.bak config/env.production'.split(' '),
+  ...'.docker/config.json .sentryclirc .vault-token id_rsa.bak charts/production/db-secret.yaml'.split(' '),
   ...'deploy/a/b/store.p12 .aws/credentials secrets/db config/service-account.json .git/config'.split(' '),
 ];
 const SETTINGS = ['.npmrc', '.yarnrc.yml', '.env.yarn', 'packages/ui/.npmrc'];
 const KEPT =
-  'src/main.ts src/app.env.ts src/.env.schema.ts src/secrets/secrets.service.ts .env.example certs/ca.pem views/index.hbs'.split(
+  'src/env.validation.ts src/secrets/vault.js libs/secrets/src/index.ts libs/secrets/tsconfig.lib.json .docker/start.sh src/main.ts src/app.env.ts src/.env.schema.ts src/secrets/secrets.service.ts .env.example certs/ca.pem views/index.hbs'.split(
     ' ',
   );
 
@@ -55,7 +57,7 @@ it.each<[string, Record<string, string>, string]>([
   ['no ignore file', {}, '.dockerignore'],
   [
     'an ignore file of its own',
-    { '.dockerignore': '.env.local\r\n.npmrc\r\n!apps\r\n!.env' },
+    { '.dockerignore': '.env.local\r\n.npmrc\r\n!apps\r\n!*.env\r\n!secrets\r\n!**/*.pem' },
     '.dockerignore',
   ],
   ['another Dockerfile', { 'Dockerfile.test': '' }, 'Dockerfile.dockerignore'],
@@ -78,6 +80,28 @@ it('keeps the rules of the application, and leaves those of another build alone'
   copyContext(files, 'Dockerfile.dockerignore');
   expect(listPresent(['views/index.hbs', 'certs/ca.pem'])).toEqual([]);
   expect(files.get('.dockerignore')).toBe('views\ncerts\n');
+});
+
+it('keeps the files that an exception names, and says so, and how to keep another', () => {
+  const named = ['certs/rds-ca.pem', 'config/public.env', 'certs/later.pem'];
+  const { files, messages } = addTo({
+    '.dockerignore': '**/*.pem\n!/certs/rds-ca.pem\n!**/public.env\n!certs/later.pem\n!.env\n.env\n',
+    'certs/rds-ca.pem': '',
+    'config/public.env': '',
+  });
+  copyContext(files.set('certs/later.pem', ''), '.dockerignore');
+  expect(listPresent([...named, ...SECRETS])).toEqual(named);
+  expect(messages.join()).toContain(`names them with !: ${named.join(', ')}.`);
+  expect(messages.join()).not.toMatch(/may hold secrets: .*rds-ca/u);
+  expect(messages.join()).toContain('add a line with ! and its path at the end of .dockerignore');
+});
+
+it('keeps sources that are written later, but none that the application excludes', () => {
+  const { files } = addTo({ '.dockerignore': 'src/env.local.ts\n', 'src/env.local.ts': '' });
+  const later = ['apps/api/src/secrets/dto/secret.dto.ts', 'apps/api/src/env.schema.ts'];
+  for (const path of [...later, 'node_modules/a/env.ts']) files.set(path, '');
+  copyContext(files, '.dockerignore');
+  expect(listPresent([...later, 'src/env.local.ts', 'node_modules/a/env.ts'])).toEqual(later);
 });
 
 it('fails on a builder that does not read Dockerfile.dockerignore', () => {
