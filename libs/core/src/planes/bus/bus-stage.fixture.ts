@@ -77,7 +77,7 @@ export class StagedNode {
       self: info,
       links: this.links,
       handlers: this.handlers,
-      bodyBytesMax: 1_048_576,
+      bodyBytesMax: 16 * 1_048_576,
       traceparent: () => '',
       runtime: time,
     });

@@ -2,7 +2,7 @@ import { getMaxListeners } from 'node:events';
 import { codeOf as errorCodeOf } from '../../ports/unknown-value.js';
 import { BusStage, type StagedNode } from './bus-stage.fixture.js';
 import { WAITING_MAX } from './inbox.js';
-import { LOST_TOPICS_MAX, QUEUE_BYTES_MAX } from './outbox.js';
+import { LARGE_ROOM_BYTES, LOST_TOPICS_MAX, QUEUE_BYTES_MAX } from './outbox.js';
 import type { Received } from './received.js';
 
 const BY_NAME = { by: 'name' } as const;
@@ -106,6 +106,30 @@ describe('messages', () => {
     a.bus.publish('t', 1, false);
     await stage.time.pass(1);
     expect(counts).toEqual({ b: count - missed + 1, c: count + 1 });
+  });
+
+  it('that are large have a bounded room of their own, which ends when they are read (B1)', async () => {
+    const { stage, a, b } = cast('a', 'b');
+    let received = 0;
+    b.handle('t', () => void received++);
+    stage.link();
+    await stage.time.pass(1);
+    const sendBurst = async (count: number, bytes: number): Promise<number> => {
+      received = 0;
+      a.stuff(b, true);
+      const body = new Uint8Array(bytes);
+      for (let sent = 0; sent < count; sent++) a.bus.publish('t', body, false);
+      a.bus.publish('t', 'small', false);
+      a.stuff(b, false);
+      await stage.time.pass(1);
+      return received;
+    };
+    const MIB = 2 ** 20;
+    expect([await sendBurst(12, 2 * MIB), await sendBurst(3, 15 * MIB)]).toEqual([13, 4]);
+    expect((await sendBurst(60, 2 * MIB)) * 2 * MIB).toBeLessThanOrEqual(
+      QUEUE_BYTES_MAX + 1.5 * LARGE_ROOM_BYTES + 2 * MIB,
+    );
+    expect((await sendBurst(60, MIB / 2)) * (MIB / 2)).toBeLessThanOrEqual(QUEUE_BYTES_MAX + MIB / 2);
   });
 
   it('that a node misses are reported for all its topics, however many it has (B1)', async () => {

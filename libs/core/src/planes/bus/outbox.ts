@@ -14,11 +14,12 @@ import type { TopicHandlers } from './topic-handlers.js';
  * much, and failures are always sent, because a caller waits for them.
  */
 export const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
-/**
- * A queue also has room for its largest frame above this size, or a single large message would cost the next ones. An engine carries it as
- * base64, so that room is larger by half.
- */
-const LARGE_BYTES = 2 * 1024 * 1024;
+/** Frames above this size have a room of their own, or a few of them would fill the queue before the peer could read the first. */
+const LARGE_BYTES = 1024 * 1024;
+/** The size of that room, which holds three bodies of the largest size. */
+export const LARGE_ROOM_BYTES = 48 * 1024 * 1024;
+/** An engine carries a frame as base64, in packets with headers. */
+const ENCODED_SIZE = 1.5;
 /** A frame is sent when it exceeds this size, in bytes. Small frames let the store use the link, too. */
 const FRAME_BYTES = 64 * 1024;
 /** Maximum number of topics with cached recipients. */
@@ -39,8 +40,6 @@ interface Recipient {
   /** Frames that wait until there is a link. */
   waiting: Uint8Array[];
   waitingBytes: number;
-  /** The queue is full beyond this size. */
-  bytesMax: number;
   /** Number of lost messages by topic, since the queue was full. */
   readonly lost: Map<string, number>;
 }
@@ -55,6 +54,8 @@ export class Outbox {
   );
   /** Recipients of the current frame. */
   private to: readonly Incarnation[] = [];
+  /** Bytes of the large frames that may still wait. They count for all peers, because those share one queue on an engine. */
+  private largeBytes = 0;
   private isFlushing = false;
   private flood: { count: number; lastAt: number } | undefined = { count: 0, lastAt: -Infinity };
   private gathering: Cancel | undefined;
@@ -140,7 +141,7 @@ export class Outbox {
     if (recipient.isFull) {
       if (message.type === 'message') this.lose(recipient, message.topic);
       if (message.type === 'message' || message.type === 'request') return false;
-      if (message.type === 'answer' && this.backlog(recipient) > recipient.bytesMax + QUEUE_BYTES_MAX)
+      if (message.type === 'answer' && this.backlog(recipient) > this.bytesMax + QUEUE_BYTES_MAX)
         return false;
     }
     this.write(recipient.alone, message);
@@ -180,10 +181,25 @@ export class Outbox {
     this.gathering = undefined;
     if (this.frame.bytes === 0) return;
     const frame = this.frame.take();
+    this.countLargeBytes(frame);
     for (const incarnation of this.to) {
       const recipient = this.recipients.get(incarnation);
       if (recipient !== undefined) this.forward(recipient, frame);
     }
+  }
+
+  private countLargeBytes({ length }: Uint8Array): void {
+    if (
+      this.largeBytes > 0 &&
+      [...this.recipients.values()].every((each) => this.backlog(each) < LARGE_BYTES)
+    )
+      this.largeBytes = 0;
+    if (length > LARGE_BYTES) this.largeBytes = Math.min(this.largeBytes + length, LARGE_ROOM_BYTES);
+  }
+
+  /** A queue is full beyond this size. */
+  private get bytesMax(): number {
+    return QUEUE_BYTES_MAX + ENCODED_SIZE * this.largeBytes;
   }
 
   private forward(recipient: Recipient, frame: Uint8Array): void {
@@ -192,9 +208,7 @@ export class Outbox {
       recipient.waiting.push(frame);
       recipient.waitingBytes += frame.length;
     }
-    if (frame.length > LARGE_BYTES)
-      recipient.bytesMax = Math.max(recipient.bytesMax, QUEUE_BYTES_MAX + 1.5 * frame.length);
-    if (recipient.isFull || this.backlog(recipient) <= recipient.bytesMax) return;
+    if (recipient.isFull || this.backlog(recipient) <= this.bytesMax) return;
     recipient.isFull = true;
     this.full.add(recipient);
     this.changed();
@@ -245,7 +259,6 @@ export class Outbox {
       isFull: false,
       waiting: [],
       waitingBytes: 0,
-      bytesMax: QUEUE_BYTES_MAX,
       lost: new Map(),
     };
     this.recipients.set(incarnation, recipient);

@@ -125,7 +125,7 @@ describe('Links', () => {
     const { links, store, sent, rejected, state } = setUp();
     state.backlog = 1e9;
     const big = frame(0, 16 * 1024 * 1024);
-    for (let n = 0; n < 6; n++) store.send(incarnation, big);
+    for (let n = 0; n < 10; n++) store.send(incarnation, big);
     expect([sent, rejected]).toEqual([['closed'], ['backlogFull']]);
     links.end();
   });

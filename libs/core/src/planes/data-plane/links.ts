@@ -19,8 +19,8 @@ import { PeerDialer } from './peer-dialer.js';
 
 /** Bytes handed to the transport for one peer before further frames wait for its `drained`. */
 export const WINDOW_BYTES = 4 * DRAINED_BYTES;
-/** Closes a link when more than this is queued for one channel, in bytes. Channels stop long before. */
-const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** Closes a link when more than this is queued for one channel, in bytes. Channels stop before, also the bus with large bodies. */
+const WAITING_BYTES_MAX = 128 * 1024 * 1024;
 
 /** One channel over all links. */
 export interface Channel {

@@ -65,7 +65,7 @@ export class PacketLinks {
     this.listener = listener;
     return {
       send: (to, frame) => this.gatherFrame(to, frame),
-      backlog: () => this.machine.backlog,
+      backlog: () => this.machine.backlog + (this.gathered?.frame.length ?? 0),
       protocol: (peer) => Math.min(VERSIONS.max, this.peers.get(peer)?.protocol ?? VERSIONS.max),
     };
   }
