@@ -1,11 +1,13 @@
 /** The cache with class-transformer and with Keyv 6, which the checkout does not have. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CACHE_MANAGER, CacheModule, type Cache } from '@nestjs/cache-manager';
 import { ClusterCacheLoader, ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterStore } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { build } from 'esbuild';
 import type { Keyv } from 'keyv';
 import { run } from '../support/packing.js';
 
@@ -50,6 +52,16 @@ class Admin extends User {
   }
 }
 
+class Money {
+  cents = 250;
+}
+
+class Team extends Array {
+  @Exclude() key = 'secret';
+}
+
+const holding = (part: unknown): User => Object.assign(new User(), { part });
+
 describe.each([
   [5, 'keyv'],
   [6, 'keyv6'],
@@ -82,8 +94,7 @@ describe.each([
   afterEach(() => cluster.close());
 
   it('hides excluded fields on another node, at any depth', async () => {
-    class Guest extends User {}
-    const value = { users: [new User(), new Guest()], byName: { ada: new Admin() } };
+    const value = { users: [new User()], byName: { ada: new Admin() } };
     const copy = (await passOn(value)) as typeof value;
     expect(instanceToPlain(copy)).toEqual(instanceToPlain(value));
     expect(JSON.stringify(instanceToPlain(copy))).not.toMatch(/hash|secret/u);
@@ -103,19 +114,29 @@ describe.each([
         return [declare(), declare()];
       },
     ],
+    ['it only inherits', () => new (class Manager extends User {})()],
+    ['it holds an instance of Money', () => holding(new Money())],
+    ['it holds an instance of URL', () => holding(new Map([[1, [{ link: new URL('http://localhost') }]]]))],
+    ['it holds an instance of Day', () => holding(new (class Day extends Date {})())],
     [
-      'it overrides a member',
-      () =>
-        new (class Pupil extends User {
-          override get title(): string {
-            return this.name;
-          }
-        })(),
+      'it holds an instance of Money',
+      () => {
+        const shared = { total: new Money() };
+        return [shared, holding(shared)];
+      },
     ],
+    ['it holds a function', () => holding(() => 1)],
+    ['it holds a field that is not enumerable', () => Object.defineProperty(new User(), 'id', { value: 1 })],
+    ['it extends a built-in class', () => new Team()],
   ])('caches nothing, and deletes the earlier value, if %s', async (reason, make) => {
     await passOn('earlier');
     expect(await passOn(make())).toBeUndefined();
     expect(warnings).toContainEqual(expect.stringContaining(`cannot be restored, because ${reason}`));
+  });
+
+  it('keeps built-in types and decorated instances inside of an instance', async () => {
+    const value = holding([new Map([[1, new User()]]), new Set([/a/u]), Buffer.from('a'), { id: 1n }]);
+    expect(await passOn(value)).toEqual(value);
   });
 
   it('misses an instance whose class this node lacks', async () => {
@@ -142,4 +163,61 @@ describe.each([
     for await (const entry of other.iterator?.(undefined) ?? []) listed.push(entry);
     expect(listed).toEqual([['kept', 1]]);
   });
+});
+
+describe('a bundle', () => {
+  const ROOT = join(__dirname, '../..');
+  const OPTIONAL = [
+    '@nestjs/microservices',
+    '@nestjs/websockets',
+    '@nestjs/platform-express',
+    'class-validator',
+  ];
+  const TRANSFORMER = JSON.stringify(join(workshop, 'node_modules/class-transformer'));
+  const DECORATE = `const { Exclude, instanceToPlain } = require(${TRANSFORMER}); Exclude()(User.prototype, 'password');`;
+  const program = (decorate: string): string => `
+    import { CACHE_MANAGER, CacheModule } from '@nestjs/cache-manager';
+    import { ClusterKeyv } from '@nest-cluster/cache';
+    import { ClusterStore } from '@nest-cluster/core';
+    import { ClusterTestingModule } from '@nest-cluster/testing';
+    class User { name = 'ada'; password = 'hash'; }
+    ${decorate}
+    const useFactory = (store) => ({ stores: [new ClusterKeyv(store)] });
+    const root = (node) => ({ imports: [node, CacheModule.registerAsync({ inject: [ClusterStore], useFactory })] });
+    ClusterTestingModule.start({ time: 'virtual', nodes: ['a'], module: root }).then(async (cluster) => {
+      const cache = cluster.node('a').get(CACHE_MANAGER);
+      await cluster.finish(cache.mset([{ key: 'user', value: new User() }, { key: 'plain', value: { at: new Date(5) } }]));
+      const [user = 'miss', { at }] = await cluster.finish(cache.mget(['user', 'plain']));
+      console.log(JSON.stringify([instanceToPlain(user), at.getTime()]));
+      await cluster.close();
+    });`;
+
+  it.each<[string, string, readonly string[], unknown]>([
+    ['with class-transformer misses instances', DECORATE, [], 'miss'],
+    ['of class-transformer without the cache misses instances', DECORATE, ['@nest*'], 'miss'],
+    ['that leaves class-transformer external keeps them', DECORATE, ['*/class-transformer'], { name: 'ada' }],
+    ['without class-transformer runs', 'const instanceToPlain = (value) => value;', [], 'miss'],
+  ])(
+    '%s',
+    async (_, decorate, external, user) => {
+      const folder = mkdtempSync(join(workshop, 'bundle-'));
+      if (external.includes('@nest*')) symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+      await build({
+        stdin: { contents: program(decorate), resolveDir: ROOT },
+        bundle: true,
+        minify: true,
+        platform: 'node',
+        external: [...OPTIONAL, 'class-transformer', ...external],
+        logLevel: 'error',
+        outfile: join(folder, 'main.js'),
+      });
+      const printed = execFileSync(process.execPath, ['main'], {
+        cwd: folder,
+        encoding: 'utf8',
+        timeout: 60_000,
+      });
+      expect(printed).toContain(JSON.stringify([user, 5]));
+    },
+    120_000,
+  );
 });

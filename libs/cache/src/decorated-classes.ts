@@ -4,8 +4,11 @@
  */
 import { hash } from 'node:crypto';
 import { createRequire } from 'node:module';
+import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/core';
 import { tablesOf, type TransformerRegistry } from '@nest-cluster/core/internal';
+import { isBuiltIn, isPlainInstance } from './built-ins.js';
+import { hasBundledTransformer, IS_BUNDLED } from './bundles.js';
 
 const REGISTRY_FILE = /[\\/]class-transformer[\\/]cjs[\\/]storage\.js$/u;
 /** In the source of a class, as it is written or as TypeScript compiles it for older targets. */
@@ -17,11 +20,20 @@ const ids = new WeakMap<object, string | null>();
 const prototypes = new Map<string, object | null>();
 const decorated = new WeakMap<object, string>();
 
-/** Undefined if the class has no decorators. Throws if it has some, and its instances cannot be restored. */
-export function identifyClass(prototype: object): string | undefined {
+/** Undefined if the class has no decorators. Throws if it has or may have some, and its instances cannot be restored. */
+export function identifyClass(instance: object): string | undefined {
+  const prototype = Reflect.getPrototypeOf(instance);
+  if (prototype === null) return undefined;
   let id = ids.get(prototype);
-  if (id === undefined) ids.set(prototype, (id = findId(prototype)));
+  if (id === undefined) ids.set(prototype, (id = findId(prototype, instance)));
   return id ?? undefined;
+}
+
+export function refuseClass({ name }: { readonly name: string }, reason: string): ClusterError {
+  return new ClusterError(
+    'CLUSTER_VALUE_INVALID',
+    `an instance of ${name} cannot be restored, because ${reason}`,
+  );
 }
 
 /** Undefined unless this process has exactly one class with this id. */
@@ -30,26 +42,30 @@ export function findPrototype(id: string): object | undefined {
   return prototypes.get(id) ?? undefined;
 }
 
-function findId(prototype: object): string | null {
+function findId(prototype: object, instance: object): string | null {
+  if (isPlainInstance(instance)) return null;
   readRegistries();
+  const refuse = (reason: string): ClusterError => refuseClass(prototype.constructor, reason);
   const chain: object[] = [];
   for (let link: object | null = prototype; link !== null; link = Reflect.getPrototypeOf(link))
     chain.push(link);
-  const base = chain.find((link) => decorated.has(link));
-  const id = base && decorated.get(base);
-  if (base === undefined || id === undefined) return null;
-  const refuse = (reason: string): ClusterError =>
-    new ClusterError(
-      'CLUSTER_VALUE_INVALID',
-      `the class ${prototype.constructor.name} has decorators of class-transformer, and cannot be restored, because ${reason}`,
-    );
+  const id = decorated.get(prototype);
+  if (id === undefined) {
+    // Other nodes can find only a class that has decorators of its own.
+    if (chain.some((link) => decorated.has(link)))
+      throw refuse('it only inherits its decorators of class-transformer; give it one of its own');
+    // A registry with classes shows that the bundle leaves the package external.
+    if ((IS_BUNDLED && prototypes.size === 0) || hasBundledTransformer())
+      throw refuse(
+        'the bundle would hide its decorators of class-transformer; leave that package external, or cache plain objects',
+      );
+    return null;
+  }
   if (prototypes.get(id) === null) throw refuse('another class has the same name; rename one');
+  if (isBuiltIn(instance) || types.isNativeError(instance))
+    throw refuse('it extends a built-in class; cache instanceToPlain(value)');
   if (chain.some((link) => PRIVATE_MEMBER.test(String(link.constructor))))
     throw refuse('it has members whose names begin with #; cache instanceToPlain(value)');
-  // Other nodes can find only the decorated class, which serves for a subclass that would be serialized in the same way.
-  const added = chain.slice(0, chain.indexOf(base)).flatMap((link) => Object.getOwnPropertyNames(link));
-  if (added.some((name) => name === 'toJSON' || (name !== 'constructor' && name in base)))
-    throw refuse('it overrides a member, and has no decorator of its own; give it one');
   return id;
 }
 

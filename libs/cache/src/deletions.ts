@@ -7,8 +7,13 @@ import { inBatches, inSlices, runtimeOf, settlesWithin } from '@nest-cluster/cor
 import { hideEntry } from './hidden-entry.js';
 import { Patience, WAIT_MS } from './patience.js';
 
-/** One key of the store, or all that begin with a text. `seen`: the time of the write that the deleting node has deleted itself. */
-type Deletion = { readonly key: string; readonly seen?: number | undefined } | { readonly start: string };
+/** A write that the deleting node has deleted itself. */
+interface Seen {
+  readonly node: string;
+  readonly time: number;
+}
+/** One key of the store, or all that begin with a text. */
+type Deletion = { readonly key: string; readonly deleted?: Seen | undefined } | { readonly start: string };
 /** A node of 0.8.0 neither sends nor reads `all`. It takes the message for one deletion, which must cover the others. */
 type Message = Deletion & { readonly all?: readonly Deletion[] };
 /** Stops a load. Resolves when the value that it may be writing is deleted. Never rejects. */
@@ -44,7 +49,8 @@ export class Deletions {
   /** Call it just before this node deletes the key. Resolves when the nodes have answered or are late, and never rejects. */
   announceDelete(key: string): Promise<unknown> {
     // A mock of the store has no key space.
-    return this.announce({ key, seen: this.store.keySpace?.lastWrite(key)?.time });
+    const write = this.store.keySpace?.lastWrite(key);
+    return this.announce({ key, deleted: write && { node: write.node, time: write.time } });
   }
 
   /** Like `announceDelete`. Call it after this node has deleted the keys, so that the others have few left. */
@@ -128,22 +134,30 @@ export class Deletions {
     await Promise.all(this.stopLoads(deletion));
     const patience = Patience.of(store);
     if ('key' in deletion) {
-      const { key, seen } = deletion;
-      if (patience.isUnconfirmed(key) || this.isOwnWrite(key, seen)) await this.withdraw(key);
+      const { key, deleted } = deletion;
+      if (patience.isUnconfirmed(key) || this.mayHoldOwnWrite(key, deleted)) await this.withdraw(key);
       return;
     }
     const { start } = deletion;
     const keys = patience.listUnconfirmed().filter((key) => key.startsWith(start));
     await inSlices(store.keys(), runtimeOf(store), (key) => {
-      if (key.startsWith(start) && this.isOwnWrite(key)) keys.push(key);
+      if (key.startsWith(start) && this.mayHoldOwnWrite(key)) keys.push(key);
     });
     await inBatches(keys, AT_ONCE, runtimeOf(store), (key) => this.withdraw(key));
   }
 
   /** The writes of a node that is gone belong to all that have them. */
-  private isOwnWrite(key: string, after = -Infinity): boolean {
+  private mayHoldOwnWrite(key: string, deleted?: Seen): boolean {
     const write = this.store.keySpace.lastWrite(key);
-    if (write === undefined || write.time <= after) return false;
+    if (write === undefined) return false;
+    // In a mesh, a delete removes only the writes that its node had. A hidden one would then show again, however old it is.
+    if (write.hidesOthers) return true;
+    const isDeleted =
+      deleted !== undefined &&
+      (this.hasEngine
+        ? write.time <= deleted.time
+        : write.time === deleted.time && write.node === deleted.node);
+    if (isDeleted) return false;
     const { self, nodes } = this.store.providers.get(Cluster);
     return (
       write.node === self.name || !nodes.some(({ name, status }) => name === write.node && status === 'up')

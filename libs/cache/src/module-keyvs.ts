@@ -11,8 +11,8 @@ interface SerializingKeyv {
   readonly store?: unknown;
   readonly compression?: unknown;
   readonly encryption?: unknown;
-  serialize?: { readonly name: string } | undefined;
-  deserialize?: { readonly name: string } | undefined;
+  serialize?: unknown;
+  deserialize?: unknown;
   serialization?: object | false;
 }
 
@@ -26,10 +26,23 @@ export function stopSerializing(adapter: object, store: ClusterStore): void {
       // Keyv 6 puts an adapter of its own around ours.
       const isOurs = keyv.store === adapter || (isRecord(keyv.store) && keyv.store['store'] === adapter);
       if (!isOurs || keyv.compression || keyv.encryption) continue;
-      if (keyv.serialization && keyv.serialization.constructor.name === 'KeyvJsonSerializer')
+      const defaults = makeDefaultKeyv(keyv);
+      if (keyv.serialization && keyv.serialization.constructor === defaults.serialization?.constructor)
         keyv.serialization = false;
-      if (keyv.serialize?.name === 'defaultSerialize' && keyv.deserialize?.name === 'defaultDeserialize')
+      if (
+        keyv.serialize &&
+        keyv.serialize === defaults.serialize &&
+        keyv.deserialize === defaults.deserialize
+      )
         keyv.serialize = keyv.deserialize = undefined;
     }
   }
+}
+
+/** The names of the default serializers would not survive a minifier. A subclass is skipped, because it may choose its own. */
+function makeDefaultKeyv(keyv: object): SerializingKeyv {
+  let prototype = Reflect.getPrototypeOf(keyv);
+  for (let link = prototype; link !== null && 'get' in link; link = Reflect.getPrototypeOf(link))
+    prototype = link;
+  return Reflect.construct(prototype?.constructor ?? Object, []) as SerializingKeyv;
 }

@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { findPrototype, identifyClass } from './decorated-classes.js';
+import { checkRestorable } from './restorable.js';
 
 const START = '{"nest-cluster":1,"packed":';
 const ARRAYS = {
@@ -32,9 +33,15 @@ type Tagged =
   /** An array, object, set or map that came earlier, by its position among these. */
   | { readonly $: 'same'; readonly of: number };
 
-/** Throws `CLUSTER_VALUE_INVALID` for an instance that would lose its decorators. */
+interface Met {
+  /** The positions to which `same` refers. */
+  readonly packed: Map<object, number>;
+  readonly checked: Set<unknown>;
+}
+
+/** Throws `CLUSTER_VALUE_INVALID` for an instance that would lose its decorators, or something that they may use. */
 export function packValue(value: unknown): string {
-  return `${START}${JSON.stringify(pack(value, new Map()))}}`;
+  return `${START}${JSON.stringify(pack(value, { packed: new Map(), checked: new Set() }))}}`;
 }
 
 export function isPacked(stored: unknown): stored is string {
@@ -50,15 +57,17 @@ export function unpackValue(text: string): unknown {
 }
 
 /** As in JSON, `toJSON()` is not called on its own result. */
-function pack(value: unknown, met: Map<object, number>, isReplaced = false): unknown {
+function pack(value: unknown, met: Met, isReplaced = false): unknown {
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value;
   if (typeof value === 'number') return Number.isFinite(value) ? value : { $: 'number', of: String(value) };
   if (typeof value === 'bigint') return { $: 'bigint', of: String(value) };
   if (typeof value !== 'object') return { $: 'undefined' };
-  if (met.has(value)) return { $: 'same', of: met.get(value) };
-  const prototype = Reflect.getPrototypeOf(value);
-  const id = prototype === null ? undefined : identifyClass(prototype);
-  if (id !== undefined) return packObject(value, id, met);
+  if (met.packed.has(value)) return { $: 'same', of: met.packed.get(value) };
+  const id = identifyClass(value);
+  if (id !== undefined) {
+    checkRestorable(value, met.checked);
+    return packObject(value, id, met);
+  }
   const builtIn = packBuiltIn(value, met);
   if (builtIn !== undefined) return builtIn;
   // Some instances, such as the documents of Mongoose, have their data only in the result of this method.
@@ -67,7 +76,7 @@ function pack(value: unknown, met: Map<object, number>, isReplaced = false): unk
   return packObject(value, undefined, met);
 }
 
-function packBuiltIn(value: object, met: Map<object, number>): unknown {
+function packBuiltIn(value: object, met: Met): unknown {
   if (types.isDate(value)) return { $: 'Date', of: value.getTime() };
   if (types.isRegExp(value)) return { $: 'RegExp', of: [value.source, value.flags] };
   if (types.isBoxedPrimitive(value)) return pack(value.valueOf(), met);
@@ -77,8 +86,8 @@ function packBuiltIn(value: object, met: Map<object, number>): unknown {
   return { $: Buffer.isBuffer(value) ? 'Buffer' : value[Symbol.toStringTag], of };
 }
 
-function packObject(given: object, id: string | undefined, met: Map<object, number>): unknown {
-  met.set(given, met.size);
+function packObject(given: object, id: string | undefined, met: Met): unknown {
+  met.packed.set(given, met.packed.size);
   const inner = (item: unknown): unknown => pack(item, met);
   if (Array.isArray(given)) return Array.from(given, inner);
   if (types.isSet(given)) return { $: 'Set', of: Array.from(given, inner) };

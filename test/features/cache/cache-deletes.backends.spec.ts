@@ -1,6 +1,8 @@
 /** An awaited delete wins over each earlier write of a connected node. */
 import { ClusterKeyv } from '@nest-cluster/cache';
+import { runtimeOf } from '@nest-cluster/core/internal';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import fc from 'fast-check';
 import { Keyv } from 'keyv';
 import { IS_ENGINE, itOnMesh } from '../../support/backend.js';
 
@@ -48,6 +50,39 @@ describe.each<[string, (cache: Keyv) => Promise<unknown>]>([
     expect(await cluster.finish(b.get('price'))).toBe('new');
   });
 });
+
+it('serves no value that was set before the last delete or clear, in any sequence', async () => {
+  const caches = { a: cacheOf('a'), b: cacheOf('b'), c: cacheOf('c') };
+  const step = fc.record({
+    node: fc.constantFrom('a', 'b', 'c'),
+    call: fc.constantFrom('set', 'set', 'set', 'delete', 'clear'),
+    pauseMs: fc.constantFrom(0, 0, 0, 1, 3),
+  });
+  let round = 0;
+  const property = fc.asyncProperty(fc.array(step, { minLength: 2, maxLength: 6 }), async (steps) => {
+    const key = `price ${round++}`;
+    let allowed: unknown[] = [undefined];
+    const play = async (): Promise<void> => {
+      for (const [index, { node, call, pauseMs }] of steps.entries()) {
+        const cache = caches[node];
+        await (call === 'set'
+          ? cache.set(key, index)
+          : call === 'delete'
+            ? cache.delete(key)
+            : cache.clear());
+        // Concurrent writes may win in any order, but no earlier delete removes them.
+        allowed = call === 'set' ? [...allowed.filter((each) => each !== undefined), index] : [undefined];
+        if (pauseMs > 0)
+          await new Promise<void>((resolve) => runtimeOf(cluster.node(node).store).after(pauseMs, resolve));
+      }
+    };
+    await cluster.finish(play());
+    await cluster.advance(500);
+    for (const cache of Object.values(caches))
+      expect(allowed).toContain(await cluster.finish(cache.get(key)));
+  });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
+}, 60_000);
 
 itOnMesh('waits only once for a node that does not answer', async () => {
   const cache = cacheOf('a');

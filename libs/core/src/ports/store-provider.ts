@@ -97,6 +97,8 @@ export interface LastWrite {
   readonly time: number;
   /** Wall clock in milliseconds; 0 if it never expires. */
   readonly expiresAt: number;
+  /** In a mesh: the entry also holds concurrent writes, which have lost to this one. */
+  readonly hidesOthers?: boolean;
 }
 
 /** `absent`, or the revision of the last write. */

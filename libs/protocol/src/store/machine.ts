@@ -11,7 +11,7 @@ import type { Instant } from '../instant.js';
 import type { Evidence, Holders } from '../machine.js';
 import type { Incarnation, NodeInfo } from '../node.js';
 import type { Random } from '../random.js';
-import type { EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
+import type { Entry, EntryView, ReadValue, Replica, StoredValue } from './state/entry.js';
 import type { RegisterOperation, RegisterOutcome } from '../registers/message.js';
 import type { StoredChanges, StoredState } from './disk/stored.js';
 import type { Choice } from './message-parts.js';
@@ -339,7 +339,7 @@ export interface StoreMachine {
   /** Caches the result of `value` in a form that is faster to read. */
   cache(key: string, value: ReadValue): void;
   /** The stored entry of a key. The caller checks `expiresAt`. */
-  lookup(key: string): (EntryView & { readonly writer: Replica }) | undefined;
+  lookup(key: string): (Entry & { readonly writer: Replica }) | undefined;
   /** Number of the writes and deletes of this node that have been applied here. */
   counterOf(node: Incarnation): number;
   /** Keys that are visible. */

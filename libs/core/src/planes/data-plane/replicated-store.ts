@@ -148,7 +148,8 @@ export class ReplicatedStore implements StoreProvider {
     const entry = this.current?.machine.lookup(key);
     if (entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= this.runtime.wall()))
       return undefined;
-    return { node: entry.writer.name, time: entry.time, expiresAt: entry.expiresAt };
+    const { writer, time, expiresAt, siblings } = entry;
+    return { node: writer.name, time, expiresAt, hidesOthers: siblings !== undefined };
   }
 
   awaitsFill(key: string): boolean {
