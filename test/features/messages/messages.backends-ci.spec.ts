@@ -233,6 +233,17 @@ describe('ClusterBus', () => {
     });
   });
 
+  it('delivers a burst of large messages, and the next small one, also to another node (B1)', async () => {
+    const busAt = (index: number) => busOf(index) as ClusterBus;
+    const heard: number[] = [];
+    for (const index of [1, 2]) busAt(index).handle('burst', () => void heard.push(index));
+    await cluster.eventually('the topic is known', () => busAt(0).handlersOf('burst').length === 2);
+    for (let sent = 0; sent < 3; sent++) busAt(0).send(nameOf(1), 'burst', 'x'.repeat(15 * 2 ** 20));
+    for (const index of [2, 2, 1, 2]) busAt(0).send(nameOf(index), 'burst', 'small');
+    await cluster.eventually('all have arrived', () => heard.length === 7);
+    expect(heard.toSorted()).toEqual([1, 1, 1, 1, 2, 2, 2]);
+  });
+
   it('rejects invalid arguments at once, and still answers the next request', async () => {
     const bus = busOf(0) as ClusterBus;
     const code = 'CLUSTER_OPTIONS_INVALID';
