@@ -86,7 +86,7 @@ class Jobs {
   @LeaderOnly()
   bill() { this.events.emit('billed', 'by the leader'); }
   @OnEvent('billed')
-  @LeaderOnly()
+  @LeaderOnly({ forward: true })
   record(how: string) { this.events.emit('recorded', how); }
 }
 @Module({ imports: [Node, ScheduleModule.forRoot(), EventEmitterModule.forRoot()], providers: [Jobs] })
