@@ -77,6 +77,34 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
     expect(seen.toSorted()).toEqual(listOrders(0, 100).sort());
   });
 
+  it.each([{}, { lifetime: 'node' }] as const)(
+    'gets what nodes write with %j while they copy the store',
+    async (options) => {
+      let count: number | undefined;
+      @Injectable()
+      class Seeds {
+        constructor(private readonly store: ClusterStore) {}
+
+        onApplicationBootstrap(): void {
+          if (count !== undefined) void this.store.set(`order:${count++}`, 1, options);
+        }
+      }
+      const cluster = await stage.start([Seeds, Orders], { backend });
+      if (backend === 'engine')
+        cluster.engine.fault = ({ part, type }) => ({
+          delayMs: part === 'store' && type === 'list' ? 500 : 1,
+        });
+      count = 0;
+      await cluster.restart();
+      await cluster.advance(30_000);
+      await stage.replace(stage.followers[0]!);
+      await cluster.advance(30_000);
+      cluster.leader!.leadership.stepDown();
+      await cluster.advance(30_000);
+      expect(seen.filter((line) => !line.endsWith('deleted')).sort()).toEqual(listOrders(0, 4));
+    },
+  );
+
   it('gets the changes that only a stopping node has seen', async () => {
     const cluster = await stage.start([Orders], { backend, nodes: backend === 'mesh' ? 3 : 2 });
     const [leader, others] = [cluster.leader!, stage.followers];

@@ -13,9 +13,8 @@ import { StoreSubscriptions } from './store-subscriptions.js';
 
 @Injectable()
 export class ChangeReporter {
-  /** The changes since this node has had the store. */
-  readonly live = new Subject<ApplicationChange>();
-  /** The latest change of each key from before that. */
+  private readonly live = new Subject<ApplicationChange>();
+  /** The latest change of each key from before this node had the store. */
   private readonly replay = new Map<string, ApplicationChange>();
 
   constructor(
@@ -45,6 +44,12 @@ export class ChangeReporter {
     );
   }
 
+  /** Calls back with the changes since this node has had the store, and with all that this node has made. */
+  followChanges(take: (change: ApplicationChange) => void): void {
+    this.access.isFollowed = true;
+    this.live.subscribe(take);
+  }
+
   /** Reports the changes that have waited, and then calls back. A small store needs no further turn of the event loop. */
   replayChanges(done: () => void): void {
     const { access, replay } = this;
@@ -58,7 +63,11 @@ export class ChangeReporter {
       done();
     };
     access.isReplaying = true;
-    void inSlices(changes(), this.runtime, (change) => this.emit(change));
+    void inSlices(changes(), this.runtime, (change) => {
+      // An entry with a lifetime has no time, and its write does not wait for the store.
+      if (change.local && change.time === 0) this.live.next(change);
+      this.emit(change);
+    });
   }
 
   private report(change: ApplicationChange): void {

@@ -18,6 +18,8 @@ export class StoreAccess {
   readonly doubts = new Subject<void>();
   /** The listeners still get the entries of the start. Code that has waited for the store counts on their work. */
   isReplaying = false;
+  /** A write from before the copy would look like an old entry, and no leader-only listener would get it (L11). */
+  isFollowed = false;
   private readonly wait: StoreWait;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;
@@ -80,7 +82,7 @@ export class StoreAccess {
 
   /** A write that needs no copy only waits for earlier calls, so its caller learns at once why an engine refuses it. */
   mustDeferWrite(needsCopy: boolean): boolean {
-    return needsCopy ? this.mustDefer : this.deferred > 0;
+    return needsCopy || this.isFollowed ? this.mustDefer : this.deferred > 0;
   }
 
   /** Makes the call when this node has the store, after the calls that wait already. Waits up to `store.writeTimeoutMs`. */

@@ -85,7 +85,7 @@ export class Listeners {
     listener.handlers.push(handler);
     if (type === '*' || WRITES.includes(type))
       this.followOnce('store', () =>
-        this.changes.live.subscribe((change) => this.share(this.subjects.describeWrite(change))),
+        this.changes.followChanges((change) => this.share(this.subjects.describeWrite(change))),
       );
     for (const each of PAIRS.filter((pair) => type === '*' || pair.includes(type)).flat())
       this.followOnce(each, () =>
