@@ -12,7 +12,7 @@ function findSkipped(doneUntil: number, leads: boolean): number | undefined {
   const parts = [
     { all: new Map(), add: ({ timer }: { timer: TimerState }) => (state = timer) },
     { subscribe: (listener: (key: string) => void) => changes.subscribe(listener), offersOf: () => offers },
-    { changes: new Subject(), findOfferer: () => undefined },
+    { changes: new Subject(), findOfferer: () => undefined, measureSinceFormer: () => Infinity },
     { timed: new Set(), holdsTicks: () => false },
     { now: () => now, measureLead: () => 0 },
     { subscribe: () => undefined },
