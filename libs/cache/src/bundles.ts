@@ -6,7 +6,7 @@ import { isAbsolute } from 'node:path';
 import ownFile from './own-file.cjs';
 
 /** The constructor of the registry. Minifiers keep the names of fields. */
-const REGISTRY_SOURCE = /\._excludeMetadatas\s*=[^;,]*new Map/u;
+const REGISTRY_SOURCE = /\._excludeMetadatas\s?=[^;,]{0,40}new Map/u;
 const INSTALLED = /[\\/]node_modules[\\/]|[\\/]class-transformer[\\/]/u;
 
 let isFound: boolean | undefined;

@@ -37,14 +37,17 @@ const NEW_SESSIONS_FILL_MAX = 0.75;
 
 /** The bytes that a set of registers takes. */
 export class RegisterFill {
+  /** The bytes of all kinds of registers. */
   bytes = 0;
   private rateLimitBytes = 0;
 
+  /** Counts that the register with this name has grown. A negative growth frees bytes. */
   addBytes(key: string, growth: number): void {
     this.bytes += growth;
     if (kindOf(key) === 'rateLimits') this.rateLimitBytes += growth;
   }
 
+  /** Whether the register with this name may grow so much, by the share of `bytesMax` that its kind may fill. */
   hasRoomFor(key: string, growth: number, bytesMax: number, isNew = false): boolean {
     const kind = kindOf(key);
     // A merge or an earlier leader may have left more counts than their room holds. The excess must count, or the table had no bound.
