@@ -70,7 +70,12 @@ if (since('0.4.0'))
   );
 if (since('0.5.0')) {
   declareHandler('kept', { keepRunsMs: 200 * YEAR_MS, attempts: 1 }, ({ data }) => data && fail());
-  declareHandler('gated', {}, undefined, nc.WithRateLimit(() => 'smtp', { limit: 10, intervalMs: 1_000 }));
+  declareHandler(
+    'gated',
+    {},
+    undefined,
+    nc.WithRateLimit(() => 'smtp', { limit: 10, intervalMs: 1_000 }),
+  );
 }
 if (since('0.6.0')) {
   declareHandler('later', {}, () => Promise.reject(new nc.PostponeError(new Date(FAR))));
