@@ -210,7 +210,9 @@ function canRecord(journal: Journal, from: number, to: number): boolean {
 function isLeftOnOneNode(journal: Journal, last: Report, runs: readonly Run[]): boolean {
   const { job, pid, dueAt, at } = last;
   if (journal.story.options.runOn !== 'any' || job === 'billing' || last.type !== 'failed') return false;
-  if (runs.length < 2 || runs.some((run) => run.pid !== pid) || !journal.was('troubled', dueAt, at, pid))
+  // A postponed run uses no attempt.
+  const attempts = runs.filter(({ postponedMs }) => postponedMs === undefined);
+  if (attempts.length < 2 || runs.some((run) => run.pid !== pid) || !journal.was('troubled', dueAt, at, pid))
     return false;
   if (
     !isSteady(journal, dueAt, at) ||

@@ -131,8 +131,10 @@ export function hasOffice({ seed }: Setup): boolean {
 export const [CHORE_MS, ROUND_MS] = [1_000, 60_000];
 
 /** About each fourth day has leader-only timers, a task and listeners. The former release promised less for them. */
-export function hasChores({ seed, isUpdate }: Setup): boolean {
-  return seed % 23 >= 17 && !isUpdate;
+export function hasChores({ seed, isUpdate, perKey }: Setup): boolean {
+  // Few days show whether keys take turns in a backlog, so those get no further work.
+  const judgesKeys = seed % 5 === 0 && perKey !== undefined;
+  return seed % 23 >= 17 && !isUpdate && !judgesKeys;
 }
 
 /** The period of the `@Cron()`. It outlasts most changes of the leader, so that no later run hides a skipped tick. */
