@@ -40,7 +40,11 @@ const docs = ['reference/options', 'mesh/discovery', 'deploy/kubernetes']
 
 const ways: Readonly<Record<string, () => Promise<Way>>> = {
   gossip: async () => ({
-    all: { CLUSTER_GOSSIP_PORT: String(await freePort()), CLUSTER_GOSSIP_INTERFACE: '127.0.0.1' },
+    all: {
+      CLUSTER_SIZE: '3',
+      CLUSTER_GOSSIP_PORT: String(await freePort()),
+      CLUSTER_GOSSIP_INTERFACE: '127.0.0.1',
+    },
     each: bindEach,
   }),
 
@@ -58,7 +62,7 @@ const ways: Readonly<Record<string, () => Promise<Way>>> = {
   },
 
   epmd: async () => ({
-    all: { CLUSTER_EPMD_PORT: String(await freePort()) },
+    all: { CLUSTER_SIZE: '3', CLUSTER_EPMD_PORT: String(await freePort()) },
     each: bindEach,
   }),
 

@@ -110,12 +110,14 @@ suite('dns, with a real server', () => {
     await server.publish('other TXT x');
     const a = await start('a', { query: `elsewhere.${ZONE}` }, { bind: '::1', port });
     const b = await start('b', { query: SHOP, type: 'AAAA', port }, { bind: '::1' });
-    await until('the name was asked for', () => discovery(b).answeredAt !== undefined);
+    await until('the name was asked for', () => discovery(b).errors > 0);
     await allSee([b], 'b up');
     await server.publish('shop AAAA ::1');
     await allSee([a, b], 'a up,b up');
+    const { errors } = discovery(b);
     await server.publish('other TXT x');
-    await finds(b);
+    await until('the name is empty', () => discovery(b).errors > errors);
+    await finds(b, `[::1]:${port}`);
     expect(seen(b)).toBe('a up,b up');
   });
 
@@ -135,16 +137,18 @@ suite('dns, with a real server', () => {
   });
 
   it.each([
-    ['does not exist', `elsewhere.${ZONE}`, /does not exist \(yet\): check CLUSTER_DNS_QUERY/],
-    ['has no such records', `text.${ZONE}`, undefined],
-  ])('treats a name that %s as one without nodes', async (_, query, line) => {
-    await server.publish('text TXT hello');
-    const node = await start('a', { query });
-    for (let round = 0; round < 3; round++) await node.get(ClusterDiscovery).discoverNow();
-    expect(discovery(node)).toMatchObject({ contactPoints: [], errors: 0 });
-    expect(logged.filter((text) => text.includes('strategy dns'))).toEqual(
-      line ? [expect.stringMatching(line)] : [],
-    );
+    ['does not exist', []],
+    ['has no such records', ['shop TXT hello']],
+  ])('D6: founds no cluster while its name %s', async (_, records) => {
+    await server.publish(...records);
+    const node = await start('a', { query: SHOP }, { bind: '127.0.0.2' });
+    await until('it asked again', () => discovery(node).errors > 2);
+    expect(discovery(node).answeredAt).toBeUndefined();
+    expect(logged.filter((text) => text.includes('strategy dns'))).toEqual([
+      expect.stringMatching(/lists no node, not even this one.*Check CLUSTER_DNS_QUERY/),
+    ]);
+    await server.publish('shop A 127.0.0.2');
+    await until('it leads', () => node.get(Cluster).self.leader);
   });
 
   it('treats SERVFAIL as an error, which is counted each time and logged once (D3)', async () => {

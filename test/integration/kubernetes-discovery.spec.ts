@@ -227,3 +227,23 @@ describe('settings', () => {
     await expect(strategy.start?.(contextOf([]))).rejects.toThrow(/KUBECONFIG/);
   });
 });
+
+it('sends no list while a refused watch asks for a pause', async () => {
+  const server = await fakeApiServer();
+  try {
+    let requests = 0;
+    server.fake.fault = () => (++requests > 1 ? { status: 429, retryAfterSeconds: 60 } : undefined);
+    const strategy = await begin(server, {});
+    const refusal = await until('the watch is refused', () =>
+      discover(strategy).then(
+        () => undefined,
+        (error: unknown) => error,
+      ),
+    );
+    expect(refusal).toMatchObject({ status: 429, retryAfterMs: expect.any(Number) });
+    expect(requests).toBe(2);
+  } finally {
+    await stopAll();
+    await server.close();
+  }
+});

@@ -1,8 +1,8 @@
-/** A pod whose selector finds no pod says so (N7). */
+/** A pod whose selector finds no pod says so (N7), and founds no cluster (D6). */
 import { Logger, type INestApplicationContext } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Cluster, ClusterDiscovery, ClusterModule, combine } from '@nest-cluster/core';
-import { MemoryNetwork, NODE_RUNTIME } from '@nest-cluster/core/internal';
+import { MemoryNetwork } from '@nest-cluster/core/internal';
 import { kubernetes, type KubernetesOptions } from '@nest-cluster/kubernetes';
 import { until } from '../support/until.js';
 import { fakeApiServer, type FakeApiServer } from './kubernetes/api-server.js';
@@ -26,7 +26,6 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  jest.restoreAllMocks();
   await app.close();
   await server.close();
 });
@@ -34,12 +33,10 @@ afterEach(async () => {
 const listMessages = (): string[] =>
   app
     .get(Cluster)
-    .warnings.filter(({ code }) => code === 'CLUSTER_NO_PEERS')
+    .warnings.filter(({ code }) => code === 'CLUSTER_DISCOVERY_FAILED')
     .map(({ message }) => message);
 
-/** Starts a node, and fires its timers of 20 s as soon as the API has answered. */
-async function readWarningsAfter20s({ options, env = IN_POD, size, isCombined }: Setup): Promise<string[]> {
-  const background = jest.spyOn(NODE_RUNTIME, 'background');
+async function readFirstWarnings({ options, env = IN_POD, size, isCombined }: Setup): Promise<string[]> {
   const own = kubernetes({ selector: 'app=shop', kubeConfig: server.kubeConfig, ...options });
   const other = { name: 'other', discover: () => Promise.resolve([]) };
   const strategy = (isCombined ? combine(other, own) : own).create(env);
@@ -50,13 +47,6 @@ async function readWarningsAfter20s({ options, env = IN_POD, size, isCombined }:
     .get(ClusterDiscovery)
     .discoverNow()
     .catch(() => undefined);
-  expect(listMessages()).toEqual([]);
-  const due = background.mock.calls.filter(([ms]) => ms === 20_000);
-  expect(due).not.toEqual([]);
-  for (const [, fire] of due) fire();
-  // The check waits for the same counters.
-  await app.get(Cluster).counters();
-  await new Promise(setImmediate);
   return listMessages();
 }
 
@@ -70,24 +60,23 @@ it.each<[string, Setup, RegExp]>([
   ['that looks up pods', { options: { lookup: 'pods' } }, /app=shop .* shop\. .* the labels of the pods$/],
   ['that needs host names', { options: { mode: 'hostname' } }, /a hostname and a subdomain$/],
 ])('a pod %s names the selector, the namespace and whose labels must match', async (_, setup, message) => {
-  expect(await readWarningsAfter20s(setup)).toEqual([expect.stringMatching(message)]);
+  expect(await readFirstWarnings(setup)).toEqual([expect.stringMatching(message)]);
 });
 
-it.each<[string, Setup]>([
-  ['with a size of 1', { size: 1 }],
-  ['outside a pod', { env: {} }],
-])('a node %s does not warn', async (_, setup) => {
-  expect(await readWarningsAfter20s(setup)).toEqual([]);
+it('a node outside a pod does not warn', async () => {
+  expect(await readFirstWarnings({ env: {} })).toEqual([]);
 });
 
 it('the selector is not blamed while the API refuses the list', async () => {
   await server.setRules([]);
-  expect(await readWarningsAfter20s({})).toEqual([]);
+  expect(await readFirstWarnings({})).toEqual([expect.not.stringContaining('finds no pod')]);
 });
 
-it('the warning ends when the selector finds a pod, and the node leads as before', async () => {
-  expect(await readWarningsAfter20s({})).toHaveLength(1);
-  await until('it is green', () => app.get(Cluster).state === 'green');
+it('discovery has answered only when the selector finds a pod', async () => {
+  expect(await readFirstWarnings({})).toHaveLength(1);
+  const readAnswer = () => app.get(ClusterDiscovery).strategies[0]?.answeredAt;
+  expect(readAnswer()).toBeUndefined();
   await server.send('POST', slices('shop'), endpointSlice('shop-1', [{ ip: '10.0.0.7' }]));
-  await until('the warning has ended', () => listMessages().length === 0);
+  await until('discovery has answered', readAnswer);
+  expect(listMessages()).toEqual([]);
 });

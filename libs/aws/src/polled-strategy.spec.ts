@@ -15,6 +15,10 @@ it('uses an answer again for some seconds, but not a failure', async () => {
   expect(read).toHaveBeenCalledTimes(3);
 });
 
+it('D6: says that a list without this node is no answer', () => {
+  expect(new PolledStrategy('ec2', () => Promise.resolve([])).explainEmptyList()).toContain('CLUSTER_EC2_');
+});
+
 it('names the command that installs a missing client', async () => {
   const load = () => Promise.reject(new Error("Cannot find module '@aws-sdk/client-ec2'"));
   await expect(installed('@aws-sdk/client-ec2', load)).rejects.toThrow(/npm install @aws-sdk\/client-ec2/);

@@ -40,4 +40,8 @@ export class PolledStrategy implements ClusterStrategy {
     this.last = { contacts, at: this.now() };
     return contacts;
   }
+
+  explainEmptyList(): string {
+    return `AWS may not show new nodes yet. Check that the settings CLUSTER_${this.name.toUpperCase()}_* select this one`;
+  }
 }

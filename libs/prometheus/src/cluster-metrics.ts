@@ -42,7 +42,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
   constructor(
     @Inject(METRICS_REGISTRY) registry: Registry,
     @Inject(Cluster) cluster: Cluster,
-    @Inject(ClusterLeadership) leadership: ClusterLeadership,
+    @Inject(ClusterLeadership) leadership: Readonly<ClusterLeadership>,
     @Inject(ClusterDiscovery) discovery: ClusterDiscovery,
     @Inject(ClusterStore) store: ClusterStore,
     @Inject(EventTally) tally: EventTally,

@@ -7,7 +7,7 @@ const PROBE_BUCKETS = [0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.
 
 export interface NodeSources {
   readonly cluster: Cluster;
-  readonly leadership: ClusterLeadership;
+  readonly leadership: Readonly<ClusterLeadership>;
   readonly tally: EventTally;
   readonly readings: Readings;
   readonly startedAt: number;

@@ -41,7 +41,8 @@ export class ClusterHealthIndicator {
   constructor(
     @Inject(HealthIndicatorService) private readonly health: HealthIndicatorService,
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership)
+    private readonly leadership: Pick<ClusterLeadership, 'leader' | 'guarantee' | 'limits'>,
     @Inject(ClusterStore) private readonly store: ClusterStore,
   ) {}
 

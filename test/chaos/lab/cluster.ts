@@ -156,7 +156,8 @@ export class ChaosCluster {
     const found = { CLUSTER_STRATEGY: 'gossip', CLUSTER_GOSSIP_INTERFACE: 'eth0' };
     return {
       CLUSTER_NAME: 'chaos',
-      CLUSTER_SECRET: this.secret,
+      // With a secret, an application with jobs refuses to start without known voters (L16).
+      ...(profile.voters === 'none' ? { CLUSTER_INSECURE: 'true' } : { CLUSTER_SECRET: this.secret }),
       CLUSTER_BIND: address,
       CLUSTER_DISCOVERY_INTERVAL_MS: '1000',
       CLUSTER_MANAGEMENT_TOKEN: TOKEN,

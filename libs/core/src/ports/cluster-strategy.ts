@@ -16,7 +16,8 @@ export interface ClusterStrategy {
   readonly name: string;
   /**
    * Returns the contact points known now. Called repeatedly, with backoff and jitter. Must settle soon after
-   * `signal` aborts (10 s by default). The list may contain this node's own addresses.
+   * `signal` aborts (10 s by default). The list may contain this node's own addresses. After an error with
+   * `retryAfterMs`, the next call waits at least that long, up to five minutes.
    */
   discover(signal: AbortSignal): Promise<readonly ContactPoint[]>;
   /**
@@ -42,7 +43,10 @@ export interface ClusterStrategy {
   start?(context: StrategyContext): Promise<void> | void;
   /** The node is leaving or stopping. Stop answering and announcing. */
   stop?(): Promise<void> | void;
-  /** @internal What to check, while the strategy lists nothing although it should at least list this node. */
+  /**
+   * @internal What to check if `discover` has listed nothing, although it should at least list this node. Such a list counts as a
+   * failure (D6). Undefined if an empty list is valid.
+   */
   explainEmptyList?(): string | undefined;
 }
 

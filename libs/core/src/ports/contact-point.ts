@@ -64,10 +64,15 @@ function shortest(host: string): string {
   return zone === undefined ? written : `${written}%${zone}`;
 }
 
-/** Undefined unless the text is a host with a port. `defaultPort` applies when the text has no port. */
+/**
+ * Undefined unless the text is a host with a port. `defaultPort` applies when the text has no port. Platforms give an IPv6 address
+ * without brackets, and all its groups then belong to the host.
+ */
 export function parseContactPoint(text: string, defaultPort?: number): HostPort | undefined {
-  const [, bracketed, plain, digits] = WRITTEN.exec(text.trim()) ?? [];
-  const host = bracketed ?? plain;
+  const written = text.trim();
+  const [, bracketed, plain, digits] = WRITTEN.exec(written) ?? [];
+  const host =
+    bracketed ?? plain ?? (URL.canParse(`http://[${written.split('%')[0]}]`) ? written : undefined);
   const port = digits === undefined ? defaultPort : Number(digits);
   return isHost(host) && isPort(port) ? { host, port } : undefined;
 }

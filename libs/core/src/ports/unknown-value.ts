@@ -106,3 +106,9 @@ function fieldOf(error: unknown, field: string): unknown {
     return undefined;
   }
 }
+
+/** The delay that an error asks for, in milliseconds. */
+export function retryAfterOf(error: unknown): number | undefined {
+  const ms = isObject(error) && 'retryAfterMs' in error ? Number(error.retryAfterMs) : NaN;
+  return ms > 0 ? ms : undefined;
+}

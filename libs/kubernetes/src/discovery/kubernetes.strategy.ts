@@ -20,7 +20,7 @@ import {
   TextLogger,
 } from '@nest-cluster/core/internal';
 import { kubeConfigFrom, type LoadKubeConfig } from '../api/kube-access.js';
-import { isRefused } from '../api/api-error.js';
+import { isRefused, KubernetesApiError } from '../api/api-error.js';
 import { KubernetesApi } from '../api/kubernetes-api.js';
 import { Reflector } from '../api/reflector.js';
 import { ofEndpointSlice, ofPod, type Naming } from './contact-points.js';
@@ -74,7 +74,7 @@ export class KubernetesStrategy implements ClusterStrategy {
 
   /** Outside a pod, as on a developer's machine, the list need not have this node. */
   explainEmptyList(): string | undefined {
-    return this.isInPod ? this.watching?.explainEmptyList() : undefined;
+    return this.isInPod ? this.watching?.advice : undefined;
   }
 
   async stop(): Promise<void> {
@@ -89,12 +89,14 @@ class Watching {
   private readonly closing = new AbortController();
   private readonly reflector: Reflector<readonly ContactPoint[]>;
   private running: Promise<void> | undefined;
-  private readonly advice: string;
+  readonly advice: string;
   /** Undefined until the API has answered. */
   private contacts: readonly ContactPoint[] | undefined;
+  /** The last failure of the watch, and the monotonic time until which it asks for no request. */
+  private refusal: { readonly error: KubernetesApiError; readonly until: number } | undefined;
 
   constructor(
-    api: KubernetesApi,
+    private readonly api: KubernetesApi,
     naming: Naming & Pick<KubernetesSettings, 'selector' | 'lookup' | 'watchSilenceMs'>,
     private readonly context: StrategyContext,
   ) {
@@ -115,6 +117,7 @@ class Watching {
       watched: () => troubles.succeeded('watch'),
       // `discover` reports other failures to its caller.
       failed: (error, during) => {
+        this.refusal = { error, until: api.runtime.clocks().mono + (error.retryAfterMs ?? 0) };
         if (during === 'watch' && isRefused(error)) troubles.failed('watch', error, POLLED_ONLY);
       },
     });
@@ -124,14 +127,9 @@ class Watching {
    * Uses the copy while it is up to date. Otherwise queries the server, whose failure then rejects this call.
    */
   async discover(signal: AbortSignal): Promise<readonly ContactPoint[]> {
-    if (!this.reflector.isFresh)
-      await withAnySignal([signal, this.closing.signal], (either) => this.reflector.list(either));
+    if (!this.reflector.isFresh) await this.list(signal);
     this.running ??= this.reflector.run(this.closing.signal);
     return this.contacts ?? [];
-  }
-
-  explainEmptyList(): string | undefined {
-    return this.contacts?.length === 0 ? this.advice : undefined;
   }
 
   async close(): Promise<void> {
@@ -139,10 +137,21 @@ class Watching {
     await this.running;
   }
 
+  private async list(signal: AbortSignal): Promise<void> {
+    const { error, until = 0 } = this.refusal ?? {};
+    const leftMs = until - this.api.runtime.clocks().mono;
+    if (error !== undefined && leftMs > 0) throw new KubernetesApiError(error.message, error.status, leftMs);
+    await withAnySignal([signal, this.closing.signal], (either) => this.reflector.list(either));
+  }
+
   private changed(contacts: readonly ContactPoint[]): void {
     const isNew = contacts.some((contact) => !this.contacts?.includes(contact));
+    const wasEmpty = this.contacts?.length === 0;
     this.contacts = contacts;
-    if (isNew && this.running !== undefined && !this.closing.signal.aborted) this.context.found(contacts);
+    if (!isNew || this.running === undefined || this.closing.signal.aborted) return;
+    this.context.found(contacts);
+    // The empty list was no answer, and the first node of a cluster waits for one.
+    if (wasEmpty) this.context.wake();
   }
 }
 

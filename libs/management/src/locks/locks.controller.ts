@@ -42,7 +42,7 @@ export class LocksController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'leader'>,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(RUNTIME) runtime: Runtime,

@@ -34,7 +34,7 @@ export interface ElectionsResponse {
 export class ElectionsController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'elections'>,
     @Inject(NodeCommands) private readonly commands: NodeCommands,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {}

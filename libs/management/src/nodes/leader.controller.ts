@@ -19,7 +19,11 @@ export class LeaderController {
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(OwnView) private readonly own: OwnView,
     @Inject(NodeCommands) private readonly commands: NodeCommands,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership)
+    private readonly leadership: Pick<
+      ClusterLeadership,
+      'token' | 'holdsWork' | 'hasLease' | 'isLeader' | 'leader'
+    >,
   ) {}
 
   @Get()

@@ -36,7 +36,8 @@ export class NodeCommands {
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(ClusterDiscovery) private readonly discovery: ClusterDiscovery,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership)
+    private readonly leadership: Pick<ClusterLeadership, 'stepDown' | 'elections' | 'election'>,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,

@@ -20,7 +20,8 @@ export class OwnView {
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(ClusterLeadership) private readonly leadership: ClusterLeadership,
+    @Inject(ClusterLeadership)
+    private readonly leadership: Pick<ClusterLeadership, 'leader' | 'guarantee' | 'limits'>,
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(NodeRpc) line: NodeRpc,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,

@@ -77,6 +77,8 @@ export interface Inspector {
   instance?(instance: object): void;
   /** Each singleton and each result of a factory, if it has one of our decorators. */
   decorated?(instance: object): void;
+  /** Each handler, before it is connected. An error keeps it from that. */
+  handler?(method: object, label: string): void;
 }
 
 /** Nest looks for this metadata only on the outermost function of a method. */
@@ -314,6 +316,7 @@ export class HandlerExplorer implements HandlerInstances {
   }
 
   private subscribe({ owner, label, subscription, handle, target }: Handler): void {
+    for (const inspector of this.inspectors) inspector.handler?.(target.method, label);
     const connect = this.kinds.get(subscription.type);
     // The key of the map says which kind of subscription this is.
     const end = connect

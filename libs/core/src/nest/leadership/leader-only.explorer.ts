@@ -1,20 +1,28 @@
-/** Binds leader-only methods to the leadership of their application (N3). */
+/** Binds leader-only methods to the leadership of their application (N3), and finds out whether it needs a leader (L16). */
 import { Inject, Injectable } from '@nestjs/common';
 import { HandlerExplorer } from '../events/handler.explorer.js';
-import { methodsOf, prototypeOf } from '../methods.js';
+import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { bindLeadership } from './leader-only.decorator.js';
-import { electionOf, hasSubscription, isLeaderOnly, isNestTimer } from './leader-only.rules.js';
+import { electionOf, hasSubscription, isLeaderOnly, isNestTimer, needsLeader } from './leader-only.rules.js';
 
 @Injectable()
 export class LeaderOnlyExplorer {
-  /** The application has leader-only methods, or injects `ClusterLeadership`. */
-  isUsed = false;
+  /** Names a method of the application that needs a leader, or else a class that injects `ClusterLeadership`. */
+  get work(): string | undefined {
+    return this.method ?? this.injector;
+  }
+
+  private method: string | undefined;
+  private injector: string | undefined;
 
   constructor(
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(ClusterLeadership) leadership: ClusterLeadership,
   ) {
+    const noteWork = (owner: string, name: PropertyKey, method: object): void => {
+      if (needsLeader(method)) this.method ??= `${owner}.${String(name)}()`;
+    };
     // A job or a timer enters its election by itself, unless it is disabled.
     const enterElection = (method: object): void => {
       if (!hasSubscription(method, 'cron') && !isNestTimer(method)) electionOf(method, leadership);
@@ -22,15 +30,23 @@ export class LeaderOnlyExplorer {
     explorer.inspect({
       type: (type) => {
         const parameters: unknown = Reflect.getMetadata('design:paramtypes', type);
-        if (type !== LeaderOnlyExplorer && Array.isArray(parameters))
-          this.isUsed ||= parameters.includes(ClusterLeadership);
+        const owner = String(Reflect.get(type, 'name'));
+        if (
+          type !== LeaderOnlyExplorer &&
+          Array.isArray(parameters) &&
+          parameters.includes(ClusterLeadership)
+        )
+          this.injector ??= `${owner}, which injects ClusterLeadership,`;
         // This node is a candidate in the elections of request-scoped classes before their first instance exists.
-        for (const [, method] of methodsOf(Reflect.get(type, 'prototype'))) enterElection(method);
+        for (const [name, method] of methodsOf(Reflect.get(type, 'prototype'))) {
+          noteWork(owner, name, method);
+          enterElection(method);
+        }
       },
       decorated: (instance) => {
-        for (const [, method] of methodsOf(prototypeOf(instance))) {
+        for (const [name, method] of methodsOf(prototypeOf(instance))) {
+          noteWork(classNameOf(instance), name, method);
           if (!isLeaderOnly(method)) continue;
-          this.isUsed = true;
           bindLeadership(instance, leadership);
           enterElection(method);
         }

@@ -120,6 +120,14 @@ export function hasSubscription(method: object, kind: string): boolean {
   return subscriptionsOf(method).some(({ type }) => type === kind);
 }
 
+/** True for a job, a handler of schedules or of a new term, and a leader-only method. */
+export function needsLeader(method: object): boolean {
+  return (
+    isLeaderOnly(method) ||
+    ['cron', 'leadershipAcquired', 'electionAcquired'].some((kind) => hasSubscription(method, kind))
+  );
+}
+
 /** True if a timer or an event of the cluster calls the method, so that no caller waits for it. A message may be a request. */
 export function isTriggered(method: object): boolean {
   return (

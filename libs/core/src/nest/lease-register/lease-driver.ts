@@ -16,7 +16,7 @@ import {
 import type { LeadershipListener, LeadershipSelf, LeaderView } from '../../ports/leadership-provider.js';
 import type { LeaseRegister } from '../../ports/lease-register.js';
 import { pause, type BackgroundRuntime, type Cancel } from '../../ports/runtime.js';
-import { isObject, messageOf, stackOf } from '../../ports/unknown-value.js';
+import { retryAfterOf, messageOf, stackOf } from '../../ports/unknown-value.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
 import { TextLogger } from '../text-logger.js';
 import { Stepper } from '../../planes/index.js';
@@ -148,8 +148,8 @@ export class LeaseDriver {
       this.take(input);
     } catch (error) {
       this.requestLog.failed(kind, error);
-      const retryAfterMs = isObject(error) && 'retryAfterMs' in error ? Number(error.retryAfterMs) : NaN;
-      this.take({ type: 'failed', ...(retryAfterMs > 0 && { retryAfterMs }) });
+      const retryAfterMs = retryAfterOf(error);
+      this.take({ type: 'failed', ...(retryAfterMs !== undefined && { retryAfterMs }) });
     }
   }
 

@@ -21,6 +21,7 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { bindApplication } from '../provider-method.js';
 import { LocalNode } from '../node/local-node.js';
 import { LeaderOnlyExplorer } from '../leadership/leader-only.explorer.js';
+import { needsLeader } from '../leadership/leader-only.rules.js';
 
 @Injectable()
 export class ApplicationParts {
@@ -45,10 +46,16 @@ export class ApplicationParts {
     this.explorer.explore();
   }
 
+  /** Lets `check` refuse the work that needs a leader: what the application has now, and each such handler of a lazy module. */
+  checkLeaderWork(check: (work: string) => void): void {
+    if (this.leaderOnly.work !== undefined) check(this.leaderOnly.work);
+    this.explorer.inspect({ handler: (method, label) => void (needsLeader(method) && check(label)) });
+  }
+
   /** The bootstrap hooks have ended, so the application can enable its shutdown hooks now. */
   private remindOfHooks(): void {
     if (this.options.role === 'client') return;
-    if (this.explorer.hasHandlers || this.leaderOnly.isUsed) this.hooks.start();
+    if (this.explorer.hasHandlers || this.leaderOnly.work !== undefined) this.hooks.start();
   }
 
   async strategy(): Promise<LoadedStrategy> {

@@ -15,6 +15,7 @@ import { ClusterWarnings } from '../warnings/warnings.js';
 import { namePort } from './bind-failure.js';
 import { NodeDisk } from './disk/node-disk.js';
 import { MeshNode, type RunningMesh } from './mesh-node.js';
+import { checkSetup } from './setup-check.js';
 import { StoreLifecycle } from './store-lifecycle.js';
 
 @Injectable()
@@ -36,6 +37,7 @@ export class MeshBackend implements Backend {
     const { options, application, node, store } = this;
     const { shutdown } = node;
     const loaded = await shutdown.orStop(application.strategy());
+    application.checkLeaderWork((work) => checkSetup(options, loaded, work));
     const resolver = await shutdown.orStop(application.resolver());
     const { dataPort, ...stores } = await namePort('data', store.listen(loaded.facts, resolver));
     shutdown.check();

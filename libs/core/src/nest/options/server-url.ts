@@ -29,7 +29,8 @@ export function readServerUrl(
   const items = text.replaceAll(new RegExp(`(^|,)\\s*${scheme}://([^/]*@)?`, 'g'), '$1').split(',');
   const hosts = items.flatMap((item) => {
     const point = parseContactPoint(item.replace(/\/$/, ''), defaultPort);
-    if (point === undefined) return [];
+    // A URL needs brackets around an IPv6 address, or its port would be misread.
+    if (point === undefined || (point.host.includes(':') && !item.includes('['))) return [];
     // A certificate has the name as it was written.
     return point.host.includes(':') ? contactPoint(point.host, point.port) : `${point.host}:${point.port}`;
   });

@@ -13,7 +13,7 @@ import type {
   StrategyContext,
   StrategyDefinition,
 } from '../../ports/cluster-strategy.js';
-import { messageOf } from '../../ports/unknown-value.js';
+import { messageOf, retryAfterOf } from '../../ports/unknown-value.js';
 import { runtimeOf } from '../../ports/runtime.js';
 
 /** Part of the time limit that each strategy has. The rest is for the report of those that did not answer. */
@@ -80,10 +80,16 @@ class CombinedStrategy implements ClusterStrategy {
     const failures = answers.flatMap((answer, index) =>
       answer.status === 'rejected' ? [`${this.strategies[index]?.name}: ${messageOf(answer.reason)}`] : [],
     );
-    if (failures.length > 0) throw new Error(failures.join('; '));
+    if (failures.length > 0) {
+      const asked = answers.map(
+        (answer) => (answer.status === 'rejected' && retryAfterOf(answer.reason)) || 0,
+      );
+      throw Object.assign(new Error(failures.join('; ')), { retryAfterMs: Math.max(...asked) });
+    }
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
   }
 
+  /** One of several lists may stay empty, such as that of a service without replicas. */
   explainEmptyList(): string | undefined {
     return this.strategies.map((strategy) => strategy.explainEmptyList?.()).find(Boolean);
   }

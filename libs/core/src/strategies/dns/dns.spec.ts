@@ -134,15 +134,11 @@ describe('dns', () => {
     expect(await ask(strategy({ type: 'SRV' }))).toEqual(['10.0.0.1:4001', '10.0.0.2:4001']);
   });
 
-  it('finds no node if the name does not exist, and logs that', async () => {
-    server.reply = { code: 'NXDOMAIN' };
-    expect(await ask(strategy())).toEqual([]);
-    expect(notes).toEqual([expect.stringMatching(/shop\.lan does not exist/)]);
-  });
-
-  it('finds no node if the name has no such records', async () => {
-    expect(await ask(strategy())).toEqual([]);
-    expect(notes).toEqual([]);
+  it.each(['NXDOMAIN', 'NOERROR'] as const)('D6: says that %s without records is no answer', async (code) => {
+    server.reply = { code };
+    const asked = strategy();
+    expect(await ask(asked)).toEqual([]);
+    expect(asked.explainEmptyList?.()).toMatch(/shop\.lan has no A record yet/);
   });
 
   it.each(['SERVFAIL', 'REFUSED'] as const)(

@@ -3,10 +3,9 @@
  * contain ports (D1, D2). Each discovery queries the name. A further query follows soon after the answer
  * expires, with jitter between the nodes.
  *
- * Failures: a name that does not exist, or has no records of the type, means that there are no nodes. The
- * result is an empty list, and a missing name is logged. If a server fails, refuses or does not answer,
- * `discover` rejects: the error is counted, and earlier contact points stay in use (D3). Search domains are
- * not applied, so use the full name.
+ * Failures: a name that does not exist, or has no records of the type, gives an empty list, which proves nothing
+ * about the other nodes (D6). If a server fails, refuses or does not answer, `discover` rejects: the error is
+ * counted, and earlier contact points stay in use (D3). Search domains are not applied, so use the full name.
  */
 import type { RecordWithTtl } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
@@ -103,10 +102,18 @@ class DnsStrategy implements ClusterStrategy {
       if (Number.isFinite(ttl)) this.refreshAfter(ttl * 1_000);
       return contacts;
     } catch (error) {
-      return this.emptyAnswer(codeOf(error) ?? String(error), error);
+      const code = codeOf(error) ?? String(error);
+      if (code === 'ENODATA' || code === 'ENOTFOUND') return [];
+      const { query, type } = this.settings;
+      throw new Error(`the DNS query for ${type} ${query} failed: ${code}`, { cause: error });
     } finally {
       signal.removeEventListener('abort', cancel);
     }
+  }
+
+  explainEmptyList(): string {
+    const { query, type } = this.settings;
+    return `The DNS name ${query} has no ${type} record yet. Check CLUSTER_DNS_QUERY, and that the name also lists nodes that are not ready`;
   }
 
   stop(): void {
@@ -139,19 +146,6 @@ class DnsStrategy implements ClusterStrategy {
       return (addresses.length > 0 ? addresses : [name]).map((host) => contactPoint(host, port));
     });
     return { contacts, ttl: shortest([...found.values()].flat()) };
-  }
-
-  /**
-   * Returns an empty list if the server confirmed that there are no records. Throws for every other error.
-   */
-  private emptyAnswer(code: string, cause: unknown): readonly ContactPoint[] {
-    const { query, type } = this.settings;
-    if (code === 'ENODATA') return [];
-    if (code === 'ENOTFOUND') {
-      this.context?.note?.(`the DNS name ${query} does not exist (yet): check CLUSTER_DNS_QUERY`);
-      return [];
-    }
-    throw new Error(`the DNS query for ${type} ${query} failed: ${code}`, { cause });
   }
 
   private refreshAfter(ttlMs: number): void {
@@ -210,6 +204,6 @@ function typeOf(value: unknown): DnsType | undefined {
 }
 
 function serverOf(text: string): string | undefined {
-  const parsed = isIP(text) ? { host: text, port: 53 } : parseContactPoint(text, 53);
+  const parsed = parseContactPoint(text, 53);
   return parsed && isIP(parsed.host) ? contactPoint(parsed.host, parsed.port) : undefined;
 }

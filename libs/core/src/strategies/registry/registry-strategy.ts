@@ -60,6 +60,10 @@ class RegistryStrategy implements ClusterStrategy {
     return (await this.session?.contacts(signal)) ?? [];
   }
 
+  explainEmptyList(): string {
+    return `The entry of this node is missing in ${this.name} until its next renewal. Check that nothing deletes or evicts entries there`;
+  }
+
   async stop(): Promise<void> {
     const { session } = this;
     this.session = undefined;
@@ -74,6 +78,8 @@ class RegistrySession {
   private readonly tasks: readonly Promise<void>[];
   /** The last renewal, which may still run after its timeout. */
   private renewal: Promise<void> = Promise.resolve();
+  /** Resolves when the first renewal has ended, whatever its result. */
+  private readonly firstRenewal: Promise<void>;
   /** Why the last renewal failed. */
   private problem: string | undefined;
 
@@ -83,10 +89,14 @@ class RegistrySession {
     private readonly context: StrategyContext,
   ) {
     this.seal = new TextSeal(context.cluster, context.secrets, 'registry');
-    this.tasks = [this.publish(), this.watch()];
+    let renewed = (): void => undefined;
+    this.firstRenewal = new Promise((resolve) => (renewed = resolve));
+    this.tasks = [this.publish(renewed), this.watch()];
   }
 
   async contacts(signal: AbortSignal): Promise<readonly ContactPoint[]> {
+    // Of two nodes that start at once, at least one then sees the other.
+    await orAborted(this.firstRenewal, signal);
     const entries = await orAborted(this.registry.list(signal), signal);
     const contacts = entries.slice(0, ENTRIES_MAX).flatMap((entry) => this.contactOf(entry) ?? []);
     if (this.problem === undefined) return contacts;
@@ -110,7 +120,7 @@ class RegistrySession {
     await this.registry.close?.();
   }
 
-  private async publish(): Promise<void> {
+  private async publish(renewed: () => void): Promise<void> {
     const { host, port, incarnation } = this.context.self;
     const entry = this.seal.seal(JSON.stringify({ host, port }));
     await this.repeat(RENEW_MS, async (closing) => {
@@ -122,6 +132,8 @@ class RegistrySession {
       } catch (error) {
         this.problem = messageOf(error);
         throw error;
+      } finally {
+        renewed();
       }
     });
   }

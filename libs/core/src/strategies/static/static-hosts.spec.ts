@@ -72,7 +72,7 @@ describe('staticHosts', () => {
     expect(await discover(staticHosts({ hosts: 'c:3' }).create(env))).toEqual(['c:3']);
   });
 
-  it.each([undefined, '', 'a:0', 'a:70000', 'a:1 2', 'http://a:1', 'a:1,:2', 'fd00::2', '[fd00::2'])(
+  it.each([undefined, '', 'a:0', 'a:70000', 'a:1 2', 'http://a:1', 'a:1,:2', 'fd00::2:45893', '[fd00::2'])(
     'rejects %p with option, rule and variable',
     (hosts) => {
       expect(staticHosts().problems({ CLUSTER_HOSTS: hosts })).toEqual([

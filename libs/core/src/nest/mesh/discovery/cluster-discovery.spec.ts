@@ -2,6 +2,7 @@ import { Logger } from '@nestjs/common';
 import type { ClusterStrategy, StrategyContext } from '../../../ports/cluster-strategy.js';
 import { ClusterDiscovery, type DiscoveryTask } from './cluster-discovery.js';
 import { CONTACTS_MAX, readContacts } from './found-contacts.js';
+import { combine } from '../../../strategies/combined/combine.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 
 const clock = { mono: 0 };
@@ -119,6 +120,20 @@ describe('ClusterDiscovery', () => {
     const pauses = times.slice(-15).map((time, index, all) => time - (all[index - 1] ?? time));
     expect(new Set(pauses.slice(1)).size).toBeGreaterThan(5);
     expect(Math.max(...pauses)).toBeLessThanOrEqual(INTERVAL_MS * 1.2 + 50);
+  });
+
+  it.each([
+    ['alone', (own: ClusterStrategy) => own],
+    ['beside another one', (own: ClusterStrategy) => combine(new Strategy(), own).create({})],
+  ])('waits as long as the error of a strategy asks, %s, also if it is woken', async (_, wrap) => {
+    strategy.answer = () => Promise.reject(Object.assign(new Error('429'), { retryAfterMs: 45_000 }));
+    discovery.start(task({ strategy: wrap(strategy) }));
+    await pass(1_000);
+    strategy.context?.wake();
+    await pass(43_500);
+    expect(strategy.asked).toBe(1);
+    await pass(1_000);
+    expect(strategy.asked).toBe(2);
   });
 
   it('D3: retries after errors with backoff up to 30 s, and logs one line per change', async () => {

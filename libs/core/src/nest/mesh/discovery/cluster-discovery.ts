@@ -3,7 +3,7 @@
  *
  * D2: discovery never ends. Intervals are jittered, and grow after errors. D3: a strategy that throws, hangs
  * or returns garbage is logged once per change, counted, and retried. D4: the strategy stops before this node
- * leaves.
+ * leaves. D6: a list that lacks even this node is behind, so it is no answer.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type Address } from '@nest-cluster/protocol';
@@ -12,7 +12,7 @@ import { NODE_RUNTIME, TIMER_MAX_MS, type Cancel, type Runtime } from '../../../
 import { CONTACTS_MAX, readContacts } from './found-contacts.js';
 import { StrategyRunner } from './strategy-runner.js';
 import { ClusterWarnings, REJECTED_MS } from '../../warnings/warnings.js';
-import { messageOf } from '../../../ports/unknown-value.js';
+import { messageOf, retryAfterOf } from '../../../ports/unknown-value.js';
 import { RUNTIME } from '../../tokens.js';
 import { LoopBudget } from '../../loop-budget.js';
 import { TextLogger } from '../../text-logger.js';
@@ -20,6 +20,8 @@ import { TextLogger } from '../../text-logger.js';
 /** First and longest delay after errors, in milliseconds (D2). */
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 30_000;
+/** Longest delay that an error may ask for, in milliseconds. */
+const ASKED_MAX_MS = 300_000;
 /**
  * First delay after the start, when other nodes may be starting too, in milliseconds. Doubles up to the
  * interval.
@@ -79,6 +81,9 @@ export class ClusterDiscovery {
   private lastError: StrategyStatus['lastError'];
   private answersSinceStart = 0;
   private failuresInARow = 0;
+  private retryMaxMs = RETRY_MAX_MS;
+  /** Monotonic time before which the source of the strategy wants no further request. */
+  private quietUntil = -Infinity;
   private reported: string | undefined;
 
   constructor(
@@ -157,9 +162,16 @@ export class ClusterDiscovery {
   private async ask(task: DiscoveryTask, runner: StrategyRunner): Promise<readonly string[]> {
     this.timer?.();
     this.due = Infinity;
+    this.retryMaxMs = RETRY_MAX_MS;
     try {
       const { contacts, problem } = readContacts(await runner.ask());
       if (this.task !== task) return [];
+      const advice = contacts.length === 0 ? task.strategy.explainEmptyList?.() : undefined;
+      if (advice !== undefined) {
+        // The source works, and the first nodes of a cluster wait for it.
+        this.retryMaxMs = Math.min(task.intervalMs, RETRY_MAX_MS);
+        throw new Error(`it lists no node, not even this one. ${advice}`);
+      }
       this.known = contacts;
       this.answeredAt = this.runtime.wall();
       this.answersSinceStart++;
@@ -169,6 +181,7 @@ export class ClusterDiscovery {
       return contacts;
     } catch (error) {
       this.failuresInARow++;
+      this.quietUntil = this.runtime.mono() + Math.min(retryAfterOf(error) ?? 0, ASKED_MAX_MS);
       if (this.task === task) this.report(task, messageOf(error));
       throw error;
     }
@@ -225,7 +238,7 @@ export class ClusterDiscovery {
     const retry = Math.min(RETRY_MIN_MS, intervalMs) * 2 ** Math.min(this.failuresInARow - 1, 16);
     const warmUp = WARM_UP_MS * 2 ** Math.min(this.answersSinceStart - 1, 16);
     const regular = isComplete() ? intervalMs * CALM : Math.min(intervalMs, warmUp);
-    const pause = this.failuresInARow > 0 ? Math.min(retry, RETRY_MAX_MS) : regular;
+    const pause = this.failuresInARow > 0 ? Math.min(retry, this.retryMaxMs) : regular;
     this.schedule(pause * (1 - JITTER + 2 * JITTER * this.runtime.random()));
   }
 
@@ -236,7 +249,7 @@ export class ClusterDiscovery {
   private schedule(ms: number): void {
     this.timer?.();
     // Node fires timers with a longer delay at once.
-    const wait = Math.min(ms, TIMER_MAX_MS);
+    const wait = Math.min(Math.max(ms, this.quietUntil - this.runtime.mono()), TIMER_MAX_MS);
     this.due = this.runtime.mono() + wait;
     this.timer = this.runtime.background(wait, () => {
       // The error was reported already.

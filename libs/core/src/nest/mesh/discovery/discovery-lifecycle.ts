@@ -99,7 +99,6 @@ export class DiscoveryLifecycle {
       size: this.options.size,
       hasPeers: () => plane.view().members.some(({ node }) => node.name !== self.name),
       found: () => this.discovery.contactPoints,
-      explainEmptyList: () => strategy.explainEmptyList?.(),
       counters: () => plane.counters(),
     });
   }

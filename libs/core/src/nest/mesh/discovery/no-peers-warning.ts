@@ -1,7 +1,7 @@
 /**
  * Warns once when this node has met no other node for a while (N7): found addresses, failed dials with
  * reasons, and a remedy. Does not warn a node that may be alone on purpose, because it found no address and
- * `size` is unset, unless its strategy should have found at least this node.
+ * `size` is unset.
  */
 import type { ControlPlaneCounters } from '../../../ports/control-plane.js';
 import { type ClusterWarnings, HOW_IT_FAILED } from '../../warnings/warnings.js';
@@ -21,8 +21,6 @@ export interface NodeFacts {
   readonly hasPeers: () => boolean;
   /** Contact points of the last discovery, as `host:port`. */
   readonly found: () => readonly string[];
-  /** What to check, while the strategy does not even list this node. */
-  readonly explainEmptyList?: () => string | undefined;
   readonly counters: () => Promise<Pick<ControlPlaneCounters, 'failedDials'>>;
 }
 
@@ -64,16 +62,12 @@ export class NoPeersWarning {
     const problem = problemOf(situation, failedDials);
     if (problem === undefined) return;
     this.isOver = true;
-    // A single node without a `size` is in order as soon as its strategy lists it.
-    const isUnlisted = (): boolean => situation.explainEmptyList?.() !== undefined;
-    const endsWhenListed = situation.size === undefined && isUnlisted();
-    const holds = (): boolean => !situation.hasPeers() && (!endsWhenListed || isUnlisted());
-    this.warnings.raise('CLUSTER_NO_PEERS', problem, { holds });
+    this.warnings.raise('CLUSTER_NO_PEERS', problem, { holds: () => !situation.hasPeers() });
   }
 }
 
 function problemOf(
-  { address, strategy, size, found, explainEmptyList }: NodeFacts,
+  { address, strategy, size, found }: NodeFacts,
   failedDials: NonNullable<ControlPlaneCounters['failedDials']>,
 ): string | undefined {
   if (size === 1) return undefined;
@@ -81,9 +75,6 @@ function problemOf(
   const failures = failedDials.filter(({ failure }) => failure !== 'self');
   const since = `in ${ALONE_MS / 1_000} s`;
   if (others.length === 0 && failures.length === 0) {
-    const advice = explainEmptyList?.();
-    if (advice !== undefined)
-      return `this node found no other node ${since}, and discovery by ${strategy} does not even list this one. ${advice}`;
     if (size === undefined) return undefined;
     return (
       `this node found no other node ${since}, but size is ${size}, so there is no leader. Discovery by ${strategy} found no ` +
