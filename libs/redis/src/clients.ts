@@ -45,6 +45,11 @@ const BULK_STRING = 36;
 const SENTINEL_MS = 2_000;
 /** Delay before a lost sentinel is tried again, in milliseconds. It grows with each failure. */
 const RESUBSCRIBE_MS = { step: 250, max: 60_000 };
+/**
+ * Error of node-redis when a sentinel has announced a change, but is not yet connected to the new primary. The client does not ask again,
+ * and would stay with the former primary, which accepts writes for ten more seconds and then discards them.
+ */
+const PRIMARY_IN_DOUBT = 'no valid master node';
 
 interface Emitter {
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
@@ -181,7 +186,10 @@ function openNodeRedis(template: NodeRedis, failed: (error: Error) => void, atte
   const isSingle = hasMethods(template, ['monitor']);
   const client = template.duplicate(isSingle ? {} : topologyOptions(template, attempt, closing.signal));
   // Clients for Sentinel and Redis Cluster also report errors of single nodes that they do not need.
-  client.on('error', (error) => isSingle && failed(errorOf(error)));
+  client.on('error', (cause) => {
+    const error = errorOf(cause);
+    if (isSingle || error.message === PRIMARY_IN_DOUBT) failed(error);
+  });
   const binary = client.withTypeMapping({ [BULK_STRING]: Buffer });
   const connected = client.connect().catch((error: unknown) => Promise.reject(errorOf(error)));
   connected.catch(failed);

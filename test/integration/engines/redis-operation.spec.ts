@@ -181,7 +181,11 @@ describeRedis('Redis in operation', () => {
     );
     await Promise.all(nodes.map(works));
     if (isPaused) await ask(primary.port, 'CLIENT', 'PAUSE', '10000', 'WRITE');
+    // Sentinel then cannot make it a replica, so a node that misses the announcement stays for good.
+    else expect(await ask(primary.port, 'ACL', 'SETUSER', 'default', '-slaveof', '-replicaof')).toBe('OK');
     await says(sentinel, 'OK', 'SENTINEL', 'FAILOVER', 'main');
+    // A write that meets the announcement fails, and would lead to a new connection by itself.
+    if (!isPaused) await says(sentinel, `port,${replica.port}`, 'SENTINEL', 'MASTER', 'main');
     const countLost = async ({ store }: TestNode, index: number): Promise<number> => {
       const hasKey = async (key: string): Promise<boolean> =>
         (await ask(replica.port, 'HKEYS', `nest-cluster:{shop-${index}}:store`)).includes(key);
@@ -197,7 +201,6 @@ describeRedis('Redis in operation', () => {
       return lost;
     };
     const lost = await Promise.all(nodes.map(countLost));
-    // Without the announcement, nodes stay until Sentinel makes the former primary a replica.
     expect(isPaused ? lost.join() : await ask(primary.port, 'ROLE')).toMatch(isPaused ? /^0,0$/ : /^master/);
   });
 
