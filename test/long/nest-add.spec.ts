@@ -112,7 +112,7 @@ describePostgres('an application with a client of PostgreSQL', () => {
       expect(read('src/app.module.ts')).toContain("ClusterModule.forRoot({ schedules: 'indexed' })");
       run(shop, 'npm', ['run', 'build']);
       const server = scope.own(await PostgresServer.start());
-      const leases = 'select cluster from nest_cluster.nest_cluster_leases';
+      const leases = `select cluster from nest_cluster.nest_cluster_leases where cluster !~ ' secret$'`;
       await useLeader(shop, { CLUSTER_ENGINE: urlOf(server.port) }, async () =>
         expect(await execute(server.port, leases)).toEqual([{ cluster: 'guest' }]),
       );

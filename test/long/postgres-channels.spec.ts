@@ -1,4 +1,4 @@
-/** A role without grants hears no message on PostgreSQL, and nodes of 0.8.0 still get theirs during an update and a rollback. */
+/** A role without grants hears nothing on PostgreSQL, and nodes of 0.8.0 still get theirs during an update and a rollback. */
 import { hash } from 'node:crypto';
 import { Client } from 'pg';
 import { Scope } from '../integration/engines/nodes.js';
@@ -10,7 +10,7 @@ import { green } from '../support/store-driver.js';
 const SLOTS = [0, 1, 2];
 const scope = Scope.ofEachTest();
 
-/** Listens to the public name of the channel for all nodes, and of the channel of each node. Resolves with the number of packets. */
+/** Listens to the public channels: those of leases, of the store, of all nodes and of each node. Resolves with the number of packets. */
 async function countPackets(port: number): Promise<number> {
   const stranger = new Client(urlOf(port, 'reports:reports'));
   let count = 0;
@@ -22,6 +22,7 @@ async function countPackets(port: number): Promise<number> {
     );
     for (const name of ['all', ...sessions.map(({ entry }) => String(entry))])
       await stranger.query(`listen nest_cluster_${hash('sha1', `nest_cluster releases ${name}`)}`);
+    await stranger.query('listen nest_cluster; listen nest_cluster_store');
     await allWork();
     await stranger.query('select');
     return count;

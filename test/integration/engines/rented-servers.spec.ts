@@ -126,17 +126,16 @@ describePostgres('one URL of PostgreSQL', () => {
       execute(server.port, 'delete from nest_cluster_entries'),
     ));
 
-  it('sends small changes inside notifications, but not in the channel that every role knows', async () => {
+  it('sends small changes inside notifications, and nothing to the channels that every role knows', async () => {
     const stranger = new Client(urlOf(server.port));
     const heard: string[] = [];
     await stranger.on('notification', ({ payload = '' }) => heard.push(payload)).connect();
     scope.defer(() => stranger.end());
-    await stranger.query('listen nest_cluster_store');
+    await stranger.query('listen nest_cluster_store; listen nest_cluster');
     const { mock } = jest.spyOn(Client.prototype, 'query');
     await expectChangesInNotifications(by({ url: urlOf(server.port) }), () => mock.calls.length);
-    // Each subscription proves itself with a bare id. Earlier releases wake up for the other text.
-    const texts = heard.filter((text) => !/^[\da-f]{16}$/.test(text));
-    expect([...new Set(texts)]).toEqual([expect.stringMatching(/^[\da-f]{16}counted$/)]);
+    await stranger.query('select');
+    expect(heard).toEqual([]);
   });
 });
 

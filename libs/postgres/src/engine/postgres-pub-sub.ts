@@ -14,16 +14,15 @@ import {
   pause,
   TextLogger,
   untilAborted,
-  withAnySignal,
   withOwnSignal,
 } from '@nest-cluster/core/engine';
 import { lockKeysOf } from '../client/channel.js';
+import { ChannelSecret } from '../client/channel-secret.js';
 import type { Database } from '../client/database.js';
 import type { Schema } from '../client/schema.js';
 import type { Table } from '../client/table.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
 import { EntryStore } from '../store/entry-store.js';
-import { ChannelSecret } from './channel-secret.js';
 
 /** Time for which a reader stays registered, in milliseconds. */
 const READER_MS = 60_000;
@@ -62,7 +61,9 @@ export class PostgresPubSub implements PubSub {
     );
     this.table = contactTable(database, schema);
     this.readers = contactsIn(this.table, `${cluster} readers`);
-    this.secret = new ChannelSecret(this.table, cluster);
+    const keepSecret = `insert into ${this.table.name} as stored (cluster, id, entry, expires) values ($1::text, '', $2::text, 'infinity')
+      on conflict (cluster, id) do update set entry = stored.entry returning entry`;
+    this.secret = new ChannelSecret(this.table, keepSecret, cluster);
   }
 
   async listen(
@@ -75,15 +76,9 @@ export class PostgresPubSub implements PubSub {
     const schema = await untilAborted(this.schema.choose(), signal);
     if (schema === undefined) return;
     if (channel !== undefined && (await channel.isPooled(signal)) !== true) {
-      await untilAborted(this.secret.renew(), signal);
-      const names = [schema.name, this.secret.text].map((scope) => this.channelOf(scope, name));
-      let awaited = names.length;
-      const take = (text: string): void => (text === '' ? void (--awaited === 0 && began()) : heard(text));
-      return withAnySignal([signal, this.secret.outdated], (current) =>
-        withOwnSignal(current, (ended) =>
-          Promise.race(names.map((each) => channel.listen(each, take, ended))),
-        ),
-      );
+      const namesOf = (secret: string): readonly string[] =>
+        [schema.name, secret].map((scope) => this.channelOf(scope, name));
+      return this.secret.listen(channel, namesOf, (text) => (text === '' ? began() : heard(text)), signal);
     }
     this.warnOfPolling();
     await this.readers.put(this.id, '', READER_MS, signal);

@@ -1,10 +1,13 @@
 /** One connection that listens for changes of all leases, while at least one of them is watched. */
 import { untilAborted } from '@nest-cluster/core/engine';
 import type { Channel } from '../client/channel.js';
+import type { ChannelSecret } from '../client/channel-secret.js';
 import { isConnectionError } from '../client/errors.js';
 
-/** All clusters use this channel. The payload identifies the lease. */
-export const LEASE_CHANNEL = 'nest_cluster';
+/** The secret follows. The payload identifies the lease. */
+export const LEASE_CHANNEL = 'nest_cluster_leases_';
+/** A leader of 0.8.0 announces its release here. */
+const PUBLIC_CHANNEL = 'nest_cluster';
 
 type Changed = () => void;
 
@@ -13,7 +16,15 @@ export class LeaseChanges {
   private closing = new AbortController();
   private listening: Promise<void> = Promise.resolve();
 
-  constructor(private readonly channel: Channel) {}
+  constructor(
+    private readonly channel: Channel,
+    private readonly secret: ChannelSecret,
+  ) {}
+
+  /** The stored secret may be missing or another one, for example after a restore. A failure leaves it to the next read. */
+  compareSecret(stored: unknown): void {
+    if (this.watchers.size > 0 && stored !== this.secret.text) this.secret.renew().catch(() => undefined);
+  }
 
   /** Resolves when the signal aborts, or the connection is lost. Requests report an outage as well. */
   async watch(payload: string, changed: Changed, signal: AbortSignal): Promise<void> {
@@ -37,6 +48,7 @@ export class LeaseChanges {
       for (const watcher of this.watchers)
         if (payload === '' || watcher.payload === payload) watcher.changed();
     };
-    this.listening = this.channel.listen(LEASE_CHANNEL, heard, this.closing.signal);
+    const namesOf = (secret: string): readonly string[] => [LEASE_CHANNEL + secret, PUBLIC_CHANNEL];
+    this.listening = this.secret.listen(this.channel, namesOf, heard, this.closing.signal);
   }
 }

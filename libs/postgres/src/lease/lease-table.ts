@@ -1,5 +1,6 @@
 /** The lease of an election as a row with compare-and-swap (L1). The text of the record is its version. */
 import { leaseFromText, leaseToText, type LeaseRegister } from '@nest-cluster/core';
+import { ChannelSecret } from '../client/channel-secret.js';
 import { eraOf } from '../client/era.js';
 import type { ServerFacts } from '../client/server-facts.js';
 import { DURABILITY, type Table } from '../client/table.js';
@@ -7,6 +8,13 @@ import { LEASE_CHANNEL, type LeaseChanges } from './lease-changes.js';
 
 export const LEASE_COLUMNS =
   'cluster text, election text, record text not null, primary key (cluster, election)';
+
+/** The secret has its row among the leases, because a role may have grants for no other table. */
+export function secretOfLeases(table: Table, cluster: string): ChannelSecret {
+  const keepSecret = `insert into ${table.name} as stored (cluster, election, record) values ($1::text, '', $2::text)
+    on conflict (cluster, election) do update set record = stored.record returning record`;
+  return new ChannelSecret(table, keepSecret, cluster);
+}
 
 /** The record of this election; `''` is that of the cluster's leader. */
 export function leaseRegister(
@@ -22,10 +30,11 @@ export function leaseRegister(
     subject: `the lease ${name === '' ? '' : `of election ${name} `}in PostgreSQL`,
     tokenPlace: 'row in the table nest_cluster_leases',
     async read() {
-      const [[era, record] = []] = await table.query(sql.read, [cluster, election], true);
+      const [[era, record, secret] = []] = await table.query(sql.read, [cluster, election], true);
       if (typeof era !== 'string') throw table.leaveStandby();
       // Not awaited, because the lease is more urgent.
       void facts.refresh(era);
+      changes?.compareSecret(secret);
       return { era, lease: typeof record === 'string' ? leaseFromText(record) : null };
     },
     async write(change) {
@@ -53,12 +62,14 @@ function storable(name: string): string {
  */
 function statements(table: string) {
   const era = eraOf(table);
+  const secret = `(select record from ${table} where cluster = $1::text || ' secret' and election = '')`;
   const durably = `select count(*)::text as written, ${DURABILITY},
-      (select pg_notify('${LEASE_CHANNEL}', $5::text)::text from written) as notified
+      (select pg_notify('${LEASE_CHANNEL}' || secret, $5::text)::text
+        from written, ${secret} as stored (secret)) as notified
     from written`;
   return {
     read: `select case when pg_is_in_recovery() then null else ${era} end as era,
-        (select record from ${table} where cluster = $1 and election = $2) as record`,
+        (select record from ${table} where cluster = $1 and election = $2) as record, ${secret} as secret`,
     create: `with written as (
         insert into ${table} (cluster, election, record) select $1::text, $2::text, $3::text where ${era} = $4::text
         on conflict do nothing returning 1)

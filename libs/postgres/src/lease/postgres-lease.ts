@@ -11,13 +11,14 @@ import {
   type WithDurations,
 } from '@nest-cluster/core';
 import type { Channel } from '../client/channel.js';
+import type { ChannelSecret } from '../client/channel-secret.js';
 import { openDatabase, type Database } from '../client/database.js';
 import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import { Table } from '../client/table.js';
 import { resolveLease, type PostgresLeaseOptions, type PostgresLeaseSettings } from '../settings.js';
 import { LeaseChanges } from './lease-changes.js';
-import { LEASE_COLUMNS, leaseRegister } from './lease-table.js';
+import { LEASE_COLUMNS, leaseRegister, secretOfLeases } from './lease-table.js';
 
 /** Time to find out whether the server delivers notifications, in milliseconds. */
 const CHECK_MS = 1_000;
@@ -47,7 +48,7 @@ export async function leasesIn(
   facts: ServerFacts = new ServerFacts(database),
 ): Promise<LeaseServer> {
   const table = new Table(database, schema, 'nest_cluster_leases', LEASE_COLUMNS);
-  const changes = await changesOf(database.channel);
+  const changes = await changesOf(database.channel, secretOfLeases(table, cluster));
   return {
     leaseMs,
     get limits() {
@@ -59,8 +60,11 @@ export async function leasesIn(
 }
 
 /** Undefined if changes can only be read. The nodes then leave each other more time for a handover. */
-async function changesOf(channel: Channel | undefined): Promise<LeaseChanges | undefined> {
+async function changesOf(
+  channel: Channel | undefined,
+  secret: ChannelSecret,
+): Promise<LeaseChanges | undefined> {
   if (channel === undefined) return undefined;
   const isPooled = await channel.isPooled(AbortSignal.timeout(CHECK_MS)).catch(() => undefined);
-  return isPooled === true ? undefined : new LeaseChanges(channel);
+  return isPooled === true ? undefined : new LeaseChanges(channel, secret);
 }

@@ -12,7 +12,8 @@ it('doubts notifications only for a change that came without one after they had 
     () => undefined,
     () => listener.pollMs,
   );
-  const listener = new ChangeListener(follower, 'shop', 'me', () => Promise.resolve());
+  const listener = new ChangeListener(follower, { notify: jest.fn(), write: jest.fn() }, 'me');
+  listener.useSecret('0'.repeat(32));
   const listen = jest.fn((_name: string, _heard: (payload: string) => void) => new Promise(() => undefined));
   void listener.listen({ isPooled: () => false, listen } as unknown as Channel, ending.signal);
   let latest = 0;

@@ -1,17 +1,13 @@
-/**
- * The notifications of one set of entries. A write sends its changes to a secret channel, because every role of a database may
- * listen and notify. It then sends only its writer to the common channel, which is all that earlier releases send and read.
- */
+/** The notifications of one set of entries. Their channel has a secret name, because every role of a database may listen and notify. */
 import {
   BACKGROUND_RUNTIME,
   decodeNotice,
   pause,
   withAnySignal,
-  withOwnSignal,
   type ChangeFollower,
 } from '@nest-cluster/core/engine';
 import type { Channel } from '../client/channel.js';
-import { SECRET_CHANNEL, STORE_CHANNEL } from './entry-table.js';
+import { SECRET_CHANNEL, type EntryTable } from './entry-table.js';
 
 /** Interval of reads, in milliseconds: before and after notifications have proved to work, and without them. */
 const POLL_MS = { connecting: 20, listening: 5_000, missing: 250, missingAndQuiet: 1_000 };
@@ -25,16 +21,12 @@ export class ChangeListener {
   private hasListened = false;
   private secret = '';
   private secretChanged = new AbortController();
-  /** The writer whose changes came with the last notification. */
-  private announced: string | undefined;
 
   constructor(
     readonly follower: ChangeFollower,
-    private readonly cluster: string,
+    private readonly table: Pick<EntryTable, 'notify' | 'write'>,
     /** Marks notifications of this node. */
     private readonly writer: string,
-    /** Sends a notification to the common channel. */
-    private readonly notify: (payload: string) => Promise<unknown>,
   ) {}
 
   get pollMs(): number {
@@ -44,9 +36,9 @@ export class ChangeListener {
     return follower.quietMs < QUIET_MS ? POLL_MS.missing : POLL_MS.missingAndQuiet;
   }
 
-  /** The first write chooses the secret, and so does the first one after all rows were deleted. */
+  /** The first write chooses the secret, and so does the first one after all rows were deleted. If there is none, this node sends an empty batch. */
   useSecret(secret: string): void {
-    if (secret === this.secret || !/^[0-9a-f]{32}$/.test(secret)) return;
+    if (secret === this.secret || !/^(?:[0-9a-f]{32})?$/.test(secret)) return;
     this.secret = secret;
     this.secretChanged.abort();
   }
@@ -56,12 +48,7 @@ export class ChangeListener {
     while (channel !== undefined && !signal.aborted) {
       try {
         if ((await channel.isPooled(signal)) === true) break;
-        await withOwnSignal(signal, (ended) =>
-          Promise.all([
-            channel.listen(STORE_CHANNEL, (payload) => this.takeWriter(payload), ended),
-            this.listenToChanges(channel, ended),
-          ]),
-        );
+        await this.listenToChanges(channel, signal);
       } catch {
         // The connection was lost or refused.
       }
@@ -74,38 +61,38 @@ export class ChangeListener {
 
   private async listenToChanges(channel: Channel, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
+      if (this.secret === '') this.useSecret((await this.table.write([], undefined)).secret);
       this.secretChanged = new AbortController();
+      const name = SECRET_CHANNEL + this.secret;
       await withAnySignal([signal, this.secretChanged.signal], (ended) =>
-        this.secret === ''
-          ? pause(Infinity, ended, BACKGROUND_RUNTIME)
-          : channel.listen(SECRET_CHANNEL + this.secret, (payload) => this.takeChanges(payload), ended),
+        channel.listen(
+          name,
+          (text) => (text === '' ? this.proveDelivery(name) : this.takeChanges(text)),
+          ended,
+        ),
       );
     }
   }
 
+  /** A proxy may accept the subscription and drop the notifications. This one has no changes, so it wakes no node. */
+  private proveDelivery(name: string): void {
+    this.state = 'missing';
+    this.follower.wake();
+    this.table.notify(name, `${this.writer}  0 0`).catch(() => undefined);
+  }
+
   private takeChanges(payload: string): void {
+    this.state = 'listening';
+    if (!this.hasListened) this.follower.trustNotifications();
+    this.hasListened = true;
     const [writer, notice = '', previous, latest, ...distances] = payload.split(' ');
-    if (payload === '' || writer === this.writer) return;
+    if (writer === this.writer) return;
     // The last write of a batch has the latest revision.
     const changes = decodeNotice(notice, (index, count) => {
       const distance = count - 1 - index;
       return distances.includes(String(distance)) ? Number(latest) - distance : undefined;
     });
-    // Without changes, no notification follows in the common channel.
-    this.announced = changes?.length ? writer : undefined;
-    if (changes !== undefined || distances.length === 0)
-      this.follower.written(changes ?? [], Number(previous), Number(latest));
-  }
-
-  private takeWriter(payload: string): void {
-    this.state = payload === '' ? 'missing' : 'listening';
-    if (payload !== '' && !this.hasListened) this.follower.trustNotifications();
-    this.hasListened ||= payload !== '';
-    // A proxy may accept the subscription and drop the notifications. This one names no cluster, so it wakes no node.
-    if (payload === '') this.notify(this.writer).catch(() => undefined);
-    else if (payload.slice(this.writer.length) !== this.cluster) return;
-    const writer = payload.slice(0, this.writer.length);
-    if (writer !== this.writer && writer !== this.announced) this.follower.wake();
-    this.announced = undefined;
+    if (changes === undefined && distances.length > 0) this.follower.wake();
+    else this.follower.written(changes ?? [], Number(previous), Number(latest));
   }
 }

@@ -129,9 +129,8 @@ export class EntryStore implements EngineSpace {
     signal: AbortSignal,
   ): Promise<'incomplete' | void> {
     const follower: ChangeFollower = new ChangeFollower(after, changed, () => listener.pollMs);
-    const listener = new ChangeListener(follower, this.name, this.writer, (payload) =>
-      this.table.notify(payload),
-    );
+    const listener = new ChangeListener(follower, this.table, this.writer);
+    listener.useSecret(this.listed?.secret ?? '');
     this.listener = listener;
     try {
       return await withOwnSignal(signal, (ended) => {

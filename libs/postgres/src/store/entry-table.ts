@@ -16,7 +16,6 @@ import { eraOf } from '../client/era.js';
 import type { Schema } from '../client/schema.js';
 import { byPrimaryKey, DURABILITY, Table } from '../client/table.js';
 
-export const STORE_CHANNEL = 'nest_cluster_store';
 /** The secret of the head follows. */
 export const SECRET_CHANNEL = 'nest_cluster_changes_';
 /** A notification has less than 8,000 bytes, and the revisions of a full batch take 1,000. */
@@ -123,9 +122,9 @@ export class EntryTable {
       listOf(writes.map(({ bytes }) => bytes && encoded(bytes))),
       listOf(writes.map(({ expected }) => expected)),
       String(writes.length),
-      writer === undefined ? '' : writer + this.cluster,
+      writer ?? '',
       String(Math.min(Number.MAX_SAFE_INTEGER, ...writes.map(({ known }) => known ?? Infinity))),
-      writer === undefined ? '' : `${writer} ${encodeNotice(writes, NOTICE_MAX)}`,
+      writer === undefined ? '' : encodeNotice(writes, NOTICE_MAX),
       randomBytes(16).toString('hex'),
     ];
     const rows = await this.table.query(this.sql.write, values, true);
@@ -146,8 +145,8 @@ export class EntryTable {
   }
 
   /** Without a change. */
-  notify(payload: string): Promise<unknown> {
-    return this.table.query(this.sql.notify, [payload]);
+  notify(channel: string, payload: string): Promise<unknown> {
+    return this.table.query(this.sql.notify, [channel, payload]);
   }
 
   private headOf([row]: readonly Row[]): readonly [head: TableHead, other: number] {
@@ -248,7 +247,7 @@ function statements(table: string) {
     deleted: `select encode(key, 'base64') as key from unnest(${list('$2')}) as wanted,
       lateral (select key, revision from ${table} where cluster = $1::text and key = decode(wanted, 'base64') and bytes is null limit 1) as entry
       where revision > $3::text::bigint`,
-    notify: `select pg_notify('${STORE_CHANNEL}', $1::text)::text as notified, set_config('synchronous_commit', 'off', true) as durability`,
+    notify: `select pg_notify($1::text, $2::text)::text as notified, set_config('synchronous_commit', 'off', true) as durability`,
     // The limit makes the planner look up each key by itself.
     read: `with ${serverAndHead}
       select ${columns} from server left join head on true
@@ -259,6 +258,7 @@ function statements(table: string) {
     // If an expected entry has no row, this inserts a deleted one and reports a conflict. An inserted row has no `xmax`.
     // A row with a conflict is returned unchanged, so that the writer needs no further statement to learn its revision.
     // The last columns apply to the whole transaction: its commit waits for the disk, and nodes are notified.
+    // Changes that are too large for a notification are announced as a gap, which the nodes then read.
     write: `with head as (
         insert into ${table} as head (cluster, key, revision, latest, previous, trimmed, bytes)
         select $1::text, '', null::bigint, now + ${count}, now, now, decode($9::text, 'hex') from (select ${clock} as now) as clock
@@ -279,10 +279,10 @@ function statements(table: string) {
       select ${identity} as identity, secret, latest::text as latest, previous::text as previous,
         encode(key, 'base64') as key, case when is_written then revision::text end as revision,
         case when is_present then revision::text end as found, ${DURABILITY},
-        (select pg_notify('${SECRET_CHANNEL}' || secret, concat_ws(' ', $8::text, previous, latest,
-            (select string_agg((latest - revision)::text, ' ') from written where is_written)))::text
-          from head where $8::text <> '') as announced,
-        (select pg_notify('${STORE_CHANNEL}', $6::text)::text where $6::text <> '' and exists (select from written where is_written)) as notified
+        (select pg_notify('${SECRET_CHANNEL}' || secret, concat_ws(' ', $6::text, $8::text,
+            case when $8::text = '' and exists (select from written where is_written) then -1 else previous end, latest,
+            (select string_agg((latest - revision)::text, ' ') from written where is_written and $8::text <> '')))::text
+          from head where $6::text <> '') as announced
       from head left join written on is_written or is_present`,
     // `trimmed` passes the rows that were looked at, so all nodes together look at each row once, and lock the head only if there is one.
     trim: `with old as materialized (select revision from ${table}
