@@ -1,4 +1,4 @@
-/** The cache with class-transformer and with Keyv 6, which the checkout does not have. */
+/** The cache and forwarded results with class-transformer and with Keyv 6, which the checkout does not have. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { CACHE_MANAGER, CacheModule, type Cache } from '@nestjs/cache-manager';
 import { ClusterCacheLoader, ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterStore } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { build } from 'esbuild';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
 import type { Keyv } from 'keyv';
 import { run } from '../support/packing.js';
 
@@ -167,56 +167,92 @@ describe.each([
 
 describe('a bundle', () => {
   const ROOT = join(__dirname, '../..');
-  const OPTIONAL = [
-    '@nestjs/microservices',
-    '@nestjs/websockets',
-    '@nestjs/platform-express',
-    'class-validator',
-  ];
-  const TRANSFORMER = JSON.stringify(join(workshop, 'node_modules/class-transformer'));
-  const DECORATE = `const { Exclude, instanceToPlain } = require(${TRANSFORMER}); Exclude()(User.prototype, 'password');`;
+  const OPTIONAL = ['microservices', 'websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
+  const DECORATE = `import { Exclude, instanceToPlain } from 'class-transformer'; Exclude()(User.prototype, 'password');`;
   const program = (decorate: string): string => `
     import { CACHE_MANAGER, CacheModule } from '@nestjs/cache-manager';
     import { ClusterKeyv } from '@nest-cluster/cache';
-    import { ClusterStore } from '@nest-cluster/core';
+    import { ClusterStore, LeaderOnly } from '@nest-cluster/core';
     import { ClusterTestingModule } from '@nest-cluster/testing';
     class User { name = 'ada'; password = 'hash'; }
+    class Money { cents = 250; }
+    class Users { @LeaderOnly({ forward: true }) async find() { return new User(); } }
     ${decorate}
     const useFactory = (store) => ({ stores: [new ClusterKeyv(store)] });
-    const root = (node) => ({ imports: [node, CacheModule.registerAsync({ inject: [ClusterStore], useFactory })] });
-    ClusterTestingModule.start({ time: 'virtual', nodes: ['a'], module: root }).then(async (cluster) => {
-      const cache = cluster.node('a').get(CACHE_MANAGER);
-      await cluster.finish(cache.mset([{ key: 'user', value: new User() }, { key: 'plain', value: { at: new Date(5) } }]));
-      const [user = 'miss', { at }] = await cluster.finish(cache.mget(['user', 'plain']));
-      console.log(JSON.stringify([instanceToPlain(user), at.getTime()]));
+    const root = (node) => ({
+      imports: [node, CacheModule.registerAsync({ inject: [ClusterStore], useFactory })],
+      providers: [Users],
+    });
+    ClusterTestingModule.start({ time: 'virtual', nodes: ['a', 'b'], module: root }).then(async (cluster) => {
+      const values = { user: new User(), money: new Money(), plain: { at: new Date(5) } };
+      const list = Object.entries(values).map(([key, value]) => ({ key, value }));
+      await cluster.finish(cluster.node('a').get(CACHE_MANAGER).mset(list));
+      await cluster.advance(1_000);
+      const [user = 'miss', money = 'miss', { at }] = await cluster.finish(cluster.node('b').get(CACHE_MANAGER).mget(Object.keys(values)));
+      const found = await cluster.finish(cluster.node('b').get(Users).find().catch(({ code }) => code));
+      console.log(JSON.stringify([instanceToPlain(user), money, instanceToPlain(found), at.getTime()]));
       await cluster.close();
     });`;
+  /** As webpack does. */
+  const takeModules: Plugin = {
+    name: 'take-modules',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /^class-transformer$/ }, () => ({
+        path: join(workshop, 'node_modules/class-transformer/esm5/index.js'),
+      })),
+  };
+  const HIDDEN = [{ name: 'ada' }, { cents: 250 }, { name: 'ada' }];
+  const WHOLE = { name: 'ada', password: 'hash' };
 
-  it.each<[string, string, readonly string[], unknown]>([
-    ['with class-transformer misses instances', DECORATE, [], 'miss'],
-    ['of class-transformer without the cache misses instances', DECORATE, ['@nest*'], 'miss'],
-    ['that leaves class-transformer external keeps them', DECORATE, ['*/class-transformer'], { name: 'ada' }],
-    ['without class-transformer runs', 'const instanceToPlain = (value) => value;', [], 'miss'],
+  it.each<[string, string, BuildOptions, readonly unknown[]]>([
+    ['with class-transformer hides excluded fields', DECORATE, {}, HIDDEN],
+    ['with its ES modules hides them', DECORATE, { plugins: [takeModules] }, HIDDEN],
+    [
+      'that leaves class-transformer external hides them',
+      DECORATE,
+      { external: ['class-transformer'] },
+      HIDDEN,
+    ],
+    [
+      'of class-transformer without the cluster passes on no instance',
+      DECORATE,
+      { external: ['@nest*'] },
+      ['miss', 'miss', 'CLUSTER_VALUE_INVALID'],
+    ],
+    [
+      'without class-transformer passes on plain data',
+      'const instanceToPlain = (value) => value;',
+      { nodePaths: [], external: ['class-transformer'] },
+      [WHOLE, { cents: 250 }, WHOLE],
+    ],
   ])(
     '%s',
-    async (_, decorate, external, user) => {
-      const folder = mkdtempSync(join(workshop, 'bundle-'));
-      if (external.includes('@nest*')) symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-      await build({
-        stdin: { contents: program(decorate), resolveDir: ROOT },
-        bundle: true,
-        minify: true,
-        platform: 'node',
-        external: [...OPTIONAL, 'class-transformer', ...external],
-        logLevel: 'error',
-        outfile: join(folder, 'main.js'),
-      });
-      const printed = execFileSync(process.execPath, ['main'], {
-        cwd: folder,
-        encoding: 'utf8',
-        timeout: 60_000,
-      });
-      expect(printed).toContain(JSON.stringify([user, 5]));
+    async (_, decorate, { external = [], ...options }, expected) => {
+      const folder = mkdtempSync(join(options.nodePaths ? tmpdir() : workshop, 'bundle-'));
+      try {
+        if (external.includes('@nest*'))
+          symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+        await build({
+          stdin: { contents: program(decorate), resolveDir: ROOT, loader: 'ts' },
+          tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
+          bundle: true,
+          minify: true,
+          platform: 'node',
+          nodePaths: [join(workshop, 'node_modules')],
+          external: [...OPTIONAL, 'class-validator', ...external],
+          logLevel: 'error',
+          outfile: join(folder, 'main.js'),
+          ...options,
+        });
+        const printed = execFileSync(process.execPath, ['main'], {
+          cwd: folder,
+          encoding: 'utf8',
+          timeout: 60_000,
+        });
+        expect(printed).toContain(JSON.stringify([...expected, 5]));
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
     },
     120_000,
   );

@@ -3,14 +3,11 @@
  * must get its class back on each node.
  */
 import { hash } from 'node:crypto';
-import { createRequire } from 'node:module';
 import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/core';
-import { tablesOf, type TransformerRegistry } from '@nest-cluster/core/internal';
+import { findRegistries, hasHiddenRegistry, HIDDEN_REGISTRY, tablesOf } from '@nest-cluster/core/internal';
 import { isBuiltIn, isPlainInstance } from './built-ins.js';
-import { hasBundledTransformer, IS_BUNDLED } from './bundles.js';
 
-const REGISTRY_FILE = /[\\/]class-transformer[\\/]cjs[\\/]storage\.js$/u;
 /** In the source of a class, as it is written or as TypeScript compiles it for older targets. */
 const PRIVATE_MEMBER = /\.#\w|__classPrivateField/u;
 
@@ -54,11 +51,7 @@ function findId(prototype: object, instance: object): string | null {
     // Other nodes can find only a class that has decorators of its own.
     if (chain.some((link) => decorated.has(link)))
       throw refuse('it only inherits its decorators of class-transformer; give it one of its own');
-    // A registry with classes shows that the bundle leaves the package external.
-    if ((IS_BUNDLED && prototypes.size === 0) || hasBundledTransformer())
-      throw refuse(
-        'the bundle would hide its decorators of class-transformer; leave that package external, or cache plain objects',
-      );
+    if (hasHiddenRegistry()) throw refuse(HIDDEN_REGISTRY);
     return null;
   }
   if (prototypes.get(id) === null) throw refuse('another class has the same name; rename one');
@@ -69,12 +62,8 @@ function findId(prototype: object, instance: object): string | null {
   return id;
 }
 
-/** Reads each copy of the package that the application has loaded, because a workspace may have one that we cannot resolve. */
 function readRegistries(): void {
-  const { cache } = createRequire(process.execPath);
-  for (const file of Object.keys(cache).filter((each) => REGISTRY_FILE.test(each))) {
-    const loaded = cache[file]?.exports as { readonly defaultMetadataStorage: TransformerRegistry };
-    const tables = tablesOf(loaded.defaultMetadataStorage);
+  for (const tables of findRegistries().map(tablesOf)) {
     for (const type of tables.flatMap((table) => [...table.keys()])) {
       const prototype = type.prototype as object;
       if (decorated.has(prototype)) continue;

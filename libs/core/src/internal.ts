@@ -107,7 +107,12 @@ export { readSettings } from './nest/options/option-reader.js';
 export { resolveOptions } from './nest/features.js';
 export type { ResolvedOptions } from './nest/options/resolve-options.js';
 export { TTL_MS_MAX } from './nest/store/store-input.js';
-export { tablesOf, type TransformerRegistry } from './nest/bus/forwarded-results.js';
+export {
+  findRegistries,
+  hasHiddenRegistry,
+  HIDDEN_REGISTRY,
+  tablesOf,
+} from './nest/transformer/registries.js';
 export { keyMatcher } from './nest/key-pattern.js';
 export { plainBody, withBuffers, type BodyForm } from './planes/bus/plain-body.js';
 export { RequestRefusal } from './planes/bus/topic-handlers.js';

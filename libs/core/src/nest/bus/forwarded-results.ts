@@ -3,10 +3,18 @@
  * instances with decorators of class-transformer get their class back. Where that is impossible, they lose their excluded fields.
  */
 import { types } from 'node:util';
+import { ClusterError } from '@nest-cluster/protocol';
 import { plainBody } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { classesOf, type Class } from '../methods.js';
-import { exportOf } from '../options/optional-package.js';
+import {
+  findRegistries,
+  hasHiddenRegistry,
+  HIDDEN_REGISTRY,
+  loadRegistry,
+  tablesOf,
+  type TransformerRegistry,
+} from '../transformer/registries.js';
 
 export interface Returned {
   readonly type: 'result';
@@ -22,43 +30,37 @@ interface Instance {
   readonly excluded: readonly string[];
 }
 
-/** By class, and by the name of a field. A decorator of the class itself has no name. */
-type DecoratedFields = ReadonlyMap<Class, ReadonlyMap<string | undefined, unknown>>;
-
-/** The registry of class-transformer, which `@nestjs/mapped-types` reads in the same way. */
-export interface TransformerRegistry {
-  readonly _excludeMetadatas: DecoratedFields;
-  readonly _exposeMetadatas: DecoratedFields;
-  readonly _transformMetadatas: DecoratedFields;
-  readonly _typeMetadatas: DecoratedFields;
-  getStrategy(type: Class): string;
-  getExcludedProperties(type: Class, direction: number): string[];
-  getExposedProperties(type: Class, direction: number): string[];
-}
-
 const CLASS_TO_PLAIN = 1;
 
 export class ResultCodec {
-  private readonly registry = exportOf('class-transformer/cjs/storage', 'defaultMetadataStorage') as
-    TransformerRegistry | undefined;
+  private readonly registries: readonly TransformerRegistry[];
+
+  constructor() {
+    loadRegistry();
+    this.registries = findRegistries();
+  }
 
   encode(value: unknown): Returned {
-    const { registry, tables } = this;
     const result = plainBody(value);
     const instances: Instance[] = [];
     let index = -1;
-    if (registry)
-      visit(result, value, (copy, original) => {
-        index++;
-        if (!isObject(original)) return;
-        const type = classesOf(original).find((each) => tables.some((table) => table.has(each)));
-        if (type)
-          instances.push({
-            index,
-            className: 'toJSON' in original ? null : type.name,
-            excluded: excludedOf(copy, type, registry),
-          });
-      });
+    visit(result, value, (copy, original) => {
+      index++;
+      // Names are compared, because Jest gives a test its own built-in classes.
+      if (!isObject(original) || nameClass(original) === nameClass(copy)) return;
+      const type = classesOf(original).find((each) => this.findRegistry(each));
+      if (type)
+        instances.push({
+          index,
+          className: 'toJSON' in original ? null : type.name,
+          excluded: this.listExcluded(copy, type),
+        });
+      else if (hasHiddenRegistry())
+        throw new ClusterError(
+          'CLUSTER_VALUE_INVALID',
+          `the result has an instance of ${nameClass(original)}, but ${HIDDEN_REGISTRY}`,
+        );
+    });
     return { type: 'result', result, instances };
   }
 
@@ -68,35 +70,33 @@ export class ResultCodec {
     visit(result, undefined, (copy) => objects.push(copy));
     const byName = new Map<string | null, Class | undefined>();
     // A name that two classes share identifies neither.
-    for (const type of new Set(this.tables.flatMap((table) => [...table.keys()])))
+    for (const type of new Set(this.registries.flatMap(tablesOf).flatMap((table) => [...table.keys()])))
       byName.set(type.name, byName.has(type.name) ? undefined : type);
     for (const { index, className, excluded } of instances) {
       const [object = {}, type] = [objects[index], byName.get(className)];
+      // Another version of the application, or its minifier, may have given this name to a class that hides other fields.
+      const hidden = type ? this.listExcluded(object, type) : [];
+      for (const field of excluded) if (!hidden.includes(field)) Reflect.deleteProperty(object, field);
       if (type) Object.setPrototypeOf(object, type.prototype);
-      else for (const field of excluded) Reflect.deleteProperty(object, field);
     }
     return result;
   }
 
-  private get tables(): readonly ReadonlyMap<Class, unknown>[] {
-    return this.registry ? tablesOf(this.registry) : [];
+  private findRegistry(type: Class): TransformerRegistry | undefined {
+    return this.registries.find((registry) => tablesOf(registry).some((table) => table.has(type)));
+  }
+
+  private listExcluded(copy: object, type: Class): readonly string[] {
+    const registry = this.findRegistry(type);
+    const excluded = registry?.getExcludedProperties(type, CLASS_TO_PLAIN) ?? [];
+    if (registry?.getStrategy(type) !== 'excludeAll') return excluded;
+    const exposed = registry.getExposedProperties(type, CLASS_TO_PLAIN);
+    return [...excluded, ...Object.keys(copy).filter((field) => !exposed.includes(field))];
   }
 }
 
-export function tablesOf(registry: TransformerRegistry): readonly DecoratedFields[] {
-  return [
-    registry._excludeMetadatas,
-    registry._exposeMetadatas,
-    registry._transformMetadatas,
-    registry._typeMetadatas,
-  ];
-}
-
-function excludedOf(copy: object, type: Class, registry: TransformerRegistry): string[] {
-  const excluded = registry.getExcludedProperties(type, CLASS_TO_PLAIN);
-  if (registry.getStrategy(type) !== 'excludeAll') return excluded;
-  const exposed = registry.getExposedProperties(type, CLASS_TO_PLAIN);
-  return [...excluded, ...Object.keys(copy).filter((field) => !exposed.includes(field))];
+function nameClass(value: object): string {
+  return Reflect.getPrototypeOf(value)?.constructor?.name ?? 'Object';
 }
 
 /** Calls `meet` for each object of a plain copy, with what it was copied from. */

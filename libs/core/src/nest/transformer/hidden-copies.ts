@@ -1,18 +1,12 @@
-/** A bundle has its own copy of class-transformer, whose registry no other module can reach. */
+/** Finds a copy of class-transformer in a bundle. No module outside of that bundle can reach its registry. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { isAbsolute } from 'node:path';
-// oxlint-disable-next-line import/default -- what a CommonJS file exports is its default export
-import ownFile from './own-file.cjs';
 
 /** The constructor of the registry. Minifiers keep the names of fields. */
 const REGISTRY_SOURCE = /\._excludeMetadatas\s?=[^;,]{0,40}new Map/u;
 const INSTALLED = /[\\/]node_modules[\\/]|[\\/]class-transformer[\\/]/u;
 
 let isFound: boolean | undefined;
-
-/** This package is a part of a bundle, whose other files it cannot list. */
-export const IS_BUNDLED = !isAbsolute(ownFile) || !/[\\/]own-file\.c[jt]s$/u.test(ownFile);
 
 /** Reads the main file and the application's CommonJS files, once. */
 export function hasBundledTransformer(): boolean {

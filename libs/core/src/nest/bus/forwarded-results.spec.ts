@@ -1,0 +1,37 @@
+import type { Class } from '../methods.js';
+import * as registries from '../transformer/registries.js';
+import { ResultCodec } from './forwarded-results.js';
+
+function codecHiding(type: Class, field: string): ResultCodec {
+  const table = new Map([[type, new Map([[field, {}]])]]);
+  jest.spyOn(registries, 'findRegistries').mockReturnValueOnce([
+    {
+      _excludeMetadatas: table,
+      _exposeMetadatas: new Map(),
+      _transformMetadatas: new Map(),
+      _typeMetadatas: new Map(),
+      getStrategy: () => 'none',
+      getExcludedProperties: () => [field],
+      getExposedProperties: () => [],
+    },
+  ]);
+  return new ResultCodec();
+}
+
+const declareUser = () =>
+  class User {
+    name = 'ada';
+    password = 'hash';
+  };
+
+it.each([
+  ['password', { name: 'ada', password: 'hash' }],
+  ['token', { name: 'ada' }],
+])('keeps an excluded password only if the class of the caller hides it (it hides %s)', (field, fields) => {
+  const [OfLeader, OfCaller] = [declareUser(), declareUser()];
+  const result = codecHiding(OfCaller, field).decode(
+    codecHiding(OfLeader, 'password').encode(new OfLeader()),
+  );
+  expect(result).toBeInstanceOf(OfCaller);
+  expect(Object.entries(result as object)).toEqual(Object.entries(fields));
+});
