@@ -1,10 +1,15 @@
 import type { Class } from '../methods.js';
-import * as registries from '../transformer/registries.js';
+import { findRegistries } from '../transformer/registries.js';
 import { ResultCodec } from './forwarded-results.js';
+
+jest.mock('../transformer/registries.js', () => ({
+  ...jest.requireActual('../transformer/registries.js'),
+  findRegistries: jest.fn(),
+}));
 
 function codecHiding(type: Class, field: string): ResultCodec {
   const table = new Map([[type, new Map([[field, {}]])]]);
-  jest.spyOn(registries, 'findRegistries').mockReturnValueOnce([
+  jest.mocked(findRegistries).mockReturnValueOnce([
     {
       _excludeMetadatas: table,
       _exposeMetadatas: new Map(),
