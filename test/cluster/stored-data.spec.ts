@@ -167,6 +167,20 @@ async function expectWork(node: StoreDriver, { release, medium }: Stage): Promis
     { next: expect.closeTo(FAR, -3), failures: 0 },
   ]);
   expect(await node.ask('links')).toContain('a'.repeat(32));
+  if (release >= '0.7.0' && medium.env['CLUSTER_SCHEDULES']) await expectStoredEra(node);
+}
+
+/** The restored engine has another era. The history notices that only if it has read the stored one. */
+async function expectStoredEra(node: StoreDriver): Promise<void> {
+  const listEras = () => node.ask<{ era?: string; isDoubted: boolean }[]>('eras');
+  const doubted = await until(
+    'the history is in doubt',
+    async () => (await listEras()).find(({ isDoubted }) => isDoubted),
+    WAIT_MS,
+  );
+  const [stored] = await listEras();
+  expect(stored).toEqual({ era: expect.any(String), isDoubted: false });
+  expect(doubted.era).not.toBe(stored?.era);
 }
 
 async function expectWhole(stage: Stage, fixture: string): Promise<void> {

@@ -83,6 +83,17 @@ if (since('0.6.0')) {
   if (isIndexed) declareHandler('keyed', keys, forever);
 }
 
+/** The eras of each version of a history that this node has seen, and whether they have caused a doubt. */
+const eras = [];
+if (!WRITES) {
+  const { prototype } = (await import('@nest-cluster/core/internal')).RunCatalog;
+  const { learn } = prototype;
+  prototype.learn = function (...args) {
+    learn.apply(this, args);
+    for (const { era, doubtedBefore } of this.list()) eras.push({ era, isDoubted: doubtedBefore > 0 });
+  };
+}
+
 const root = { module: class App {}, imports: [nc.ClusterModule.forRoot()], providers: [Work] };
 const app = await NestFactory.createApplicationContext(root, { logger: WRITES ? false : ['error'] });
 process.once('disconnect', () => process.exit(0));
@@ -178,6 +189,7 @@ const acts = {
   members: () => cluster.nodes.filter(({ up }) => up).map(({ name }) => name),
   warnings: () => cluster.warnings.map(({ code }) => code),
   runs: () => runs,
+  eras: () => eras,
   links: () => [...links],
 };
 
