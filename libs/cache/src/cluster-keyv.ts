@@ -431,11 +431,8 @@ export class ClusterKeyv {
   private limitOf(name: string, given: unknown, unit: 'bytes' | 'count'): number | undefined {
     const limit = numberOf(given, unit) ?? NaN;
     if (limit >= 0) return limit;
-    if (!isUnset(given))
-      this.logger.warn(
-        `check the settings: ${invalidOption(name, given, 'a number, so the default is used').message}`,
-      );
-    return undefined;
+    if (isUnset(given)) return undefined;
+    throw invalidOption(name, given, 'a number');
   }
 
   private change(entry: string, failure: string, begin: () => Promise<boolean>): Promise<boolean> {

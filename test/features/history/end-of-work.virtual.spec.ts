@@ -355,7 +355,6 @@ describe('a search in the log', () => {
 });
 
 it.each([
-  ['6M', 'minutes'],
   [30, 'milliseconds'],
   ['7', 'milliseconds'],
   ['30s', undefined],

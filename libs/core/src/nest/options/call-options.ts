@@ -38,21 +38,21 @@ export function noteUnknown(call: string, options: unknown, known: readonly stri
   }
 }
 
-/** The text `'false'` is false. What is neither true nor false is logged once, and counts as JavaScript takes it. */
+/** The text `'false'` is false. Throws for what is neither true nor false. */
 export function flagOption(name: string, value: unknown, fallback: boolean): boolean {
   const flag = isUnset(value) ? fallback : flagOf(value);
-  if (flag === undefined) choiceOption(name, value, ['true', 'false']);
-  return flag ?? Boolean(value);
+  if (flag === undefined) throw invalidOption(name, value, 'true or false');
+  return flag;
 }
 
-/** Undefined if it is not set. Another value is logged once and counts as not set, because it never stopped a program. */
+/** Undefined if it is not set. Throws for another value. */
 export function choiceOption<const Choice extends string>(
   name: string,
   value: unknown,
   choices: readonly Choice[],
 ): Choice | undefined {
   const choice = choiceOf(value, choices);
-  if (choice === undefined && !isUnset(value)) noteInvalid(name, value, choices.join(' or '));
+  if (choice === undefined && !isUnset(value)) throw invalidOption(name, value, choices.join(' or '));
   return choice;
 }
 
@@ -73,30 +73,24 @@ export function invalidOption(name: string, value: unknown, rule: string): Clust
   return new ClusterError('CLUSTER_OPTIONS_INVALID', `${name} is ${shown}; it must be ${rule}`);
 }
 
-/** NaN unless the option is a duration. `1M` stays a minute, as released programs expect, and is logged once. */
+/** NaN unless the option is a duration. Throws for months, and for `1M`, which could be a month or a minute. */
 export function readMs(name: string, value: unknown): number {
-  const ms = numberOf(value, 'milliseconds');
-  if (ms !== undefined && namesMonths(value) && isNew(name))
-    logger.warn(
-      `${name} is ${String(value)}, which is read as minutes; write m for minutes, or 30d for a month`,
-    );
-  return ms ?? NaN;
+  if (namesMonths(value)) throw invalidOption(name, value, 'a fixed time, such as 1m for a minute or 30d');
+  return numberOf(value, 'milliseconds') ?? NaN;
 }
 
-/** People think of a history in days and months. Returns a line for the log if the value looks like that, and means less. */
+/** People think of a history in days. Returns a line for the log if the value looks like that, and means less. */
 export function explainShortHistory(name: string, value: unknown): string | undefined {
   const ms = numberOf(value) ?? 0;
-  if (ms > 0 && ms < 60_000)
-    return `${name} has no unit, so it is read as milliseconds; write 30d for 30 days`;
-  return namesMonths(value)
-    ? `${name} has the unit M, which is read as minutes; write m for minutes, or 30d for a month`
+  return ms > 0 && ms < 60_000
+    ? `${name} has no unit, so it is read as milliseconds; write 30d for 30 days`
     : undefined;
 }
 
-/** Logs that line once. `readMs` does so for months. */
+/** Logs that line once. */
 export function noteShortHistory(name: string, value: unknown): void {
   const shortHistory = explainShortHistory(name, value);
-  if (shortHistory && !namesMonths(value) && isNew(shortHistory)) logger.warn(shortHistory);
+  if (shortHistory && isNew(shortHistory)) logger.warn(shortHistory);
 }
 
 /** Throws unless the option is a duration within these bounds. */

@@ -36,6 +36,7 @@ it.each(['waitForCompletion', 'unrefTimeout'])('a job with %s: false starts, and
 it.each<[object, string]>([
   [{}, 'either at or cron'],
   [{ at: new Date(), cron: '@daily' }, 'either at or cron'],
+  [{ at: new Date(), delay: 1 }, 'either at or cron'],
   [{ at: 1_800_000_000 }, 'milliseconds since 1970'],
   [{ at: new Date(NaN) }, 'Invalid Date'],
   [{ at: '2030-01-01T08:00' }, 'a text such as'],
@@ -75,11 +76,9 @@ it('retries stands for attempts', () => {
   expect(didYouMean('retries', ['missed', 'attempts'])).toBe('; did you mean attempts?');
 });
 
-it.each([
-  { delay: '2w' },
-  { delay: '2 Weeks' },
-  { at: ' "2030-01-15T00:00Z" ' },
-  { at: '2030-01-15T00:00Z', delay: 1 },
-])('%j is two weeks after the new year', (times) => {
-  expect(timesOf('seat', { name: 'a', ...times }, Date.UTC(2030, 0)).at).toBe(Date.UTC(2030, 0, 15));
-});
+it.each([{ delay: '2w' }, { delay: '2 Weeks' }, { at: ' "2030-01-15T00:00Z" ' }])(
+  '%j is two weeks after the new year',
+  (times) => {
+    expect(timesOf('seat', { name: 'a', ...times }, Date.UTC(2030, 0)).at).toBe(Date.UTC(2030, 0, 15));
+  },
+);

@@ -149,7 +149,7 @@ const RUN_OPTIONS: Names<ClusterRunOptions> = {
   disabled: true,
   keepRunsMs: true,
 };
-/** Options of `@Cron()` that always hold. `false` is logged and not refused, because released programs may pass it. */
+/** Options of `@Cron()` that always hold. `false` is logged like any option without effect. */
 const ALWAYS_TRUE = ['waitForCompletion', 'unrefTimeout'] as const;
 const CRON_OPTIONS = listNames<Omit<ClusterCronOptions, (typeof ALWAYS_TRUE)[number]>>({
   ...RUN_OPTIONS,

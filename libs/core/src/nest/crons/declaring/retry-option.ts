@@ -1,7 +1,7 @@
 /** The option `retry` of jobs and handlers. */
 import { ClusterError } from '@nest-cluster/protocol';
 import { flagOf, numberOf } from '../../../ports/typed-value.js';
-import { isUnset, noteInvalid } from '../../options/call-options.js';
+import { invalidOption, isUnset } from '../../options/call-options.js';
 import type { ClusterTick } from './tick-and-events.js';
 
 /**
@@ -13,7 +13,7 @@ export type RetryFunction<Data = unknown> = {
   retry(this: void, error: unknown, tick: ClusterTick<Data>): number | string | false | undefined;
 }['retry'];
 
-/** Returns undefined if the option is not set. Another value is only logged, because it never stopped a program. */
+/** Returns undefined if the option is not set. */
 export function readRetry(
   whose: string,
   retry: unknown,
@@ -24,7 +24,11 @@ export function readRetry(
   const flag = numberOf(retry) === undefined ? flagOf(retry) : undefined;
   const read = typeof retry === 'function' ? (retry as RetryFunction) : flag;
   if (read === undefined)
-    noteInvalid(`retry of ${whose}`, retry, 'true, false or a function; attempts sets the number of runs');
+    throw invalidOption(
+      `retry of ${whose}`,
+      retry,
+      'true, false or a function; attempts sets the number of runs',
+    );
   if (read && isAtMostOnce)
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',

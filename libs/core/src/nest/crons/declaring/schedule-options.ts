@@ -91,11 +91,9 @@ export function timesOf(handler: string, schedule: ClusterSchedule, now: number)
   const whose = `the schedule ${handler}/${name}`;
   const refuse = (why: string): ClusterError =>
     new ClusterError('CLUSTER_OPTIONS_INVALID', `${whose} ${why}`);
-  const given = [at, cron, every].filter((each) => !isUnset(each)).length;
-  const isDelayed = given === 0 && !isUnset(delay);
-  if (given !== 1 && !isDelayed) throw refuse('needs either at or cron or every or delay');
-  // A surplus `delay` is no error, because released programs may pass objects with such a field.
-  if (!isDelayed && !isUnset(delay)) noteUnknown('a schedule with at, cron or every', { delay }, []);
+  if ([at, cron, every, delay].filter((each) => !isUnset(each)).length !== 1)
+    throw refuse('needs either at or cron or every or delay');
+  const isDelayed = !isUnset(delay);
   const [startAt, endAt] = (['startAt', 'endAt'] as const).map((field) =>
     isUnset(schedule[field]) ? undefined : instantOf(`${field} of ${whose}`, schedule[field]),
   );
