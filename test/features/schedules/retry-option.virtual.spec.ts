@@ -54,7 +54,6 @@ describe.each([
     ['the backoff, then false', { retry: (_, { attempt }) => (attempt < 3 ? undefined : false) }, [0, 1, 3]],
     ['a delay that ends at the threshold', { retry: () => '4s', threshold: '10s' }, [0, 4, 8]],
     ['a first delay beyond the threshold', { retry: () => '4s', threshold: '3s', attempts: 3 }, [0, 4, 8]],
-    ['a count, which is ignored', { retry: 0 as never, attempts: 2 }, [0, 1]],
   ])('%s gives its runs, and the events and the history agree', async (_what, options, times) => {
     const repeated = await fail({ ...options, keepRunsMs: '1h' });
     const { runs } = await stage.call((crons) => crons.listRuns());

@@ -65,6 +65,7 @@ it('a handler has no slash, which separates it from the names of its schedules',
 
 it.each<[object, RegExp]>([
   [{ concurrencyKey: 'tenant' }, /concurrencyKey of the handler mail.*a function/],
+  [{ retry: 0 }, /retry of the handler mail is 0.*attempts sets the number of runs/],
   [{ concurrencyPerKey: 2 }, /concurrencyKey of the handler mail.*concurrencyPerKey needs/],
   [{ concurrencyKey: String, concurrencyPerKey: 0 }, /concurrencyPerKey.*a whole number/],
   [{ concurrencyKey: String, concurrencyPerKey: 1.5 }, /concurrencyPerKey.*a whole number/],
