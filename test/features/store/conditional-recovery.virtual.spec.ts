@@ -1,4 +1,3 @@
-import { Logger } from '@nestjs/common';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 
 let cluster: ClusterTestingModule;
@@ -46,11 +45,4 @@ it('a key that became conditional during a partition is not listed as deleted (P
     expect(node.store.droppedChanges()).toMatchObject([{ total: 1, entries }]);
     expect(['old', 'new', 'gone'].map((key) => node.store.peek(key))).toEqual([11, 11, 10]);
   }
-});
-
-it('an update whose function returns nothing is logged once', async () => {
-  const warn = jest.spyOn(Logger.prototype, 'warn').mockImplementation();
-  await near.store.update('a', () => 1);
-  for (const key of ['b', 'c']) await near.store.update(key, () => undefined);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('returned nothing, so b becomes undefined')]]);
 });

@@ -229,11 +229,6 @@ describe('the cache', () => {
 describe('what users pass', () => {
   beforeEach(() => start());
 
-  it('is logged if a ttlMs is no number, so that its entry never expires', async () => {
-    await cluster.finish(storeOf('a').set('code', 1, { ttlMs: NaN }));
-    expect(logged(/ttlMs is NaN.*never expires/)).toHaveLength(1);
-  });
-
   it('may be text, and a misspelt option is logged once', async () => {
     await cluster.finish(cacheOf('a').set('price', 1, '2000' as never));
     for (const key of 'xy')

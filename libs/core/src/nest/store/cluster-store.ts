@@ -172,7 +172,8 @@ export class ClusterStore extends ReadableStore {
   /**
    * Replaces the value by the result of the function, which gets the current one; undefined without an entry. Repeats this if
    * another node was faster, up to 100 times. Resolves with the new value. Rejects like a conditional `set`. Simultaneous updates of
-   * this node to one key share one write. `ttl` is in milliseconds; without it or `keepTtl`, the entry does not expire.
+   * this node to one key share one write. The entry keeps its expiry, unless you pass `ttl` or `keepTtl: false`. A function that returns
+   * nothing leaves a missing key missing, and is refused with `CLUSTER_VALUE_INVALID` for an existing one.
    *
    * @example
    * ```ts
@@ -186,10 +187,8 @@ export class ClusterStore extends ReadableStore {
   ): Promise<Value> {
     return this.turn.run(async () => {
       noteUnknown('store.update()', options, ['ttl', 'ttlMs', 'keepTtl']);
-      const expiry = {
-        ttlMs: readTtl(options),
-        keepsTtl: flagOption('keepTtl', options.keepTtl, false),
-      };
+      const ttlMs = readTtl(options);
+      const expiry = { ttlMs, keepsTtl: flagOption('keepTtl', options.keepTtl, ttlMs === 0) };
       return traced('store update', {}, () =>
         this.decide(key, () => this.updates.execute(key, change, expiry)),
       );

@@ -3,22 +3,19 @@ import { ClusterError, type AckLevel, type RecoveryMode } from '@nest-cluster/pr
 import type { StoreRevision } from '../../ports/store-provider.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { choiceOf, numberOf } from '../../ports/typed-value.js';
-import { invalidOption, noteInvalid, noteUnknown, readMs } from '../options/call-options.js';
+import { invalidOption, noteUnknown, readMs } from '../options/call-options.js';
 import type { Duration } from '../../ports/duration-options.js';
 
 export const TTL_MS_MAX = 2 ** 43;
 
-/** 0 means never. Released programs may pass `ttlMs` beside `ttl`, as 0 or as NaN, so none of these is an error. */
+/** Returns 0 for never. A given 0 is refused, because a computed time that has run out must not make an entry permanent. */
 export function readTtl(options: { readonly ttl?: Duration; readonly ttlMs?: Duration } | undefined): number {
   const { ttl, ttlMs } = options ?? {};
   if (ttl !== undefined) {
     if (ttlMs !== undefined) noteUnknown('a write with ttl', { ttlMs }, ['ttl']);
     return checkedTtl('ttl', ttl);
   }
-  if (ttlMs) return checkedTtl('ttlMs', ttlMs);
-  if (ttlMs !== undefined && ttlMs !== 0)
-    noteInvalid('ttlMs', ttlMs, 'a positive number of milliseconds, or the entry never expires');
-  return 0;
+  return ttlMs === undefined ? 0 : checkedTtl('ttlMs', ttlMs);
 }
 
 function checkedTtl(name: string, given: Duration): number {

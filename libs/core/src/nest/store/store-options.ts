@@ -26,7 +26,7 @@ export interface StoreSetOptions extends StoreWriteOptions {
   readonly ttl?: number;
   /** The same as `ttl`, in milliseconds, under the name that locks and sessions use. Default: never. */
   readonly ttlMs?: number;
-  /** An existing entry keeps its expiry, and `ttl` applies only to a new one. Default false. */
+  /** An existing entry keeps its expiry, and `ttl` applies only to a new one. Default: true for an `update()` without `ttl`, and otherwise false. */
   readonly keepTtl?: boolean;
   /**
    * `node`: the entry belongs to this node and disappears everywhere when this node is down. It is sent to

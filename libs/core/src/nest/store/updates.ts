@@ -8,7 +8,6 @@ import type { StoreValue } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry } from '../../ports/store-provider.js';
 import { synchronous } from '../../ports/unknown-value.js';
-import { TextLogger } from '../text-logger.js';
 import { isConditionFailure } from './conditional-store.js';
 import type { StoreBudget } from './store-budget.js';
 import { remainingTtl, type Expiry } from './kept-ttl.js';
@@ -52,7 +51,6 @@ export class Updates {
   /** Number of updates that took effect in the write of another one. */
   shared = 0;
   private pending = 0;
-  private hasWarned = false;
 
   constructor(
     private readonly store: () => Pick<ConditionalStore, 'current' | 'write' | 'takeTurn' | 'readCopy'>,
@@ -157,18 +155,10 @@ export class Updates {
       );
   }
 
-  /** No error, because undefined is a valid value. */
-  private warnOfUndefined(key: string): void {
-    if (this.hasWarned) return;
-    this.hasWarned = true;
-    new TextLogger('ClusterStore').warn(
-      `the function of update() returned nothing, so ${maskKey(key)} becomes undefined; return the new value`,
-    );
-  }
-
   /** Calls the functions one after the other. One that fails changes nothing. `last`: undefined if all failed. */
   private apply(key: string, batch: readonly Update[], entry: CurrentEntry<unknown>): Applied {
     let last: StoreValue | undefined;
+    // Undefined while the key is missing.
     let ttlMs = remainingTtl(entry, this.clocks.wall());
     let changes = 0;
     const settles = batch.map((update) => {
@@ -180,9 +170,9 @@ export class Updates {
           update.context.runInAsyncScope(update.change, undefined, last === undefined ? value : last.copy()),
           'the function of update()',
         );
-        if (next === UNCHANGED) return () => resolve(next);
+        if (next === undefined && ttlMs !== undefined) throw returnedNothing(key);
+        if (next === UNCHANGED || next === undefined) return () => resolve(next);
         last = this.budget.admit(key, next);
-        if (next === undefined) this.warnOfUndefined(key);
         ttlMs = update.keepsTtl ? (ttlMs ?? update.ttlMs) : (update.ttlOf?.(next) ?? update.ttlMs);
         changes++;
         return () => resolve(next);
@@ -192,4 +182,11 @@ export class Updates {
     });
     return { last, ttlMs: ttlMs ?? 0, changes, settles };
   }
+}
+
+function returnedNothing(key: string): ClusterError {
+  return new ClusterError(
+    'CLUSTER_VALUE_INVALID',
+    `the function of update() returned nothing, so ${maskKey(key)} was not changed; return the new value, or call delete()`,
+  );
 }
