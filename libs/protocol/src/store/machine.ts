@@ -342,6 +342,8 @@ export interface StoreMachine {
   lookup(key: string): (Entry & { readonly writer: Replica }) | undefined;
   /** Number of the writes and deletes of this node that have been applied here. */
   counterOf(node: Incarnation): number;
+  /** True if the replica would apply a write of this level, although the nodes that it reaches cannot acknowledge it (S15). */
+  lacksQuorum(ack: AckLevel): boolean;
   /** Keys that are visible. */
   readonly size: number;
   /** Estimated memory of all entries. */

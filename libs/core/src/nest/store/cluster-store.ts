@@ -71,7 +71,7 @@ export class ClusterStore extends ReadableStore {
 
   /**
    * Stores a copy of the value. Default `ack`: `quorum`. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few
-   * nodes acknowledged it in time; the write may still spread. With the store in another system, it rejects with
+   * nodes acknowledged it in time. It may then still spread, unless this node has known all the time that it lacks a quorum. With the store in another system, it rejects with
    * `CLUSTER_STORE_UNAVAILABLE` instead; it may have been written. All other errors mean that nothing was written:
    *
    * - `CLUSTER_KEY_INVALID`, `CLUSTER_VALUE_INVALID`, `CLUSTER_VALUE_TOO_LARGE`, `CLUSTER_OPTIONS_INVALID`
@@ -138,8 +138,8 @@ export class ClusterStore extends ReadableStore {
   }
 
   /**
-   * Resolves with true if the key existed. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few nodes
-   * acknowledged it in time; the delete may still spread. With `if`, it deletes only an entry with this revision, and rejects like
+   * Resolves with true if the key existed. Rejects like
+   * `set`. With `if`, it deletes only an entry with this revision, and rejects like
    * a conditional `set`.
    */
   delete(key: string, options: StoreDeleteOptions = {}): Promise<boolean> {

@@ -12,12 +12,23 @@ import {
 import type { Durations } from '../../ports/durations.js';
 import { checkKey, StoreValue } from '../../wire/index.js';
 import type { Runtime } from '../../ports/runtime.js';
+import { HeldWrites } from './held-writes.js';
 import { PendingWrites } from './pending-writes.js';
 import type { ReplicaDriver, ReplicaNews } from './replica-driver.js';
 
 type DryRun = Extract<ReplicaNews, { readonly type: 'diff' }>;
 
+type Change = Extract<StoreInput, { readonly type: 'write' | 'delete' | 'clear' }>;
+
+/** What the requests need from the store, beside its replica. */
+interface Owner {
+  lacksQuorum(ack: AckLevel): boolean;
+  /** A write was refused, because too many wait. */
+  noteBusy(): void;
+}
+
 export class ReplicaRequests {
+  private readonly held: HeldWrites;
   private readonly pending: PendingWrites;
   /** Results of dry runs, until their callers take them. */
   private readonly diffs = new Map<number, DryRun>();
@@ -30,15 +41,28 @@ export class ReplicaRequests {
   constructor(
     private readonly options: StoreOptions,
     runtime: Runtime,
+    private readonly owner: Owner,
   ) {
+    this.held = new HeldWrites(options, runtime);
     this.pending = new PendingWrites(runtime);
+  }
+
+  /** Number of writes that wait for a quorum before the replica gets them. */
+  get heldWrites(): number {
+    return this.held.size;
   }
 
   write(replica: ReplicaDriver, key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
     const { text } = StoreValue.of(value, this.options.valueBytesMax);
-    this.countWrite(ack);
-    const done = this.ask(replica, (id) => ({ type: 'write', id, key, value: text, ttlMs, ack }));
+    const done = this.change(replica, key, text.length, ack, (id) => ({
+      type: 'write',
+      id,
+      key,
+      value: text,
+      ttlMs,
+      ack,
+    }));
     return paced(done, ack, replica);
   }
 
@@ -50,14 +74,12 @@ export class ReplicaRequests {
 
   delete(replica: ReplicaDriver, key: string, ack: AckLevel): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
-    this.countWrite(ack);
-    const done = this.ask(replica, (id) => ({ type: 'delete', id, key, ack }));
+    const done = this.change(replica, key, 0, ack, (id) => ({ type: 'delete', id, key, ack }));
     return paced(done, ack, replica);
   }
 
   clear(replica: ReplicaDriver, ack: AckLevel): Promise<void> {
-    this.countWrite(ack);
-    return this.ask(replica, (id) => ({ type: 'clear', id, ack }));
+    return this.change(replica, undefined, 0, ack, (id) => ({ type: 'clear', id, ack }));
   }
 
   catchUp(replica: ReplicaDriver): Promise<void> {
@@ -100,6 +122,7 @@ export class ReplicaRequests {
 
   /** The incarnation has ended, so its replica no longer answers. */
   stopped(reason: string): void {
+    this.held.rejectAll(new ClusterError('CLUSTER_STOPPED', `${reason}; nothing was written`));
     this.pending.failAll(new ClusterError('CLUSTER_STOPPED', `${reason}; the write may still spread`));
   }
 
@@ -108,9 +131,43 @@ export class ReplicaRequests {
     return this.pending.durations();
   }
 
-  private countWrite(ack: AckLevel): void {
+  /** `key` is undefined for a `clear`. */
+  private change(
+    replica: ReplicaDriver,
+    key: string | undefined,
+    bytes: number,
+    ack: AckLevel,
+    make: (id: number) => Change,
+  ): Promise<void> {
+    const { held, owner } = this;
     this.writes++;
+    if (!owner.lacksQuorum(ack) && (held.size === 0 || ack !== 'quorum')) {
+      const written = this.send(replica, ack, make);
+      if (held.size > 0) held.notePassing(key, written);
+      return written;
+    }
+    if (held.isFull) {
+      owner.noteBusy();
+      return Promise.reject(
+        new ClusterError('CLUSTER_STORE_BUSY', 'too many writes wait for a quorum; nothing was written'),
+      );
+    }
+    return held.hold({
+      key,
+      bytes,
+      lacksQuorum: () => owner.lacksQuorum(ack),
+      send: (later) => {
+        if (later === undefined) return this.send(replica, ack, make);
+        return Promise.all([later, this.ask(replica, (id) => ({ type: 'spread', id }))]).then(
+          () => undefined,
+        );
+      },
+    });
+  }
+
+  private send(replica: ReplicaDriver, ack: AckLevel, make: (id: number) => Change): Promise<void> {
     this.hasWeakWrites ||= ack !== 'quorum';
+    return this.ask(replica, make);
   }
 
   private ask(replica: ReplicaDriver, make: (id: number) => StoreInput, isTimed = true): Promise<void> {

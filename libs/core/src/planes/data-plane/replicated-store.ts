@@ -57,7 +57,10 @@ export class ReplicatedStore implements StoreProvider {
     private readonly linkCounters: () => Pick<StoreCounters, 'transport' | 'rejected'>,
   ) {
     this.recovery = options.recovery;
-    this.requests = new ReplicaRequests(options, runtime);
+    this.requests = new ReplicaRequests(options, runtime, {
+      lacksQuorum: (ack) => this.current?.machine.lacksQuorum(ack) ?? false,
+      noteBusy: () => this.listener?.busy?.(),
+    });
   }
 
   /** A node whose name is taken receives no updates, so its store is not ready (S7). */
@@ -191,7 +194,11 @@ export class ReplicatedStore implements StoreProvider {
 
   status(): StoreStatus {
     const status = this.current?.machine.status() ?? { ...NO_STORE, recovery: this.recovery };
-    return this.isReady ? status : { ...status, ready: false };
+    return {
+      ...status,
+      ready: status.ready && this.isReady,
+      waiting: status.waiting + this.requests.heldWrites,
+    };
   }
 
   counters(): StoreCounters {

@@ -7,8 +7,8 @@ import { isObserver, type Incarnation } from '../../node.js';
 import { hasSeat, type Seat } from '../../voter-list.js';
 import type { StoreEffects } from '../effects.js';
 import type { AckLevel } from '../machine.js';
-import { isPresent, type Peers } from './peers.js';
-import { reachedByMajority } from '../../quorum.js';
+import { isPresent, isTogether, type Peer, type Peers } from './peers.js';
+import { majority, reachedByMajority } from '../../quorum.js';
 
 interface Waiting {
   readonly id: number;
@@ -65,6 +65,15 @@ export class Acknowledgements {
     }
   }
 
+  /** Whether the peers that get this node's writes now are too few for this level. Each write asks, so it allocates nothing. */
+  lacksNodes(level: AckLevel): boolean {
+    if (!this.needsQuorum(level)) return false;
+    let missing = this.others;
+    for (const peer of this.peers.all())
+      if (peer.votes && isTogether(peer) && peer.report.phase !== 'joining' && --missing <= 0) break;
+    return missing > 0 || this.lacksMajority(this.listed) || this.lacksMajority(this.proposed);
+  }
+
   /** Resolves writes after an acknowledgement, or a change of the peers. */
   review(): void {
     if (this.local.size > 0) this.release(this.local, Infinity);
@@ -94,6 +103,22 @@ export class Acknowledgements {
       this.quorum.first?.until ?? Infinity,
       this.all.first?.until ?? Infinity,
     );
+  }
+
+  /** `all` counts only the nodes that are up, unless this node has no seat and is alone. */
+  private needsQuorum(level: AckLevel): boolean {
+    if (level === 'quorum' || this.isClient) return true;
+    if (level === 'local' || this.listed.length === 0 || hasSeat(this.listed, this.self)) return false;
+    return !this.peers.all().some(countsForAll);
+  }
+
+  private lacksMajority(voters: readonly Seat[]): boolean {
+    let missing = majority(voters.length);
+    for (const { incarnation } of voters) {
+      const peer = this.peers.get(incarnation);
+      if ((peer ? isTogether(peer) : incarnation === this.self) && --missing === 0) return false;
+    }
+    return voters.length > 0;
   }
 
   private fail(id: number, reason: string): void {
@@ -155,11 +180,14 @@ export class Acknowledgements {
   private ackedByAll(): number {
     let lowest = this.ackedByHolders();
     for (const peer of this.peers.all()) {
-      if (!isObserver(peer.node) && isPresent(peer) && peer.state !== 'apart')
-        lowest = Math.min(lowest, Math.max(peer.acks.counter, peer.acks.since));
+      if (countsForAll(peer)) lowest = Math.min(lowest, Math.max(peer.acks.counter, peer.acks.since));
     }
     if (this.isClient) return Math.min(lowest, this.ackedByQuorum(), this.ackedByListed());
     // A node without a seat may be leaving, so its own copy is never enough (V2).
     return lowest === Infinity && !hasSeat(this.listed, this.self) ? this.ackedByListed() : lowest;
   }
+}
+
+function countsForAll(peer: Peer): boolean {
+  return !isObserver(peer.node) && isPresent(peer) && peer.state !== 'apart';
 }

@@ -51,6 +51,13 @@ export class Writing {
     return this.clearing.length > 0;
   }
 
+  /** False for a write that is refused anyway, so that its caller learns the reason at once. */
+  lacksQuorum(ack: AckLevel): boolean {
+    const { acks, isServing, hasFailedDisk } = this.core;
+    if (!acks.lacksNodes(ack)) return false;
+    return isServing && !hasFailedDisk && this.mode !== 'refusing' && !this.isReadOnly;
+  }
+
   write(id: number, key: string, value: StoredValue, ttlMs: number, ack: AckLevel): void {
     if (this.refuses(id)) return;
     if (this.mode === 'holding') return this.hold(id, this.write.bind(this, id, key, value, ttlMs, ack));
@@ -162,9 +169,14 @@ export class Writing {
         'CLUSTER_STORE_BUSY',
         `${options.writesMax} writes wait for acknowledgements already`,
       );
-    if (options.minority === 'read-only' && this.onThisSide() < acks.needed)
+    if (this.isReadOnly)
       return this.fail(id, 'CLUSTER_MINORITY', 'this node sees no quorum, and the minority may only read');
     return false;
+  }
+
+  private get isReadOnly(): boolean {
+    const { acks, options } = this.core;
+    return options.minority === 'read-only' && this.onThisSide() < acks.needed;
   }
 
   /** Voters that are up and on this node's side. */
