@@ -58,7 +58,10 @@ export class ClusterHealthIndicator {
     return this.answer(key, reading, assessHealth(reading, expectationsOf(expected)));
   }
 
-  /** `up` while this node has a quorum, the store and the conditional entries, votes, and is not leaving. */
+  /**
+   * `up` while this node has a quorum, the store and the conditional entries, votes, and is not leaving. `down` if for 30 s it has not
+   * reached a leader whom its peers follow.
+   */
   async isReady<const Key extends string>(key: Key): Promise<ClusterHealthResult<Key>> {
     const reading = await this.read();
     return this.answer(key, reading, assessReadiness(reading));
@@ -93,6 +96,7 @@ export class ClusterHealthIndicator {
       refusal: warnings.find(({ code }) => REFUSALS.has(code))?.message,
       isMember: cluster.isMember,
       hasJoined,
+      missesLeader: cluster.missesLeader === true,
       loss: warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,
       abstainingVoters: cluster.nodes.filter(({ abstaining }) => abstaining).map(({ name }) => name),
       isAbstaining: cluster.isStarted && cluster.self.abstaining,

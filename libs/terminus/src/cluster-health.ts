@@ -45,6 +45,8 @@ export interface ClusterReading {
   readonly isAbstaining: boolean;
   /** This node has the conditional entries, and its seat if one was free (V3). */
   readonly hasJoined: boolean;
+  /** For 30 s, this node has not reached a leader whom its peers follow (V12). */
+  readonly missesLeader?: boolean;
   /** The current warning about lost decisions (V5). */
   readonly loss: string | undefined;
   /** The application of this node lags, and other nodes see it as degraded (M4). */
@@ -59,6 +61,7 @@ export interface ClusterReading {
 export type Verdict =
   { readonly status: 'up' } | { readonly status: 'degraded' | 'down'; readonly message: string };
 
+const MISSES_LEADER = 'this node does not reach the leader whom the other nodes follow';
 const UP: Verdict = { status: 'up' };
 const down = (message: string): Verdict => ({ status: 'down', message });
 const degraded = (message: string): Verdict => ({ status: 'degraded', message });
@@ -77,6 +80,7 @@ export function assessHealth(reading: ClusterReading, expected: ClusterHealthExp
       reading.refusal ??
       (reading.hasEngineFailed ? `requests to ${reading.engine} fail; the log has the cause` : inSight) ??
       abstention(reading) ??
+      (reading.missesLeader ? MISSES_LEADER : undefined) ??
       (leader === null ? 'there is no leader' : 'the store is not in sync');
     return expected.state === 'green' ? down(message) : degraded(message);
   }
@@ -86,7 +90,7 @@ export function assessHealth(reading: ClusterReading, expected: ClusterHealthExp
   return reading.isDegraded ? degraded('the application makes no progress') : UP;
 }
 
-/** Ready for traffic: has a quorum, a vote and the store, and is not leaving. */
+/** Ready for traffic: has a quorum, a vote and the store, is not behind its peers, and is not leaving. */
 export function assessReadiness(reading: ClusterReading): Verdict {
   if (!reading.isMember) return down('this node is not in the cluster, or is leaving it');
   if (reading.details.state === 'red') return down(noQuorum(reading));
@@ -94,6 +98,7 @@ export function assessReadiness(reading: ClusterReading): Verdict {
   if (reading.isAbstaining)
     return down('this node does not vote yet: it waits for one lease after its start');
   if (!reading.details.storeReady) return down('the store is not ready');
+  if (reading.missesLeader) return down(MISSES_LEADER);
   return reading.hasJoined
     ? UP
     : down('this node waits for a leader, from which it gets the conditional entries and its vote');

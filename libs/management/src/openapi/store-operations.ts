@@ -107,7 +107,7 @@ const selection = {
 export const backupOperations: Operations<'export' | 'import' | 'progress'> = {
   export: {
     summary: 'Download the entries, job records and schedules',
-    query: selection,
+    query: { ...selection, ownCopy: flag('the copy of this node, even if it may lack acknowledged writes') },
     answer: {
       description: 'the file; the connection breaks if it cannot be completed',
       schema: text(),

@@ -57,6 +57,7 @@ export class BackupController {
     const options = {
       prefix: parameter(request, 'prefix') ?? '',
       includeTransient: flagOf(request, 'includeTransient'),
+      ownCopy: flagOf(request, 'ownCopy'),
     };
     await this.audit.recordAction(request, { action: 'store.export', target: `${options.prefix}*` }, () =>
       this.sendExport(request, response, options),

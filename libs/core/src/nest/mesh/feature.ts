@@ -5,6 +5,7 @@ import { CONTROL_PLANE_PROVIDERS } from './control-plane-providers.js';
 import { FoundingGate } from './founding-gate.js';
 import { LeaderHandover } from './leader-handover.js';
 import { MeshBackend } from './mesh-backend.js';
+import { MissedLeader } from './missed-leader.js';
 import { StoreLifecycle } from './store-lifecycle.js';
 import { UnreachablePeers } from './unreachable-peers.js';
 
@@ -16,6 +17,7 @@ export const MESH: Feature = {
     FoundingGate,
     LeaderHandover,
     UnreachablePeers,
+    MissedLeader,
     MeshBackend,
   ],
 };

@@ -1,6 +1,6 @@
 /**
  * Names each member that the others keep up, but that this node does not reach itself (N7). Membership relays its probes, so such a
- * node counts all members and stays ready, while its calls to that member fail.
+ * node counts all members, while its calls to that member fail.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { isUp, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';

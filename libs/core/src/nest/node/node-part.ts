@@ -104,4 +104,4 @@ export interface NodePart<Running = RunningNode>
   readonly review?: () => void;
 }
 
-export type Obstacle = 'storeLags' | 'diskFailed' | 'nameTaken' | 'otherVersion';
+export type Obstacle = 'storeLags' | 'diskFailed' | 'nameTaken' | 'otherVersion' | 'missesLeader';

@@ -231,7 +231,7 @@ export class ClusterStore extends ReadableStore {
   /**
    * This node's copy of the entries, job records and schedules, as a file for `import()`. Writes go on meanwhile, so it shows no single
    * instant. Entries with `lifetime: 'node'`, locks, caches, web sessions and rate limits are left out.
-   * The stream fails if it cannot be completed.
+   * The stream fails if it cannot be completed, and without `ownCopy` also if this node may lack acknowledged writes.
    */
   export(options: StoreExportOptions = {}): Readable {
     return Readable.from(this.backup.export(options), { objectMode: false });

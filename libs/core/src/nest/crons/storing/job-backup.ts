@@ -49,11 +49,11 @@ export class JobBackup implements RecordBackup {
     return itemOf(key, this.known(key));
   }
 
-  readIndexed(): { readonly count: number; readonly items: AsyncIterable<Item> } {
+  readIndexed(isOwnCopy: boolean): { readonly count: number; readonly items: AsyncIterable<Item> } {
     const { index } = this.records;
     const counts = index.isActive ? [...index.counts.read().values()] : [];
     const count = counts.reduce((sum, each) => sum + (each?.schedules ?? 0), 0);
-    return { count, items: this.indexedItems(index.isActive) };
+    return { count, items: this.indexedItems(index.isActive, isOwnCopy) };
   }
 
   async prepare(items: readonly Item[]): Promise<void> {
@@ -107,9 +107,9 @@ export class JobBackup implements RecordBackup {
     return isScheduleKey(key) && this.records.index.isActive;
   }
 
-  private async *indexedItems(wasIndexed: boolean): AsyncGenerator<Item> {
+  private async *indexedItems(wasIndexed: boolean, isOwnCopy: boolean): AsyncGenerator<Item> {
     const { index } = this.records;
-    if (!wasIndexed && (await index.readMarker()))
+    if (!wasIndexed && (isOwnCopy ? index.isActive : await index.readMarker()))
       throw new ClusterError(
         'CLUSTER_STOPPED',
         'the export is incomplete, because the schedules have moved to the index meanwhile; repeat it',

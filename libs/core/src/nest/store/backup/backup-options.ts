@@ -6,6 +6,8 @@ export interface StoreExportOptions {
   readonly prefix?: string | undefined;
   /** Also exports caches, web sessions and rate limits. Default: only if `prefix` names such keys. */
   readonly includeTransient?: boolean | undefined;
+  /** Exports this node's copy even if it may lack acknowledged writes, as without a quorum or the engine. Default false. */
+  readonly ownCopy?: boolean | undefined;
 }
 
 /** Opens an export at its beginning. It is called twice: to verify, and to write. */

@@ -44,7 +44,7 @@ export interface RecordBackup {
   keys(): readonly string[];
   read(key: string): Item | undefined;
   /** The schedules that `keys` leaves out because only the engine has them, and about how many they are. Call it in the same turn. */
-  readIndexed(): { readonly count: number; readonly items: AsyncIterable<Item> };
+  readIndexed(isOwnCopy: boolean): { readonly count: number; readonly items: AsyncIterable<Item> };
   /** The budget of the store does not limit the records. */
   readonly isUnlimited: boolean;
   /** Fetches what the checker needs for these items. */
@@ -98,20 +98,21 @@ export class StoreBackup {
   }
 
   async *export(options: StoreExportOptions): AsyncGenerator<string> {
-    noteUnknown('store.export()', options, ['prefix', 'includeTransient']);
+    noteUnknown('store.export()', options, ['prefix', 'includeTransient', 'ownCopy']);
     const prefix = readPrefix(options.prefix);
     const includeTransient = flagOption(
       'includeTransient',
       options.includeTransient,
       this.transient.coversKey(prefix),
     );
+    const isOwnCopy = flagOption('ownCopy', options.ownCopy, false);
     const { running } = this.node;
-    await this.catchUp();
+    await (isOwnCopy ? this.tryToCatchUp() : this.catchUp());
     const keys = await this.entries.keys(
       (key) => key.startsWith(prefix) && (includeTransient || !this.transient.coversKey(key)),
     );
     const jobs = prefix === '' ? this.jobs.keys() : [];
-    const indexed = prefix === '' ? this.jobs.readIndexed() : undefined;
+    const indexed = prefix === '' ? this.jobs.readIndexed(isOwnCopy) : undefined;
     const about = {
       cluster: this.options.cluster,
       at: new Date(this.runtime.wall()),
@@ -169,18 +170,36 @@ export class StoreBackup {
     return result;
   }
 
-  /** The changes of the leader arrive before its answer. Without one, the copy of this node can still be saved. */
+  /** A file that lacks acknowledged writes would pass for a good backup (R13). */
   private async catchUp(): Promise<void> {
-    const { decisions } = this;
-    // A node without the store fails before it waits for the leader.
+    // A node without the store fails before it waits for the others.
+    this.access.readable();
+    try {
+      await Promise.all([this.access.catchUp(), this.askLeader()]);
+    } catch (error) {
+      throw explained(
+        'nothing was exported, because this node may lack acknowledged writes. Ask another node, or pass ownCopy=true for the copy of this one',
+        error,
+        '. The cause: ',
+      );
+    }
+  }
+
+  /** Without a leader, the copy of this node can still be saved, and a file can be verified. */
+  private async tryToCatchUp(): Promise<void> {
     this.access.readable();
     const hasCopy = this.writes.current.hasConditionalEntries;
-    if (hasCopy && decisions.leaderName === '') return;
+    if (hasCopy && this.decisions.leaderName === '') return;
     try {
-      await decisions.execute({ type: 'read', key: 'store:' }, undefined, { allowsBestEffort: true });
+      await this.askLeader();
     } catch (error) {
       if (!hasCopy) throw error;
     }
+  }
+
+  /** The changes of the leader arrive before its answer. */
+  private askLeader(): Promise<unknown> {
+    return this.decisions.execute({ type: 'read', key: 'store:' }, undefined, { allowsBestEffort: true });
   }
 
   /** Jobs come last, so those that run during an import find the entries. */
@@ -211,7 +230,7 @@ export class StoreBackup {
   private async verify(request: ImportRequest): Promise<Plan> {
     const { existing, includeTransient } = request;
     this.decisions.check(true, true);
-    await this.catchUp();
+    await this.tryToCatchUp();
     const room = await this.entries.room();
     const checkJob = this.jobs.checker(existing);
     const plan: Plan = {
