@@ -141,9 +141,10 @@ export class StoreClients {
   }
 }
 
-function outcomeOf({ status, code }: Answer): Outcome {
+function outcomeOf({ status, code, body }: Answer): Outcome {
   if (status === 200) return 'ok';
-  if (code === 'CLUSTER_QUORUM_UNAVAILABLE') return 'applied';
+  if (code === 'CLUSTER_QUORUM_UNAVAILABLE')
+    return JSON.stringify(body).includes('nothing was written') ? 'failed' : 'applied';
   return NOTHING_WAS_DONE.has(code) ? 'failed' : 'open';
 }
 

@@ -324,7 +324,8 @@ describe('after a partition', () => {
     cutOff('c', ['a', 'b']);
     await seesAlone(c);
     await until(() => a.app.get(Cluster).size.current === 2);
-    await expect(time.finish(c.store.set('both', { c: 1 }))).rejects.toMatchObject({
+    await c.store.set('both', { c: 1 }, { ack: 'local' });
+    await expect(time.finish(c.store.set('left', 'c'))).rejects.toMatchObject({
       code: 'CLUSTER_QUORUM_UNAVAILABLE',
     });
     await a.store.set('both', { a: 1 });
