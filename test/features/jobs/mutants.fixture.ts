@@ -7,8 +7,8 @@ import {
   type JobRegister,
   type RunEnd,
 } from '@nest-cluster/protocol';
-import { ModulesContainer } from '@nestjs/core';
 import { ClusterCron, type Lock } from '@nest-cluster/core';
+import { listPrototypes } from '../../support/prototypes.js';
 import { JobStage } from './jobs.fixture.js';
 import type { SCENARIOS } from './scenarios.fixture.js';
 
@@ -28,26 +28,11 @@ interface Call {
   original(...args: unknown[]): unknown;
 }
 
-/** The packages do not export these classes, so they are looked up by name in a running node. Providers go first. */
 export async function findPrototypes(): Promise<ReadonlyMap<string, object>> {
   const stage = new JobStage({ backend: 'engine' });
   stage.nodes = ['shop@a'];
   await stage.start(() => [[ClusterCron('0 0 29 2 *')]]);
-  const providers = [...stage.leader.get(ModulesContainer).values()].flatMap((module) => [
-    ...module.providers.values(),
-  ]);
-  const objects = new Set<unknown>([
-    createJob({} as JobConfig),
-    ...providers.map(({ instance }) => instance),
-  ]);
-  const prototypes = new Map<string, object>();
-  for (const object of objects) {
-    if (typeof object !== 'object' || object === null || ArrayBuffer.isView(object)) continue;
-    for (let each = Reflect.getPrototypeOf(object); each !== null; each = Reflect.getPrototypeOf(each))
-      if (!prototypes.has(each.constructor?.name)) prototypes.set(each.constructor?.name, each);
-    if (object instanceof Map) for (const value of object.values()) objects.add(value);
-    else for (const { value } of Object.values(Object.getOwnPropertyDescriptors(object))) objects.add(value);
-  }
+  const prototypes = listPrototypes(stage.leader, createJob({} as JobConfig));
   await stage.cluster.close();
   return prototypes;
 }

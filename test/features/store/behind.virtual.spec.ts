@@ -2,8 +2,6 @@ import { text } from 'node:stream/consumers';
 import { TerminusModule } from '@nestjs/terminus';
 import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 import { ClusterTestingModule, type ClusterTestingOptions, type TestNode } from '@nest-cluster/testing';
-import { MissedLeader } from '../../../libs/core/src/nest/mesh/missed-leader.js';
-import { StoreBackup } from '../../../libs/core/src/nest/store/backup/store-backup.js';
 import { checkRule, replaceMethod } from './rules.fixture.js';
 
 let cluster: ClusterTestingModule;
@@ -41,7 +39,7 @@ describe('V12', () => {
       cluster.heal();
       expect(await readinessAfter(15_000, ...nodes)).toEqual(['up', 'up', 'up']);
     },
-    { 'it does not ask its peers': replaceMethod(MissedLeader, 'askPeers', () => undefined) },
+    { 'it does not ask its peers': replaceMethod('MissedLeader', 'askPeers', () => undefined) },
   );
 
   checkRule(
@@ -53,7 +51,7 @@ describe('V12', () => {
       expect(await readinessAfter(60_000, ...nodes)).toEqual(['up', 'up', 'up']);
       expect(cluster.leader).toBeUndefined();
     },
-    { 'each answer counts as a leader': replaceMethod(MissedLeader, 'followsLeader', () => true) },
+    { 'each answer counts as a leader': replaceMethod('MissedLeader', 'followsLeader', () => true) },
   );
 
   it('a node that has lost its engine stays ready', async () => {
@@ -84,7 +82,7 @@ describe('R13', () => {
         await expectRefusal(alone);
         expect(await cluster.finish(text(third.store.export()))).toContain('"after"');
       },
-      { 'it does not catch up': replaceMethod(StoreBackup, 'catchUp', () => undefined) },
+      { 'it does not catch up': replaceMethod('StoreBackup', 'catchUp', () => undefined) },
     );
 
   checkRule(
@@ -96,7 +94,7 @@ describe('R13', () => {
       await cluster.finish(leader.store.set('after', 1, { if: 'absent' }));
       await expectRefusal(follower);
     },
-    { 'it does not ask the leader': replaceMethod(StoreBackup, 'askLeader', () => undefined) },
+    { 'it does not ask the leader': replaceMethod('StoreBackup', 'askLeader', () => undefined) },
   );
 
   it('a leader that has just been cut off is no proof of plain entries', async () => {

@@ -1,6 +1,4 @@
 import type { ClusterOptions, ClusterStore } from '@nest-cluster/core';
-import { HeldWrites } from '../../../libs/core/src/planes/data-plane/held-writes.js';
-import { Writing } from '../../../libs/protocol/src/store/replication/writing.js';
 import { stage } from '../leadership/leader-work.fixture.js';
 import { checkRule, outcomeOf, replaceMethod } from './rules.fixture.js';
 
@@ -47,7 +45,7 @@ describe('S15: a node that knows that it has no quorum', () => {
       await cluster.advance(30_000);
       expect(contents()).toEqual(Array(3).fill({ key: 'old', local: 1, all: 1 }));
     },
-    { 'the replica applies them': replaceMethod(Writing, 'lacksQuorum', () => false) },
+    { 'the replica applies them': replaceMethod('Writing', 'lacksQuorum', () => false) },
   );
 
   it('waits out a gap, and keeps the order of its writes', async () => {
@@ -76,7 +74,7 @@ describe('S15: a node that knows that it has no quorum', () => {
       ]);
       expect(contents).toEqual(Array(3).fill({ set: 2, again: 3 }));
     },
-    { 'it is sent all the same': replaceMethod(HeldWrites, 'notePassing', () => undefined) },
+    { 'it is sent all the same': replaceMethod('HeldWrites', 'notePassing', () => undefined) },
   );
 
   it('limits the waiting writes, and ends them with the node', async () => {

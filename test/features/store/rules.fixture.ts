@@ -1,5 +1,11 @@
 /** Each scenario of a rule also runs against its mutants, and must then fail. */
-export type Mutate = () => void;
+import { ClusterLocks } from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { listPrototypes } from '../../support/prototypes.js';
+
+export type Mutate = () => Promise<void>;
+
+let prototypes: ReadonlyMap<string, object> | undefined;
 
 export function checkRule(
   title: string,
@@ -9,7 +15,7 @@ export function checkRule(
   it(title, scenario);
   for (const [fault, mutate] of Object.entries(mutants))
     it(`${title}: finds the mutant in which ${fault}`, async () => {
-      mutate();
+      await mutate();
       // Only a failed expectation kills a mutant, and not a scenario that has broken down.
       await expect(scenario()).rejects.toHaveProperty('matcherResult');
     });
@@ -17,12 +23,13 @@ export function checkRule(
 
 /** Replaces a method, which may be private. */
 export function replaceMethod(
-  type: { readonly prototype: object },
+  type: string,
   name: string,
   mutated: (original: (...args: unknown[]) => unknown, args: unknown[]) => unknown,
 ): Mutate {
-  return () => {
-    const methods = type.prototype as Record<string, (...args: unknown[]) => unknown>;
+  return async () => {
+    prototypes ??= await findPrototypes();
+    const methods = prototypes.get(type) as Record<string, (...args: unknown[]) => unknown>;
     const method = methods[name];
     jest.spyOn(methods, name).mockImplementation(function (this: object, ...args) {
       return mutated((...given) => method?.apply(this, given), args);
@@ -36,6 +43,18 @@ export function outcomeOf(call: Promise<unknown>): Promise<unknown> {
     () => 'done',
     (error: unknown) => Reflect.get(error as object, 'code') ?? error,
   );
+}
+
+async function findPrototypes(): Promise<ReadonlyMap<string, object>> {
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    nodes: ['a'],
+    module: (node) => ({ imports: [node] }),
+  });
+  const node = cluster.node('a');
+  const found = await cluster.finish(node.get(ClusterLocks).run('any', () => listPrototypes(node)));
+  await cluster.close();
+  return found;
 }
 
 afterEach(() => jest.restoreAllMocks());

@@ -1,4 +1,3 @@
-import { Updates } from '../../../libs/core/src/nest/store/updates.js';
 import { BACKENDS, stage } from '../leadership/leader-work.fixture.js';
 import { checkRule, outcomeOf, replaceMethod } from './rules.fixture.js';
 
@@ -23,7 +22,7 @@ describe.each(BACKENDS)('K8 on the %s', (backend) => {
       expect(await keysAfter(155_000)).toEqual(['lasting', 'new']);
     },
     {
-      'it drops the expiry': replaceMethod(Updates, 'execute', (execute, [key, change, expiry]) =>
+      'it drops the expiry': replaceMethod('Updates', 'execute', (execute, [key, change, expiry]) =>
         execute(key, change, { ...(expiry as object), keepsTtl: false }),
       ),
     },
@@ -48,7 +47,7 @@ describe.each(BACKENDS)('K8 on the %s', (backend) => {
       expect((await cluster.finish(store.read('count'))).value).toBe(2);
     },
     {
-      'its result is written': replaceMethod(Updates, 'execute', (execute, [key, change, expiry]) =>
+      'its result is written': replaceMethod('Updates', 'execute', (execute, [key, change, expiry]) =>
         execute(key, (value: unknown) => (change as (value: unknown) => unknown)(value) ?? null, expiry),
       ),
     },
