@@ -9,9 +9,8 @@ export class Wallets {
   ) {}
 
   deposit(user: string, amount: number): Promise<number> {
-    return this.locks.run(`wallet:${user}`, async ({ signal }) => {
+    return this.locks.run(`wallet:${user}`, async () => {
       const balance = ((await this.store.get<number>(`balance:${user}`)) ?? 0) + amount;
-      signal.throwIfAborted(); // stops here if the lock was lost
       await this.store.set(`balance:${user}`, balance);
       return balance;
     });

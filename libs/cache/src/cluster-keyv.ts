@@ -18,6 +18,7 @@ import {
   storedBytes,
   StoreValue,
   TextLogger,
+  unfenced,
 } from '@nest-cluster/core/internal';
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
@@ -149,9 +150,10 @@ export class ClusterKeyv {
             Patience.of(this.store).isUnconfirmed(entry));
         if (mayExist && !this.store.ready) this.deleteLater(entry, error);
         else if (mayExist)
-          await hideEntry(this.store.delete(entry, LOCAL), entry).catch((cause: unknown) =>
-            this.deleteLater(entry, cause),
-          );
+          await hideEntry(
+            unfenced(() => this.store.delete(entry, LOCAL)),
+            entry,
+          ).catch((cause: unknown) => this.deleteLater(entry, cause));
         throw error;
       }
       return true;
@@ -246,8 +248,14 @@ export class ClusterKeyv {
     const { store } = this;
     // A mock of the store has no key space.
     const ttl = store.keySpace?.awaitsFill(entry) ? store.ttl(entry) : undefined;
-    if (ttl === undefined) return hideEntry(store.delete(entry, writing), entry);
-    const emptied = store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing);
+    if (ttl === undefined)
+      return hideEntry(
+        unfenced(() => store.delete(entry, writing)),
+        entry,
+      );
+    const emptied = unfenced(() =>
+      store.set(entry, undefined, ttl < Infinity ? { ttl, ...writing } : writing),
+    );
     return hideEntry(emptied, entry).then(() => true);
   }
 
@@ -327,7 +335,7 @@ export class ClusterKeyv {
       Clears.of(store)
         .repeat(this.startOf(namespace), async () => {
           // With the answer, the copy has the entries that other nodes have written before.
-          await patience.observe(store.delete(PROBE_KEY, this.writing));
+          await patience.observe(unfenced(() => store.delete(PROBE_KEY, this.writing)));
           await watchWrites(store, (later) => this.deleteAll([namespace], later));
           await Deletions.of(store).announceClear(this.startOf(namespace));
         })
@@ -355,7 +363,7 @@ export class ClusterKeyv {
         'CLUSTER_ENTRIES_FULL',
         `it takes ${bytes} bytes, and the cache has room for ${room}. Raise bytesMax, or store.bytesMax`,
       );
-    const written = store.set(entry, encoded, ttl ? { ttl, ...this.writing } : this.writing);
+    const written = unfenced(() => store.set(entry, encoded, ttl ? { ttl, ...this.writing } : this.writing));
     noteWrite(store, entry, written);
     await written;
     if (before) await before;

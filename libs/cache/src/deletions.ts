@@ -3,7 +3,7 @@
  * node asks the others, and each answers when it has stopped its loads and deleted its own writes. So no clock and no time window decides.
  */
 import { Cluster, ClusterBus, type ClusterStore } from '@nest-cluster/core';
-import { inBatches, inSlices, runtimeOf, settlesWithin } from '@nest-cluster/core/internal';
+import { inBatches, inSlices, runtimeOf, settlesWithin, unfenced } from '@nest-cluster/core/internal';
 import { hideEntry } from './hidden-entry.js';
 import { Patience, WAIT_MS } from './patience.js';
 
@@ -82,7 +82,10 @@ export class Deletions {
 
   /** Resolves when all nodes have the delete, because they would show the value in between. */
   withdraw(key: string): Promise<unknown> {
-    return hideEntry(this.store.delete(key, { ack: 'all' }), key);
+    return hideEntry(
+      unfenced(() => this.store.delete(key, { ack: 'all' })),
+      key,
+    );
   }
 
   private announce(deletion: Deletion): Promise<unknown> {

@@ -3,7 +3,14 @@
  * node that writes also deletes. Reads are local, so a node reports the keys that are hot on it to the others.
  */
 import { ClusterBus, type ClusterStore } from '@nest-cluster/core';
-import { yieldToLoop, runtimeOf, storedBytes, type KeyIndex, type Cancel } from '@nest-cluster/core/internal';
+import {
+  yieldToLoop,
+  runtimeOf,
+  storedBytes,
+  type KeyIndex,
+  type Cancel,
+  unfenced,
+} from '@nest-cluster/core/internal';
 import { hideEntry } from './hidden-entry.js';
 import { Recency } from './recency.js';
 
@@ -149,7 +156,10 @@ export class Eviction implements KeyIndex {
     recency.delete(key);
     leaving.set(key, bytes);
     try {
-      await hideEntry(store.delete(key, { ack: 'local' }), key);
+      await hideEntry(
+        unfenced(() => store.delete(key, { ack: 'local' })),
+        key,
+      );
     } catch (error) {
       if (store.ready && store.has(key)) recency.set(key, bytes);
       throw error;

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, ClusterStore } from '@nest-cluster/core';
+import { unfenced } from '@nest-cluster/core/internal';
 import type { LockAcquireResult, LockStore } from './lock-store.js';
 
 /** Value of an entry. The key is there for people who look at the store. */
@@ -21,7 +22,9 @@ export class ClusterLockStore implements LockStore {
 
   async acquire(key: string, owner: string, ttl: number): Promise<LockAcquireResult> {
     const held: Held = { key, owner };
-    const fencingToken = await unlessChanged(this.store.set(entryOf(key), held, { if: 'absent', ttl }));
+    const fencingToken = await unlessChanged(
+      unfenced(() => this.store.set(entryOf(key), held, { if: 'absent', ttl })),
+    );
     if (fencingToken === undefined) return { acquired: false };
     try {
       // The holder must read what earlier holders have written (X6).
@@ -36,12 +39,16 @@ export class ClusterLockStore implements LockStore {
 
   renew(key: string, owner: string, ttl: number): Promise<boolean> {
     const held: Held = { key, owner };
-    return this.change(key, owner, (entry, revision) => this.store.set(entry, held, { if: revision, ttl }));
+    return this.change(key, owner, (entry, revision) =>
+      unfenced(() => this.store.set(entry, held, { if: revision, ttl })),
+    );
   }
 
   async release(key: string, owner: string): Promise<boolean> {
     await this.store.access.spreadWrites();
-    return this.change(key, owner, (entry, revision) => this.store.delete(entry, { if: revision }));
+    return this.change(key, owner, (entry, revision) =>
+      unfenced(() => this.store.delete(entry, { if: revision })),
+    );
   }
 
   /** Repeats the change if another call of the same owner was faster. */

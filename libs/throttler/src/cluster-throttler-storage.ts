@@ -8,6 +8,7 @@ import {
   noteUnknown,
   numberOf,
   TextLogger,
+  unfenced,
 } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
@@ -119,7 +120,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     if (next === undefined || ttl <= 0) return answer;
     this.unwritten.set(id, next, limits.ttl, now);
     const write = (): Promise<void> =>
-      this.store.set(key, JSON.stringify(next), { ttl, ack: 'local' }).then(
+      unfenced(() => this.store.set(key, JSON.stringify(next), { ttl, ack: 'local' })).then(
         () => {
           this.unwritten.delete(id, next);
           this.succeeded();

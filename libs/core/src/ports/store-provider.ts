@@ -53,15 +53,15 @@ export interface StoreProvider {
   entries(): IterableIterator<readonly [key: string, value: ApplicationValue]>;
   /**
    * Resolves when as many nodes hold the write as `ack` requires. Throws synchronously for an invalid
-   * key or value.
+   * key or value. A write that has waited for a quorum calls `check` before it leaves, and fails if that throws.
    */
-  write(key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void>;
+  write(key: string, value: unknown, ttlMs: number, ack: AckLevel, check?: () => void): Promise<void>;
   /** Throws what `write` would throw for this entry. Undefined if the store has no limits of its own. */
   checkEntry?(key: string, value: unknown, ttlMs: number): void;
   /** Resolves with whether the key existed. */
-  delete(key: string, ack: AckLevel): Promise<boolean>;
+  delete(key: string, ack: AckLevel, check?: () => void): Promise<boolean>;
   /** Deletes every key that exists now. */
-  clear(ack: AckLevel): Promise<void>;
+  clear(ack: AckLevel, check?: () => void): Promise<void>;
   /** Resolves when reads show each write that was acknowledged before, on any node. Undefined if they always do. */
   catchUp?(): Promise<void>;
   /** Resolves when a quorum has this node's earlier writes, or the wait has timed out. Returns undefined if there is nothing to wait for. */

@@ -36,6 +36,17 @@ it('refuses a lock that the test has given to another node', async () => {
   expect(await unit.get(Invoices).send(1)).toBe(1);
 });
 
+it('gives running work the signal and the token of its lock', async () => {
+  const locks = fakeLocks();
+  await locks.run('a', async (lock) => {
+    await Promise.resolve();
+    expect([locks.signal.aborted, locks.token]).toEqual([false, lock.token]);
+    locks.lose('a');
+    expect(locks.signal.aborted).toBe(true);
+  });
+  expect([locks.signal.aborted, locks.token]).toEqual([true, 0]);
+});
+
 it('aborts a lost lock, whose late release leaves the next holder alone', async () => {
   const locks = fakeLocks();
   const first = await locks.acquire(['b', 'a']);

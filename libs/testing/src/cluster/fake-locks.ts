@@ -8,7 +8,15 @@ import {
   type LockStatus,
   type WithDurations,
 } from '@nest-cluster/core';
-import { bindLocks, holdObservable, lockRequestOf, slotKeyOf } from '@nest-cluster/core/internal';
+import {
+  bindLocks,
+  currentWork,
+  holdObservable,
+  lockRequestOf,
+  NO_LOCK,
+  runWork,
+  slotKeyOf,
+} from '@nest-cluster/core/internal';
 import { isObservable } from 'rxjs';
 
 interface Grant {
@@ -30,6 +38,16 @@ export class FakeLocks {
   readonly granted: string[] = [];
   readonly #grants = new Map<string, Grant>();
   #lastToken = 0;
+
+  /** Like `ClusterLocks.signal`. */
+  get signal(): AbortSignal {
+    return (currentWork(this) ?? NO_LOCK).signal;
+  }
+
+  /** Like `ClusterLocks.token`. */
+  get token(): number {
+    return (currentWork(this) ?? NO_LOCK).token;
+  }
 
   /** Makes `@WithLock()` methods of this instance use these locks, if Nest did not instantiate it. Returns the instance. */
   bind<Instance extends object>(instance: Instance): Instance {
@@ -61,7 +79,7 @@ export class FakeLocks {
       throw new ClusterError('CLUSTER_LOCK_TAKEN', `the lock on ${String(key)} was not free`);
     let stream: Promise<unknown> | undefined;
     try {
-      const result = await work(lock);
+      const result = await runWork(this, lock, () => work(lock));
       if (!isObservable(result)) return result;
       const { values, ended } = holdObservable(result, lock.signal, (source) =>
         this.run(key, () => source, options),

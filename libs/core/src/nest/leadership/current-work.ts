@@ -1,19 +1,36 @@
 /**
- * The leader work that the current call belongs to. Before Node 24, each `AsyncLocalStorage` in use slows down every promise of the
- * process, so all elections share one. A task that outlives its work must keep the old token (L3). Only the garbage collector knows
+ * The leader work and the locks that the current call belongs to. Before Node 24, each `AsyncLocalStorage` in use slows down every promise of the
+ * process, so all elections and locks share one. A task that outlives its work must keep the old token (L3). Only the garbage collector knows
  * when no such task is left, and the storage can be switched off.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { LeaderWork } from './leader-term.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 
+/** Keeps a running call from overwriting the writes of its successor (X8). */
+export interface Fence {
+  /** Throws if a successor may have begun. Undefined once the call has ended, because what it leaves behind is not its work. */
+  check: (() => void) | undefined;
+}
+
+/** A tick that nobody repeats. */
+interface Tick {
+  /** Whether a later call of its method is due. Undefined once that method has taken it. */
+  isNextDue: (() => boolean) | undefined;
+}
+
 interface Context {
-  /** By election. */
+  /** By their owner, such as an election. */
   readonly works: ReadonlyMap<object, LeaderWork>;
+  readonly fences: readonly Fence[];
+  readonly tick: Tick | undefined;
   /** Shared by all contexts, so it is collected with the last one. */
   readonly use: object;
   onSignalUse: (() => void) | undefined;
 }
+
+const NO_WORKS: Context['works'] = new Map();
+const NO_FENCES: Context['fences'] = [];
 
 const storage = new AsyncLocalStorage<Context>();
 let lastUse: WeakRef<object> | undefined;
@@ -23,10 +40,46 @@ const uses = new FinalizationRegistry<WeakRef<object>>((ended) => {
 });
 
 /** `act`, and all that it starts, belongs to the work. */
-export function runWork<Result>(election: object, work: LeaderWork, act: () => Result): Result {
+export function runWork<Result>(owner: object, work: LeaderWork, act: () => Result, fence?: Fence): Result {
   const outer = storage.getStore();
-  const works = new Map(outer?.works).set(election, work);
-  return storage.run({ works, use: lastUse?.deref() ?? beginUse(), onSignalUse: outer?.onSignalUse }, act);
+  return storage.run(extend(outer, fence, new Map(outer?.works).set(owner, work), outer?.tick), act);
+}
+
+/** Fences `act`, and all that it starts. */
+export function runFenced<Result>(fence: Fence, act: () => Result): Result {
+  const outer = storage.getStore();
+  return storage.run(extend(outer, fence, outer?.works ?? NO_WORKS, outer?.tick), act);
+}
+
+/** For the writes of adapters. A cache or a session must follow what has happened, whoever holds the lock. */
+export function unfenced<Result>(act: () => Result): Result {
+  const outer = storage.getStore();
+  return outer?.fences.length ? storage.run({ ...outer, fences: NO_FENCES }, act) : act();
+}
+
+/** `act` calls a leader-only method for a tick that nobody repeats. */
+export function runTick<Result>(isNextDue: () => boolean, act: () => Result): Result {
+  const outer = storage.getStore();
+  return storage.run(extend(outer, undefined, outer?.works ?? NO_WORKS, { isNextDue }), act);
+}
+
+/** Only the first caller gets it, because the next leader may call other leader-only methods at any time. */
+export function takeTick(): Tick['isNextDue'] {
+  const tick = storage.getStore()?.tick;
+  const isNextDue = tick?.isNextDue;
+  if (tick) tick.isNextDue = undefined;
+  return isNextDue;
+}
+
+/** Throws if the current call must not write. */
+export function checkFences(): void {
+  for (const { check } of storage.getStore()?.fences ?? NO_FENCES) check?.();
+}
+
+/** `checkFences` of the current call, for a write that may have to wait. Undefined if it has none. */
+export function bindFences(): (() => void) | undefined {
+  const fences = storage.getStore()?.fences;
+  return fences?.length ? () => fences.forEach(({ check }) => check?.()) : undefined;
 }
 
 /** Calls back if the current work, or work that it starts, takes a signal. Such work may return before it is done. */
@@ -45,8 +98,21 @@ export function keepOnlyWork<Result>(act: () => Result): Result {
   return inCleanContext(() => (context ? storage.run(context, act) : act()));
 }
 
-export function currentWork(election: object): LeaderWork | undefined {
-  return storage.getStore()?.works.get(election);
+export function currentWork(owner: object): LeaderWork | undefined {
+  return storage.getStore()?.works.get(owner);
+}
+
+function extend(
+  outer: Context | undefined,
+  fence: Fence | undefined,
+  works: Context['works'],
+  tick: Tick | undefined,
+): Context {
+  // A call that starts its own next call would otherwise collect fences without end.
+  const fences = outer?.fences.filter(({ check }) => check !== undefined) ?? [];
+  if (fence) fences.push(fence);
+  const use = outer?.use ?? lastUse?.deref() ?? beginUse();
+  return { works, fences, tick, use, onSignalUse: outer?.onSignalUse };
 }
 
 function beginUse(): object {

@@ -17,7 +17,7 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import { currentWork, noteSignalUse, runWork } from './current-work.js';
+import { currentWork, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
@@ -258,23 +258,43 @@ export abstract class Leadership {
     if (provider?.token() !== term.token) return { isDone: false };
     // The record of a job keeps its runs apart, so the other jobs need not wait for one.
     const piece = term.begin(kind !== 'run');
+    // The method of a job is fenced only if it is leader-only itself.
+    const fence = kind === 'run' ? undefined : this.createFence(piece.token, takeTick());
     if (isCall) this.calls++;
     const finish = (): void => {
+      if (fence) fence.check = undefined;
       if (isCall) this.calls--;
       term.finish(piece);
     };
     const again = (source: Observable<unknown>): Promise<Observable<unknown>> =>
       this.runAsLeader(() => source);
-    const result = runWork(this, piece, () =>
-      callHeld(
-        () => work((kind === 'run' ? term : piece).signal, piece.token),
-        piece,
-        again,
-        finish,
-        (error) => this.reportError(error),
-      ),
+    const result = runWork(
+      this,
+      piece,
+      () =>
+        callHeld(
+          () => work((kind === 'run' ? term : piece).signal, piece.token),
+          piece,
+          again,
+          finish,
+          (error) => this.reportError(error),
+        ),
+      fence,
     );
     return { isDone: true, result };
+  }
+
+  /** @internal Refuses writes once the lease with this token has ended, and for a tick only when the next one is due too (X8). */
+  createFence(token: number, isNextDue?: () => boolean): Fence {
+    return {
+      check: () => {
+        if (this.holds(token) || isNextDue?.() === false) return;
+        throw new ClusterError(
+          'CLUSTER_NOT_LEADER',
+          'nothing was written, because this work has outlived the term of its node, and another leader may have begun it',
+        );
+      },
+    };
   }
 
   /** @internal Like `attempt`, for work for which a client waits. A handover lets it finish before it aborts the rest. */

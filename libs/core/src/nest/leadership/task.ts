@@ -30,6 +30,8 @@ export interface TaskMethod {
   /** Default true. */
   readonly retry?: boolean | undefined;
   readonly call: (event: TermEvent) => unknown;
+  /** Runs a whole call, including its Observable. Default: as it is. */
+  readonly around?: (event: TermEvent, act: () => unknown) => unknown;
 }
 
 /** Failures in a row. */
@@ -107,7 +109,7 @@ export class Task {
 
   /** Before a repetition, the signal of the failed call aborts, so that what it has opened is closed. */
   private async callOnce(event: TermEvent): Promise<void> {
-    const { label, retry, call } = this.method;
+    const { label, retry, call, around } = this.method;
     const term = event.signal;
     const controller = new AbortController();
     // Reading the signal of the term compares the lease with the clock (L9).
@@ -117,8 +119,9 @@ export class Task {
     // The view notes that the method has taken its signal.
     const handle = (view: ClusterEvent): unknown =>
       call(replaceSignal(event, () => Reflect.get(view, 'signal') && signal));
+    const act = (): unknown => callListener(handle, event, label);
     try {
-      await callHandler(() => callListener(handle, event, label));
+      await callHandler(around ? () => around(event, act) : act);
     } catch (error) {
       if (retry === false) throw error;
       term.removeEventListener('abort', abort);

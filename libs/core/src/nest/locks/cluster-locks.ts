@@ -11,6 +11,7 @@ import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js'
 import { isRecord } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
+import { currentWork, runWork, type Fence } from '../leadership/current-work.js';
 import { LocalNode } from '../node/local-node.js';
 import { StoreAccess } from '../store/store-access.js';
 import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
@@ -21,7 +22,7 @@ import { nameOf, PERMIT_PREFIX, queueKeyOf, withoutSlot } from './lock-names.js'
 import { LockHandovers } from './lock-handovers.js';
 import { requestOf, type LockOptions, type LockRequest } from './lock-options.js';
 import { PermitLines } from './permit-line.js';
-import { Lock } from './lock.js';
+import { Lock, NO_LOCK } from './lock.js';
 import { holdObservable } from '../application-call.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { WithDurations } from '../../ports/duration-options.js';
@@ -101,8 +102,22 @@ export class ClusterLocks {
   }
 
   /**
+   * The signal of the innermost lock of `@WithLock()` or `run()` under which the current code runs, also after `await` and in other
+   * providers. Elsewhere it is already aborted.
+   */
+  get signal(): AbortSignal {
+    return (currentWork(this) ?? NO_LOCK).signal;
+  }
+
+  /** The fencing token of that lock, and 0 elsewhere. */
+  get token(): number {
+    return (currentWork(this) ?? NO_LOCK).token;
+  }
+
+  /**
    * Runs the function while this node holds the lock, then releases the lock. Several keys are locked together, without a deadlock.
    * Rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free in time. A returned Observable keeps the lock until it ends.
+   * If the lock is lost, the function's writes to the store reject with `CLUSTER_LOCK_LOST`.
    *
    * @example
    * ```ts
@@ -142,12 +157,13 @@ export class ClusterLocks {
     return this.call(key, options, async (claim) => {
       const lock = await traced('lock wait', {}, () => this.wait(claim));
       if (typeof lock === 'string') throw this.taken(lock, claim.request);
-      const result = traced('lock hold', {}, () => work(lock));
+      const fence: Fence = { check: () => claim.checkHeld() };
+      const result = runWork(this, lock, () => traced('lock hold', {}, () => work(lock)), fence);
       claim.work = result;
       try {
         return await result;
       } finally {
-        claim.work = undefined;
+        claim.work = fence.check = undefined;
         await lock.release();
       }
     });
@@ -306,7 +322,6 @@ export class ClusterLocks {
       return bar === undefined ? '' : '; a node that the cluster has lost may still hold it';
     }
     if (this.holderOf(nameOf(key))?.state !== 'holding') return `; ${holderIn(register.value)} holds it`;
-    // To know the caller, each promise of the process would have to carry a context.
     const mayBeNested = waitMs > 0 && this.ageOf(key) >= waitMs;
     return `; another call on this node holds it${mayBeNested ? '. If this call is nested in that one, it waits for itself' : ''}`;
   }

@@ -46,6 +46,8 @@ export class LockClaim {
   private controller: AbortController | undefined;
   private reason:
     { readonly code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED'; readonly why: string } | undefined;
+  /** The lock was lost while it was held. It is also the reason of the signal, by which a job recognises it. */
+  private loss: ClusterError | undefined;
   private cancelledBy: unknown;
   /** Ends the wait for the store or for a slot. */
   private wake: (() => void) | undefined;
@@ -106,6 +108,14 @@ export class LockClaim {
       for (const lease of this.leases) lease.feed({ type: 'tick' });
   }
 
+  /** Throws if another holder may have begun (X8). Work that has released its lock by itself goes on without one. */
+  checkHeld(): void {
+    this.reviewLeases();
+    const { loss } = this;
+    if (loss)
+      throw new ClusterError(loss.code, `nothing was written, because ${loss.message}`, { cause: loss });
+  }
+
   /** Ends a wait with this error, and frees the keys that it has. */
   cancel(reason: unknown): void {
     if (this.state !== 'waiting') return;
@@ -129,6 +139,7 @@ export class LockClaim {
 
   release(): Promise<void> {
     if (this.state === 'released') return Promise.resolve();
+    if (this.work !== undefined) this.reviewLeases();
     const passed = this.state === 'holding' ? this.handovers.passWrites() : undefined;
     this.state = 'released';
     this.abort('CLUSTER_LOCK_LOST', `the lock on ${this.request.keys.join(', ')} was released`);
@@ -236,13 +247,14 @@ export class LockClaim {
     const message = `the lock on ${key} was lost: ${why}`;
     // After a loss of data all locks are barred, and no operator has released this one.
     const isForgotten = cause === 'gone' && this.decisions.registers.peek(ALL_LOCKS_BAR) !== undefined;
-    this.onLost?.(new ClusterError('CLUSTER_LOCK_LOST', message), isForgotten ? 'late' : cause);
+    this.loss = new ClusterError('CLUSTER_LOCK_LOST', message);
+    this.onLost?.(this.loss, isForgotten ? 'late' : cause);
     this.abort('CLUSTER_LOCK_LOST', message);
   }
 
   private abort(code: 'CLUSTER_LOCK_LOST' | 'CLUSTER_STOPPED', why: string): void {
     this.reason ??= { code, why };
-    this.controller?.abort(new ClusterError(this.reason.code, this.reason.why));
+    this.controller?.abort(this.loss ?? new ClusterError(this.reason.code, this.reason.why));
   }
 }
 

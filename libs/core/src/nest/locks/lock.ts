@@ -1,5 +1,14 @@
 /** A lock as the application sees it. If renewals fail, the signal aborts before another node can get the lock (X1). */
+import { ClusterError } from '@nest-cluster/protocol';
 import type { LockClaim } from './lock-claim.js';
+
+/** What code gets that runs under no lock. */
+export const NO_LOCK = {
+  token: 0,
+  signal: AbortSignal.abort(
+    new ClusterError('CLUSTER_LOCK_LOST', 'this code runs neither under @WithLock() nor in locks.run()'),
+  ),
+};
 
 /** A held lock. */
 export class Lock {

@@ -26,6 +26,7 @@ const ADVICE: Partial<Record<LeaseLoss, string>> = {
 /**
  * Runs the method while this node holds a lock. `key` is one key or several, or a function that returns them for the arguments of the call. The
  * method returns a promise. It rejects with `CLUSTER_LOCK_TAKEN` if the lock was not free within `waitMs` (30,000 ms).
+ * If the lock is lost, `ClusterLocks.signal` aborts, and the store refuses the method's writes with `CLUSTER_LOCK_LOST`.
  * A returned Observable keeps the lock until it ends. Without `waitMs`, the run of a job or a schedule is postponed instead of failing.
  *
  * @example
@@ -80,7 +81,7 @@ export function bindLocks(instance: object, locks: ClusterLocks): void {
   Object.assign(instance, { [USE.property]: locks });
 }
 
-/** A decorated method cannot reach the signal of its lock. */
+/** Few decorated methods read the signal of their lock, so the log tells of its loss. */
 function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void {
   const claim = Lock.claimOf(lock);
   if (claim === undefined) return;
@@ -88,7 +89,7 @@ function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void 
   claim.onLost = (error, cause) => {
     const then = abortRun
       ? 'The signal of its run is aborted'
-      : 'It goes on without the lock; locks.run() would give it a signal';
+      : 'The store refuses its writes, and ClusterLocks.signal is aborted';
     const advice = ADVICE[cause] ?? '';
     new TextLogger('ClusterLocks').warn(`${label} was still working when ${error.message}. ${then}${advice}`);
     abortRun?.(error, cause);

@@ -20,6 +20,7 @@ import type {
   StoreRevision,
   StoreRevisionOf,
 } from '../../ports/store-provider.js';
+import { checkFences } from '../leadership/current-work.js';
 import { traced } from '../tracing/traced.js';
 import type {
   StoreExportOptions,
@@ -81,6 +82,7 @@ export class ClusterStore extends ReadableStore {
    * - `CLUSTER_STORE_BUSY`: too many writes wait for acknowledgements
    * - `CLUSTER_MINORITY`: this node sees no quorum, and `minority` is `read-only`
    * - `CLUSTER_OBSERVER`: observers cannot write
+   * - `CLUSTER_LOCK_LOST`, `CLUSTER_NOT_LEADER`: the calling work has lost its lock or its lead, and a successor may have begun
    */
   set(key: string, value: unknown, options?: WithDurations<StoreSetOptions>): Promise<void>;
   /**
@@ -105,6 +107,7 @@ export class ClusterStore extends ReadableStore {
     // Not `async`, because that has a measurable cost for frequent writes.
     try {
       noteUnknown('store.set()', options, SET_OPTIONS);
+      checkFences();
       const { keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
       if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false))
         return this.writeKeepingTtl(key, value, { ...options, keepTtl: false });
@@ -128,9 +131,7 @@ export class ClusterStore extends ReadableStore {
       const level = checked(ack);
       const writes = this.writes.current;
       if (this.access.mustDeferWrite(!writes.writesWithoutCopy))
-        return this.access.defer(() =>
-          writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level),
-        );
+        return this.defer(() => writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level));
       return writes.write(provider, key, stored, ttlMs, level);
     } catch (error) {
       return Promise.reject(error);
@@ -147,6 +148,8 @@ export class ClusterStore extends ReadableStore {
       noteUnknown('store.delete()', options, ['ack', 'if']);
       const { ack = 'quorum' } = options;
       const provider = this.access.running();
+      // Only this node can own such an entry, so its delete undoes nothing that a successor has written.
+      if (!this.keySpace.isEphemeral(key)) checkFences();
       if (hasCondition(options)) {
         const expected = checkedRevision(options.if);
         return traced('store delete', {}, () =>
@@ -187,10 +190,11 @@ export class ClusterStore extends ReadableStore {
   ): Promise<Value> {
     return this.turn.run(async () => {
       noteUnknown('store.update()', options, ['ttl', 'ttlMs', 'keepTtl']);
+      checkFences();
       const ttlMs = readTtl(options);
       const expiry = { ttlMs, keepsTtl: flagOption('keepTtl', options.keepTtl, ttlMs === 0) };
       return traced('store update', {}, () =>
-        this.decide(key, () => this.updates.execute(key, change, expiry)),
+        this.decide(key, () => this.updates.execute(key, fenced(change), expiry)),
       );
     });
   }
@@ -221,6 +225,7 @@ export class ClusterStore extends ReadableStore {
   clear(options: StoreWriteOptions = {}): Promise<void> {
     return this.turn.run(async () => {
       noteUnknown('store.clear()', options, ['ack']);
+      checkFences();
       await this.inOrder(() =>
         this.writes.current.clear(this.access.running(), checked(options.ack ?? 'quorum')),
       );
@@ -347,13 +352,18 @@ export class ClusterStore extends ReadableStore {
     if (hasCondition(options)) {
       const expected = checkedRevision(options.if);
       const entry = await this.decide(key, () => this.conditions.current(key));
+      checkFences();
       const leftMs = remainingTtl(entry, this.runtime.wall());
       if (leftMs === undefined && expected !== 'absent') throw conditionFailed(key, undefined);
       return this.writeIf(key, stored, expected === 'absent' ? ttlMs : (leftMs ?? ttlMs), expected);
     }
     if (checked(options.ack ?? 'quorum') !== 'local' && this.conditional.decisions.hasGuarantee)
       return void (await this.decide(key, () =>
-        this.updates.execute(key, () => stored, { ttlMs, keepsTtl: true }),
+        this.updates.execute(
+          key,
+          fenced(() => stored),
+          { ttlMs, keepsTtl: true },
+        ),
       ));
     if (this.access.mustDefer) await this.get(key);
     const leftMs = remainingTtl(this.keySpace.lastWrite(key), this.runtime.wall()) ?? ttlMs;
@@ -372,12 +382,24 @@ export class ClusterStore extends ReadableStore {
   }
 
   private inOrder<Result>(call: () => Promise<Result>): Promise<Result> {
-    return this.access.mustDefer ? this.access.defer(call) : call();
+    return this.access.mustDefer ? this.defer(call) : call();
+  }
+
+  private defer<Result>(write: () => Promise<Result>): Promise<Result> {
+    return this.access.defer(fenced(write));
   }
 
   private checkOrdinary(key: string): void {
     if (this.keySpace.isEphemeral(key)) throw taken(key, 'it belongs to a node; delete it there first');
   }
+}
+
+/** For a step of a write that comes after a wait, in the context of its caller. */
+function fenced<Args extends unknown[], Result>(act: (...args: Args) => Result): (...args: Args) => Result {
+  return (...args) => {
+    checkFences();
+    return act(...args);
+  };
 }
 
 type AnySetOptions = WithDurations<StoreSetOptions & Partial<StoreConditionalOptions>>;

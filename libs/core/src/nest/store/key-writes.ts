@@ -24,6 +24,7 @@ import { checkKey, type StoreValue } from '../../planes/index.js';
 import { inBatches } from '../../ports/in-slices.js';
 import type { ConditionalStore, StoreProvider } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';
+import { bindFences, checkFences } from '../leadership/current-work.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS } from '../tokens.js';
 import { FailingCalls } from '../warnings/failing-calls.js';
@@ -110,7 +111,7 @@ export class KeyWrites implements StoreWrites {
     const known = keys();
     const [before] = await Promise.all([
       this.asksQuorum(store, ack) ? this.look(ALL_KEYS) : undefined,
-      store.clear(ack),
+      store.clear(ack, bindFences()),
       inBatches(known, CLEARED_AT_ONCE, runtime, (key) => conditional.delete(key, ANY)),
     ]);
     if (before === undefined) return;
@@ -174,6 +175,7 @@ export class KeyWrites implements StoreWrites {
         } finally {
           if (route.moving === moving) route.moving = undefined;
         }
+        checkFences();
         const { type } = await ask(this.conditional.isDeclared(key) ? ANY : PRESENT);
         return conclude(type === 'done');
       } finally {
@@ -193,7 +195,7 @@ export class KeyWrites implements StoreWrites {
     ttlMs: number,
     ack: AckLevel,
   ): Promise<void> {
-    const written = store.write(key, value, ttlMs, ack);
+    const written = store.write(key, value, ttlMs, ack, bindFences());
     if (ack === 'local') return written;
     return written.then(() => {
       this.failing.noteSuccess();
@@ -217,14 +219,14 @@ export class KeyWrites implements StoreWrites {
 
   /** Also deletes a register that has not reached this node, unless this node writes the key again meanwhile. */
   private async deletePlain(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
-    if (!this.asksQuorum(store, ack)) return store.delete(key, ack);
+    if (!this.asksQuorum(store, ack)) return store.delete(key, ack, bindFences());
     const startedAt = this.decisions.runtime.wall();
     const time = store.lastWrite?.(key)?.time;
     const deletes = this.deletes.get(key) ?? { calls: 0 };
     this.deletes.set(key, deletes);
     deletes.calls++;
     try {
-      const plain = store.delete(key, ack);
+      const plain = store.delete(key, ack, bindFences());
       // The store holds the delete back or refuses it. The question must follow it.
       if (time !== undefined && store.read(key) !== undefined) await plain;
       const [wasPlain, { result: found }] = await Promise.all([plain, this.look(key)]);

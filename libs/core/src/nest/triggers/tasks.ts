@@ -2,15 +2,20 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
+import { endOf } from '../application-call.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { Receiver } from '../events/delivery.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { runFenced } from '../leadership/current-work.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
-import { OWN_EVENTS, RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+
+type Loss = Extract<ClusterEvent, { readonly type: 'leadershipLost' | 'electionLost' }>;
+type TermChange = TermEvent | Loss;
 
 /** Aborted work ends within this time, in milliseconds. */
 const STUCK_MS = 20_000;
@@ -21,19 +26,24 @@ export class Tasks {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(OWN_LEADERSHIP) private readonly own: Pick<ClusterLeadership, 'createFence' | 'election'>,
     @Inject(ClusterLeadership) leadership: Partial<Pick<ClusterLeadership, 'election'>>,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
   ) {
     explorer.addRoute((handler) => {
       const { type, pattern, label } = handler;
-      if (type === 'electionLost') return this.connectLosses(handler);
+      if (type === 'electionLost' || type === 'leadershipLost') return this.connectLosses(type, handler);
       if (type !== 'leadershipAcquired' && type !== 'electionAcquired') return undefined;
       // With a wildcard, the application enters its elections as it needs them.
       const election = pattern?.includes('*') === false ? pattern : undefined;
       if (election !== undefined) leadership.election?.(election);
       if (election !== undefined || type === 'leadershipAcquired') offers.offerMethod(label, election);
-      return this.connect(type, handler, handler.matches);
+      return this.connect(
+        type,
+        { ...handler, around: (event, act) => this.fence(event, act) },
+        handler.matches,
+      );
     });
   }
 
@@ -67,13 +77,29 @@ export class Tasks {
     });
   }
 
-  private connectLosses({ matches, call, label }: EventHandler): () => void {
-    const queues = new Map<string, Receiver<ClusterEvent>>();
-    return this.events.attach('electionLost', {
+  /** After a clean loss, the lease waits for its handlers. After any other, they would overwrite the state of the next leader (X8). */
+  private fence(event: TermChange, act: () => unknown): Promise<void> | undefined {
+    const name = electionOf(event);
+    const fence = (name === undefined ? this.own : this.own.election(name)).createFence(event.token);
+    const end = (): void => void (fence.check = undefined);
+    let ended: Promise<void> | undefined;
+    try {
+      ended = runFenced(fence, () => endOf(act()));
+    } finally {
+      if (ended === undefined) end();
+    }
+    return ended?.finally(end);
+  }
+
+  private connectLosses(type: Loss['type'], { matches, call, label }: EventHandler): () => void {
+    const queues = new Map<string | undefined, Receiver<ClusterEvent>>();
+    // Only events of this type reach the queues.
+    const handle = (event: ClusterEvent): unknown => this.fence(event as Loss, () => call(event));
+    return this.events.attach(type, {
       deliver: (event) => {
-        if (event.type !== 'electionLost' || !matches(event)) return;
-        const queue = queues.get(event.election) ?? this.events.createQueue(event.type, call, label);
-        queues.set(event.election, queue);
+        if (event.type !== type || !matches(event)) return;
+        const queue = queues.get(electionOf(event)) ?? this.events.createQueue(type, handle, label);
+        queues.set(electionOf(event), queue);
         queue.deliver(event);
       },
       close: () => queues.forEach((queue) => queue.close()),
@@ -117,7 +143,7 @@ export class Tasks {
   }
 }
 
-function electionOf(event: TermEvent): string | undefined {
+function electionOf(event: TermChange): string | undefined {
   return 'election' in event ? event.election : undefined;
 }
 

@@ -4,6 +4,7 @@ import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import { runTick } from '../leadership/current-work.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { attempt } from '../node/attempt.js';
@@ -47,7 +48,8 @@ export class Timeouts {
         if ((this.ranAt.get(name) ?? 0) >= now - Math.ceil(this.runtime.mono() - this.startedAt))
           return resolve(undefined);
         void attempt('announce the run of a timeout', () => this.space.write(name, now));
-        resolve((async () => call())());
+        const hasRunAgain = (): boolean => (this.ranAt.get(name) ?? 0) > now;
+        resolve((async () => runTick(hasRunAgain, call))());
       };
       this.due.add(run);
       run();

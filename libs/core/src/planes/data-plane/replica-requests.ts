@@ -52,10 +52,17 @@ export class ReplicaRequests {
     return this.held.size;
   }
 
-  write(replica: ReplicaDriver, key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
+  write(
+    replica: ReplicaDriver,
+    key: string,
+    value: unknown,
+    ttlMs: number,
+    ack: AckLevel,
+    check?: () => void,
+  ): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
     const { text } = StoreValue.of(value, this.options.valueBytesMax);
-    const done = this.change(replica, key, text.length, ack, (id) => ({
+    const done = this.change(replica, key, text.length, ack, check, (id) => ({
       type: 'write',
       id,
       key,
@@ -72,14 +79,14 @@ export class ReplicaRequests {
     return this.ask(replica, (id) => ({ type: 'fill', id, key, value: value.text, time, ack }), false);
   }
 
-  delete(replica: ReplicaDriver, key: string, ack: AckLevel): Promise<void> {
+  delete(replica: ReplicaDriver, key: string, ack: AckLevel, check?: () => void): Promise<void> {
     checkKey(key, this.options.keyBytesMax);
-    const done = this.change(replica, key, 0, ack, (id) => ({ type: 'delete', id, key, ack }));
+    const done = this.change(replica, key, 0, ack, check, (id) => ({ type: 'delete', id, key, ack }));
     return paced(done, ack, replica);
   }
 
-  clear(replica: ReplicaDriver, ack: AckLevel): Promise<void> {
-    return this.change(replica, undefined, 0, ack, (id) => ({ type: 'clear', id, ack }));
+  clear(replica: ReplicaDriver, ack: AckLevel, check?: () => void): Promise<void> {
+    return this.change(replica, undefined, 0, ack, check, (id) => ({ type: 'clear', id, ack }));
   }
 
   catchUp(replica: ReplicaDriver): Promise<void> {
@@ -137,6 +144,7 @@ export class ReplicaRequests {
     key: string | undefined,
     bytes: number,
     ack: AckLevel,
+    check: (() => void) | undefined,
     make: (id: number) => Change,
   ): Promise<void> {
     const { held, owner } = this;
@@ -157,6 +165,7 @@ export class ReplicaRequests {
       bytes,
       lacksQuorum: () => owner.lacksQuorum(ack),
       send: (later) => {
+        check?.();
         if (later === undefined) return this.send(replica, ack, make);
         return Promise.all([later, this.ask(replica, (id) => ({ type: 'spread', id }))]).then(
           () => undefined,

@@ -166,22 +166,22 @@ export class ReplicatedStore implements StoreProvider {
     }
   }
 
-  write(key: string, value: unknown, ttlMs: number, ack: AckLevel): Promise<void> {
+  write(key: string, value: unknown, ttlMs: number, ack: AckLevel, check?: () => void): Promise<void> {
     const replica = this.writable();
     return this.fills?.isNeeded && this.listener?.kindOf?.(key) === 'cache'
       ? this.fills.writeValue(key, value, ttlMs, ack)
-      : this.requests.write(replica, key, value, ttlMs, ack);
+      : this.requests.write(replica, key, value, ttlMs, ack, check);
   }
 
-  async delete(key: string, ack: AckLevel): Promise<boolean> {
+  async delete(key: string, ack: AckLevel, check?: () => void): Promise<boolean> {
     const wasThere = this.read(key) !== undefined;
-    await this.requests.delete(this.writable(), key, ack);
+    await this.requests.delete(this.writable(), key, ack, check);
     return wasThere;
   }
 
-  async clear(ack: AckLevel): Promise<void> {
+  async clear(ack: AckLevel, check?: () => void): Promise<void> {
     this.fills?.dropFills();
-    await this.requests.clear(this.writable(), ack);
+    await this.requests.clear(this.writable(), ack, check);
   }
 
   async catchUp(): Promise<void> {

@@ -9,7 +9,7 @@ import {
 } from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
-import { currentWork, runWork } from '../../leadership/current-work.js';
+import { currentWork, runTick, runWork } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { watchGates } from '../../method-gate.js';
 import { describeSpan, isTracing, traced } from '../../tracing/traced.js';
@@ -112,7 +112,10 @@ export class MethodCaller {
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),
     );
     if (!isManual && !wasPostponed(run)) this.delays.add(Math.max(0, this.parts.clock.now() - scheduledAt));
-    const handle = (): unknown => endOf(this.method.handle(tick), tick);
+    const call = (): unknown => endOf(this.method.handle(tick), tick);
+    const isOnce = this.method.isLeaderOnly && this.method.rules.guarantee === 'atMostOnce';
+    const isNextDue = (): boolean => this.parts.clock.now() >= (record.nextAt ?? Infinity);
+    const handle = isOnce ? (): unknown => runTick(isNextDue, call) : call;
     if (!isTracing()) return handle();
     // The name of a schedule is data of the application.
     const attributes = { 'nest_cluster.tick': `${job}@${new Date(scheduledAt).toISOString()}` };

@@ -8,6 +8,7 @@ import { inBatches } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';
+import { checkFences } from '../../leadership/current-work.js';
 import { LocalNode } from '../../node/local-node.js';
 import { flagOption, invalidOption, noteUnknown } from '../../options/call-options.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
@@ -148,6 +149,7 @@ export class StoreBackup {
     try {
       options.onProgress?.({ ...result });
       request.signal?.throwIfAborted();
+      checkFences();
       await this.marks.noteBeginning(scope);
       await this.write([...pauses.values()], request.existing, room, result);
       for await (const items of this.readAgain(request, digests)) {
@@ -325,6 +327,7 @@ export class StoreBackup {
     await inBatches(items, Math.ceil(this.options.store.writesMax / 2), this.runtime, async (item) => {
       if (errors.length > 0) return;
       try {
+        checkFences();
         counts[await (item.type === 'entry' ? writeEntry(item) : this.jobs.write(item, existing))]++;
       } catch (error) {
         errors.push(error);
