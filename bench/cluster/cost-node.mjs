@@ -6,6 +6,7 @@ import { NestFactory } from '@nestjs/core';
 import {
   ClusterEvents,
   ClusterLeadership,
+  ClusterLocks,
   ClusterModule,
   ClusterStore,
   LeaderOnly,
@@ -44,6 +45,11 @@ serve({
     while (!app.get(ClusterLeadership).isLeader()) await pause(100);
     void app.get(Job).work();
   },
+  lock: () =>
+    new Promise(
+      (held) =>
+        void app.get(ClusterLocks).run('bench', () => new Promise((end) => held(void (endWork = end)))),
+    ),
   endWork() {
     endWork();
     endWork = undefined;

@@ -88,7 +88,12 @@ const MEASUREMENTS = {
     const working = await inTurns();
     await nodes[1].ask('endWork');
     await askAll(nodes, 'collect');
-    return { working, collected: await inTurns() };
+    const collected = await inTurns();
+    await nodes[1].ask('lock');
+    const locked = await inTurns();
+    await nodes[1].ask('endWork');
+    await askAll(nodes, 'collect');
+    return { working, collected, locked, released: await inTurns() };
   },
 };
 

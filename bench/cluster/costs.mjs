@@ -80,9 +80,11 @@ async function awaits({ builds, quick }, compare) {
   const cellsOf = (phase) =>
     results.map(({ [phase]: { without, after } }) => ({
       figure: show(after),
-      baseline: `no leader work: ${show(without)}`,
+      baseline: `no such work: ${show(without)}`,
       ...ratioOf(after, without),
     }));
   compare('an await while leader work runs', cellsOf('working'));
   compare('an await after it and a garbage collection', cellsOf('collected'), { atMost: 1.1 });
+  compare('an await while a lock is held', cellsOf('locked'));
+  compare('an await after its release and a collection', cellsOf('released'));
 }
