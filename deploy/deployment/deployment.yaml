@@ -80,6 +80,9 @@ spec:
             # The name that the Role allows.
             - name: CLUSTER_KUBERNETES_LEASE
               value: demo
+            # These pods have no disks, so a stop of all of them loses the schedules. A StatefulSet or an engine keeps them.
+            - name: CLUSTER_SCHEDULES_IN_MEMORY
+              value: 'true'
             - name: CLUSTER_ADVERTISE
               valueFrom:
                 fieldRef:

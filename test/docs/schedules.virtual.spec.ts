@@ -4,7 +4,6 @@ import { ClusterTestingModule } from '@nest-cluster/testing';
 import { requestCharge } from './printed/charge-once.js';
 import { Charges } from './printed/charges.js';
 import { Digests } from './printed/digests.js';
-import { followProvider, Renewals } from './printed/pause-charges.js';
 import { requestCharges } from './printed/request-charges.js';
 import { retryFailedCharges } from './printed/retry-charges.js';
 import { Mailer, Pager } from './services.js';
@@ -38,7 +37,6 @@ beforeEach(async () => {
       providers: [
         Charges,
         Digests,
-        Renewals,
         { provide: Mailer, useValue: { send } },
         { provide: Pager, useValue: { alert } },
       ],
@@ -95,12 +93,12 @@ it.each([
 
 it('keeps the first charge of an order waiting while the provider is down', async () => {
   const provider = answerWith(200);
-  await followProvider(crons, 'down');
+  await crons.pauseHandler('charge');
   expect(await requestCharge(crons, '7', new Date(cluster.now))).toBe(true);
   expect(await requestCharge(crons, '7', new Date(cluster.now + MINUTE))).toBe(false);
   await cluster.advance(5_000);
   expect(provider).not.toHaveBeenCalled();
-  await followProvider(crons, 'up');
+  await crons.resumeHandler('charge');
   await cluster.advance(2_000);
   expect(provider).toHaveBeenCalledTimes(1);
 });
@@ -138,11 +136,11 @@ it('gives a failing recurring charge no extra run', async () => {
 
 it('makes the monthly charge that was due during a pause', async () => {
   const provider = answerWith(200);
-  await crons.schedule('renew', { name: 'ada', cron: '0 6 3 * *' });
-  await followProvider(crons, 'down');
+  await crons.schedule('charge', { name: 'ada', cron: '0 6 3 * *', data: { order: '7' } });
+  await crons.pauseHandler('charge');
   await cluster.advance(MINUTE + 20_000);
   expect(provider).not.toHaveBeenCalled();
-  await followProvider(crons, 'up');
+  await crons.resumeHandler('charge');
   await cluster.advance(2_000);
   expect(provider).toHaveBeenCalledTimes(1);
 });

@@ -1,7 +1,7 @@
 /** What a rule finds, and all that can excuse it. An excuse needs a sentence of the page on guarantees, and a test looks for it. */
 
 export const EXCUSES = {
-  paused: 'The ticks during a pause are dropped.',
+  paused: 'The ticks during `pause()` are dropped.',
   newJob:
     'A renamed method without a `name` is a new job, unless the cluster has recorded both versions during a rolling update.',
   blockedLeader: 'Code that a paused leader had begun may continue later.',

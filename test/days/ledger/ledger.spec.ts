@@ -126,6 +126,7 @@ it.each<[string, Line[]]>([
   ['a run is interrupted in a calm', [[11, interrupted]]],
   ['a tick is given up with attempts left', [cut, [11, { ...interrupted, isRepeated: false }]]],
   ['a tick is dropped against its options', [cut, [22, { ...missed, isReplaced: false }]]],
+  ['a tick is dropped against its options', [cut, [200_000, { ...missed, isReplaced: false }]]],
   ['a tick is missed in a calm', [[22, missed]]],
   ['a tick begins late in a calm', [[18, began]]],
   ['a message is lost in a calm', [...answer(8, 'publish'), ...ran]],

@@ -13,7 +13,8 @@ type Report = Note<'failed' | 'interrupted'>;
 const ATTEMPTS = 5;
 const BACKOFF_MS = 1_000;
 const SKIP_MS = 1_000;
-const THRESHOLD_MS = 86_400_000;
+/** A handler that throws goes on up to so many attempts, unless its next tick comes first. */
+const FURTHER = { attempts: 25, backoffMaxMs: 3_600_000 };
 /** Free nodes take the schedules of another "within about five seconds". */
 export const BEGIN_MS = 7_000;
 
@@ -59,7 +60,7 @@ export function* findAbandonedTicks(journal: Journal): Findings {
     const used = made - runs.filter((run) => isMoved(journal, run)).length;
     if (
       journal.story.options.guarantee !== 'atMostOnce' &&
-      used < countAttempts(journal, last) &&
+      used < countOwedAttempts(journal, last, used) &&
       !isTooLate(journal, last, made)
     )
       yield { fault: 'a tick is given up with attempts left', evidence: { ...last, used } };
@@ -91,7 +92,7 @@ export function* findHastyRetries(journal: Journal): Findings {
 
 export function* findCauselessMisses(journal: Journal): Findings {
   const { missed = 'once', threshold } = journal.story.options;
-  const lateMs = threshold ?? (missed === 'skip' ? SKIP_MS : THRESHOLD_MS);
+  const lateMs = threshold ?? (missed === 'skip' ? SKIP_MS : Infinity);
   for (const report of journal.list('missed')) {
     const { job, dueAt, at } = report;
     if (isChanged(journal, report) || isRedeclared(journal, report)) continue;
@@ -177,7 +178,19 @@ function countAttempts({ story }: Journal, { type, job }: Report): number {
   const { attempts, backoffMs, guarantee } = story.options;
   const isSchedule = job === 'timer' || job === 'poll' || job === 'digest';
   const isRepeated = type === 'interrupted' || isSchedule || backoffMs !== undefined;
-  return attempts ?? (isRepeated && guarantee !== 'atMostOnce' ? ATTEMPTS : 1);
+  const usual = type === 'failed' && isSchedule ? FURTHER.attempts : ATTEMPTS;
+  return attempts ?? (isRepeated && guarantee !== 'atMostOnce' ? usual : 1);
+}
+
+/** A poll may have scheduled its next tick, and a former release has no further attempts. */
+function countOwedAttempts(journal: Journal, report: Report, used: number): number {
+  const { job, dueAt, at, pid } = report;
+  const { attempts, backoffMs = BACKOFF_MS } = journal.story.options;
+  const retryAt = at + Math.min(backoffMs * 2 ** (used - 1), FURTHER.backoffMaxMs);
+  const nextAt = job === 'timer' ? Infinity : dueAt + journal.story.setup.periodMs;
+  const givesWay =
+    retryAt + measureSkew(journal, dueAt, at) + measureSlack(journal) >= nextAt || journal.isFormer(pid);
+  return Math.min(countAttempts(journal, report), attempts ?? (givesWay ? ATTEMPTS : Infinity));
 }
 
 function isTooLate(journal: Journal, { type, at, dueAt }: Report, made: number): boolean {

@@ -1,5 +1,6 @@
 /** Runs keep to their options, begin only while they count, and follow each other. */
 import type { Note } from '../story/notes.js';
+import { hasEngine } from '../story/story.js';
 import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, remember, type Journal } from './journal.js';
@@ -18,6 +19,9 @@ export type Run = Note<'began'> & {
 
 /** A node with the index learns of a cancellation when it next looks. */
 export const CANCEL_MS = 4_000;
+
+/** Half of `shutdownTimeoutMs`. */
+const GRACE_MS = 5_000;
 
 export const listRuns = remember((journal): Run[] => {
   const ends = new Map(journal.list('ended').map((note) => [note.run, note]));
@@ -87,19 +91,22 @@ export function* findOverlappingRuns(journal: Journal): Findings {
     }
 }
 
-/** A run that a leader has claimed is aborted before the next one leads. The job `billing` has an election of its own. */
+/** A run that a leader has claimed is aborted before the next one leads, or on an engine after its grace. The job `billing` has an election of its own. */
 export function* findRunsWithoutLease(journal: Journal): Findings {
   if (journal.story.options.runOn === 'any') return;
+  const graceMs = hasEngine(journal.story.setup) ? GRACE_MS : 0;
   const terms = journal.list('took').filter(({ right }) => right === 'feed');
   for (const run of listRuns(journal).filter(({ job }) => job !== 'billing')) {
     const index = terms.findLastIndex(({ at }) => at < run.at);
     const [term, next] = [terms[index], terms[index + 1]];
-    if (term?.pid !== run.pid || next === undefined || run.overAt <= next.at) continue;
+    if (term?.pid !== run.pid || next === undefined || run.overAt <= next.at + graceMs) continue;
     if (term.at + measureSkew(journal, term.at, run.at) < run.dueAt && run.at < findEnd(journal, term))
       yield {
         fault: 'a run outlasts the term of its leader',
         evidence: run,
-        excuse: journal.isWaking(run.pid, next.at) ? 'blockedLeader' : undefined,
+        excuse: [next.at, next.at + graceMs].some((at) => journal.isWaking(run.pid, at))
+          ? 'blockedLeader'
+          : undefined,
       };
   }
 }

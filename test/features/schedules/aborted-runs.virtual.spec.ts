@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import {
   ClusterCrons,
   ClusterLocks,
+  LeaderOnly,
   OnClusterSchedule,
   UnrecoverableError,
   WithLock,
@@ -246,7 +247,7 @@ describe('a lone node', () => {
   });
 
   it('repeats waiting runs together after an outage, although other code has hiccups', async () => {
-    await stage.startWith(OnClusterSchedule('mail'));
+    await stage.startWith(OnClusterSchedule('mail'), LeaderOnly());
     await begin(stage.lasting(5_000), 10);
     for (let round = 0; round < 12; round++) {
       stage.cluster.engine.isAvailable = round >= 4;
@@ -299,21 +300,7 @@ describe('a lone node', () => {
 
 describe('the log', () => {
   beforeEach(() => void (stage = new BacklogStage('the index')));
-  const looks = ({ signal }: SeenTick) => sleep(8_000).then(() => signal.aborted);
   const listens = (tick: SeenTick) => aborted(tick).catch(() => undefined);
-
-  it.each([
-    ['looks at its signal', {}, looks, 1],
-    ['catches its abort', {}, listens, 1],
-    ['looks only before the abort', {}, ({ signal }: SeenTick) => signal.aborted || sleep(8_000), 0],
-    ['runs at most once', { guarantee: 'atMostOnce' }, listens, 0],
-  ] as const)('of a shutdown judges a method that %s and returns', async (_what, options, work, lines) => {
-    await stage.startWith(OnClusterSchedule('mail', options));
-    await begin(work);
-    await stage.leader.stop();
-    await stage.cluster.advance(3_000);
-    expect([logged('mail/n0 has returned').length, stage.ticks.length]).toEqual([lines, 1]);
-  });
 
   it('says nothing of a cancelled run that returns', async () => {
     await stage.startWith(OnClusterSchedule('mail'));

@@ -1,4 +1,4 @@
-/** `cancelAll()` empties a handler, and leaves what runs (Q17). */
+/** `cancelAll()` acts as `cancel()` for each schedule of a handler (Q17). */
 import { ClusterCrons, OnClusterSchedule } from '@nest-cluster/core';
 import { MemoryTransaction } from '@nest-cluster/testing';
 import { aborted } from '../jobs/jobs.fixture.js';
@@ -12,7 +12,12 @@ const cancelAll = () => stage.cluster.finish(followerCrons().cancelAll('mail'));
 const many = (count: number, prefix: string, delay: number | string = '1h') =>
   Array.from({ length: count }, (_, at) => ({ name: prefix + String(at).padStart(4, '0'), delay }));
 
-type Sweep = (key: string, revision: number) => Promise<{ register?: { revision: number } }>;
+type Sweep = (
+  key: string,
+  revision: number,
+  record: unknown,
+  next: null,
+) => Promise<{ register?: { revision: number } }>;
 const findCache = () => Object.getPrototypeOf(Reflect.get(stage.crons, 'records')) as { sweep: Sweep };
 
 /** Each deletion waits for two seconds after its schedule was listed. The mutant repeats it after a conflict, whatever the record says. */
@@ -21,7 +26,9 @@ function delaySweeps(isMutant = false): void {
   jest.spyOn(findCache(), 'sweep').mockImplementation(async function (this: object, ...args) {
     await new Promise<void>((wake) => stage.leader.cluster.runtime.after(2_000, wake));
     const answer = await sweep.apply(this, args);
-    return isMutant && answer.register ? sweep.call(this, args[0], answer.register.revision) : answer;
+    return isMutant && answer.register
+      ? sweep.call(this, args[0], answer.register.revision, undefined, null)
+      : answer;
   });
 }
 
@@ -33,7 +40,7 @@ afterEach(async () => {
 describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) => {
   beforeEach(() => void (stage = new BacklogStage(setup)));
 
-  it('deletes schedules in each state but running, and keeps the pause and other handlers', async () => {
+  it('cancels schedules in each state, and keeps the pause and other handlers', async () => {
     const retry = (_: unknown, { name }: { name: string }) => name === 'retrying0' && '1h';
     await stage.startWith(OnClusterSchedule('mail', { retry, keepRunsMs: '1h' }));
     stage.work = (tick) => (tick.name === 'running0' ? aborted(tick) : Promise.reject(new Error('down')));
@@ -45,24 +52,27 @@ describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) 
     for (const other of ['mail-', 'mail0'])
       await stage.call((crons) => crons.scheduleMany(other, many(1, 'n')));
     await stage.cluster.finish(stage.leader.get(ClusterCrons).scheduleMany('mail', many(600, 'n')));
-    expect([await cancelAll(), await cancelAll()]).toEqual([604, 0]);
+    expect([await cancelAll(), await cancelAll()]).toEqual([605, 0]);
     await stage.cluster.advance(3_000);
-    expect(await names()).toEqual(['mail-/n0000', 'mail/running0', 'mail0/n0000']);
-    expect(stage.ticks.filter(({ signal }) => signal.aborted)).toEqual([]);
+    expect(await names()).toEqual(['mail-/n0000', 'mail0/n0000']);
+    expect(stage.ticks.filter(({ signal }) => signal.aborted)).toMatchObject([{ name: 'running0' }]);
     expect(stage.crons.handlers()[0]).toMatchObject({ name: 'mail', isPaused: true });
     const { runs } = await stage.call((crons) => crons.listRuns({ result: 'cancelled', limit: 1 }));
     expect(runs).toHaveLength(1);
   });
 
   it.each([
-    ['leaves the schedules that are claimed meanwhile', false, 15],
-    ['a mutant deletes them', true, 20],
+    ['stops the runs that are claimed meanwhile', false, 5],
+    ['a mutant deletes their records', true, 0],
   ])('%s', async (_what, isMutant, count) => {
     await stage.startWith(OnClusterSchedule('mail', { concurrency: 5 }));
     stage.work = aborted;
     await stage.add(20, { delay: 1_000 });
     delaySweeps(isMutant);
-    expect([await cancelAll(), (await names()).length, stage.ticks.length]).toEqual([count, 20 - count, 5]);
+    expect(await cancelAll()).toBe(20);
+    await stage.cluster.advance(3_000);
+    const stopped = stage.ticks.slice(0, 5).filter(({ signal }) => signal.aborted);
+    expect([await names(), stopped.length]).toEqual([[], count]);
   });
 });
 

@@ -72,7 +72,10 @@ async function run(campaign: Campaign, seed: number, mutant?: Mutant): Promise<s
     const violations = new Set<string>();
     if (mutant) {
       const methods = Object.getPrototypeOf(
-        partOf(cluster.nodes[0]!, `records.index.${mutant.part}`),
+        partOf(
+          cluster.nodes[0]!,
+          mutant.part.startsWith('opened') ? `records.index.${mutant.part}` : mutant.part,
+        ),
       ) as Methods;
       const replacement = mutant.replace(methods[mutant.method]!);
       jest.spyOn(methods, mutant.method).mockImplementation(replacement);
@@ -198,11 +201,11 @@ const MUTANTS: readonly Mutant[] = [
     fault: 'makes the calls for all names in one order (Q10)',
     campaign: followTransactions,
     violation: 'a schedule was held up',
-    part: 'order',
+    part: 'writer.order',
     method: 'run',
     replace: (original) =>
-      function (_key, ...rest) {
-        return original.call(this, '', ...rest);
+      function (method, _name, ...rest) {
+        return original.call(this, method, '', ...rest);
       },
   },
   {

@@ -73,7 +73,10 @@ it('names the handler whose data is refused, and logs that once with the remedy'
 });
 
 it.each([
-  [{ scheduleDataBytesMax: 65_536 }, /scheduleDataBytesMax.*without schedules: 'indexed'/],
+  [
+    { schedules: 'mirrored' as const, scheduleDataBytesMax: 65_536 },
+    /scheduleDataBytesMax.*without schedules: 'indexed'/,
+  ],
   [{ ...RAISED, scheduleDataBytesMax: LARGEST + 1 }, /scheduleDataBytesMax.*from 16384 to 262144/],
 ])('stops the start with %j', (options, message) => expect(start(options)).rejects.toThrow(message));
 

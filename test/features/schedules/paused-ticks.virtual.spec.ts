@@ -33,10 +33,11 @@ describe.each([
     await stage.cluster.advance(15_000);
   }
 
-  async function pauseHandler(hours: number): Promise<void> {
-    await stage.call((crons) => crons.pauseHandler('charge'));
+  async function pauseAll(hours: number): Promise<void> {
+    const all = await stage.call((crons) => crons.listSchedules());
+    await stage.call((crons) => Promise.all(all.map(({ name }) => crons.pause('charge', name))));
     await pass(hours);
-    await stage.call((crons) => crons.resumeHandler('charge'));
+    await stage.call((crons) => Promise.all(all.map(({ name }) => crons.resume('charge', name))));
   }
 
   async function readReport(): Promise<{ rows: number[]; logged: unknown[] }> {
@@ -56,13 +57,13 @@ describe.each([
   it('gathers the schedules of a handler, with one that has ended meanwhile', async () => {
     for (let at = 0; at < 19; at++) await add(`customer-${at}`);
     await add('last', { endAt: stage.cluster.now + HOUR_MS });
-    await pauseHandler(1);
+    await pauseAll(1);
     expect(await readReport()).toEqual({ rows: Array<number>(20).fill(1), logged: ['20 ticks of charge'] });
   });
 
   it('says nothing about a pause without a tick', async () => {
     await add('a');
-    await pauseHandler(0.01);
+    await pauseAll(0.01);
     await stage.call((crons) => crons.resume('rates'));
     expect(await readReport()).toEqual({ rows: [], logged: [] });
   });
@@ -76,14 +77,14 @@ describe.each([
     expect(await readReport()).toEqual({ rows: [100], logged: ['100 or more ticks of rates'] });
   });
 
-  it('counts each tick once if a schedule is paused twice, replaced, and paused with its handler', async () => {
+  it('counts each tick once if a schedule is paused three times, and replaced', async () => {
     await add('a');
     for (let round = 0; round < 2; round++) {
       await stage.call((crons) => crons.pause('charge', 'a'));
       await pass(1);
     }
     await add('a', { cron: '40 * * * *' });
-    await pauseHandler(1);
+    await pauseAll(1);
     await stage.call((crons) => crons.resume('charge', 'a'));
     expect(await readReport()).toEqual({ rows: [3], logged: ['3 ticks of charge'] });
   });

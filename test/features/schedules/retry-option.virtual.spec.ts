@@ -48,7 +48,7 @@ describe.each([
 
   it.each<[string, ClusterScheduleOptions, number[]]>([
     ['false', { retry: false }, [0]],
-    ['true', { retry: true }, [0, 1, 3, 7, 15]],
+    ['true', { retry: true, attempts: 5 }, [0, 1, 3, 7, 15]],
     ['a fixed delay', { retry: () => '4s', attempts: 3 }, [0, 4, 8]],
     ['no delay', { retry: () => -5, attempts: 3 }, [0, 0, 0]],
     ['the backoff, then false', { retry: (_, { attempt }) => (attempt < 3 ? undefined : false) }, [0, 1, 3]],

@@ -65,7 +65,7 @@ it('the tick at startAt runs once, although the interval changes right after it'
   expect(instants('adjusted')).toEqual([startAt, startAt + 3_000]);
 });
 
-it('a paused handler runs its timers afterwards, drops recurring ticks, and reports no problem', async () => {
+it('a paused handler runs its timers and recurring ticks afterwards, and reports no problem', async () => {
   await start({ missed: 'each' }, ['shop@a', 'shop@b', 'shop@c']);
   await schedule({ name: 'often', every: '5s' });
   await stage.call((crons) => crons.pauseHandler('mail'));
@@ -78,7 +78,7 @@ it('a paused handler runs its timers afterwards, drops recurring ticks, and repo
   const resumedAt = stage.cluster.now;
   await stage.call((crons) => crons.resumeHandler('mail'));
   await stage.until(() => instants('often').length > 0 && instants('once').length > 0);
-  expect(instants('often')[0]).toBeGreaterThan(resumedAt);
+  expect(instants('often')[0]).toBeLessThan(resumedAt - 25_000);
   await expect(stage.call((crons) => crons.pauseHandler('post'))).rejects.toMatchObject({
     code: 'CLUSTER_NO_HANDLER',
   });

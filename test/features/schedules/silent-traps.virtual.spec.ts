@@ -54,23 +54,13 @@ it.each([
   [-2, 0],
   [0, 0],
 ])('a retry function that returns %d repeats at once, and gets %d lines', async (delay, count) => {
-  await start(OnClusterSchedule('mail', { retry: () => delay }), () => Promise.reject(new Error('no')));
+  await start(OnClusterSchedule('mail', { retry: () => delay, attempts: 5 }), () =>
+    Promise.reject(new Error('no')),
+  );
   await add(2);
   await stage.cluster.advance(900);
   expect(stage.ticks).toHaveLength(10);
   expect(linesWith('To give up, return false')).toHaveLength(count);
-});
-
-it('cancelAll() says once that it has left running schedules', async () => {
-  await start(OnClusterSchedule('mail', { concurrency: 2 }), aborted);
-  await stage.call((crons) => crons.schedule('mail', { name: 'later', delay: '1h' }));
-  expect(await stage.call((crons) => crons.cancelAll('mail'))).toBe(1);
-  expect(linesWith('cancelAll()')).toEqual([]);
-  await add(5);
-  await stage.until(() => stage.ticks.length === 2);
-  expect(await stage.call((crons) => crons.cancelAll('mail'))).toBe(3);
-  expect(await stage.call((crons) => crons.cancelAll('mail'))).toBe(0);
-  expect(linesWith('cancelAll()')).toEqual([expect.stringMatching(/2 running .* of mail.*pauseHandler/)]);
 });
 
 describe('a job that keeps postponing its tick', () => {

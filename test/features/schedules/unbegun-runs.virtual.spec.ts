@@ -114,7 +114,7 @@ describe.each([
     expect(stage.ticks.map(({ attempt }) => attempt)).toEqual([1]);
   });
 
-  it('the ticks of a pause stay dropped if another pause follows before a worker is up', async () => {
+  it('the ticks of several pauses of a handler wait until a worker is up', async () => {
     await stage.startWith(OnClusterSchedule('mail', { disabled: true }));
     await stage.add(1, { cron: '30 * * * *' });
     for (const pauseMs of [HOUR_MS, HOUR_MS, 0]) {
@@ -125,7 +125,7 @@ describe.each([
     await stage.giveFollowers([[OnClusterSchedule('mail', { missed: 'each' })]]);
     await stage.pass(HOUR_MS);
     await stage.until(() => stage.ticks.length > 0);
-    expect(stage.ticks.map(({ scheduledAt }) => new Date(scheduledAt).getUTCHours())).toEqual([2]);
+    expect(stage.ticks.map(({ scheduledAt }) => new Date(scheduledAt).getUTCHours())).toEqual([0, 1, 2]);
   });
 
   it('a recurring run that stores the data of its next tick, and then throws, is repeated with its own data', async () => {

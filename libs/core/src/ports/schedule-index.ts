@@ -177,6 +177,8 @@ export interface ScheduleTransaction {
 export interface ScheduleIndex {
   /** Optional. Without it, the history of runs has only the latest ones. */
   readonly runs?: RunLog;
+  /** Optional. A new cluster uses the index without the option `schedules`. */
+  readonly isDefault?: boolean;
   /** Optional. `write` takes up to 1,281 writes at once instead of 257, which sorts the backlog of a `concurrencyKey` faster. */
   readonly takesLargeBatches?: boolean;
   /** Executes each write in one atomic step, and none of them later than the last one. Their ids differ. It creates no id that has an entry. */

@@ -39,6 +39,7 @@ export class ScheduleTable implements ScheduleIndex {
   private readonly sql: Statements;
   private readonly sqlWithHistory: Statements;
   readonly runs: RunTable;
+  readonly isDefault = true;
   readonly takesLargeBatches = true;
   readonly transactions: ScheduleTransactions;
 

@@ -29,6 +29,8 @@ export type FenceEffect =
 export class MeshFence {
   /** This node works only while it is `fenced`. */
   state: FenceState = 'unknown';
+  /** No leader and no earlier release had used the cluster when this node came. Undefined until it is `fenced`. */
+  isNewCluster: boolean | undefined;
   private readAt = 0;
   private seen: { readonly mark: string; readonly at: number } | undefined;
   private quietMs = 0;
@@ -55,7 +57,10 @@ export class MeshFence {
   }
 
   private judgeRecord(base: LeaseRecord | null, era: Era, mono: number): FenceEffect[] {
-    if (base?.excludesMesh) return this.enterState('fenced');
+    if (base?.excludesMesh) {
+      this.isNewCluster ??= base.isFirst === true;
+      return this.enterState('fenced');
+    }
     const { leaseMs } = this;
     const mark = `${era} ${base?.version}`;
     if (this.seen?.mark !== mark) this.seen = { mark, at: mono };
@@ -65,7 +70,15 @@ export class MeshFence {
       return [
         {
           type: 'write',
-          change: { base, era, holder: null, token, durationMs: leaseMs, excludesMesh: true },
+          change: {
+            base,
+            era,
+            holder: null,
+            token,
+            durationMs: leaseMs,
+            excludesMesh: true,
+            isFirst: base === null,
+          },
         },
       ];
     }

@@ -97,10 +97,10 @@ describe('the ticks of a job', () => {
     expect([job.at(5), job.events]).toEqual([['5+0'], ['missed 4']]);
   });
 
-  it('do not run if they are older than a day', () => {
+  it('do not run if they are older than their threshold', () => {
     const schedule = every(1_440);
     const day = 1_440;
-    const job = new Job(planOf({ expression: '0 0 * * *', schedule, missed: 'each' }));
+    const job = new Job(planOf({ expression: '0 0 * * *', schedule, missed: 'each', lateMs: 86_400_000 }));
     expect(job.at(3.5 * day)).toEqual([`${3 * day}+0`]);
     expect(job.events).toEqual(['missed 2']);
   });

@@ -6,11 +6,11 @@
  */
 import type { Instants } from './cron-instants.js';
 import type { Claimant, CronRecord, StoredRun, JobChange, JobDecision, JobPlan } from './cron-record.js';
-import { findOldestTick, isTooLate, LATE_MAX_MS } from './lateness.js';
+import { findOldestTick, isTooLate } from './lateness.js';
 import { completeTick, withPastRun, withResult } from './past-runs.js';
 import { dropTicks, dueAtOf, MISSED_COUNT_MAX, reportTicks } from './pending-ticks.js';
-import { afterPause, emptyRecord, hasPlan, nextAfter, textOf, withNewPlan } from './record-timing.js';
-import { isLastAttempt, postponeRun, withMove, withQuarantine } from './retries.js';
+import { emptyRecord, hasPlan, nextAfter, textOf, withNewPlan } from './record-timing.js';
+import { isLastCrash, postponeRun, withMove, withQuarantine } from './retries.js';
 import {
   givenUpAt,
   hasBegun,
@@ -25,6 +25,9 @@ import {
   recordStateOf,
   runStateOf,
 } from './states.js';
+
+/** A record that is so far ahead comes from a clock that was wrong, in milliseconds. After `run()`, less is enough (C2). */
+const AHEAD_MS = { usual: 86_400_000, asked: 10_000 };
 
 /** What a decision depends on. */
 interface Step {
@@ -56,12 +59,12 @@ export function decide(
     const { isTimer, ...rest } = record;
     return write(isTimer ? rest : { ...rest, isTimer: true });
   }
-  // A record that is far ahead comes from a clock that was wrong.
-  if (record.upTo > now + LATE_MAX_MS) return write({ ...record, plan: textOf(plan), upTo: now });
+  if (record.upTo > now + AHEAD_MS[record.askedAt === null ? 'usual' : 'asked'])
+    return write({ ...record, plan: textOf(plan), upTo: now });
   if (!hasPlan(record, plan) || record.disabledAt !== undefined) return write(withNewPlan(plan, record, now));
   if (record.unreported !== undefined) return reportTicks(record);
   const step = { plan, record, now, by, reachedAt: Math.min(waitedSince, now) };
-  const state = recordStateOf(record, plan.pause);
+  const state = recordStateOf(record, plan.isHeld);
   switch (state.type) {
     case 'claimed':
       return decideClaimedRun(step, state.run, isUp);
@@ -98,7 +101,7 @@ function decideOpenRun(step: Step, run: StoredRun): JobDecision {
   if (run.doneBy) return write(completeTick(withNextToken(record), run, run.doneBy, plan));
   if (hasWaitNote(run)) return write({ ...withNextToken(record), run: postponeRun(run, { endedAt: now }) });
   // A run that crashes its node would otherwise crash one leader after the other.
-  if (isOnHold(record, plan.pause) && record.askedAt === null && !isUnbegunRequest(run))
+  if (isOnHold(record, plan.isHeld) && record.askedAt === null && !isUnbegunRequest(run))
     return wait(Infinity);
   const left = isLeaving(run) ? withMove(run, Math.min(run.lateFrom ?? now, now)) : run;
   // This changes no state. It only marks a claim that must run alone.
@@ -116,7 +119,7 @@ function decideAttempt(step: Step, run: StoredRun): JobDecision {
     case 'backingOff':
       return retryAfterDelay(step, run);
     case 'unbegun':
-      return beginOrDrop(step, run);
+      return isTooLate(step.plan, run, step.reachedAt) ? dropRun(record, run) : claimAgain(step, record, run);
     case 'claimed':
     case 'interrupted':
       return repeatOrGiveUp(step, run);
@@ -141,20 +144,11 @@ function retryAfterDelay(step: Step, run: StoredRun): JobDecision {
   return dropRun(withResult(record, run, 'failed', { endedAt: now, error: record.history?.[0]?.error }), run);
 }
 
-/** A tick that is too late counts as missed, and so does one of a recurring schedule that fell into the pause of its handler. */
-function beginOrDrop(step: Step, run: StoredRun): JobChange {
-  const { plan, record, reachedAt } = step;
-  const { since = Infinity, until = 0 } = plan.pause ?? {};
-  const wasPaused = run.scheduledAt > since && run.scheduledAt <= until;
-  const isDropped = isTooLate(plan, run, reachedAt) || (wasPaused && !run.isManual && isRecurring(plan));
-  return isDropped ? dropRun(record, run) : claimAgain(step, record, run);
-}
-
 /** The tick ends as interrupted after its last attempt, with `atMostOnce`, or if it is too late. */
 function repeatOrGiveUp(step: Step, run: StoredRun): JobChange {
   const { plan, record, now, reachedAt } = step;
   const noted = noteLostOwner(step, run);
-  if (isLastAttempt(plan, run) || (isTooLate(plan, run, reachedAt) && record.askedAt === null))
+  if (isLastCrash(plan, run) || (isTooLate(plan, run, reachedAt) && record.askedAt === null))
     return { ...write(withResult(noted, run, 'interrupted', { endedAt: now })), interrupted: run };
   const hasCrashed = !isReleased(run) && !isLeaving(run);
   const counted = hasCrashed ? { ...run, crashes: (run.crashes ?? 0) + 1 } : run;
@@ -197,7 +191,7 @@ function expire({ plan, record, now }: Step): JobDecision {
 
 /** The ticks that a pause has dropped are reported with the next write. */
 function decideTicks(step: Step, schedule: Instants): JobDecision {
-  const { pausedTicks, ...record } = afterPause(step.plan, step.record);
+  const { pausedTicks, ...record } = step.record;
   const next = decideNextTick({ ...step, record }, schedule);
   if (pausedTicks === undefined) return next;
   return { ...(next.type === 'write' ? next : write(record)), pausedTicks };

@@ -1,6 +1,6 @@
 /** What a write of a record adds to the history of runs. Nothing here takes part in a decision. */
 import type { CronRecord, StoredRun, JobChange, JobPlan, RunEnd, RunResult } from './cron-record.js';
-import { isLastAttempt } from './retries.js';
+import { isLastCrash } from './retries.js';
 import {
   isWithdrawn,
   hasBegun,
@@ -150,7 +150,7 @@ export function withTickEnd(ended: EndedRun, record: CronRecord | undefined, pla
 
 /** Whether the next decision gives up this run, which its node has left. */
 function isPastLastAttempt(record: CronRecord, run: StoredRun, plan: JobPlan | undefined): boolean {
-  return !hasDelay(run) && (isWithdrawn(record, run) || (plan !== undefined && isLastAttempt(plan, run)));
+  return !hasDelay(run) && (isWithdrawn(record, run) || (plan !== undefined && isLastCrash(plan, run)));
 }
 
 /** The record whose cancelled run will get no row. Undefined if it has no such run. */

@@ -1,7 +1,6 @@
 export * from './ended-runs.js';
 export * from './stored-errors.js';
 export * from './identity.js';
-export { joinWaits } from './imposed-waits.js';
 export * from './intervals.js';
 export * from './runner-health.js';
 export { createJob } from './job.js';
@@ -14,6 +13,6 @@ export * from './scheduler.js';
 export type * from './cron-record.js';
 export { failuresOf, historyOf } from './past-runs.js';
 export { emptyRecord, hasPlan, switchOn, timingOf, type Timing } from './record-timing.js';
-export { isLastAttempt, repeatsFailure, repeatsRun, SHORT_PATIENCE_MS } from './retries.js';
+export { isLastAttempt, isLastCrash, repeatsFailure, repeatsRun, SHORT_PATIENCE_MS } from './retries.js';
 export * from './states.js';
 export { Schedule, type Instants, type LocalTimes } from './cron-instants.js';

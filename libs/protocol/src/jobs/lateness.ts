@@ -4,8 +4,6 @@ import { hasBegun, hasDelay, isRecurring, wasPostponed } from './states.js';
 
 /** Most runs of one tick, unless the plan has another limit. */
 export const ATTEMPTS = 5;
-/** The default threshold, in milliseconds. */
-export const LATE_MAX_MS = 86_400_000;
 /** The threshold of `missed: 'skip'`, in milliseconds. */
 export const ON_TIME_MS = 1_000;
 
@@ -30,16 +28,8 @@ export function isTooLate(
 }
 
 /** The earliest time of a tick that may still be claimed for the first time. */
-export function findOldestTick({ missed, lateMs, waits }: JobPlan, now: number): number {
-  if (lateMs !== undefined || missed === 'skip') return now - (lateMs ?? ON_TIME_MS);
-  let [leftMs, at] = [LATE_MAX_MS, now];
-  for (const { since, until } of waits?.toSorted((one, other) => other.until - one.until) ?? []) {
-    const countedMs = Math.max(0, at - until);
-    if (countedMs > leftMs) break;
-    leftMs -= countedMs;
-    at = Math.min(at, since);
-  }
-  return at - leftMs;
+export function findOldestTick({ missed, lateMs }: JobPlan, now: number): number {
+  return now - (lateMs ?? (missed === 'skip' ? ON_TIME_MS : Infinity));
 }
 
 /** The run after its first failure or refusal. A threshold that ends before the first retry does not apply. */

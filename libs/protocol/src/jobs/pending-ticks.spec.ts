@@ -105,14 +105,21 @@ describe('a due tick (C4)', () => {
     expect([line.claim(9_000), line.reported]).toEqual([undefined, 2]);
   });
 
-  it.each([4_000, 2_000])(
-    'does not run if its handler was paused, although the interval became %d ms',
-    (everyMs) => {
-      const line = new Timeline({ pause: { since: -1, until: 5_500 } }, 4_000);
-      line.change(5_000, timing(everyMs, 2e12));
-      expect(line.claim(5_600)).toBeUndefined();
-    },
-  );
+  it.each([
+    [4_000, 0],
+    [2_000, 4_000],
+  ])('runs after the pause of its handler, although the interval became %d ms', (everyMs, scheduledAt) => {
+    const line = new Timeline({}, 4_000);
+    line.change(5_000, timing(everyMs, 2e12));
+    const held = decide(
+      { ...line.plan, isHeld: true },
+      { ...line.record, unreported: undefined },
+      5_600,
+      { node: 'a', owner: 'a' },
+      () => false,
+    );
+    expect([held.type, line.claim(5_600)?.scheduledAt]).toEqual(['wait', scheduledAt]);
+  });
 
   it('is reported if its job was switched off (C12)', () => {
     const line = new Timeline({}, 1_000);

@@ -1,7 +1,7 @@
-/** Keeps a record in step with the times of its job or schedule: when it is new, when they change, and after a pause. */
+/** Keeps a record in step with the times of its job or schedule: when it is new, and when they change. */
 import type { Instants } from './cron-instants.js';
 import type { CronRecord, JobPlan } from './cron-record.js';
-import { dropTicks, notePausedTicks, ticksBetween, withDueTicks } from './pending-ticks.js';
+import { dropTicks, ticksBetween, withDueTicks } from './pending-ticks.js';
 
 /** The part of a plan that says when the ticks are. */
 export type Timing = Pick<JobPlan, 'expression' | 'timeZone' | 'schedule'>;
@@ -52,16 +52,6 @@ export function withNewPlan(
   const former = isSamePlan ? plan.schedule : plan.former;
   const noted = former && !record.isPaused ? dropTicks(next, ticksBetween(former, until, now)) : next;
   return withDueTicks(noted, record, [former, plan.schedule], until);
-}
-
-/** Ticks during the pause of a handler do not run later. One that was waiting before it still does. */
-export function afterPause({ pause, schedule }: JobPlan, record: CronRecord): CronRecord {
-  if (pause === undefined || record.upTo >= pause.until) return record;
-  let next = record;
-  for (const { since, until } of [...(pause.earlier ?? []), pause])
-    if (schedule && next.upTo < until && schedule.next(next.upTo) > since)
-      next = notePausedTicks({ ...next, upTo: until }, ticksBetween(schedule, next.upTo, until));
-  return next;
 }
 
 export function nextAfter(schedule: Instants | null, after: number): number | null {

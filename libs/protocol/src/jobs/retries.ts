@@ -17,9 +17,18 @@ const ALONE_MS = { min: 60_000, max: 600_000 };
 export const SHORT_PATIENCE_MS = 6_000;
 const PATIENCE_MS = [SHORT_PATIENCE_MS, 60_000];
 
-/** Whether no attempt follows this one. */
-export function isLastAttempt(plan: Pick<JobPlan, 'guarantee' | 'attempts'>, run: StoredRun): boolean {
-  return plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
+type Limits = Pick<JobPlan, 'guarantee' | 'attempts' | 'furtherUpTo'>;
+
+/** Whether no attempt follows this one, however it ends. */
+export function isLastAttempt(plan: Limits, run: StoredRun): boolean {
+  return (
+    plan.guarantee === 'atMostOnce' || countedAttempts(run) >= (plan.furtherUpTo ?? plan.attempts ?? ATTEMPTS)
+  );
+}
+
+/** Whether no attempt follows this one if it is interrupted. A run that harms its nodes gets none of the further attempts (C7). */
+export function isLastCrash(plan: Limits, run: StoredRun): boolean {
+  return isLastAttempt(plan, run) || countedAttempts(run) - (run.throws ?? 0) >= (plan.attempts ?? ATTEMPTS);
 }
 
 /** Whether the current run of the record gets another attempt if it throws at this time. */
@@ -27,6 +36,8 @@ export function repeatsFailure(plan: JobPlan, record: CronRecord, now: number, d
   const { run, isCancelled } = record;
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
   const next = withBackoff(plan, run, now, delayMs);
+  const isFurther = countedAttempts(run) >= (plan.attempts ?? ATTEMPTS);
+  if (isFurther && next.retryAt >= findNextTick(plan, record)) return false;
   return hasRetry(plan, run) && !isTooLate(plan, next, next.retryAt);
 }
 
@@ -41,18 +52,19 @@ export function repeatsRun(
   if (result === 'failed') return repeatsFailure(plan, record, now, delayMs);
   if (run === null || isCancelled || run.doneBy || isWithdrawn(record, run)) return false;
   const left = result === 'moved' ? withMove(run, now, lapse) : run;
-  return !isLastAttempt(plan, left) && !isTooLate(plan, left, now);
+  return !isLastCrash(plan, left) && !isTooLate(plan, left, now);
 }
 
 /** The run after an attempt that threw. The time that its error names applies if it is later than the backoff, and costs no tick. */
 export function planRetry(plan: JobPlan, record: CronRecord, run: StoredRun, end: RunEnd): StoredRun {
-  const retry = withBackoff(plan, run, end.endedAt, end.delayMs);
+  const counted = plan.furtherUpTo ? { ...run, throws: (run.throws ?? 0) + 1 } : run;
+  const retry = withBackoff(plan, counted, end.endedAt, end.delayMs);
   if (end.delayMs !== undefined) return retry;
   const retryAt = end.endedAt + Math.min(end.retryAfterMs ?? 0, BACKOFF_MAX_MS);
   const waitsLonger =
     retryAt > retry.retryAt &&
     retryAt + ON_TIME_MS < (retry.lateFrom ?? run.scheduledAt) + (plan.lateMs ?? Infinity) &&
-    retryAt < (plan.schedule?.next(record.upTo) ?? record.nextAt ?? Infinity);
+    retryAt < findNextTick(plan, record);
   return waitsLonger ? { ...retry, retryAt } : retry;
 }
 
@@ -106,7 +118,7 @@ export function withQuarantine(plan: JobPlan, before: StoredRun, decision: JobDe
   if (decision.type === 'wait' || decision.claim === undefined) return decision;
   const { crashes = 0, blocks = 0 } = decision.claim;
   const doubts = Math.max(
-    crashes && (crashes >= CRASHES ? 2 : 0) + Number(isLastAttempt(plan, decision.claim)),
+    crashes && (crashes >= CRASHES ? 2 : 0) + Number(isLastCrash(plan, decision.claim)),
     hasDelay(before) ? 0 : Math.min(blocks, blocks < BLOCKS ? PATIENCE_MS.length : Infinity),
   );
   if (doubts === 0) return decision;
@@ -126,6 +138,10 @@ function withBackoff(
   // `isTooLate()` knows that a backoff outlasts the threshold, but not that a chosen delay does. So earlier crashes must not hide that.
   const crashes = (delayMs ?? 0) >= (plan.lateMs ?? Infinity) ? (run.crashes ?? 0) : 0;
   return { ...(countedAttempts(run) - crashes > 1 ? run : restartLateness(plan, run, retryAt)), retryAt };
+}
+
+function findNextTick({ schedule }: JobPlan, { upTo, nextAt }: CronRecord): number {
+  return schedule?.next(upTo) ?? nextAt ?? Infinity;
 }
 
 function backoffOf({ backoffMs = 0 }: JobPlan, attempts: number): number {

@@ -6,9 +6,6 @@ import { isWithdrawn, isClaimed, isRecurring, isReleased, isSameClaim } from './
 import { dropTicks, dueAtOf, hasTick, notePausedTicks, ticksBetween, withDueTicks } from './pending-ticks.js';
 import type { Instants } from './cron-instants.js';
 
-/** The record of a handler's pause keeps so many earlier ones. */
-const PAUSES_MAX = 100;
-
 /**
  * `cancelled` means that the schedule is deleted. `running` means the same, and that its current run was asked to stop. `absent`
  * means that there was no such schedule.
@@ -84,18 +81,12 @@ export function resumedRecord(record: CronRecord, now: number, instants?: Instan
   return notePausedTicks(resumed, instants && ticksBetween(instants, record.upTo, resumed.upTo));
 }
 
-/** The record of a handler's new pause. `former` is that of its last one, whose ticks must stay dropped. */
-export function pausedHandlerRecord(former: CronRecord | undefined, now: number): CronRecord {
-  const empty = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now);
-  const earlier = former && [
-    ...(former.earlierPauses ?? []),
-    { since: former.pausedAt ?? 0, until: former.upTo },
-  ];
+/** The record of a handler's pause. Its ticks wait, so only 0.8.0 needs to know when it began. */
+export function pausedHandlerRecord(now: number): CronRecord {
   return {
-    ...empty,
+    ...emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now),
     isPaused: true,
     pausedAt: now,
-    ...(earlier && { earlierPauses: earlier.slice(-PAUSES_MAX) }),
   };
 }
 

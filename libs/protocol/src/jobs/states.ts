@@ -8,7 +8,7 @@
  *   schedule()         replaces the times and the data. A claimed run goes on with `isReplaced`
  */
 import type { Instants } from './cron-instants.js';
-import type { CronRecord, StoredRun, HandlerPause, JobPlan, ScheduleDefinition } from './cron-record.js';
+import type { CronRecord, StoredRun, JobPlan, ScheduleDefinition } from './cron-record.js';
 
 /** A run that a node has claimed. */
 export type ClaimedRun = StoredRun & { readonly owner: string };
@@ -41,13 +41,13 @@ export type RunState =
   /** An attempt was aborted, and its node has recorded that. */
   | 'interrupted';
 
-/** `pause` is the last one of the record's handler. */
-export function recordStateOf(record: CronRecord, pause?: HandlerPause): RecordState {
+/** `isHeld`: the handler of the record is paused. */
+export function recordStateOf(record: CronRecord, isHeld?: boolean): RecordState {
   const { run, askedAt } = record;
   if (run !== null)
     return isReleased(run) ? { type: 'released', run } : { type: 'claimed', run: run as ClaimedRun };
   if (askedAt !== null) return { type: 'requested', askedAt };
-  if (isOnHold(record, pause)) return { type: 'onHold' };
+  if (isOnHold(record, isHeld)) return { type: 'onHold' };
   return { type: givenUpAt(record) === undefined ? 'awaitingTick' : 'givenUp' };
 }
 
@@ -144,8 +144,8 @@ export function isSameAttempt(one: StoredRun | null, other: StoredRun): one is S
 }
 
 /** Whether the record or its handler is paused. */
-export function isOnHold(record: CronRecord, pause: HandlerPause | undefined): boolean {
-  return record.isPaused || pause?.until === Infinity;
+export function isOnHold(record: CronRecord, isHeld = false): boolean {
+  return record.isPaused || isHeld;
 }
 
 /** Whether the plan is that of a job, or of a schedule with `cron` or `every`. Otherwise it has one tick. */

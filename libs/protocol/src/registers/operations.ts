@@ -12,7 +12,7 @@ import type { Register, RegisterChange, RegisterOutcome } from './message.js';
 import { showQueue } from './queue-view.js';
 import { sizeOf } from './register-table.js';
 import { Waiters, type Asked, type WriteOperation } from './waiters.js';
-import { isCrowded, kindOf, SCHEDULES_MAX } from './room.js';
+import { isCrowded, kindOf } from './room.js';
 import {
   ALL_KEYS,
   ALL_LOCKS_BAR,
@@ -234,11 +234,7 @@ export class Operations {
     if (movedTime !== undefined) register.movedTime = movedTime;
     const growth = sizeOf(key, register) - sizeOf(key, previous);
     const kind = kindOf(key);
-    if (
-      (isNew &&
-        table.counts[kind] >= Math.min(registersMax, kind === 'schedules' ? SCHEDULES_MAX : Infinity)) ||
-      !table.fill.hasRoomFor(key, growth, bytesMax, isNew)
-    )
+    if ((isNew && table.counts[kind] >= registersMax) || !table.fill.hasRoomFor(key, growth, bytesMax, isNew))
       return this.answer(asked.from, asked.id, FULL);
     invariant(isNew || asked.operation.condition.type !== 'absent', 'a register has one holder');
     this.change(key, register, asked);

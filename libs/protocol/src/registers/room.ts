@@ -15,7 +15,7 @@ export const RATE_PREFIX = 'nest-cluster:rate:';
 const WEB_SESSION_NAME = `store:${WEB_SESSION_PREFIX}`;
 const RATE_NAME = `store:${RATE_PREFIX}`;
 
-/** Most schedules that are made at run time (Q6). */
+/** Most schedules that each node holds. As many may have failed for good besides (Q6). */
 export const SCHEDULES_MAX = 10_000;
 
 /**

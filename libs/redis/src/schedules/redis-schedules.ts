@@ -35,6 +35,7 @@ const FULL = 'the memory of Redis is full; raise maxmemory, or cancel schedules'
 
 export class RedisSchedules implements ScheduleIndex {
   readonly runs: RedisRuns;
+  readonly isDefault = true;
   readonly takesLargeBatches = true;
   private readonly keys: readonly string[];
   /** Each node reads the due schedules every second, and the names of all keys would be most of that request. */

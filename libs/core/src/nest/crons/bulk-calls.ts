@@ -2,6 +2,7 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import { inSlices, yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
+import type { CallOrder, Earlier } from './call-order.js';
 import type { ClusterSchedule } from './declaring/schedule-options.js';
 import { checkItem, ScheduleManyError } from './declaring/schedule-list.js';
 import type { TransactionStep } from './storing/indexed/transaction-calls.js';
@@ -36,42 +37,20 @@ export interface BulkCall {
   readonly write: (change: ScheduleChange, step?: TransactionStep) => Promise<unknown>;
 }
 
-/** A call outside a transaction that is under way. */
-interface Progress {
-  readonly isPending: (key: string) => boolean;
-  /** Each callback is called once, after the current batch. */
-  readonly waiting: (() => void)[];
-}
-
 /** Changes of different schedules, each with the index of its item. */
 type Batch = Map<ScheduleChange, number>;
 
 export class BulkCalls {
-  private underWay: readonly Progress[] = [];
-
   constructor(
+    private readonly order: CallOrder,
     private readonly runtime: Runtime,
     private readonly writesMax: number,
   ) {}
 
-  /** A later call for a name must not overtake an item that waits for its batch (Q2). Each batch has a deadline. */
-  runAfterEarlier<Result>(
-    key: string,
-    call: () => Promise<Result>,
-    earlier = this.underWay,
-  ): Promise<Result> {
-    const last = earlier.findLast(({ isPending }) => isPending(key));
-    if (last === undefined) return call();
-    return new Promise((resolve) =>
-      last.waiting.push(() => resolve(this.runAfterEarlier(key, call, earlier))),
-    );
-  }
-
   /** Resolves with true for each item that was made. */
-  async store(call: BulkCall): Promise<boolean[]> {
+  store(call: BulkCall): Promise<boolean[]> {
     const { handler, schedules } = call;
     const results = schedules.map((): boolean | undefined => undefined);
-    const prefix = `${handlerKeyOf(handler)}/`;
     // Each name is written once. Otherwise its first item could run before the next one is written, and the work would be done twice.
     const chosen = new Map<string, number>();
     for (const [index, schedule] of schedules.entries())
@@ -80,35 +59,36 @@ export class BulkCalls {
       const index = chosen.get(name);
       return index !== undefined && results[index] === undefined;
     };
-    const isPending = (key: string): boolean =>
-      key.startsWith(prefix) && isUnwritten(key.slice(prefix.length));
-    const waiting: Progress['waiting'] = [];
-    const earlier = this.underWay;
-    this.underWay = [...earlier, { isPending, waiting }];
-    const storeOne = async ([change, index]: readonly [ScheduleChange, number]): Promise<void> => {
-      await this.runAfterEarlier(change.key, () => call.write(change), earlier);
-      results[index] = change.conclude();
-    };
-    try {
-      await this.check(call);
-      // The other calls of this node must still be admitted.
-      const size = Math.min(call.countBatchRows(), Math.ceil(this.writesMax / 2));
-      for (const batch of listBatches(call, chosen.values(), size)) {
-        const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
-          (each) => each.status === 'rejected',
-        );
-        const remaining = failure && schedules.filter(({ name }) => isUnwritten(name));
-        if (remaining)
-          throw new ScheduleManyError(failure.reason, remaining, schedules.length - remaining.length);
+    // A later call for a name must not overtake an item that waits for its batch (Q2). Each batch has a deadline.
+    const waiting: (() => void)[] = [];
+    const release = (name: string): Promise<void> | undefined =>
+      isUnwritten(name) ? new Promise((resolve) => waiting.push(() => resolve(release(name)))) : undefined;
+    const storeAll = async (earlier: Earlier): Promise<boolean[]> => {
+      const storeOne = async ([change, index]: readonly [ScheduleChange, number]): Promise<void> => {
+        await (earlier(schedules[index]?.name)?.then(() => call.write(change)) ?? call.write(change));
+        results[index] = change.conclude();
+      };
+      try {
+        await this.check(call);
+        // The other calls of this node must still be admitted.
+        const size = Math.min(call.countBatchRows(), Math.ceil(this.writesMax / 2));
+        for (const batch of listBatches(call, chosen.values(), size)) {
+          const failure = (await Promise.allSettled(Array.from(batch, storeOne))).find(
+            (each) => each.status === 'rejected',
+          );
+          const remaining = failure && schedules.filter(({ name }) => isUnwritten(name));
+          if (remaining)
+            throw new ScheduleManyError(failure.reason, remaining, schedules.length - remaining.length);
+          for (const resume of waiting.splice(0)) resume();
+          await yieldToLoop(this.runtime);
+        }
+        return results.map(Boolean);
+      } finally {
+        chosen.clear();
         for (const resume of waiting.splice(0)) resume();
-        await yieldToLoop(this.runtime);
       }
-      return results.map(Boolean);
-    } finally {
-      chosen.clear();
-      this.underWay = this.underWay.filter((other) => other.waiting !== waiting);
-      for (const resume of waiting.splice(0)) resume();
-    }
+    };
+    return this.order.runWide(handlerKeyOf(handler), storeAll, release);
   }
 
   /** Like `store`. All calls take their names in one order, so two of them cannot wait for each other. */

@@ -2,14 +2,14 @@
 import type { Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
 import { TextLogger } from '../text-logger.js';
-import type { BulkCalls } from './bulk-calls.js';
+import { CallOrder, type Release } from './call-order.js';
 import type { CallingRun } from './running/method-caller.js';
 import type { CronJobs } from './running/cron-jobs.js';
-import type { TransactionStep } from './storing/indexed/transaction-calls.js';
 import type { RecordCache } from './storing/record-cache.js';
-import { type Change, idOf, methodKeyOf } from './storing/keys-and-encoding.js';
+import { type Change, handlerKeyOf, idOf, methodKeyOf, scheduleKeyOf } from './storing/keys-and-encoding.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { LocalNode } from '../node/local-node.js';
+import type { StoreLimits } from '../options/cluster-options.js';
 
 /** Longest wait of a bootstrap hook for the cluster, the wait that needs no explanation, and the pause between attempts. */
 const FIRST_LEADER_MS = 300_000;
@@ -18,8 +18,11 @@ const RETRY_MS = 100;
 /** Errors of a cluster that has not formed yet. Nothing was written. */
 const NOT_YET: readonly unknown[] = ['CLUSTER_NO_LEADER', 'CLUSTER_STORE_NOT_READY'];
 
+export type Call<Result> = () => Promise<Result>;
+
 export class CallWriter {
   readonly budget: LoopBudget;
+  readonly order: CallOrder;
   private hasExplainedWait = false;
 
   constructor(
@@ -27,23 +30,40 @@ export class CallWriter {
     private readonly records: RecordCache,
     private readonly node: LocalNode,
     private readonly runtime: Runtime,
-    readonly bulk: BulkCalls,
+    limits: StoreLimits,
   ) {
+    this.order = new CallOrder(limits, runtime);
     this.budget = new LoopBudget(runtime);
   }
 
-  /** Makes a call for this job or handler in its turn, and gives the event loop its share. */
-  admit<Result>(name: string, call: () => Promise<Result>, isKnown?: () => boolean): Promise<Result> {
-    return this.budget.spend(this.records.firstCopy.admit(name, call, isKnown));
+  /** Makes a call for one schedule in its turn. A schedule is read from the store, so it needs no copy. */
+  admit<Result>(handler: string, name: string, call: Call<Result>, onlyReads = false): Promise<Result> {
+    const { isInHooks } = this;
+    const repeat = (): Promise<Result> => this.repeatAtStart(scheduleKeyOf(handler, name), call, isInHooks);
+    return this.order.run(handlerKeyOf(handler), name, repeat, onlyReads);
+  }
+
+  /** Makes a call after all earlier ones for a job or a whole handler, and not before this node knows that method. */
+  admitWide<Result>(
+    key: string,
+    call: Call<Result>,
+    isKnown: () => boolean,
+    release?: Release,
+  ): Promise<Result> {
+    const { order, records, isInHooks } = this;
+    const repeat = (): Promise<Result> => this.repeatAtStart(key, call, isInHooks);
+    const begin = (): Promise<Result> => records.firstCopy.wait(isKnown)?.then(repeat) ?? repeat();
+    return this.budget.spend(order.runWide(key, (earlier) => order.follow(earlier(), begin), release));
   }
 
   get isInHooks(): boolean {
     return !this.node.isOpen && this.node.state === 'member' && !this.node.shutdown.hasBegun;
   }
 
+  /** The run of this record, or of any schedule of this handler, from which the current call comes. */
   callingRun(key: string): CallingRun | undefined {
-    const calling = this.jobs.all.get(methodKeyOf(key))?.caller.callingRun;
-    return calling?.key === key ? calling : undefined;
+    const calling = (this.jobs.all.get(key) ?? this.jobs.all.get(methodKeyOf(key)))?.caller.callingRun;
+    return calling && (calling.key === key || methodKeyOf(calling.key) === key) ? calling : undefined;
   }
 
   changeRecord(
@@ -52,19 +72,15 @@ export class CallWriter {
     creates = false,
     transaction?: object,
   ): Promise<ReturnType<Change>> {
-    const call = (step?: TransactionStep): Promise<ReturnType<Change>> =>
-      this.repeatAtStart(key, () => this.records.change(key, change, creates, step));
-    return transaction
-      ? this.records.index.within(transaction, key, call)
-      : this.bulk.runAfterEarlier(key, call);
+    const { records } = this;
+    if (!transaction) return records.change(key, change, creates);
+    return records.index.within(transaction, key, (step) =>
+      this.repeatAtStart(key, () => records.change(key, change, creates, step)),
+    );
   }
 
   /** At a first deploy, the other nodes or the engine may come minutes later. An error in a hook would end this process before they can meet it. */
-  async repeatAtStart<Result>(
-    key: string,
-    call: () => Promise<Result>,
-    isFromHook = this.records.firstCopy.turn?.isFromHook,
-  ): Promise<Result> {
+  async repeatAtStart<Result>(key: string, call: Call<Result>, isFromHook = false): Promise<Result> {
     const { runtime } = this;
     const since = runtime.mono();
     const deadline = isFromHook || this.isInHooks ? since + FIRST_LEADER_MS : 0;

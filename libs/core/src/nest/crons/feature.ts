@@ -19,7 +19,6 @@ import { RunSearch } from './history/run-search.js';
 import { RunEraser } from './history/run-eraser.js';
 import { RunPruner } from './history/run-pruner.js';
 import { HistoryUpkeep } from './history/history-upkeep.js';
-import { WaitRecorder } from './reporting/wait-recorder.js';
 
 export const CRONS: Feature = {
   providers: [
@@ -30,7 +29,6 @@ export const CRONS: Feature = {
     JobStatus,
     JobWarnings,
     JobUpkeep,
-    WaitRecorder,
     JobListeners,
     JobBackup,
     RunCatalog,

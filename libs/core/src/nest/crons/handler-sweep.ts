@@ -1,9 +1,9 @@
-/** One call of `cancelAll()`. It holds one page at a time, and deletes each record only in the revision that it has judged (Q17). */
-import { ClusterError, isClaimed, type CronRecord } from '@nest-cluster/protocol';
+/** One call of `cancelAll()`. It holds one page at a time, and cancels each record only in the revision that it has judged (Q17). */
+import { ClusterError, type CronRecord } from '@nest-cluster/protocol';
 import { yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
-import { decoded, handlerKeyOf, UnreadableRecord } from './storing/keys-and-encoding.js';
+import { decoded, handlerKeyOf, scheduleKeyOf, UnreadableRecord } from './storing/keys-and-encoding.js';
 import type { RecordCache } from './storing/record-cache.js';
 
 /** A record without its `record` cannot be read. */
@@ -22,12 +22,15 @@ const CONFLICTS_MAX = 100;
 const HELD_MS = [20, 100, 300, 600];
 
 export class HandlerSweep {
-  /** The number of schedules that stay because they run. */
-  running = 0;
   private cancelled = 0;
   private passed = 0;
   private readonly held = new Map<string, Found>();
-  private readonly startedAt: number;
+  /** The keys that later calls of this process have taken over. */
+  private readonly released = new Set<string>();
+  private startedAt = 0;
+  private isUnderWay = false;
+  private begin: (() => void) | undefined;
+  private readonly begun = new Promise<void>((resolve) => (this.begin = resolve));
 
   constructor(
     private readonly handler: string,
@@ -35,12 +38,32 @@ export class HandlerSweep {
     private readonly clock: ClusterClock,
     private readonly runtime: Runtime,
     private readonly writesMax: number,
-  ) {
-    this.startedAt = clock.now();
+    private readonly cancel: (record: CronRecord) => CronRecord | null,
+  ) {}
+
+  /** Resolves with the number of cancelled schedules. */
+  async cancelAll(): Promise<number> {
+    await this.records.catchUp(handlerKeyOf(this.handler));
+    this.startedAt = this.clock.now();
+    this.isUnderWay = true;
+    this.begin?.();
+    return this.sweep().finally(() => (this.isUnderWay = false));
   }
 
-  /** Resolves with the number of deleted schedules. */
-  async cancelAll(): Promise<number> {
+  /** Cancels this schedule ahead of the others, so that a later call for it need not wait for all of them (Q2). */
+  async release(name: string, ended: Promise<unknown>): Promise<void> {
+    const key = scheduleKeyOf(this.handler, name);
+    if (!this.isUnderWay) await Promise.race([this.begun, ended]);
+    const isOpen = (): boolean => this.isUnderWay && !this.released.has(key);
+    if (!isOpen()) return;
+    const next = await this.records.change(key, (record) =>
+      record && !record.isCancelled && isOpen() ? this.cancel(record) : undefined,
+    );
+    this.cancelled += Number(next !== undefined);
+    this.released.add(key);
+  }
+
+  private async sweep(): Promise<number> {
     // The other calls of this node must still be admitted.
     const size = Math.min(this.records.index.countBatchRows(this.handler), Math.ceil(this.writesMax / 2));
     const batch = new Map<string, Found>();
@@ -97,15 +120,16 @@ export class HandlerSweep {
 
   private async deleteRecord(key: string, listed: Found, deletesReplaced: boolean): Promise<void> {
     let found: Found | undefined = listed;
-    for (let conflicts = 0; found !== undefined && !isClaimed(found.record?.run); conflicts++) {
+    for (let conflicts = 0; found !== undefined && !this.released.has(key); conflicts++) {
+      const next = found.record ? this.cancel(found.record) : null;
+      if (next && found.record?.isCancelled) return;
       if (conflicts === CONFLICTS_MAX) throw this.explainBusy('other calls keep changing a schedule');
-      const { type, register, isHeld } = await this.records.sweep(key, found.revision, found.record);
+      const { type, register, isHeld } = await this.records.sweep(key, found.revision, found.record, next);
       if (type === 'done') return void this.cancelled++;
       if (isHeld) return void this.held.set(key, found);
       found = orRevision(() => decoded(register));
       if (!deletesReplaced && found?.record?.definition?.id !== listed.record?.definition?.id) return;
     }
-    if (found !== undefined && !found.record?.isCancelled) this.running++;
   }
 
   private explainBusy(cause: string): ClusterError {

@@ -11,13 +11,14 @@ import { checkKey } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { noteUnknown } from '../options/call-options.js';
-import { TextLogger } from '../text-logger.js';
-import type { CallWriter } from './call-writer.js';
+import type { Release } from './call-order.js';
+import type { Call, CallWriter } from './call-writer.js';
 import { HandlerSweep } from './handler-sweep.js';
 import { SCHEDULE_HINTS } from './declaring/bull-hints.js';
 import { checkHandler, checkNames } from './declaring/option-values.js';
 import { readTransaction, type ScheduleTransactionOptions } from './declaring/schedule-options.js';
 import type { JobPlacement } from './placing/job-placement.js';
+import type { CallingRun } from './running/method-caller.js';
 import type { RecordCache } from './storing/record-cache.js';
 import type { JobStatus } from './reporting/job-status.js';
 import {
@@ -31,9 +32,6 @@ import {
 } from './storing/keys-and-encoding.js';
 
 export class JobControls {
-  /** The handlers for which `cancelAll()` has left running schedules. */
-  private readonly warned = new Set<string>();
-
   constructor(
     private readonly writer: CallWriter,
     private readonly records: RecordCache,
@@ -44,17 +42,16 @@ export class JobControls {
     private readonly writesMax: number,
   ) {}
 
-  /** Makes a call for a job or a schedule in its turn. A schedule is read from the store, so it needs no copy. */
+  /** Makes a call for a job or a schedule in its turn. */
   admit<Result>(name: string, schedule: string | undefined, call: () => Promise<Result>): Promise<Result> {
-    return this.writer.admit(
-      name,
-      call,
-      schedule === undefined ? () => typeof name !== 'string' || this.knowsJob(name) : undefined,
-    );
+    const { writer } = this;
+    if (schedule !== undefined) return writer.budget.spend(writer.admit(name, schedule, call));
+    return writer.admitWide(keyOf(name), call, () => typeof name !== 'string' || this.knowsJob(name));
   }
 
-  admitForHandler<Result>(handler: string, call: () => Promise<Result>): Promise<Result> {
-    return this.writer.admit(handler, call, () => typeof handler !== 'string' || this.hasHandler(handler));
+  admitForHandler<Result>(handler: string, call: Call<Result>, release?: Release): Promise<Result> {
+    const isKnown = (): boolean => typeof handler !== 'string' || this.hasHandler(handler);
+    return this.writer.admitWide(handlerKeyOf(handler), call, isKnown, release);
   }
 
   async cancel(name: string, schedule?: string, options?: ScheduleTransactionOptions): Promise<CancelResult> {
@@ -71,27 +68,11 @@ export class JobControls {
         'CLUSTER_OPTIONS_INVALID',
         `a node has the job ${name}, so it cannot be cancelled; use pause(), or remove the job from the code first`,
       );
-    if (schedule === undefined && this.status.handlers().some((handler) => handler.name === name))
-      throw new ClusterError(
-        'CLUSTER_KEY_INVALID',
-        `${name} is a handler; pass the name of its schedule, too`,
-      );
-    const calling = this.writer.callingRun(key);
-    // A lost lock aborts the signal too, but takes no right to the schedule.
-    if (calling && (!calling.signal.aborted || !calling.run.isAborted)) calling.run.ownsSchedule = false;
+    if (schedule === undefined) this.refuseHandler(name);
+    this.releaseSchedule(this.writer.callingRun(key));
+    const change: Change = (known) => known && this.cancelRecord(known, schedule === undefined);
     const record = await this.writer
-      .changeRecord(
-        key,
-        (known) => {
-          if (known === undefined) return undefined;
-          // No node may be left that has the method, and that would delete the record after its run.
-          const isOrphan =
-            (schedule === undefined || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
-          return isOrphan ? null : cancelledRecord(known);
-        },
-        false,
-        transaction,
-      )
+      .changeRecord(key, change, false, transaction)
       .catch(async (error: unknown) => {
         if (!(error instanceof UnreadableRecord) || transaction) throw error;
         if ((await this.records.write(key, null, error.revision, 'call')).type === 'done') return null;
@@ -101,16 +82,11 @@ export class JobControls {
     return record === null ? 'cancelled' : 'running';
   }
 
-  async cancelAll(handler: string): Promise<number> {
-    const key = handlerKeyOf(handler);
-    await this.writer.repeatAtStart(key, () => this.records.catchUp(key));
-    const sweep = new HandlerSweep(handler, this.records, this.clock, this.runtime, this.writesMax);
-    const cancelled = await sweep.cancelAll();
-    if (sweep.running > 0 && this.warned.size < this.warned.add(handler).size)
-      new TextLogger('ClusterCrons').warn(
-        `crons.cancelAll() has left ${sweep.running} running schedules of ${handler}, which may be retried or recur. To delete all, call pauseHandler(), repeat cancelAll() until listSchedules() is empty, and call resumeHandler()`,
-      );
-    return cancelled;
+  cancelAll(handler: string): Promise<number> {
+    const { records, clock, runtime, writesMax } = this;
+    this.releaseSchedule(this.writer.callingRun(handlerKeyOf(handler)));
+    const sweep = new HandlerSweep(handler, records, clock, runtime, writesMax, this.cancelRecord.bind(this));
+    return this.admitForHandler(handler, () => sweep.cancelAll(), sweep.release.bind(sweep));
   }
 
   async changeExisting(
@@ -119,16 +95,12 @@ export class JobControls {
     change: (record: CronRecord) => CronRecord | undefined,
   ): Promise<void> {
     const key = recordKeyOf(name, schedule);
-    if (schedule === undefined && this.meansHandler(name))
-      throw new ClusterError(
-        'CLUSTER_KEY_INVALID',
-        `${name} is a handler; pass the name of its schedule, too. pauseHandler() and resumeHandler() apply to all its schedules`,
-      );
+    if (schedule === undefined) this.refuseHandler(name);
     if (schedule === undefined && !this.status.isOffered(key) && this.records.readable(key) === undefined)
       throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
     const recordKey = schedule === undefined ? this.placement.findRecordKey(key) : key;
     let isRenamed = false;
-    await this.writer.changeRecord(recordKey, (record) => {
+    await this.records.change(recordKey, (record) => {
       isRenamed = record === undefined && recordKey !== key;
       if (isRenamed) return undefined;
       if (record !== undefined && !record.isCancelled) return change(record);
@@ -140,7 +112,7 @@ export class JobControls {
       );
       return change({ ...empty, createdAt: empty.upTo });
     });
-    if (isRenamed) await this.writer.changeRecord(key, (record) => record && change(record));
+    if (isRenamed) await this.records.change(key, (record) => record && change(record));
   }
 
   async changePause(handler: string, change: Change): Promise<void> {
@@ -150,12 +122,28 @@ export class JobControls {
         'CLUSTER_NO_HANDLER',
         `no node has an @OnClusterSchedule() method for ${handler}`,
       );
-    await this.writer.changeRecord(pauseKeyOf(handlerKeyOf(handler)), change);
+    await this.records.change(pauseKeyOf(handlerKeyOf(handler)), change);
   }
 
-  meansHandler(name: string): boolean {
+  /** A name of a schedule that is undefined by mistake must not change the schedules of all users. */
+  refuseHandler(name: string): void {
     const key = keyOf(name);
-    return !this.status.isOffered(key) && this.records.readable(key) === undefined && this.hasHandler(name);
+    if (!this.status.isOffered(key) && this.records.readable(key) === undefined && this.hasHandler(name))
+      throw new ClusterError(
+        'CLUSTER_KEY_INVALID',
+        `${name} is a handler; pass the name of its schedule, too. pauseHandler(), resumeHandler() and cancelAll() apply to all its schedules`,
+      );
+  }
+
+  /** A run that cancels its own schedule may make a new one. A lost lock aborts the signal too, but takes no right to the schedule. */
+  private releaseSchedule(calling: CallingRun | undefined): void {
+    if (calling && (!calling.signal.aborted || !calling.run.isAborted)) calling.run.ownsSchedule = false;
+  }
+
+  private cancelRecord(known: CronRecord, isJob = false): CronRecord | null {
+    // No node may be left that has the method, and that would delete the record after its run.
+    const isOrphan = (isJob || known.isCancelled) && !this.placement.knows(known.run?.owner ?? '');
+    return isOrphan ? null : cancelledRecord(known);
   }
 
   /** Whether a call for this job needs nothing more of the first copy. Its record may have a former name. */
@@ -168,7 +156,7 @@ export class JobControls {
   private hasHandler(name: string): boolean {
     return (
       this.status.handlers().some((handler) => handler.name === name) ||
-      this.records.pauseOf(handlerKeyOf(name)) !== undefined
+      this.records.readable(pauseKeyOf(handlerKeyOf(name))) !== undefined
     );
   }
 }

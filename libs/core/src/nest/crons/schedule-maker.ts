@@ -3,10 +3,11 @@ import { ClusterError, scheduledRecord, type CronRecord, renewedRecord } from '@
 import type { Runtime } from '../../ports/runtime.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { describeSpan } from '../tracing/traced.js';
 import type { CallWriter } from './call-writer.js';
-import type { BulkCall, ScheduleChange } from './bulk-calls.js';
+import { BulkCalls, type BulkCall, type ScheduleChange } from './bulk-calls.js';
 import {
   readCondition,
   readTransaction,
@@ -25,7 +26,7 @@ import { continueInterval, readFormerInstants } from './timing/recurrence.js';
 const OVERSIZED_MAX = 1_000;
 
 export class ScheduleMaker {
-  private hasWarned = false;
+  private readonly bulk: BulkCalls;
   private readonly oversized = new Set<string>();
 
   constructor(
@@ -33,8 +34,10 @@ export class ScheduleMaker {
     private readonly records: RecordCache,
     private readonly clock: ClusterClock,
     private readonly runtime: Runtime,
-    private readonly dataBytesMax: number,
-  ) {}
+    private readonly options: ResolvedOptions,
+  ) {
+    this.bulk = new BulkCalls(writer.order, runtime, options.store.writesMax);
+  }
 
   async schedule(
     handler: string,
@@ -51,7 +54,7 @@ export class ScheduleMaker {
         this.clock.now(),
       );
       const write = (): Promise<unknown> => this.writer.changeRecord(key, change, creates, transaction);
-      await (transaction ? write() : this.records.firstCopy.admit(handler, write));
+      await (transaction ? write() : this.writer.admit(handler, schedule.name, write));
       const isMade = conclude();
       return keepsFirst ? isMade : undefined;
     } catch (error) {
@@ -65,18 +68,17 @@ export class ScheduleMaker {
     schedules: Iterable<ClusterSchedule>,
     options?: ScheduleCallOptions,
   ): Promise<boolean[] | void> {
-    const { records } = this;
-    const { bulk } = this.writer;
+    const { records, bulk } = this;
     const transaction = readTransaction('crons.scheduleMany()', options);
     const keepsFirst = readCondition(options, 'crons.scheduleMany()');
     const now = this.clock.now();
-    let isFromHook = false;
+    const isFromHook = this.writer.isInHooks;
     const call: BulkCall = {
       handler,
       schedules: readList(handler, schedules),
       keepsFirst,
       now,
-      dataBytesMax: this.dataBytesMax,
+      dataBytesMax: this.options.scheduleDataBytesMax,
       admitLargeData: () =>
         this.writer.repeatAtStart(
           handlerKeyOf(handler),
@@ -96,10 +98,7 @@ export class ScheduleMaker {
     try {
       const results = await (transaction && call.schedules.length > 0
         ? records.index.within(transaction, undefined, storeIn)
-        : records.firstCopy.admit(handler, () => {
-            isFromHook = records.firstCopy.turn?.isFromHook === true;
-            return bulk.store(call);
-          }));
+        : bulk.store(call));
       return keepsFirst ? results : undefined;
     } catch (error) {
       this.warnOfSize(handler, error);
@@ -115,7 +114,7 @@ export class ScheduleMaker {
   ): ScheduleChange {
     const times = timesOf(handler, schedule, calledAt);
     const { timing, at, after } = times;
-    const data = encodeData(handler, schedule, this.dataBytesMax);
+    const data = encodeData(handler, schedule, this.options.scheduleDataBytesMax);
     const trace = describeSpan();
     const definition = {
       id: this.runtime.id(),
@@ -164,7 +163,6 @@ export class ScheduleMaker {
         new TextLogger('ClusterCrons').warn(
           `the schedule ${idOf(key)} has no tick left before its endAt, so it will not run; pass a later endAt`,
         );
-      this.warnOfMemory();
       return !isKept;
     };
     return { key, change, creates: calling === undefined, dataBytes: data.length, conclude };
@@ -182,14 +180,6 @@ export class ScheduleMaker {
     oversized.add(handler);
     new TextLogger('ClusterCrons').warn(
       `a schedule of ${handler} was refused for the size of its data, and will not run. This is logged once for each handler: ${messageOf(error)}`,
-    );
-  }
-
-  private warnOfMemory(): void {
-    if (this.hasWarned || this.records.isDurable) return;
-    this.hasWarned = true;
-    new TextLogger('ClusterCrons').warn(
-      'schedules are kept in memory, so a stop of all nodes loses them; set CLUSTER_STORE_DIRECTORY or CLUSTER_ENGINE to keep them',
     );
   }
 }

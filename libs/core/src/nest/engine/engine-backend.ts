@@ -110,6 +110,7 @@ export class EngineBackend implements Backend {
         store,
         records: { engine: store, isShared: false },
         schedules: connection.schedules,
+        isNewCluster: () => plane.isNewCluster,
         leadership: this.application.leadership(lease),
         keepsName: true,
       },

@@ -13,7 +13,15 @@ const ENGINE_FORMAT = 'engine-1';
  * The text to store for this change: JSON, usually shorter than 1 KiB. No two texts are the same, so a text can
  * be its own version.
  */
-export function leaseToText({ holder, token, durationMs, era, voters, excludesMesh }: LeaseChange): string {
+export function leaseToText({
+  holder,
+  token,
+  durationMs,
+  era,
+  voters,
+  excludesMesh,
+  isFirst,
+}: LeaseChange): string {
   if (excludesMesh)
     return JSON.stringify({
       format: ENGINE_FORMAT,
@@ -22,6 +30,7 @@ export function leaseToText({ holder, token, durationMs, era, voters, excludesMe
       token,
       leaseMs: durationMs,
       era,
+      ...(isFirst && { isFirst }),
     });
   return JSON.stringify({ format: FORMAT, id: randomUUID(), holder, token, durationMs, era, voters });
 }
@@ -51,6 +60,7 @@ export function leaseFromText(text: string, version: string = text): LeaseRecord
     // A fence without a token stands where the record was missing, and a node may still lead.
     isGivenBack: holder === null && !(excludesMesh && token === 0),
     ...(excludesMesh && { excludesMesh }),
+    ...(fields['isFirst'] === true && { isFirst: true }),
     token: Number(token),
     durationMs: Number(durationMs),
     era,

@@ -46,6 +46,8 @@ export interface RunningNode {
   readonly records?: { readonly engine: ReservedStore; readonly isShared: boolean } | undefined;
   /** Set if the engine can keep schedules in an index. */
   readonly schedules?: ScheduleIndex | undefined;
+  /** Whether this node is one of the first that its engine has seen of the cluster. Undefined until the engine has answered. */
+  readonly isNewCluster?: () => boolean | undefined;
   readonly leadership: LeadershipProvider;
   /** Set if the lease keeps a list for the backend. */
   readonly listed?: LeadershipListener['listed'];

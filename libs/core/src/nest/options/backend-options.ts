@@ -51,8 +51,9 @@ const SESSION_MS = 10_000;
 
 /** The settings that depend on the backend. */
 export interface BackendSettings extends Required<
-  Pick<ClusterOptions, 'sessionMs' | 'locks' | 'schedules' | 'scheduleDataBytesMax'>
+  Pick<ClusterOptions, 'sessionMs' | 'locks' | 'schedulesInMemory' | 'scheduleDataBytesMax'>
 > {
+  readonly schedules: ClusterOptions['schedules'];
   /** Decides everything; undefined in a mesh. */
   readonly engine: ClusterEngine | undefined;
   /** Lines for the log about options of the mesh that are set beside an engine. */
@@ -107,17 +108,20 @@ export class BackendReader extends OptionReader {
     };
   }
 
-  private readSchedules(): Pick<BackendSettings, 'schedules' | 'scheduleDataBytesMax'> {
+  private readSchedules(): Pick<BackendSettings, 'schedules' | 'schedulesInMemory' | 'scheduleDataBytesMax'> {
     const kind = this.at('schedules', 'CLUSTER_SCHEDULES');
     const size = this.at('scheduleDataBytesMax', 'CLUSTER_SCHEDULE_DATA_BYTES_MAX');
-    const schedules = this.choice(kind, ['mirrored', 'indexed'], 'mirrored');
-    if (schedules !== 'indexed' && this.given(size) !== undefined)
+    const schedules =
+      this.given(kind) === undefined ? undefined : this.choice(kind, ['mirrored', 'indexed'], 'mirrored');
+    const mayBeIndexed = schedules ? schedules === 'indexed' : this.hasEngine;
+    if (!mayBeIndexed && this.given(size) !== undefined)
       this.problem(
         size,
         "left out without schedules: 'indexed' (CLUSTER_SCHEDULES), because only the index holds larger data",
       );
     const { usual, largest } = SCHEDULE_DATA_BYTES;
-    return { schedules, scheduleDataBytesMax: this.integer(size, usual, largest, usual) };
+    const schedulesInMemory = this.flag(this.at('schedulesInMemory', 'CLUSTER_SCHEDULES_IN_MEMORY'), false);
+    return { schedules, schedulesInMemory, scheduleDataBytesMax: this.integer(size, usual, largest, usual) };
   }
 
   private readMeshDirectory(): string | undefined {

@@ -1,5 +1,6 @@
 /** What calls leader-only methods without a caller: terms, events and timers. Each asks the term before it calls. */
 import type { Feature } from '../node/node-part.js';
+import { HoldRecord } from './hold-record.js';
 import { Listeners } from './listeners.js';
 import { NestTimers } from './nest-timers.js';
 import { RunRequests } from './run-requests.js';
@@ -9,5 +10,5 @@ import { Timeouts } from './timeouts.js';
 import { TimerJobs } from './timer-jobs.js';
 
 export const TRIGGERS: Feature = {
-  providers: [Tasks, Subjects, Listeners, RunRequests, Timeouts, TimerJobs, NestTimers],
+  providers: [HoldRecord, Tasks, Subjects, Listeners, RunRequests, Timeouts, TimerJobs, NestTimers],
 };

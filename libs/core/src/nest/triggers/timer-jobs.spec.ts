@@ -14,6 +14,7 @@ function findSkipped(doneUntil: number, leads: boolean): number | undefined {
     { subscribe: (listener: (key: string) => void) => changes.subscribe(listener), offersOf: () => offers },
     { changes: new Subject(), findOfferer: () => undefined, measureSinceFormer: () => Infinity },
     { timed: new Set(), holdsTicks: () => false },
+    { findStart: () => Infinity },
     { now: () => now, measureLead: () => 0 },
     { subscribe: () => undefined },
     { mono: () => now, wall: () => now, turnEnd: () => undefined },

@@ -1,6 +1,6 @@
 /** Runs a leader-only `@Cron()` or a long `@Interval()` as a recorded job, so that each tick starts once (L15). */
 import { Inject, Injectable } from '@nestjs/common';
-import { hasPlan, type ImposedWait, type JobOffer, type Timing } from '@nest-cluster/protocol';
+import { hasPlan, type JobOffer, type Timing } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { endOf } from '../application-call.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
@@ -18,6 +18,7 @@ import type { Leadership } from '../leadership/leadership.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { settlesWithin } from '../with-timeout.js';
+import { HoldRecord } from './hold-record.js';
 
 /** A tick that fell into a restart of all nodes still runs if it is no older than this, in milliseconds. */
 const GAP_MS = 300_000;
@@ -57,6 +58,7 @@ export class TimerJobs {
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(YieldingCandidate) private readonly candidate: YieldingCandidate,
+    @Inject(HoldRecord) private readonly hold: HoldRecord,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RUNTIME) private readonly runtime: Runtime,
@@ -96,7 +98,9 @@ export class TimerJobs {
         const anchor = (record && hasPlan(record, timing) ? record.nextAt : plan.since) ?? this.clock.now();
         Object.assign(timing, readTiming(timing.expression, timing.timeZone, anchor));
         const isOff = !timer.isActive() || this.underFormer.has(election);
-        const owedFrom = findOwedFrom(Math.min(past.runningSince, findStart()), plan.waits ?? []);
+        const runningSince = Math.min(past.runningSince, findStart());
+        // Maintenance mode keeps its ticks also if it ends with a restart of all nodes. Its record may lag behind it by a further gap.
+        const owedFrom = Math.min(runningSince - GAP_MS, this.hold.findStart(runningSince - 2 * GAP_MS));
         const skipsUntil = isOff ? Infinity : Math.max(owedFrom, past.doneUntil, restedUntil);
         return { ...plan, ...timing, skipsUntil, lateMs: threshold || Infinity, isTimer: true };
       },
@@ -191,12 +195,6 @@ export class TimerJobs {
     }
     for (const election of ended) this.underFormer.delete(election);
   }
-}
-
-/** Maintenance mode keeps its ticks also if it ends with a restart of all nodes. Its record may lag behind it by a further gap. */
-function findOwedFrom(runningSince: number, waits: readonly ImposedWait[]): number {
-  const holds = waits.filter(({ until }) => until >= runningSince - 2 * GAP_MS);
-  return Math.min(runningSince - GAP_MS, ...holds.map(({ since }) => since));
 }
 
 function readTiming(expression: string, timeZone: string, anchor: number): Timing {

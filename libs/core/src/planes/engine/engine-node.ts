@@ -59,6 +59,10 @@ export class EngineNode implements Membership, Messaging {
     return this.current?.hasJoined ?? false;
   }
 
+  get isNewCluster(): boolean | undefined {
+    return this.current?.fence.machine.isNewCluster;
+  }
+
   /** G7 */
   get isBesideMesh(): boolean {
     return this.current?.fence.machine.state === 'mesh';

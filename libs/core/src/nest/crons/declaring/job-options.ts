@@ -38,7 +38,8 @@ export interface ClusterRunOptions {
   readonly guarantee?: CronGuarantee;
   /**
    * One tick runs at most this many times. A run uses up an attempt if it throws, times out or loses its node, but not if its node
-   * shuts down. Default 5. `@ClusterCron()` repeats a run that throws only if you set `attempts`, `backoffMs` or `retry`.
+   * shuts down. Default 5, but a handler that throws then goes on for up to 25 attempts in half a day, unless its next tick comes first.
+   * `@ClusterCron()` repeats a run that throws only if you set `attempts`, `backoffMs` or `retry`.
    */
   readonly attempts?: number;
   /** Delay after the first run that throws, in milliseconds. It doubles with each further one, up to an hour. Default 1 s. */
@@ -46,7 +47,7 @@ export interface ClusterRunOptions {
   /** After this many milliseconds, the signal aborts and the run counts as failed. Default: no limit. */
   readonly timeoutMs?: number | string;
   /**
-   * A tick that is overdue by more than this many milliseconds is dropped. Default: a day, or a second with `missed: 'skip'`. If you
+   * A tick that is overdue by more than this many milliseconds is dropped. Default: none, or a second with `missed: 'skip'`. If you
    * set it, it also ends late repetitions of a tick, unless it is too short for the first retry.
    */
   readonly threshold?: number | string;
@@ -108,8 +109,8 @@ export interface ClusterScheduleOptions<Data = unknown> extends ClusterRunOption
   /** A node runs at most this many schedules of one `concurrencyKey` at the same time. Default: `concurrency`. */
   readonly concurrencyPerKey?: number;
   /**
-   * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until new schedules
-   * need its memory.
+   * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until 10,000 later
+   * ones have failed, or 8 MiB of them without the index.
    */
   readonly keepFailedMs?: number | string;
 }
@@ -171,6 +172,8 @@ const HANDLER_OPTIONS = listNames<ClusterScheduleOptions>({
   retry: true,
 });
 const BACKOFF_MS = 1_000;
+/** With the default backoff, so many attempts of a handler take 13 hours. */
+const FURTHER_UP_TO = 25;
 /** The former names must fit into one ephemeral entry. */
 const FORMER_BYTES_MAX = 1_024;
 
@@ -230,7 +233,11 @@ export function handlerSettingsOf(handler: string, options: ClusterScheduleOptio
   const run = runSettingsOf(whose, options, BACKOFF_MS);
   return {
     ...run,
-    rules: { ...run.rules, keepFailedMs: duration(`keepFailedMs of ${whose}`, options.keepFailedMs, 0) },
+    rules: {
+      ...run.rules,
+      furtherUpTo: isUnset(options.attempts) ? FURTHER_UP_TO : undefined,
+      keepFailedMs: duration(`keepFailedMs of ${whose}`, options.keepFailedMs, 0),
+    },
     key: handlerKeyOf(handler),
     timing: undefined,
     concurrency: whole(`concurrency of ${whose}`, options.concurrency, 1, 1_000) ?? 10,

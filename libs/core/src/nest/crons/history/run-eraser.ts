@@ -113,7 +113,7 @@ export class RunEraser {
   private async stopLateRows(key: string, name: string): Promise<number | undefined> {
     const { records, log } = this;
     const now = Math.floor(this.clock.now());
-    const current = await records.peekCurrent(key).catch((error: unknown) => {
+    const current = await records.readCurrent(key).catch((error: unknown) => {
       if (!(error instanceof UnreadableRecord)) throw error;
     });
     const run = current?.record.run;

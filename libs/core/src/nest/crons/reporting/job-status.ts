@@ -30,6 +30,7 @@ import {
   idOf,
   isScheduleKey,
   methodKeyOf,
+  pauseKeyOf,
   handlerKeyOf,
   UnreadableRecord,
 } from '../storing/keys-and-encoding.js';
@@ -144,8 +145,8 @@ export class JobStatus {
   ) {}
 
   /** Waits like the calls of `ClusterCrons` on a node that has just started. */
-  awaitCopy(): Promise<void> {
-    return this.records.firstCopy.read(async () => undefined);
+  async awaitCopy(): Promise<void> {
+    await this.records.firstCopy.wait();
   }
 
   /** A job that no node has is included once it is overdue. */
@@ -168,7 +169,7 @@ export class JobStatus {
       .map((method) => {
         const nodes = this.nodesOf(method);
         const { dueAt: earliest, stillFailing: _internal, ...counts } = this.records.countsOf(method, now);
-        const isPaused = this.records.pauseOf(method)?.until === Infinity;
+        const isPaused = this.records.isHeld(method);
         const announced = counts.schedules > 0 ? this.findAnnouncedWait(method) : Infinity;
         const waitingSince = this.sinceDue(method, Math.min(earliest, announced));
         // Schedules may be overdue because they wait for a slot, or because their key rests for its rate limit.
@@ -233,7 +234,7 @@ export class JobStatus {
   /** Asks the store, because the copy of this node may lack a schedule that another node has just made. */
   async readSchedule(key: string): Promise<ScheduleStatus | undefined> {
     try {
-      const current = await this.records.peekCurrent(key);
+      const current = await this.records.readCurrent(key);
       return current && this.describe(key, current.record);
     } catch (error) {
       if (error instanceof UnreadableRecord) return this.describe(key, undefined);
@@ -312,7 +313,7 @@ export class JobStatus {
     const nodes = this.nodesOf(method);
     const isDisabled = nodes.length === 0 && (offers.length > 0 || own?.isDisabled === true);
     const { run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
-    const isPaused = record?.isPaused === true || this.records.pauseOf(method)?.until === Infinity;
+    const isPaused = record?.isPaused === true || this.records.isHeld(method);
     const waitingSince =
       record && !isDisabled
         ? this.sinceDue(
@@ -380,7 +381,8 @@ export class JobStatus {
 
   /** Returns since when work for this time has been due, or null if it is not due yet. The pause of a handler is no wait. */
   private sinceDue(method: string, at: number): number | null {
-    const since = Math.max(at, this.records.pauseOf(method)?.until ?? 0);
+    const pause = this.records.readable(pauseKeyOf(method));
+    const since = pause?.isPaused ? Infinity : Math.max(at, pause?.upTo ?? 0);
     return since <= this.clock.now() ? since : null;
   }
 

@@ -11,6 +11,8 @@ export const ABORT_RESULTS = {
   timeout: 'failed',
   /** The node shuts down, or its leader steps down. */
   stopped: 'moved',
+  /** The run itself has begun that shutdown, and would stop one node after the other (C7). */
+  closedNode: 'interrupted',
   /** A lease, session or lock was late (C18). That is counted if the run seems to be the cause, or must not begin twice. */
   lapse: 'moved',
   countedLapse: 'interrupted',

@@ -26,10 +26,10 @@ import {
 } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS, type Cancel } from '../../../ports/runtime.js';
 import { codeOf } from '../../../ports/unknown-value.js';
+import { settlesWithin } from '../../with-timeout.js';
 import { HandlerShare } from '../placing/handler-share.js';
 import { MethodHealth } from '../placing/method-health.js';
 import { OfferAnnouncer } from '../placing/offer-announcer.js';
-import { readWaits } from '../storing/wait-records.js';
 import { WaitingRuns } from './waiting-runs.js';
 import type { Effect, JobListener, JobMethod, JobParts } from './job-parts.js';
 import { MethodCaller } from './method-caller.js';
@@ -48,6 +48,10 @@ const LEFT: readonly string[] = ['CLUSTER_STOPPED', 'CLUSTER_NOT_STARTED', 'CLUS
 const TAKEOVER_MS = 2_000;
 /** Minimum interval of reports about records, in milliseconds. Thousands may fail for one reason. */
 const REPORT_MS = 1_000;
+/** A tick whose threshold is longer than this can wait for the end of a shutdown, in milliseconds. */
+const PATIENT_MS = 60_000;
+/** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
+export const RECORD_MS = 1_000;
 
 export class CronJob {
   private readonly machine: SchedulerMachine;
@@ -169,7 +173,7 @@ export class CronJob {
     if (this.runs.all.size > 0) return true;
     if (!isHandler(this.method)) return Boolean(records.readable(this.recordKey)?.run);
     const { running, dueAt } = records.countsOf(this.method.key);
-    return running > 0 || (dueAt <= clock.now() && records.pauseOf(this.method.key)?.until !== Infinity);
+    return running > 0 || (dueAt <= clock.now() && !records.isHeld(this.method.key));
   }
 
   /** The name of the node that leads the election of the method. */
@@ -222,14 +226,28 @@ export class CronJob {
     for (const { run } of this.runs.all.values()) run.withdraw(leaving());
   }
 
-  /** Notes in the records that this node shuts down. A run that outlasts the shutdown then uses up no attempt (C7). Never rejects. */
-  async announceLeaving(stopsBy: number): Promise<void> {
-    const { owner } = this.self;
-    await Promise.allSettled(
-      Array.from(this.runs.all.keys(), (key) =>
-        this.parts.records.change(key, (record) => leavingRecord(record, owner, stopsBy)),
-      ),
-    );
+  /** Lets the current runs finish (C20). Further ticks wait for the next node, unless the shutdown would make them late. Never rejects. */
+  async drain(timeoutMs: number): Promise<void> {
+    const { missed, lateMs = missed === 'skip' ? 0 : Infinity, guarantee } = this.method.rules;
+    if (guarantee === 'atMostOnce' || lateMs > PATIENT_MS) this.close();
+    const closer = this.caller.callingRun?.run;
+    closer?.abort('closedNode', leaving());
+    const earlier = new Set(this.runs.all.values());
+    // This stage has half of the time of a shutdown.
+    const stopsBy = this.parts.clock.now() + 2 * timeoutMs;
+    // With this note, a run that outlasts the shutdown uses no attempt (C7). Later, its work keeps the lease, and no leader could store it.
+    const notes = [...this.runs.all]
+      .filter(([, { run }]) => run !== closer && guarantee !== 'atMostOnce')
+      .map(([key]) =>
+        this.parts.records.change(key, (record) => leavingRecord(record, this.self.owner, stopsBy)),
+      );
+    await Promise.all([
+      settlesWithin(RECORD_MS, Promise.allSettled(notes), this.parts.runtime),
+      this.runs.awaitMethods(),
+    ]);
+    if ([...this.runs.all.values()].every((each) => earlier.has(each))) return;
+    this.close();
+    await this.runs.awaitMethods();
   }
 
   /** Closes the job, and asks the current runs to stop, so that another node repeats them. */
@@ -242,6 +260,7 @@ export class CronJob {
   abandon(): void {
     this.stop();
     for (const { run } of this.runs.all.values()) run.abandon();
+    this.runs.releaseEvents();
   }
 
   /** Lets the scheduler decide again, because this record has changed. Without a key, the nodes have changed. */
@@ -337,16 +356,15 @@ export class CronJob {
       if (key !== this.recordKey || (key !== this.method.key && record === undefined)) return undefined;
       const former = record && !hasPlan(record, timing) ? readFormerInstants(record) : undefined;
       const since = record ? undefined : this.findOwedSince();
-      const plan = { ...rules, ...timing, former, since, waits: readWaits(this.parts.records, key) };
+      const plan = { ...rules, ...timing, former, since };
       return this.method.timer ? this.method.timer.adjustPlan(plan, record) : plan;
     }
     if (record?.definition === undefined) return undefined;
     const { expression, timeZone } = timingOf(record);
-    const pause = this.parts.records.pauseOf(this.method.key);
+    const isHeld = this.parts.records.isHeld(this.method.key);
     const schedule = readInstants(record);
-    const waits = schedule ? readWaits(this.parts.records, this.method.key) : undefined;
     // V8 is slow to add properties after a leading spread.
-    return { expression, timeZone, schedule, pause, waits, ...rules };
+    return { expression, timeZone, schedule, isHeld, ...rules };
   }
 
   /** Notes and returns whether this node runs the method. A node that begins to run a handler also begins to read its indexed schedules. */
@@ -359,7 +377,7 @@ export class CronJob {
       this.share.begin();
       records.index?.follow(key, () => ({
         isRunner: this.wasRunner,
-        isPaused: this.runsForHook || records.pauseOf(key)?.until === Infinity,
+        isPaused: this.runsForHook || records.isHeld(key),
         concurrency,
         hasRun: (id) => this.runs.all.has(handlerKeyOf(id)),
         wantsRetries: () => this.machine.freeSlots > 0 || this.health?.doubtsNode() === true,
@@ -442,6 +460,7 @@ export class CronJob {
 
   private write({ name: key, record, revision, isResult, runs }: Effect<'write'>): void {
     const answer = (outcome: JobOutcome): void => {
+      if (isResult && outcome.type === 'done') this.runs.releaseEvents(key);
       this.stepRecord(key, { type: 'answered', outcome });
       // The other nodes would find the retry of a failed probe only behind their backlog.
       if (this.health?.current === 'failsAlone' && record && awaitsRetry(record) && this.sharesIndex)
@@ -459,7 +478,7 @@ export class CronJob {
   private isOvertaken({ name: key, run }: Effect<'run'>): boolean {
     const { key: method } = this.method;
     if (!isHandler(this.method)) return key !== this.recordKey;
-    return !run.isManual && isFirstAttempt(run) && this.parts.records.pauseOf(method)?.until === Infinity;
+    return !run.isManual && isFirstAttempt(run) && this.parts.records.isHeld(method);
   }
 }
 

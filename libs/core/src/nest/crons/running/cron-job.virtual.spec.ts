@@ -152,9 +152,8 @@ class World {
     expect(this.runs.filter((other) => other.state === 'running' && other.node.isUp)).toEqual([]);
     this.runs.push(run);
     await pause(this.random(10) === 0 ? 3_000 : this.random(600));
-    const isStopped = signal.aborted && this.random(2) === 0;
-    run.state = isStopped ? 'stopped' : 'done';
-    if (isStopped) signal.throwIfAborted();
+    run.state = signal.aborted ? 'stopped' : 'done';
+    if (this.random(2) === 0) signal.throwIfAborted();
   }
 }
 

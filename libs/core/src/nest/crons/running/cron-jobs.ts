@@ -15,13 +15,14 @@ import type { Leadership } from '../../leadership/leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
+import { signOfProduction } from '../../options/production.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { CronInterruptedEvent, CronMissedEvent } from '../declaring/tick-and-events.js';
 import { RunKeeper } from '../history/run-keeper.js';
 import { reportAttempt } from '../history/run-reports.js';
-import { CronJob } from './cron-job.js';
+import { CronJob, RECORD_MS } from './cron-job.js';
 import type { JobListener, JobMethod } from './job-parts.js';
 import { JobPlacement } from '../placing/job-placement.js';
 import { RecordCache } from '../storing/record-cache.js';
@@ -30,8 +31,6 @@ import { PauseLog } from './pause-log.js';
 import { Quarantine } from './quarantine.js';
 import { BLOCK_MS } from './run-owners.js';
 
-/** Maximum time to record the last results, in milliseconds. If all nodes stop, there is no leader for them. */
-const RECORD_MS = 1_000;
 const SOURCE_CHARS = 12;
 
 @Injectable()
@@ -126,6 +125,7 @@ export class CronJobs {
         'CLUSTER_HANDLER_INVALID',
         `${label} has both runOn: 'any' and @LeaderOnly(); remove one of them`,
       );
+    if (timing === undefined && !method.isDisabled) checkStorage(label, this.options);
     const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
       { ...method, keepRunsMs: this.history.declareMethod(method) },
@@ -139,6 +139,7 @@ export class CronJobs {
         runtime,
         quarantine,
         holdsWork: this.options.holdWork,
+        graceMs: this.options.shutdownTimeoutMs / 2,
       },
       this.listener(idOf(key)),
     );
@@ -157,19 +158,9 @@ export class CronJobs {
     this.placement.completeOffers();
   }
 
-  /** Further ticks wait for the next node, unless they must not be late. Runs that no node would repeat get time to finish, and no new one begins. */
   private async drain(timeoutMs: number): Promise<void> {
     this.isStarted = false;
-    // This stage has half of the time of a shutdown.
-    const stopsBy = this.clock.now() + 2 * timeoutMs;
-    const finishing: Promise<unknown>[] = [];
-    for (const job of this.jobs.values()) {
-      const { missed, lateMs, guarantee } = job.method.rules;
-      if (guarantee === 'atMostOnce' || (missed !== 'skip' && lateMs === undefined)) job.close();
-      if (guarantee === 'atMostOnce') finishing.push(job.runs.awaitMethods());
-      // This node still leads now. Later, a run that goes on keeps the lease, and no leader could store the note.
-      else finishing.push(settlesWithin(RECORD_MS, job.announceLeaving(stopsBy), this.runtime));
-    }
+    const finishing = Array.from(this.jobs.values(), (job) => job.drain(timeoutMs));
     await settlesWithin(timeoutMs, Promise.all(finishing), this.runtime);
   }
 
@@ -216,10 +207,7 @@ export class CronJobs {
       },
       ended: (key, run) => reportAttempt(events, key, run, this.runtime.wall()),
       outdated: (key, runs) => this.history.keepRuns(key, runs),
-      threw: (event) => {
-        logger.reportFailure(`the job ${event.job} failed`, event.error);
-        events.emit(event);
-      },
+      threw: (event) => events.emit(event),
       awaited: (job, node) =>
         logger.warn(
           `the job ${job} waits up to ${BLOCK_MS / 1_000} s for its run on ${node}, which sends no heartbeat but may only have a blocked event loop; restart that node if it hangs`,
@@ -232,4 +220,17 @@ export class CronJobs {
         logger.warn(`the job ${job} waits, because its record cannot be written: ${messageOf(error)}`),
     };
   }
+}
+
+/** An accepted schedule must survive a restart (Q1). Clients and observers keep nothing. */
+function checkStorage(
+  label: string,
+  { env, role, engine, storeEngine, disk, schedulesInMemory }: ResolvedOptions,
+): void {
+  const sign = signOfProduction(env);
+  if (sign === undefined || role !== 'member' || engine || storeEngine || disk || schedulesInMemory) return;
+  throw new ClusterError(
+    'CLUSTER_OPTIONS_INVALID',
+    `${label} handles schedules in production (${sign}), but a stop of all nodes would lose them. Set an engine (CLUSTER_ENGINE), give each node a disk (CLUSTER_STORE_DIRECTORY), or accept that loss with schedulesInMemory (CLUSTER_SCHEDULES_IN_MEMORY=true)`,
+  );
 }

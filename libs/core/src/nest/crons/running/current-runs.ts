@@ -55,6 +55,8 @@ const ABORT_TEXTS = {
 };
 /** A longer time between two steps of a run is logged as a block, in milliseconds. The scheduler has a step in each second. */
 const BLOCKED_MS = 5_000;
+/** The events about the end of a run wait so long for its write, in milliseconds. */
+const WRITE_MS = 1_000;
 /** A method that keeps asking for a time in the past must not keep the engine busy. In milliseconds. */
 const POSTPONED_MIN_MS = 100;
 /** A tick that is postponed into the past so many `times` in a row is logged. That is counted for so many `ticks` at once. */
@@ -72,6 +74,7 @@ export class CurrentRuns {
   private readonly retryChoice: RetryChoice;
   /** The traps of which this method has warned. */
   private readonly warned = new Set<Trap>();
+  private readonly heldEvents = new TransientMap<string, () => void>();
   private readonly postponedToPast = new Map<string, number>();
 
   constructor(
@@ -135,14 +138,15 @@ export class CurrentRuns {
       result === 'failed' ? this.judgeFailure(effect, run, error, call?.durationMs ?? 0) : undefined;
     const isFinal = choice === false;
     const delayMs = isFinal ? undefined : choice;
+    let isRepeated = false;
     if (result === 'failed')
-      this.job.runGuarded(key, () =>
-        this.reportFailure(effect, error, !isFinal && this.isRepeated(effect, { result, delayMs })),
-      );
+      this.job.runGuarded(key, () => {
+        this.logger.reportFailure(`the job ${this.nameRecord(key)} failed`, error);
+        isRepeated = !isFinal && this.isRepeated(effect, { result, delayMs });
+      });
     const lapse = result === 'moved' || result === 'interrupted' ? run.lapse : undefined;
     if (lapse?.type === 'block') this.parts.quarantine.holdBacklog(key);
-    if (lapse || outcome.ignored || outcome.thrown)
-      this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, lapse));
+    if (lapse || outcome.thrown) this.job.runGuarded(key, () => this.warnOfAbort(effect, outcome, lapse));
     const retryAfterMs = error instanceof RateLimitError ? error.retryAfterMs : undefined;
     const end = {
       result,
@@ -163,8 +167,23 @@ export class CurrentRuns {
         };
       });
     if (result === 'failed' && attempt?.isGivenUp) this.givenUpAt = this.parts.runtime.wall();
+    this.releaseEvents(key);
+    const cancel = this.parts.runtime.background(WRITE_MS, () => this.releaseEvents(key));
+    this.heldEvents.set(key, () => {
+      cancel();
+      if (result === 'failed') this.job.runGuarded(key, () => this.reportFailure(effect, error, isRepeated));
+      this.reportEnd(key, attempt);
+    });
     this.job.stepRecord(key, { type: 'ended', ...end });
-    this.reportEnd(key, attempt);
+  }
+
+  /** Emits the events about the last run of this record, or of all. They wait for its write, because a listener may look the record up. */
+  releaseEvents(key?: string): void {
+    for (const each of key === undefined ? this.heldEvents.keys() : [key]) {
+      const emit = this.heldEvents.get(each);
+      this.heldEvents.delete(each);
+      emit?.();
+    }
   }
 
   /** Returns the delay that the application has chosen, or false if it gives the tick up. */
@@ -257,11 +276,7 @@ export class CurrentRuns {
     return this.warned.size < this.warned.add(trap).size;
   }
 
-  private warnOfAbort(
-    effect: Effect<'run'>,
-    { result, ignored, thrown }: RunOutcome,
-    lapse: Lapse | undefined,
-  ): void {
+  private warnOfAbort(effect: Effect<'run'>, { result, thrown }: RunOutcome, lapse: Lapse | undefined): void {
     const job = this.nameRecord(effect.name);
     if (thrown)
       this.logger.warn(
@@ -274,10 +289,6 @@ export class CurrentRuns {
     else if (result === 'interrupted' && lapse?.type === 'block')
       this.logger.warn(
         `the job ${job} has blocked the event loop again, so its abort uses an attempt. Move its synchronous work to a worker thread, or let the lease last twice as long as that work: raise leadership.leaseMs (CLUSTER_LEASE_MS) in a mesh, and on an engine both its leaseMs and sessionMs (CLUSTER_SESSION_MS). A lock of the method also needs that ttlMs, and on an engine it outlasts no block of 10 s`,
-      );
-    else if (result === 'done' && ignored && this.isRepeated(effect, ignored))
-      this.logger.warn(
-        `the job ${job} has returned after its signal was aborted (${messageOf(ignored.error)}), so its tick counts as done. If it stops early, it must throw to be repeated: call signal.throwIfAborted()`,
       );
   }
 

@@ -3,7 +3,7 @@
  * A last attempt therefore notes its wait in the record, and removes the note before its method begins. Other attempts save those writes.
  */
 import {
-  isLastAttempt,
+  isLastCrash,
   isRescheduledAhead,
   isSameClaim,
   withWaitNote,
@@ -53,7 +53,7 @@ export class GatedClaim {
   }
 
   private get isHandlerPaused(): boolean {
-    return this.parts.records.pauseOf(this.method.key)?.until === Infinity;
+    return this.parts.records.isHeld(this.method.key);
   }
 
   /** Returns the time that replaces the default `waitMs` of the decorator, if there is one. */
@@ -64,7 +64,7 @@ export class GatedClaim {
     this.sharesLimit =
       gate.limitKey !== undefined && turns?.noteLimit(key, this.gates, gate.limitKey) === true;
     if (gate.hasOwnKey) this.keyedSince = this.parts.clock.now();
-    if (isLastAttempt(method.rules, run)) this.planNote();
+    if (isLastCrash(method.rules, run)) this.planNote();
     // At a later gate the run may hold a lock. Where the keys differ, half of the slots stay open to the other keys.
     if (!isFirstGate || (gate.hasOwnKey && 2 * (waiting.long.size + 1) > method.concurrency))
       return undefined;
@@ -88,8 +88,8 @@ export class GatedClaim {
     this.note = this.current = undefined;
     if (!note && !wasTaken) return undefined;
     return Promise.all([
-      note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.peekCurrent(key),
-      wasTaken && isHandler(method) ? records.peekCurrent(pauseKeyOf(method.key)) : undefined,
+      note?.then((noted) => noted && this.writeNote(false, noted)) ?? records.readCurrent(key),
+      wasTaken && isHandler(method) ? records.readCurrent(pauseKeyOf(method.key)) : undefined,
     ]).then(
       ([register, pause]) => {
         if (wasTaken)

@@ -48,10 +48,10 @@ export interface JobParts extends OwnerParts {
     | 'keysOf'
     | 'countsOf'
     | 'findKey'
-    | 'pauseOf'
+    | 'isHeld'
     | 'peek'
     | 'readable'
-    | 'peekCurrent'
+    | 'readCurrent'
     | 'write'
     | 'change'
     | 'receiveWrites'
@@ -69,6 +69,8 @@ export interface JobParts extends OwnerParts {
   /** In maintenance mode the job starts no run, as on a node that is still starting (R9). */
   readonly holdsWork?: boolean;
   readonly quarantine: Quarantine;
+  /** The time that a run gets to finish before an abort that can wait, in milliseconds. */
+  readonly graceMs: number;
 }
 
 /** Receives what happens to the runs of a method. `id` identifies the job or schedule. */

@@ -19,13 +19,11 @@ export interface RunOutcome {
   readonly error?: unknown;
   /** Why the run is postponed, unless it was aborted. */
   readonly refusal?: Refusal;
-  /** The method has seen this abort, and has returned all the same. */
-  readonly ignored?: RunOutcome | undefined;
   /** What the method has thrown after the loss of its lock, if that was not the abort. */
   readonly thrown?: unknown;
 }
 
-/** Time for a method to end after its timeout, in milliseconds. Then the job goes on without it. */
+/** Time for a method to end after its timeout, or after it has closed its node, in milliseconds. Then the job goes on without it. */
 const GRACE_MS = 1_000;
 const LOSS_REASONS = { limit: 'lockLost', gone: 'lockLost', stopped: 'stopped' } as const;
 
@@ -46,6 +44,10 @@ export class JobRun {
   hasChangedData = false;
   /** The method has read the signal of its tick. */
   hasGivenSignal = false;
+  /** The method has taken the signal of the leader, which aborts by itself and hides its readers. */
+  hasLeaderSignal = false;
+  /** An abort that may still wait. An error of the method ends that wait, because it may have the same cause. */
+  pendingAbort: (() => void) | undefined;
   readonly claimedAt: number;
   traceId: string | null = null;
   /** What the method has received. */
@@ -57,6 +59,8 @@ export class JobRun {
   private lockLoss: (RunOutcome & { readonly isLate: boolean }) | undefined;
   private lockReviews: (() => void)[] | undefined;
   private hasSeenAbort = false;
+  private reason: AbortReason | undefined;
+  private settle: ((outcome: RunOutcome) => void) | undefined;
   private isAbandoned = false;
   /** A decorator of the method waits, or has refused the run. */
   private isAtGate = false;
@@ -99,7 +103,9 @@ export class JobRun {
   abort(reason: AbortReason, error: unknown): void {
     if (reason === 'cancelled') this.isCancelled = true;
     if (this.aborted !== undefined) return;
-    this.aborted = { result: ABORT_RESULTS[reason], error };
+    const aborted = (this.aborted = { result: ABORT_RESULTS[reason], error });
+    this.reason = reason;
+    if (reason === 'closedNode') this.runtime.background(GRACE_MS, () => this.settle?.(aborted));
     this.abortSignal(error);
     this.rejectWait?.(error);
     this.stopWatch?.();
@@ -144,18 +150,23 @@ export class JobRun {
       try {
         await method(new LeasedWork(token, this.controller, review));
         this.hasReturned = true;
-        const ignored = this.hasSeenAbort ? (this.aborted ?? this.lockLoss) : undefined;
         // Another decorator may have caught the error of the gate.
-        return this.findPostponement() ?? { result: this.isAbandoned ? 'moved' : 'done', ignored };
+        return (
+          this.findPostponement() ?? this.findEarlyStop() ?? { result: this.isAbandoned ? 'moved' : 'done' }
+        );
       } catch (error) {
         abortIfLost();
+        this.pendingAbort?.();
         return this.findPostponement() ?? this.aborted ?? this.judgeError(error);
       } finally {
         this.ownsSchedule &&= this.aborted !== undefined;
       }
     };
     this.calledAt = this.runtime.mono();
-    return timeoutMs > TIMER_MAX_MS ? call() : this.limitTime(call(), timeoutMs);
+    return new Promise((resolve) => {
+      this.settle = resolve;
+      void (timeoutMs > TIMER_MAX_MS ? call() : this.limitTime(call(), timeoutMs)).then(resolve);
+    });
   }
 
   /** The wait of a decorator ends with the run. `signal` is that of the tick. `judgeLate` returns the reason of an abort after a late renewal. */
@@ -213,8 +224,24 @@ export class JobRun {
     }
   }
 
+  /**
+   * The abort on which a method that has returned may have stopped early (C20). A shutdown has given it time to finish before. Other
+   * aborts may come without that, so they count only if the method can have noticed them.
+   */
+  private findEarlyStop(): RunOutcome | undefined {
+    const { reason } = this;
+    if (reason === 'cancelled' || reason === 'renewalRefused') return undefined;
+    const mayHaveStopped = this.hasGivenSignal && (this.hasSeenAbort || reason === 'stopped');
+    return mayHaveStopped || this.hasLeaderSignal ? (this.aborted ?? this.lockLoss) : undefined;
+  }
+
   private abortSignal(error: unknown): void {
-    this.hasSeenAbort ||= getEventListeners(this.controller.signal, 'abort').length > 0;
+    const { signal } = this.controller;
+    // Nothing public shows that `AbortSignal.any()` has combined a signal.
+    const isCombined = Object.getOwnPropertySymbols(signal).some(
+      (key) => key.description === 'kDependantSignals',
+    );
+    this.hasSeenAbort ||= isCombined || getEventListeners(signal, 'abort').length > 0;
     inCleanContext(() => this.controller.abort(error));
   }
 
@@ -225,7 +252,7 @@ export class JobRun {
   private judgeError(error: unknown): RunOutcome {
     const { lockLoss, controller } = this;
     if (lockLoss === undefined) return { result: 'failed', error };
-    // A combined signal hides that the method has seen the abort. That matters only for a run that would be repeated.
+    // A run that would be repeated gets the benefit of the doubt.
     const mayHaveObeyed = this.lapse === undefined ? this.hasSeenAbort : this.hasGivenSignal;
     const isAbort = isAbortOf(controller.signal, error);
     const isOwn =

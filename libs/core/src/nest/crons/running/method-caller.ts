@@ -9,7 +9,7 @@ import {
 } from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
-import { currentWork, runTick, runWork } from '../../leadership/current-work.js';
+import { currentWork, runTick, runWork, watchSignalUse } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { watchGates } from '../../method-gate.js';
 import { describeSpan, isTracing, traced } from '../../tracing/traced.js';
@@ -41,7 +41,7 @@ export class MethodCaller {
 
   constructor(
     private readonly method: JobMethod,
-    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock' | 'quarantine'>,
+    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock' | 'quarantine' | 'graceMs'>,
     private readonly owners: RunOwners,
     private readonly findPlacement: () => Placement,
   ) {}
@@ -66,11 +66,19 @@ export class MethodCaller {
     const led = this.method.runsOnAny
       ? undefined
       : leadership.attempt((lease, token) => {
+          let abortAt = Infinity;
           const abortIfLost = (): void => {
-            if (!lease.aborted) return;
-            const stepsDown = !leadership.isSuspended && leadership.holds(token);
-            if (stepsDown) run.abort('stopped', lease.reason);
-            else if (!run.isAborted) run.abort(this.judgeLate(run, effect.name, effect.run), lease.reason);
+            if (!lease.aborted || run.isAborted) return;
+            if (!run.pendingAbort && !leadership.isSuspended && leadership.holds(token))
+              return run.abort('stopped', lease.reason);
+            if (!run.pendingAbort) {
+              const reason = this.judgeLate(run, effect.name, effect.run);
+              run.pendingAbort = () => run.abort(reason, lease.reason);
+              abortAt = runtime.mono() + this.parts.graceMs;
+              run.stopWatch?.();
+              run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
+            }
+            if (runtime.mono() >= abortAt || !this.mayOutlastLease(run)) run.pendingAbort();
           };
           run.stopWatch = watchLease(lease, abortIfLost);
           return perform(token, abortIfLost);
@@ -91,6 +99,12 @@ export class MethodCaller {
     return perform(0, abortIfLost).finally(() => this.standInRuns--);
   }
 
+  /** On an engine, no other node takes a run over while the session of its node lasts (C20). */
+  private mayOutlastLease({ lapse, hasLeaderSignal }: JobRun): boolean {
+    const needsLease = this.method.isLeaderOnly || hasLeaderSignal || lapse?.type === 'block';
+    return !needsLease && this.owners.awaitsBlocks && this.owners.reachesQuorum();
+  }
+
   /** A late lease, session or lock uses no attempt, unless the run itself seems to be the cause (C18). */
   private judgeLate(run: JobRun, key: string, claim: StoredRun): 'lapse' | 'countedLapse' {
     if (this.method.rules.guarantee === 'atMostOnce') return 'countedLapse';
@@ -108,6 +122,7 @@ export class MethodCaller {
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
     const tick = (work.run.tick = createTick(this.method.key, key, record, run, work));
     const { job, scheduledAt, isManual } = tick;
+    watchSignalUse(() => (work.run.hasLeaderSignal = true));
     watchGates(this.method.declaration, tick, (gate, wait) =>
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),
     );

@@ -24,7 +24,6 @@ import {
   type StoredRecord,
 } from '../keys-and-encoding.js';
 import { COMMIT_MS } from './arrivals.js';
-import { CallOrder } from './call-order.js';
 import { IndexCounts } from './index-counts.js';
 import { BATCH_MAX, IndexRequests } from './index-requests.js';
 import { IndexRollout } from './index-rollout.js';
@@ -68,13 +67,14 @@ export class IndexedSchedules {
   listRunners: (method: string) => readonly string[] = () => [];
   /** Whether a node has `concurrencyKey` on this method. The placement sets it. */
   hasKeys: (method: string) => boolean = () => false;
-  private readonly order: CallOrder;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
   /** Set while this node is in the cluster. */
   private life: { readonly ending: AbortController; timer?: Cancel } | undefined;
   private readonly busy = new Set<keyof typeof TASKS>();
   private seconds = 0;
+  /** Whether this node asks for the index. Undefined while that depends on whether the cluster is new (Q12). */
+  private isWanted: boolean | undefined = false;
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
@@ -91,13 +91,17 @@ export class IndexedSchedules {
       () => this.findCounter(),
       (handler) => this.parksRows(handler),
     );
-    this.order = new CallOrder(options.store, runtime);
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
     this.rollout = new IndexRollout(entries, cluster, warnings, trySwitch);
     node.register('indexed schedules', {
       connect: () => void (this.life = { ending: new AbortController() }),
       enter: () => this.enter(),
+      viewed: () => {
+        if (this.isWanted !== undefined || !(this.isWanted = node.running?.isNewCluster?.())) return;
+        this.rollout.agree();
+        this.startRegularTasks();
+      },
       review: trySwitch,
       left: () => this.leave(),
       closed: () => {
@@ -114,7 +118,7 @@ export class IndexedSchedules {
 
   /** The schedules are in the index, or this node waits for that. */
   get isChosen(): boolean {
-    return this.isActive || (this.opened !== undefined && this.options.schedules === 'indexed');
+    return this.isActive || this.isWanted === true;
   }
 
   /** Since when the schedules that are entering the window have waited in the index. */
@@ -135,6 +139,8 @@ export class IndexedSchedules {
     changed: RecordListener,
   ): RecordStore {
     const now = (): number => this.clock.now();
+    const { schedules } = this.options;
+    this.isWanted = schedules === undefined && index.isDefault ? undefined : schedules === 'indexed';
     const requests = new IndexRequests(
       index,
       {
@@ -148,14 +154,15 @@ export class IndexedSchedules {
       new LargeHandlers(engine),
     );
     const window = new ScheduleWindow(requests, this.cluster, now, changed);
-    const { rollout, cluster, options, order, bus, runtime } = this;
+    const { rollout, cluster, options, bus, runtime } = this;
     const hasLeft = (): boolean => this.life === undefined;
     const listRunners = (handler: string): readonly string[] => this.listRunners(handlerKeyOf(handler));
     const wakeUps = new WakeUps({ window, bus, cluster, runtime, hasLeft, listRunners });
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, wakeUps, write));
     const switched = (): void => this.noteSwitch(window, wakeUps);
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
-    const switching = new IndexSwitch({ engine, requests, records, rollout, cluster, options, hasLeft });
+    const parts = { engine, requests, records, rollout, cluster, options, hasLeft };
+    const switching = new IndexSwitch({ ...parts, isWanted: () => this.isWanted });
     const headStarts = new HeadStarts(
       requests,
       now,
@@ -167,7 +174,7 @@ export class IndexedSchedules {
     );
     const transactions = new TransactionCalls({
       requests,
-      order,
+      writesMax: options.store.writesMax,
       headStarts,
       announce: (id, { state, dueAt, revision }) => {
         if (state === 'waiting' && dueAt <= now() + COMMIT_MS)
@@ -243,9 +250,9 @@ export class IndexedSchedules {
     this.opened?.requests.large.markHandler(handler);
   }
 
-  /** Makes a call for one schedule outside a transaction. */
-  runInOrder<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
-    return this.order.run(key, undefined, () => this.opened?.switching.awaitOrigin()?.then(call) ?? call());
+  /** A call outside a transaction waits for this. Undefined if it need not. */
+  awaitOrigin(): Promise<unknown> | undefined {
+    return this.opened?.switching.awaitOrigin();
   }
 
   /** Makes a call in a transaction of the application. Without a key, it may change any schedule. */

@@ -7,9 +7,9 @@ import { orAborted } from '../../../../ports/abort.js';
 import { inBackground, type Cancel } from '../../../../ports/runtime.js';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { afterWaiting } from '../../../../ports/wait-clock.js';
+import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
 import { holdsWithin } from '../../../with-timeout.js';
 import type { RecordStore } from '../record-store.js';
-import type { CallOrder } from './call-order.js';
 import type { IndexRequests } from './index-requests.js';
 import type { HeadStarts } from './head-starts.js';
 import { TransactionCall } from './transaction-call.js';
@@ -27,7 +27,7 @@ export type TransactionStep = <Result>(
 
 export interface CallParts {
   readonly requests: IndexRequests;
-  readonly order: CallOrder;
+  readonly writesMax: number;
   readonly headStarts: HeadStarts;
   readonly announce: TransactionCall['announce'];
   /** Resolves when the index stores these schedules; undefined if it does already. */
@@ -50,7 +50,9 @@ interface Pending {
 export class TransactionCalls {
   /** The calls that are under way, by connection, or else by the object that the application has passed. */
   private readonly pending = new WeakMap<object, Set<Pending>>();
+  private readonly limits = new WeakMap<object, ConcurrencyLimit>();
   private calls = 0;
+  private waiting = 0;
 
   constructor(private readonly parts: CallParts) {}
 
@@ -64,6 +66,7 @@ export class TransactionCalls {
     const timeout = new AbortController();
     const access = index.within?.(transaction, timeout.signal);
     if (access === undefined) throw noTransactions(settings.engine);
+    if (this.waiting >= this.parts.writesMax) throw tooManyCalls();
     const connection = index.connectionOf ? index.connectionOf(transaction) : transaction;
     const line = connection ?? transaction;
     const all = this.pending.get(line) ?? new Set();
@@ -75,13 +78,11 @@ export class TransactionCalls {
       if (earlier.length > 0) await this.followEarlier(own, () => earlier.filter((other) => all.has(other)));
       return work(this.stepOf(own));
     };
-    const width = connection ? 1 : SHARED_MAX;
-    const result = this.parts.order.run(
-      key ?? '',
-      line,
-      () => execute().finally(() => all.delete(own)),
-      width,
-    );
+    // The calls of a transaction wait for each other however many they are, and each has its own deadline.
+    const limit = this.limits.get(line) ?? new ConcurrencyLimit(connection ? 1 : SHARED_MAX);
+    this.limits.set(line, limit);
+    this.waiting++;
+    const result = limit.run(() => execute().finally(() => all.delete(own))).finally(() => this.waiting--);
     own.result = result;
     const isSurplus = !connection && !all.has(own);
     // The next request of the call reports a failure.
@@ -139,6 +140,10 @@ export class TransactionCalls {
       callOff();
     }
   }
+}
+
+export function tooManyCalls(): ClusterError {
+  return new ClusterError('CLUSTER_STORE_BUSY', 'too many calls wait for schedules; nothing was written');
 }
 
 function waitedTooLong(ms: number): ClusterError {
