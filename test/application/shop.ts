@@ -99,6 +99,7 @@ export class Shop {
       CLUSTER_MANAGEMENT_TOKEN: MANAGEMENT_TOKEN,
       NO_COLOR: '1',
       NODE_ENV: 'production',
+      CLUSTER_SCHEDULES_IN_MEMORY: 'true',
       SHOP_DATABASE: urlOf(postgres.port),
       SHOP_REDIS_PORT: String(redis.port),
       SHOP_JOURNAL: join(folder, 'journal'),

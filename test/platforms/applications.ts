@@ -62,6 +62,12 @@ export class Applications {
     cpSync(join(ROOT, 'test/platforms/application'), join(folder, 'src/ledger'), { recursive: true });
     writeRelease(join(folder, 'src/ledger/release.ts'), 'first');
     appendFileSync(join(folder, 'src/app.module.ts'), ADD_LEDGER);
+    // The ledger brings a handler of schedules, and the example has no disks.
+    const compose = read(folder, 'compose.yaml').replace(
+      /^( +)CLUSTER_SIZE: .*\n/m,
+      "$&$1CLUSTER_SCHEDULES_IN_MEMORY: 'true'\n",
+    );
+    writeFileSync(join(folder, 'compose.yaml'), compose);
     return folder;
   }
 

@@ -41,7 +41,7 @@ for (const [key, ...decorators] of [
   ['invoices', ClusterCron('0 2 29 2 *', { name: 'invoices', timeZone: 'Europe/Warsaw' })],
   ['sync', ClusterCron('* * * * * *', { name: 'sync' })],
   ['sweep', Cron('* * * * * *'), LeaderOnly()],
-  ['seat', OnClusterSchedule('seat', { concurrency: 100, backoffMs: 10 })],
+  ['seat', OnClusterSchedule('seat', { concurrency: 100, attempts: 5, backoffMs: 10 })],
 ]) {
   const descriptor = Object.getOwnPropertyDescriptor(Jobs.prototype, key);
   Object.defineProperty(Jobs.prototype, key, Reflect.decorate(decorators, Jobs.prototype, key, descriptor));

@@ -45,7 +45,7 @@ class Mails {
     if (attempt === 1) throw new Error('busy');
   }
 }
-const decorator = nc.OnClusterSchedule('mail', { backoffMs: 10 });
+const decorator = nc.OnClusterSchedule('mail', { attempts: 5, backoffMs: 10 });
 decorator(Mails.prototype, 'send', Object.getOwnPropertyDescriptor(Mails.prototype, 'send'));
 // Discovery calls a service again and again, as that of a cloud does.
 const discover = () =>

@@ -34,7 +34,7 @@ class Orders {
   }
 }
 for (const [name, decorator] of [
-  ['ship', nc.OnClusterSchedule('ship', { backoffMs: 10 })],
+  ['ship', nc.OnClusterSchedule('ship', { attempts: 5, backoffMs: 10 })],
   ['listen', nc.OnStoreWritten('order')],
   ['listen', nc.OnClusterMessage('ordered')],
 ])

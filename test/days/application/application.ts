@@ -33,7 +33,7 @@ export class Application {
       name: world.name,
       ...(world.code.isHeld && { holdWork: true }),
       ...(keepsRuns(world) && { keepRunsMs: 30 * 86_400_000 }),
-      ...(isIndexed && { schedules: 'indexed' }),
+      schedules: isIndexed ? 'indexed' : 'mirrored',
     };
     const chores = hasChores(world.story.setup) && [
       ChoreCalls,
