@@ -71,7 +71,8 @@ class Shop {
   }
 }
 
-async function expectBacklogKept(env: Record<string, string>): Promise<void> {
+/** Resolves with whether the schedules are indexed in the end. */
+async function rollBacklog(env: Record<string, string>): Promise<boolean> {
   const shop = new Shop(env);
   await shop.add(programOfRelease(LAST_RELEASE, PROGRAM), 3);
   await shop.findLeader();
@@ -114,18 +115,19 @@ async function expectBacklogKept(env: Record<string, string>): Promise<void> {
     [{ name: 'held', scheduledAt: startAt }],
     [],
   ]);
-  expect(await shop.nodes[0]!.ask('isIndexed')).toBe(env['CLUSTER_SCHEDULES'] === 'indexed');
+  return shop.nodes[0]!.ask<boolean>('isIndexed');
 }
 
 it(
   'a mesh keeps its backlog',
   async () => {
     const port = String(await freePort());
-    await expectBacklogKept({
+    const env = {
       CLUSTER_SECRET: 'the secret of this one test',
       CLUSTER_SIZE: '3',
       CLUSTER_GOSSIP_PORT: port,
-    });
+    };
+    expect(await rollBacklog(env)).toBe(false);
   },
   TEST_MS,
 );
@@ -140,7 +142,8 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
 
     it.each([{}, { CLUSTER_SCHEDULES: 'indexed' }] as Record<string, string>[])(
       'with %j keeps its backlog',
-      async (env) => expectBacklogKept({ ...(await startServer()), ...env }),
+      async (env) =>
+        expect(await rollBacklog({ ...(await startServer()), ...env })).toBe('CLUSTER_SCHEDULES' in env),
       TEST_MS,
     );
 

@@ -143,7 +143,8 @@ describe('an engine', () => {
     await stage.startWith(OnClusterSchedule('mail', { retry: false }));
     await begin(({ attempt }) => (attempt === 1 ? sleep(5_500).then(fail) : undefined));
     await interruptEngine(6_000);
-    await stage.until(() => stage.ticks.length === 2);
+    await stage.cluster.advance(30_000);
+    expect(stage.ticks).toHaveLength(2);
   });
 
   it('that one node cannot reach has its run aborted before another node takes it', async () => {

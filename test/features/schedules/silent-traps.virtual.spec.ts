@@ -1,6 +1,6 @@
 /** Mistakes that change nothing of what runs get one line in the log, with their remedy. */
 import { ClusterCron, OnClusterSchedule, PostponeError } from '@nest-cluster/core';
-import { aborted, JobStage } from '../jobs/jobs.fixture.js';
+import { JobStage } from '../jobs/jobs.fixture.js';
 
 let stage: JobStage;
 let lines: string[];

@@ -96,5 +96,6 @@ export class CallOrder {
 }
 
 function join(waits: readonly Wait[]): Wait {
-  return waits.some(Boolean) ? Promise.all(waits).then((ends) => ends.includes(true)) : undefined;
+  const open = waits.filter((wait) => wait !== undefined);
+  return open.length > 0 ? Promise.all(open).then((ends) => ends.includes(true)) : undefined;
 }
