@@ -71,7 +71,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'the method of an aborted run is called': {
     file: `${NEST}/crons/running/method-caller.ts`,
-    from: 'const handle = (): unknown =>',
+    from: 'const call = (): unknown =>',
     to: "if (PLANTED && run.attempt === 1) work.run.abort('countedLapse', new Error('early')); $&",
     fault: 'a method begins after its run has ended',
     seed: 2,
