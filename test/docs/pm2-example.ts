@@ -1,15 +1,20 @@
 import { Injectable } from '@nestjs/common';
-import { ClusterStateChangedEvent, OnClusterStateChanged } from '@nest-cluster/core';
+import { HttpAdapterHost } from '@nestjs/core';
+import { Cluster, OnClusterStateChanged } from '@nest-cluster/core';
 
 @Injectable()
 export class ReadyForPm2 {
-  /** At the first start, there is no old process to keep, and PM2 would hold back the other nodes. */
-  onApplicationBootstrap(): void {
-    if (process.env['restart_time'] === '0') process.send?.('ready');
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly http: HttpAdapterHost,
+  ) {
+    http.listen$.subscribe(() => this.report());
   }
 
   @OnClusterStateChanged()
-  changed({ state }: ClusterStateChangedEvent): void {
-    if (state === 'green') process.send?.('ready');
+  report(): void {
+    if (!this.http.listening) return;
+    // At the first start, there is no old process to keep, and PM2 would hold back the other nodes.
+    if (process.env['restart_time'] === '0' || this.cluster.state === 'green') process.send?.('ready');
   }
 }
