@@ -67,8 +67,9 @@ spec:
               value: '3000'
             - name: CLUSTER_STRATEGY
               value: kubernetes
+            # A label of the headless Service, whose name an overlay may change.
             - name: CLUSTER_KUBERNETES_SELECTOR
-              value: kubernetes.io/service-name=demo
+              value: app.kubernetes.io/name=demo
             - name: CLUSTER_KUBERNETES_NODE_BASENAME
               value: demo
             - name: CLUSTER_KUBERNETES_POD_NAME

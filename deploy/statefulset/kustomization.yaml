@@ -4,3 +4,5 @@ kind: Kustomization
 resources:
   - ../base
   - statefulset.yaml
+configurations:
+  - names.yaml

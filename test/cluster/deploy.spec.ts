@@ -233,7 +233,7 @@ describe('the demo, with the environment of the manifests', () => {
           CLUSTER_KUBERNETES_POD_NAME: `demo-${index}`,
         });
         const slice = endpointSlice(`demo-${index}`, [{ ip: '127.0.0.1' }], port);
-        const labels = { 'kubernetes.io/service-name': 'demo' };
+        const labels = { 'kubernetes.io/service-name': 'demo', 'app.kubernetes.io/name': 'demo' };
         server.fake.store.create(slices('shop'), { ...slice, metadata: { name: `demo-${index}`, labels } });
         nodes.push(
           DemoNode.start(

@@ -22,7 +22,8 @@ export class Project {
     private readonly setup: ComposeSetup,
     private readonly folder: string,
   ) {
-    const env = { CLUSTER_SECRET: makeSecret(), CLUSTER_MANAGEMENT_TOKEN: makeSecret() };
+    const secret = makeSecret();
+    const env = { CLUSTER_SECRET: secret, REPLICA_SECRET: secret, CLUSTER_MANAGEMENT_TOKEN: makeSecret() };
     this.compose = docker.extend(['compose', '--project-name', this.id, '--file', setup.file], {
       cwd: folder,
       env,

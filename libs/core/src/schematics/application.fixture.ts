@@ -29,7 +29,7 @@ export function application(dependencies: Readonly<Record<string, string>> = {})
   ]);
 }
 
-/** Runs `nest add` on these files. Returns its messages and the commands that it starts. */
+/** Runs `nest add` on these files. Returns its messages and its tasks, the last of which fails if steps are left. */
 export function add(files: Map<string, string>, options: Partial<NestAddOptions> = {}) {
   const messages: string[] = [];
   const tasks: unknown[] = [];
@@ -40,13 +40,14 @@ export function add(files: Map<string, string>, options: Partial<NestAddOptions>
       return files.has(path);
     },
     readText: (path) => files.get(path) ?? '',
+    readJson: (path) => JSON.parse(files.get(path) ?? '') as unknown,
     getDir: (folder) => {
-      const inside = [...files.keys()].filter((path) => path.startsWith(folder));
+      const inside = [...files.keys()].filter((path) => folder === '.' || path.startsWith(folder));
       const parts = inside.map((path) => path.slice(folder.length).split('/'));
       return {
         subfiles: parts.filter(({ length }) => length === 1).flat(),
         subdirs: parts.filter(({ length }) => length > 1).flatMap((names) => names.slice(0, 1)),
-        visit: (visitor) => files.forEach((_, path) => visitor(path)),
+        visit: (visitor) => inside.forEach((path) => visitor(`/${path}`)),
       };
     },
     create: write,

@@ -69,41 +69,16 @@ export function withoutVersion(controller: string): string {
     .replace("('health/cluster')", "({ path: 'health/cluster', version: VERSION_NEUTRAL })");
 }
 
-const DISCOVERY = {
-  gossip: '      CLUSTER_STRATEGY: gossip\n',
-  // On a network that projects share, the bare name of the service also lists the containers of the others.
-  dns: '      CLUSTER_STRATEGY: dns\n      CLUSTER_DNS_QUERY: app.${COMPOSE_PROJECT_NAME}_default\n',
-};
-
-/** A Compose file that runs the built application in several containers. */
-export function composeFile(strategy: keyof typeof DISCOVERY, size: number, hasDisk: boolean): string {
-  return `# Once:  node -e "fs.appendFileSync('.env', os.EOL + 'CLUSTER_SECRET=' + crypto.randomBytes(32).toString('hex') + os.EOL)"
-# Start: npm run build && docker compose -f compose.cluster.yaml up
-# Ports: docker compose -f compose.cluster.yaml ps
-# Compose reads the secret from .env. Do not commit that file.
-services:
-  app:
-    image: node:22-slim
-    working_dir: /app
-    command: node dist/main.js
-    # As process 1, Node would not end after the shutdown hooks while a timer or a connection is open.
-    init: true
-    # A shutdown may take 10 s, after which Compose would kill the node by default.
-    stop_grace_period: 30s
-    volumes: ['.:/app:ro'${hasDisk ? ", 'data:/data'" : ''}]
-    ports: ['3000']
-    deploy: { replicas: ${size} }
-    environment:
-${DISCOVERY[strategy]}      CLUSTER_SIZE: ${size}
-      CLUSTER_SECRET: \${CLUSTER_SECRET:?run the first line of compose.cluster.yaml}
-${hasDisk ? DISK : ''}`;
+/** JavaScript has no types by which Nest could inject. */
+export function inJavaScript(controller: string): string {
+  return controller
+    .replace('{ Controller, Get', '{ Controller, Dependencies, Get')
+    .replace('export class', '@Dependencies(HealthCheckService, ClusterHealthIndicator)\n$&')
+    .replace(
+      /constructor\([^]*?\{\}/u,
+      'constructor(health, cluster) {\n    this.health = health;\n    this.cluster = cluster;\n  }',
+    );
 }
-
-const DISK = `      # Each replica takes a subdirectory. This needs Node 22.13 or newer, and a user who may write the volume.
-      CLUSTER_STORE_DIRECTORY: /data
-volumes:
-  data:
-`;
 
 /** The controller for readiness and liveness checks. */
 export const HEALTH_CONTROLLER = `import { Controller, Get } from '@nestjs/common';

@@ -156,7 +156,7 @@ describe('nest add @nest-cluster/core', () => {
   it('says what is left to do in an application with other files', () => {
     const files = new Map([['package.json', '{}']]);
     expect(add(files).messages).toEqual([
-      expect.stringContaining('add ClusterModule.forRoot() to the imports'),
+      expect.stringContaining("add ClusterModule.forRoot() from '@nest-cluster/core' to the imports"),
       expect.stringContaining('Call app.enableShutdownHooks()'),
       expect.stringContaining('keeps the data in memory'),
     ]);

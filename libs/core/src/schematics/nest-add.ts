@@ -1,34 +1,31 @@
 /**
  * `nest add @nest-cluster/core`: imports the module, enables shutdown hooks, and adds health checks and metrics if the
  * application uses Terminus and Prometheus. Writes the files for Compose or Kubernetes. Changes nothing that the application
- * already has.
+ * already has, and fails at its end if it has left a step to the user.
  */
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join, posix } from 'node:path';
-import {
-  findPackageManager,
-  readInstalledNest,
-  readSources,
-  type Context,
-  type Manifest,
-  type Tree,
-} from './application.js';
-import { engineComposeFile, isEngineName, type EngineName } from './engine-compose.js';
+import { posix } from 'node:path';
+import { readInstalledNest, type Context, type Manifest, type Report, type Tree } from './application.js';
+import { engineComposeFile, isEngineName, meshComposeFile, type EngineName } from './compose.js';
 import { engineOfClients, missingFor, replacementsFor, terminusFor } from './dependencies.js';
 import {
-  composeFile,
   enablesShutdownHooks,
   handlesSigterm,
+  inJavaScript,
   keepingLineEnds,
   withClose,
-  withImport,
+  withoutComments,
   withoutVersion,
   withShutdownHooks,
 } from './edits.js';
 import { addKubernetes } from './kubernetes/add-kubernetes.js';
 import { hasDefaultVersion } from './kubernetes/http-server.js';
+import { findPackageManager } from './package-manager.js';
+import { readProject, type Project } from './project.js';
 import { writeProbes } from './public-probes.js';
+import { findCreator, RootModule } from './root-module.js';
+import { readBuild, readStart } from './scripts.js';
+import { Steps } from './steps-left.js';
 
 export type { Context, Tree };
 
@@ -50,73 +47,77 @@ type Target =
   | { readonly platform: 'compose'; readonly strategy: 'gossip' | 'dns' | EngineName }
   | { readonly platform: 'kubernetes'; readonly strategy: 'statefulset' | 'kubernetes' | EngineName };
 
-type Metadata = 'imports' | 'controllers' | 'providers';
-/** The editor of `@Module()` in `@nestjs/schematics`. Every application of the Nest CLI has this package. */
-type MetadataManager = new (content: string) => {
-  insert(metadata: Metadata, symbol: string): string | undefined;
-};
-
-const MANUAL = 'add ClusterModule.forRoot() to the imports of your module';
 const PRISMA_SCHEMA = 'prisma/schema.prisma';
+const HEALTH_FILE = 'cluster-health.controller';
 const DISK = '@nest-cluster/disk';
 
 export function nestAdd(given: NestAddOptions): (tree: Tree, context: Context) => void {
   return (tree, context) => {
+    const report = new Steps(context);
     const manifest = JSON.parse(tree.readText('package.json')) as Manifest;
-    const options = { ...given, ...chooseTarget(tree, context, manifest, given) };
-    const isOnKubernetes = options.platform === 'kubernetes';
-    const uses = (name: string): boolean => manifest.dependencies?.[name] !== undefined;
-    const added: string[] = [];
-    const module = new ModuleFile(tree, `${options.sourceRoot}/app.module.ts`);
-    if (!module.exists) context.logger.warn(`${module.path} does not exist: ${MANUAL}`);
-    const hasIndex = options.strategy === 'postgres' || options.strategy === 'redis';
-    // On Kubernetes, the manifests have all settings.
-    const settings = hasIndex && !isOnKubernetes ? "{ schedules: 'indexed' }" : '';
-    module.add('@nest-cluster/core', 'ClusterModule', { imports: `ClusterModule.forRoot(${settings})` });
-    if (isOnKubernetes || uses('@nestjs/terminus')) {
-      added.push('@nest-cluster/terminus');
-      addHealth(tree, context, module, { ...options, isModule: manifest.type === 'module' });
-    }
-    if (uses('@willsoto/nestjs-prometheus')) {
-      added.push('@nest-cluster/prometheus');
-      // This module serves /metrics, and must be registered only once.
-      if (!isInSources(tree, options.sourceRoot, 'PrometheusModule'))
-        module.add('@willsoto/nestjs-prometheus', 'PrometheusModule', {
-          imports: 'PrometheusModule.register()',
-        });
-      module.add('@nest-cluster/prometheus', 'ClusterMetricsModule', {
-        imports: 'ClusterMetricsModule.forRoot()',
-      });
-    }
-    if (options.management) {
-      added.push('@nest-cluster/management');
-      if (!isInSources(tree, options.sourceRoot, 'ClusterManagementModule'))
-        module.add('@nest-cluster/management', 'ClusterManagementModule', {
-          imports: 'ClusterManagementModule.forRoot()',
-        });
-    }
-    module.save();
-    enableShutdownHooks(tree, context, options.sourceRoot);
-    closeInTest(tree, options.sourceRoot);
-    if (options.strategy === 'postgres' && uses('@mikro-orm/postgresql'))
-      context.logger.warn(
+    const project = readProject(tree, given.sourceRoot);
+    const options = { ...given, ...chooseTarget(tree, report, manifest, given) };
+    const added = addModules(tree, report, manifest, project, options);
+    enableShutdownHooks(tree, report, project);
+    closeInTest(tree, project.sourceRoot);
+    if (options.strategy === 'postgres' && manifest.dependencies?.['@mikro-orm/postgresql'] !== undefined)
+      report.logger.warn(
         `Add schemaGenerator: { ignoreSchema: ['nest_cluster'] } to the options of MikroORM, or it drops the tables of the cluster`,
       );
-    if (options.platform === 'compose') {
-      added.push(...addCompose(tree, context, manifest, options));
-      return install(tree, context, manifest, added);
-    }
-    added.push(options.strategy === 'statefulset' ? DISK : `@nest-cluster/${options.strategy}`);
+    if (options.platform === 'compose') added.push(...addCompose(tree, report, manifest, project, options));
+    else added.push(options.strategy === 'statefulset' ? DISK : `@nest-cluster/${options.strategy}`);
     // A missing tarball must stop the command before it prints the next steps.
-    install(tree, context, manifest, added);
-    addKubernetes(tree, context, manifest, { ...options, packages: added });
+    const tasks = install(tree, context, manifest, added);
+    if (options.platform === 'kubernetes')
+      addKubernetes(tree, report, manifest, project, { ...options, packages: added });
+    report.failIfLeft(tasks);
   };
 }
 
-function chooseTarget(tree: Tree, context: Context, manifest: Manifest, given: NestAddOptions): Target {
+/** Returns the packages that the new code needs. */
+function addModules(
+  tree: Tree,
+  report: Report,
+  manifest: Manifest,
+  project: Project,
+  options: NestAddOptions & Target,
+): string[] {
+  const isOnKubernetes = options.platform === 'kubernetes';
+  const uses = (name: string): boolean => manifest.dependencies?.[name] !== undefined;
+  const module = new RootModule(tree, project);
+  /** These modules must be registered only once, and any module of the application may do that. */
+  const register = (from: string, name: string, call: string): void => {
+    if (!isInSources(project, new RegExp(`\\b${name}\\s*\\.(?:forRoot|register)`, 'u')))
+      module.add(from, 'imports', `${name}.${call}`);
+  };
+  const added: string[] = [];
+  const hasIndex = options.strategy === 'postgres' || options.strategy === 'redis';
+  // On Kubernetes, the manifests have all settings.
+  const settings = hasIndex && !isOnKubernetes ? "{ schedules: 'indexed' }" : '';
+  register('@nest-cluster/core', 'ClusterModule', `forRoot(${settings})`);
+  if (isOnKubernetes || uses('@nestjs/terminus')) {
+    added.push('@nest-cluster/terminus');
+    const extension = (module.usesFileExtensions ?? manifest.type === 'module') ? '.js' : '';
+    writeHealthController(tree, report, project, extension, isOnKubernetes);
+    addHealth(module, project, extension);
+  }
+  if (uses('@willsoto/nestjs-prometheus')) {
+    added.push('@nest-cluster/prometheus');
+    register('@willsoto/nestjs-prometheus', 'PrometheusModule', 'register()');
+    register('@nest-cluster/prometheus', 'ClusterMetricsModule', 'forRoot()');
+  }
+  if (options.management) {
+    added.push('@nest-cluster/management');
+    register('@nest-cluster/management', 'ClusterManagementModule', 'forRoot()');
+  }
+  module.reportLeft(report);
+  return added;
+}
+
+function chooseTarget(tree: Tree, report: Report, manifest: Manifest, given: NestAddOptions): Target {
   const chosen = given.engine ?? given.strategy;
   const mesh = given.kubernetes ? 'statefulset' : 'gossip';
-  const strategy: Strategy = chosen === 'auto' ? (proposeEngine(tree, context, manifest) ?? mesh) : chosen;
+  const strategy: Strategy = chosen === 'auto' ? (proposeEngine(tree, report, manifest) ?? mesh) : chosen;
   if (strategy === 'statefulset' || strategy === 'kubernetes') return { platform: 'kubernetes', strategy };
   if (given.kubernetes && isEngineName(strategy)) return { platform: 'kubernetes', strategy };
   if (given.kubernetes || given.image !== undefined)
@@ -129,7 +130,7 @@ function chooseTarget(tree: Tree, context: Context, manifest: Manifest, given: N
 /** The manual advises the server that the application already has, and PostgreSQL before others. */
 function proposeEngine(
   tree: Tree,
-  { logger }: Context,
+  { logger }: Report,
   { dependencies = {} }: Manifest,
 ): EngineName | undefined {
   const prisma = tree.exists(PRISMA_SCHEMA) ? tree.readText(PRISMA_SCHEMA) : '';
@@ -141,84 +142,53 @@ function proposeEngine(
   return engine;
 }
 
-class ModuleFile {
-  private text: string;
-  readonly exists: boolean;
-
-  constructor(
-    private readonly tree: Tree,
-    readonly path: string,
-  ) {
-    this.exists = tree.exists(path);
-    this.text = this.exists ? tree.readText(path) : '';
-  }
-
-  /** Imports a name, and adds it or expressions with it to the metadata of the module. */
-  add(from: string, name: string, metadata: Readonly<Partial<Record<Metadata, string>>>): void {
-    if (!this.exists || this.text.includes(name)) return;
-    const { MetadataManager } = createRequire(join(process.cwd(), 'package.json'))('@nestjs/schematics') as {
-      MetadataManager: MetadataManager;
-    };
-    this.text = keepingLineEnds(this.text, (text) => {
-      for (const [key, symbol] of Object.entries(metadata))
-        text = new MetadataManager(text).insert(key as Metadata, symbol) ?? text;
-      return withImport(text, name, from);
-    });
-  }
-
-  /** Undefined if the file imports no other file. */
-  get usesFileExtensions(): boolean | undefined {
-    if (!/from ['"]\.{1,2}\//u.test(this.text)) return undefined;
-    return /from ['"]\.{1,2}\/[^'"]+\.js['"]/u.test(this.text);
-  }
-
-  save(): void {
-    if (this.exists && this.text !== this.tree.readText(this.path)) this.tree.overwrite(this.path, this.text);
-  }
+function isInSources({ sources }: Project, pattern: RegExp): boolean {
+  return [...sources.values()].some((text) => pattern.test(withoutComments(text)));
 }
 
-function isInSources(tree: Tree, sourceRoot: string, name: string): boolean {
-  return [...readSources(tree, sourceRoot).values()].some((text) => text.includes(name));
-}
-
-function addHealth(
+function writeHealthController(
   tree: Tree,
-  { logger }: Context,
-  module: ModuleFile,
-  { sourceRoot, platform, isModule }: NestAddOptions & Target & { readonly isModule: boolean },
+  { logger }: Report,
+  { sourceRoot, sources, language }: Project,
+  extension: string,
+  isOnKubernetes: boolean,
 ): void {
-  const path = `${sourceRoot}/cluster-health.controller.ts`;
-  const extension = (module.usesFileExtensions ?? isModule) ? '.js' : '';
-  if (!tree.exists(path)) {
-    const sources = readSources(tree, sourceRoot);
-    const { controller, mayBeRefused } = writeProbes(sources, sourceRoot, extension);
-    tree.create(
-      path,
-      platform === 'kubernetes' && hasDefaultVersion(sources) ? withoutVersion(controller) : controller,
+  const path = posix.join(sourceRoot, `${HEALTH_FILE}.${language}`);
+  if (tree.exists(path)) return;
+  const { controller, mayBeRefused, mayBeThrottled } = writeProbes(sources, sourceRoot, extension);
+  const text = isOnKubernetes && hasDefaultVersion(sources) ? withoutVersion(controller) : controller;
+  tree.create(path, language === 'js' ? inJavaScript(text) : text);
+  if (mayBeRefused)
+    logger.error(
+      `The application has a global guard, and probes send no credentials. Mark the routes in ${path} as public, or they may get 401`,
     );
-    if (mayBeRefused)
-      logger.warn(
-        `The application has a global guard, and probes send no credentials. Mark the routes in ${path} as public, or they may get 401`,
-      );
-  }
-  const file = `./cluster-health.controller${extension}`;
-  module.add('@nestjs/terminus', 'TerminusModule', { imports: 'TerminusModule' });
-  module.add('@nest-cluster/terminus', 'ClusterHealthIndicator', { providers: 'ClusterHealthIndicator' });
-  module.add(file, 'ClusterHealthController', { controllers: 'ClusterHealthController' });
+  if (mayBeThrottled)
+    logger.error(
+      `The name of a throttler is computed. Add it to @SkipThrottle() in ${path}, or the probes may get 429`,
+    );
 }
 
-function enableShutdownHooks(tree: Tree, context: Context, sourceRoot: string): void {
-  const path = `${sourceRoot}/main.ts`;
+function addHealth(module: RootModule, project: Project, extension: string): void {
+  if (isInSources(project, /(?<!class )\bClusterHealthController\b/u)) return;
+  const file = posix.relative(`/${module.folder}`, `/${project.sourceRoot}/${HEALTH_FILE}${extension}`);
+  module.add('@nestjs/terminus', 'imports', 'TerminusModule');
+  module.add('@nest-cluster/terminus', 'providers', 'ClusterHealthIndicator');
+  module.add(file.startsWith('../') ? file : `./${file}`, 'controllers', 'ClusterHealthController');
+}
+
+function enableShutdownHooks(tree: Tree, { logger }: Report, project: Project): void {
+  const path = findCreator(project);
   const main = tree.exists(path) ? tree.readText(path) : '';
   if (enablesShutdownHooks(main)) return;
-  const [ownHandler] = [...readSources(tree, sourceRoot)].find(([, text]) => handlesSigterm(text)) ?? [];
+  const [ownHandler] = [...project.sources].find(([, text]) => handlesSigterm(text)) ?? [];
   if (ownHandler !== undefined)
-    return context.logger.warn(
+    return logger.warn(
       `${ownHandler} handles SIGTERM, so app.enableShutdownHooks() was not added: with both, the application would close twice. Make sure that your handler awaits app.close(), or else add that call`,
     );
+  if ([...project.sources.values()].some(enablesShutdownHooks)) return;
   const text = keepingLineEnds(main, withShutdownHooks);
   if (enablesShutdownHooks(text)) return tree.overwrite(path, text);
-  context.logger.warn(
+  logger.error(
     `Call app.enableShutdownHooks() where the application is created. Otherwise every restart looks like a crash`,
   );
 }
@@ -235,19 +205,23 @@ function closeInTest(tree: Tree, sourceRoot: string): void {
 /** Returns the packages that the new files need. */
 function addCompose(
   tree: Tree,
-  { logger }: Context,
+  { logger }: Report,
   manifest: Manifest,
+  project: Project,
   { strategy, size }: NestAddOptions & Target & { readonly platform: 'compose' },
 ): string[] {
-  const path = 'compose.cluster.yaml';
+  const own = project.isDefault ? undefined : project.name?.toLowerCase().replace(/[^\w-]/gu, '-');
+  const path = `compose.${own ?? 'cluster'}.yaml`;
+  const build = readBuild(manifest, project, findPackageManager(tree, manifest).name);
+  const application = { path, project: own, build, words: readStart(manifest, project).words, size };
   if (isEngineName(strategy)) {
-    if (!tree.exists(path)) tree.create(path, engineComposeFile(strategy, size));
+    if (!tree.exists(path)) tree.create(path, engineComposeFile(strategy, application));
     logger.info(`Set CLUSTER_ENGINE to the URL of your server, such as ${strategy}://user:password@host`);
     return [`@nest-cluster/${strategy}`];
   }
   if (tree.exists(path)) return [];
   const hasDisk = canInstall(DISK, manifest);
-  tree.create(path, composeFile(strategy, size, hasDisk));
+  tree.create(path, meshComposeFile(strategy, application, hasDisk));
   if (hasDisk) return [DISK];
   logger.warn(
     `the Compose file keeps the data in memory: install ${DISK}, delete ${path}, and run nest add again`,
@@ -264,8 +238,8 @@ function canInstall(name: string, { dependencies, devDependencies }: Manifest): 
   }
 }
 
-/** Adds the packages to package.json, and installs them with the application's package manager. */
-function install(tree: Tree, context: Context, manifest: Manifest, added: readonly string[]): void {
+/** Adds the packages to package.json, and installs them with the application's package manager. Returns the tasks for that. */
+function install(tree: Tree, context: Context, manifest: Manifest, added: readonly string[]): unknown[] {
   const { dependencies = {} } = manifest;
   const present = { ...manifest.devDependencies, ...dependencies };
   // A range such as `catalog:` does not tell the version.
@@ -279,11 +253,11 @@ function install(tree: Tree, context: Context, manifest: Manifest, added: readon
     );
   // The tree ends at the application's folder, and tarballs may lie outside it.
   const missing = { ...terminus, ...missingFor(added, present, existsSync), ...replacements };
-  if (Object.keys(missing).length === 0) return;
+  if (Object.keys(missing).length === 0) return [];
   const all = { ...dependencies, ...missing };
   const sorted = Object.fromEntries(Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1)));
   tree.overwrite('package.json', `${JSON.stringify({ ...manifest, dependencies: sorted }, null, 2)}\n`);
-  const packageManager = findPackageManager(tree);
+  const packageManager = findPackageManager(tree, manifest).name;
   const options = { command: 'install', quiet: true, hideOutput: true, packageManager };
-  context.addTask({ toConfiguration: () => ({ name: 'node-package', options }) });
+  return [context.addTask({ toConfiguration: () => ({ name: 'node-package', options }) })];
 }

@@ -1,25 +1,20 @@
 /** The part of `nest add` for Kubernetes: it writes the manifests and the Dockerfile, and prints the commands that remain. */
 import { posix } from 'node:path';
-import {
-  findPackageManager,
-  findProject,
-  readSources,
-  type Context,
-  type Manifest,
-  type Tree,
-} from '../application.js';
+import type { Manifest, Report, Tree } from '../application.js';
+import { isEngineName, type EngineName } from '../compose.js';
 import { findTarballs, isFromGit, packCommand } from '../dependencies.js';
-import { isEngineName, type EngineName } from '../engine-compose.js';
+import { findPackageManager, type PackageManager } from '../package-manager.js';
+import type { Project } from '../project.js';
 import { portOf, readHttpServer, type HttpServer } from './http-server.js';
 import { addImage } from './image.js';
-import { BASE, PRODUCTION, renderApplication } from './manifests.js';
+import { renderApplication } from './manifests.js';
+import { STORE_ENV, STORE_ENV_SCRIPT } from './store-env.js';
 import type { Files, Workload } from './workload.js';
 
 export interface KubernetesOptions {
   readonly strategy: 'statefulset' | 'kubernetes' | EngineName;
   readonly image?: string | undefined;
   readonly size: number;
-  readonly sourceRoot: string;
   /** Our packages that the application needs besides core. */
   readonly packages: readonly string[];
 }
@@ -32,37 +27,51 @@ const VENDOR = 'vendor';
 
 export function addKubernetes(
   tree: Tree,
-  context: Context,
+  report: Report,
   manifest: Manifest,
+  project: Project,
   options: KubernetesOptions,
 ): void {
-  const { strategy, sourceRoot, size } = options;
-  const server = readHttpServer(readSources(tree, sourceRoot), sourceRoot);
-  const workload = describeWorkload(manifest, server, options);
+  const { strategy, size } = options;
+  const server = readHttpServer(project);
+  const workload = describeWorkload(manifest, project, server, options);
+  const manager = findPackageManager(tree, manifest);
   const present = { ...manifest.devDependencies, ...manifest.dependencies };
   const tarballs = findTarballs(present);
   // A build sees neither git nor a folder outside the application.
   const mustPack = isFromGit(present) || /^(?:\.\.|\/|~|\w:)/u.test(tarballs ?? '');
   const vendor = mustPack ? VENDOR : tarballs;
-  addImage(tree, context, manifest, { sourceRoot, vendor, hasDisk: strategy === 'statefulset' });
+  const dockerfile = addImage(tree, report, manifest, {
+    project,
+    manager,
+    vendor,
+    hasDisk: strategy === 'statefulset',
+  });
 
-  const files = renderApplication(workload);
-  const areWritten = writeManifests(tree, context, files);
-  if (areWritten) warnOfProbes(context, files, server, sourceRoot);
+  const folder = project.isDefault ? 'k8s' : `k8s/${workload.name}`;
+  const files = renderApplication(workload, folder);
+  const areWritten = writeManifests(tree, report, files, folder);
+  if (areWritten) checkProbes(report, files, server, project.main);
   if (workload.setup !== 'engine' && (size < 3 || size > 10))
-    context.logger.warn(
+    report.logger.warn(
       `A mesh needs 3 pods to outlive the loss of one, and supports 10, but --size is ${size}`,
     );
   const commands = [
-    ...(mustPack ? listPackCommands(tree, manifest, options) : []),
-    ...(areWritten ? listDeployCommands(workload, strategy) : []),
+    ...(mustPack ? listPackCommands(manifest, project, manager, options) : []),
+    ...(areWritten && dockerfile !== undefined ? [describeBuild(workload, dockerfile)] : []),
+    ...(areWritten ? listDeployCommands(workload, strategy, folder) : []),
   ];
-  if (commands.length > 0) context.logger.info(['These commands remain:', ...commands].join('\n'));
+  if (commands.length > 0) report.logger.info(['These commands remain:', ...commands].join('\n'));
 }
 
-function describeWorkload(manifest: Manifest, server: HttpServer, options: KubernetesOptions): Workload {
+function describeWorkload(
+  manifest: Manifest,
+  project: Project,
+  server: HttpServer,
+  options: KubernetesOptions,
+): Workload {
   const { strategy, size } = options;
-  const name = nameObjects(findProject(options.sourceRoot) ?? manifest.name ?? '');
+  const name = nameObjects(project.name ?? manifest.name ?? '');
   const { image = `${name}:1` } = options;
   if (!/^[a-z\d][\w.:/@-]*\w$/u.test(image))
     throw new Error(`--image is "${image}", but must name an image, such as registry.example/${name}:1`);
@@ -92,43 +101,44 @@ function nameObjects(packageName: string): string {
 }
 
 /** Writes all or none, because a mix with other manifests would be neither the user's nor ours. */
-function writeManifests(tree: Tree, { logger }: Context, files: Files): boolean {
+function writeManifests(tree: Tree, { logger }: Report, files: Files, folder: string): boolean {
   const entries = Object.entries(files);
   const [other] =
     entries.find(
       ([path, text]) => tree.exists(path) && tree.readText(path).replaceAll('\r\n', '\n') !== text,
     ) ?? [];
   if (other !== undefined) {
-    logger.warn(
-      `${other} has other content, so no manifest was written. For new ones, move ${BASE} and ${PRODUCTION} away, and run nest add again`,
+    logger.error(
+      `${other} has other content, so no manifest was written. For new ones, move ${folder}/base and ${folder}/production away, and run nest add again`,
     );
     return false;
   }
-  for (const [path, text] of entries) if (!tree.exists(path)) tree.create(path, text);
+  for (const [path, text] of [...entries, [STORE_ENV, STORE_ENV_SCRIPT] as const])
+    if (!tree.exists(path)) tree.create(path, text);
   return true;
 }
 
-function warnOfProbes({ logger }: Context, files: Files, server: HttpServer, sourceRoot: string): void {
+function checkProbes({ logger }: Report, files: Files, server: HttpServer, main: string): void {
   const paths = findLines(files, /path: \S*\/health\/cluster\//u);
   if (server.unclearPrefixIn !== undefined)
-    logger.warn(
+    logger.error(
       `The probes may lack the right global prefix, which ${server.unclearPrefixIn} sets. Edit their paths in ${paths}`,
     );
   if (server.mayNeedVersion)
-    logger.warn(`The probes have no version in their paths. If your routes need one, edit ${paths}`);
+    logger.error(`The probes have no version in their paths. If your routes need one, edit ${paths}`);
   if (server.isMissing)
-    logger.warn(
-      `${sourceRoot}/main.ts starts no HTTP server, so the probes cannot pass. Use NestFactory.create() and app.listen(), or remove the probes at ${paths}`,
+    logger.error(
+      `${main} starts no HTTP server, so the probes cannot pass. Use NestFactory.create() and app.listen(), or remove the probes at ${paths}`,
     );
   else if (server.port === undefined) {
     const ports = findLines(files, new RegExp(`(?:ort|value): '?${portOf(server)}\\b`, 'u'));
-    logger.warn(
+    logger.error(
       `The manifests set PORT to ${portOf(server)}. If the application listens on another port, edit ${ports}`,
     );
   }
   if (server.isOnLoopback)
-    logger.warn(
-      `${sourceRoot}/main.ts listens only on loopback, which no probe reaches. Pass '0.0.0.0' to app.listen() after the port`,
+    logger.error(
+      `${main} listens only on loopback, which no probe reaches. Pass '0.0.0.0' to app.listen() after the port`,
     );
 }
 
@@ -141,32 +151,40 @@ function findLines(files: Files, pattern: RegExp): string {
     .join(', ');
 }
 
-function listPackCommands(tree: Tree, manifest: Manifest, options: KubernetesOptions): string[] {
+function listPackCommands(
+  manifest: Manifest,
+  { sources }: Project,
+  { name: manager }: PackageManager,
+  options: KubernetesOptions,
+): string[] {
   const present = { ...manifest.devDependencies, ...manifest.dependencies };
-  const manager = findPackageManager(tree);
   const add = `${manager === 'npm' ? 'npm install' : `${manager} add`} ./${VENDOR}/*.tgz`;
   // An installation from git has all our packages, so only the imports tell which ones are used.
-  const imported = [...readSources(tree, options.sourceRoot).values()].flatMap(
+  const imported = [...sources.values()].flatMap(
     (text) => text.match(/(?<=from ['"])@nest-cluster\/[\w-]+/gu) ?? [],
   );
   const packages = ['@nest-cluster/core', ...options.packages, ...Object.keys(present), ...imported];
   return [
     `  ${packCommand(packages, VENDOR)}   # in a clone of nest-cluster, because the image installs from ${VENDOR}/`,
-    `  ${isFromGit(present) ? `npm uninstall nest-cluster && ${add}` : add}`,
+    `  ${isFromGit(present) ? `${manager} ${manager === 'npm' ? 'uninstall' : 'remove'} nest-cluster && ${add}` : add}`,
   ];
 }
 
-function listDeployCommands({ setup, name, image }: Workload, strategy: string): string[] {
+function describeBuild({ image }: Workload, dockerfile: string): string {
+  const target = `-t ${image}${dockerfile === 'Dockerfile' ? '' : ` -f ${dockerfile}`} .`;
+  return image.includes('/')
+    ? `  docker build --push ${target}`
+    : `  docker build ${target}   # then load it into your cluster, such as with: kind load docker-image ${image}`;
+}
+
+function listDeployCommands({ setup, name }: Workload, strategy: string, folder: string): string[] {
   const random = '"$(openssl rand -hex 32)"';
   const access = setup === 'engine' ? `engine=${strategy}://user:password@host` : `cluster-secret=${random}`;
   return [
-    image.includes('/')
-      ? `  docker build --push -t ${image} .`
-      : `  docker build -t ${image} .   # then load it into your cluster, such as with: kind load docker-image ${image}`,
     `  kubectl create secret generic ${name} --from-literal=${access} --from-literal=management-token=${random}`,
-    `  kubectl apply -k ${BASE}`,
+    `  kubectl apply -k ${folder}/base`,
     `  kubectl rollout status ${setup === 'statefulset' ? setup : 'deployment'}/${name}`,
-    `If the application needs variables, store them before you apply: kubectl create secret generic ${name}-env --from-env-file=.env`,
-    `In production, apply ${PRODUCTION} instead. Its patch.yaml says what that demands.`,
+    `If the application needs variables, store them before you apply: node ${STORE_ENV} ${name}-env`,
+    `In production, apply ${folder}/production instead. Its patch.yaml says what that demands.`,
   ];
 }

@@ -395,9 +395,9 @@ describe('the generated end-to-end test', () => {
   });
 
   it('is not looked for outside an application whose sources lie in its root', () => {
-    const files = application().set('./main.ts', MAIN);
+    const files = application().set('main.ts', MAIN);
     add(files, { sourceRoot: '.' });
-    expect(files.get('./main.ts')).toContain('enableShutdownHooks');
+    expect(files.get('main.ts')).toContain('enableShutdownHooks');
   });
 });
 

@@ -1,5 +1,7 @@
 /** Reads from the sources where the application answers probes. It follows only literals, and says what it cannot know. */
 import { withoutComments } from '../edits.js';
+import type { Project, Sources } from '../project.js';
+import { findCreator } from '../root-module.js';
 
 export interface HttpServer {
   /** Empty, or a path with a leading slash. */
@@ -22,14 +24,12 @@ const PREFIX = /\.setGlobalPrefix\(\s*(?:(['"`])([\w./~-]*)\1\s*(?=[,)]))?([^;]*
 const PLAIN_OPTIONS =
   /^(?:,\s*(?:\{\s*exclude:\s*\[(?:[\s,{}]|(['"])[\w./~-]*\1|path:|method:\s*[\w.]+)*\][\s,]*\}[\s,]*)?)?\)/u;
 
-/** @param sources the texts of the application's files, by their paths */
-export function readHttpServer(sources: ReadonlyMap<string, string>, sourceRoot: string): HttpServer {
-  const files = [...sources].map(
-    ([path, text]) => [path.replace(/^\//u, ''), withoutComments(text)] as const,
-  );
-  const findText = (name: string): string =>
-    files.find(([path]) => path === `${sourceRoot}${name}`)?.[1] ?? '';
-  const code = findText('/main.ts');
+export function readHttpServer(project: Project): HttpServer {
+  const { sources, main } = project;
+  const files = [...sources].map(([path, text]) => [path, withoutComments(text)] as const);
+  const starting = [main, findCreator(project)];
+  const code = files.flatMap(([path, text]) => (starting.includes(path) ? text : [])).join('\n');
+  const [, controller] = files.find(([path]) => path.includes('cluster-health.controller.')) ?? [];
   const [, listening = ''] = /\.listen\(([^;]*)/u.exec(code) ?? [];
   const isFastify = code.includes('FastifyAdapter');
   return {
@@ -39,13 +39,12 @@ export function readHttpServer(sources: ReadonlyMap<string, string>, sourceRoot:
     isOnLoopback:
       /['"](?:localhost|127\.0\.0\.1)['"]/u.test(listening) ||
       (isFastify && listening !== '' && !/,\s*[^\s(),]|\bhost\b/u.test(listening)),
-    mayNeedVersion:
-      hasDefaultVersion(sources) && !findText('/cluster-health.controller.ts').includes('VERSION_NEUTRAL'),
+    mayNeedVersion: hasDefaultVersion(sources) && controller?.includes('VERSION_NEUTRAL') === false,
   };
 }
 
 /** Such a version becomes a part of each path. */
-export function hasDefaultVersion(sources: ReadonlyMap<string, string>): boolean {
+export function hasDefaultVersion(sources: Sources): boolean {
   return [...sources.values()].some((text) =>
     /\.enableVersioning\([^;]*defaultVersion/u.test(withoutComments(text)),
   );

@@ -1,12 +1,12 @@
 /** Keeps files of secrets out of the image that `nest add` writes. */
 import { posix } from 'node:path';
-import type { Context, Tree } from '../application.js';
+import type { Report, Tree } from '../application.js';
 
-/** Only BuildKit and its like read this file, and they then ignore `.dockerignore`. */
-export const OWN_IGNORE_FILE = 'Dockerfile.dockerignore';
 /** The build needs these, and deletes them before its result becomes the image. */
 export const REGISTRY_FILES = ['.npmrc', '.yarnrc', '.yarnrc.yml', '.env.yarn'];
 
+const HEADING =
+  '# Files of secrets. To keep one that is harmless, add a line with ! and its path at the end.';
 const BUILT = 'dist\ncoverage\n*.tsbuildinfo\nk8s\n';
 const LOCAL = ['**/node_modules', '**/.git'];
 /** Names of secrets that source files have too. Sources stay by pattern, so that those which are written later also compile. */
@@ -38,9 +38,17 @@ const PRINTED_MAX = 30;
 /** Also ends a circle of symbolic links. */
 const DEPTH_MAX = 12;
 
-/** `isShared`: another Dockerfile builds from this folder, and may need the files that ours must not get. */
-export function ignoreSecrets(tree: Tree, { logger }: Context, isShared: boolean): void {
-  const path = isShared ? OWN_IGNORE_FILE : '.dockerignore';
+/** True if `nest add` has written its patterns for an earlier image. */
+export function areSecretsIgnored(tree: Tree): boolean {
+  return tree.exists('.dockerignore') && tree.readText('.dockerignore').includes(HEADING);
+}
+
+/**
+ * `ownFile` is for a build beside another Dockerfile, which may need the files that ours must not get. Only BuildKit and its like read
+ * that file, and they then ignore `.dockerignore`.
+ */
+export function ignoreSecrets(tree: Tree, { logger }: Report, ownFile: string | undefined): void {
+  const path = ownFile ?? '.dockerignore';
   const source = [path, '.dockerignore'].find((each) => tree.exists(each));
   const given = source === undefined ? BUILT : tree.readText(source);
   const patterns = [...SHARED_NAMES, ...SOURCES.map((pattern) => `!${pattern}`), ...OWN_NAMES];
@@ -58,10 +66,10 @@ export function ignoreSecrets(tree: Tree, { logger }: Context, isShared: boolean
   const lines = [
     given.trimEnd(),
     '',
-    '# Files of secrets. To keep one that is harmless, add a line with ! and its path at the end.',
+    HEADING,
     ...patterns,
     ...LOCAL,
-    ...(isShared ? [OWN_IGNORE_FILE] : []),
+    ...(ownFile === undefined ? [] : [ownFile]),
     ...files.filter((file) => isSource(file) && isIgnored(file)).map(escape),
     ...[...harmless, ...named, ...needed].map((file) => `!${escape(file)}`),
   ];

@@ -5,20 +5,27 @@ import { renderDeployment, renderStatefulSet } from './mesh-pods.js';
 import { renderProductionPatch } from './production.js';
 import type { Files, Workload } from './workload.js';
 
-export const BASE = 'k8s/base';
-export const PRODUCTION = 'k8s/production';
-
-/** The paths are relative to the application. */
-export function renderApplication(workload: Workload): Files {
+/** The paths are relative to the application, and begin with `folder`. */
+export function renderApplication(workload: Workload, folder: string): Files {
   const objects = {
     ...(workload.setup !== 'engine' && renderMeshObjects(workload)),
     ...renderPods(workload),
   };
   return {
-    ...renderFolder(BASE, `kubectl apply -k ${BASE}`, [], objects),
-    ...renderOverlay(PRODUCTION, '../base', workload),
+    ...renderFolder(`${folder}/base`, `kubectl apply -k ${folder}/base`, [], objects),
+    ...renderOverlay(`${folder}/production`, '../base', workload),
   };
 }
+
+const NAMES = `\
+# Lets the namePrefix or nameSuffix of an overlay reach CLUSTER_SERVICE. Kustomize changes each variable of the StatefulSet whose
+# whole value is the name of a Service, so put a variable that must keep such a value into a Secret or a ConfigMap.
+nameReference:
+  - kind: Service
+    fieldSpecs:
+      - kind: StatefulSet
+        path: spec/template/spec/containers/env/value
+`;
 
 const DEMO = {
   name: 'demo',
@@ -79,7 +86,14 @@ function renderOverlay(folder: string, base: string, workload: Workload): Files 
 
 function renderFolder(folder: string, comment: string, bases: readonly string[], objects: Files): Files {
   const kustomization = renderKustomization(comment, [...bases, ...Object.keys(objects)]);
-  const files = Object.entries({ 'kustomization.yaml': kustomization, ...objects });
+  const files = Object.entries({
+    'kustomization.yaml': kustomization,
+    ...objects,
+    ...('statefulset.yaml' in objects && {
+      'kustomization.yaml': `${kustomization}configurations:\n  - names.yaml\n`,
+      'names.yaml': NAMES,
+    }),
+  });
   return Object.fromEntries(files.map(([name, text]) => [`${folder}/${name}`, text]));
 }
 

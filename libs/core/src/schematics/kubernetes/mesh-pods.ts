@@ -67,8 +67,9 @@ export function renderDeployment(workload: Workload): string {
   const discovery = `\
             - name: CLUSTER_STRATEGY
               value: kubernetes
+            # A label of the headless Service, whose name an overlay may change.
             - name: CLUSTER_KUBERNETES_SELECTOR
-              value: kubernetes.io/service-name=${name}
+              value: app.kubernetes.io/name=${name}
             - name: CLUSTER_KUBERNETES_NODE_BASENAME
               value: ${name}
             - name: CLUSTER_KUBERNETES_POD_NAME

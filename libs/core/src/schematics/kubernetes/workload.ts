@@ -1,5 +1,7 @@
 /** What the template of the manifests is told about an application. */
 
+import { STORE_ENV } from './store-env.js';
+
 /** A StatefulSet with disks, a Deployment with a Lease, or a Deployment on an engine. */
 export type Setup = 'statefulset' | 'deployment' | 'engine';
 
@@ -29,7 +31,7 @@ export function onlyIf(condition: boolean, lines: string): string {
 
 export function renderOwnVariables(name: string): string {
   return `\
-          # Each key of this Secret becomes a variable: kubectl create secret generic ${name}-env --from-env-file=.env
+          # Each key of this Secret becomes a variable: node ${STORE_ENV} ${name}-env
           envFrom:
             - secretRef:
                 name: ${name}-env
