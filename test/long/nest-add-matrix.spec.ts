@@ -27,6 +27,8 @@ const workshop = kept ?? mkdtempSync(join(tmpdir(), 'nest-cluster-matrix-'));
 afterAll(() => kept === undefined && rmSync(workshop, { recursive: true, force: true }));
 
 const env = {
+  // With `test`, the CLI does not move the first application into a new monorepo.
+  NODE_ENV: '',
   npm_config_audit: 'false',
   npm_config_prefer_offline: 'true',
   PATH: [join(workshop, 'tools/node_modules/.bin'), process.env['PATH']].join(delimiter),
