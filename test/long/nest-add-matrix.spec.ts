@@ -61,12 +61,13 @@ function setBuilder(folder: string, builder: string): void {
   );
 }
 
-async function expectProbes(
+/** Resolves with the log of the application, once it has answered each probe. */
+async function probeImage(
   folder: string,
   dockerfile: string,
   manifests: string,
   name: string,
-): Promise<void> {
+): Promise<string> {
   const stages = mkdtempSync(join(workshop, 'image-'));
   const filter = (path: string): boolean => !['node_modules', 'dist'].includes(basename(path));
   cpSync(folder, join(stages, 'context'), { recursive: true, filter });
@@ -89,7 +90,7 @@ async function expectProbes(
   try {
     for (const path of probes)
       await until(`${path} succeeds`, async () => (await fetch(`http://127.0.0.1:${PORT}${path}`)).ok);
-    expect(log.join()).toContain(name === 'billing' ? 'BillingController' : 'AppController');
+    return log.join('\n');
   } catch (cause) {
     throw new Error(log.join('\n'), { cause });
   } finally {
@@ -107,7 +108,7 @@ describe.each(['npm', 'pnpm'])('with %s', (manager) => {
       if (builder === 'rspack') run(folder, manager, ['add', '-D', ...RSPACK], env);
       setBuilder(folder, builder);
       run(folder, NEST, ADD, env);
-      await expectProbes(folder, 'Dockerfile', 'k8s', 'shop');
+      expect(await probeImage(folder, 'Dockerfile', 'k8s', 'shop')).toContain('AppController');
     },
     TIMEOUT_MS,
   );
@@ -119,8 +120,10 @@ describe.each(['npm', 'pnpm'])('with %s', (manager) => {
       run(folder, NEST, ['generate', 'app', 'billing'], env);
       setBuilder(folder, builder);
       for (const project of ['shop', 'billing']) run(folder, NEST, [...ADD, '--project', project], env);
-      await expectProbes(folder, 'Dockerfile', 'k8s', 'shop');
-      await expectProbes(folder, 'apps/billing/Dockerfile', 'k8s/billing', 'billing');
+      expect(await probeImage(folder, 'Dockerfile', 'k8s', 'shop')).toContain('AppController');
+      expect(await probeImage(folder, 'apps/billing/Dockerfile', 'k8s/billing', 'billing')).toContain(
+        'BillingController',
+      );
     },
     TIMEOUT_MS,
   );
@@ -134,7 +137,7 @@ it.each([
   async (label, options) => {
     const folder = createProject(label, 'pnpm', options);
     run(folder, NEST, ADD, env);
-    await expectProbes(folder, 'Dockerfile', 'k8s', 'shop');
+    expect(await probeImage(folder, 'Dockerfile', 'k8s', 'shop')).toContain('AppController');
   },
   TIMEOUT_MS,
 );

@@ -70,7 +70,9 @@ export function readProject(tree: Tree, givenRoot: string): Project {
 
   const options = { ...all.compilerOptions, ...own.compilerOptions };
   const { builder = (options.webpack ?? file === undefined) ? 'webpack' : 'tsc' } = options;
-  const isBundled = /pack$/u.test(typeof builder === 'string' ? builder : (builder.type ?? ''));
+  const isBundled = ['webpack', 'rspack'].includes(
+    typeof builder === 'string' ? builder : (builder.type ?? ''),
+  );
   const config = tidy(
     options.tsConfigPath ?? (tree.exists('tsconfig.build.json') ? 'tsconfig.build.json' : 'tsconfig.json'),
   );

@@ -1,12 +1,12 @@
 /** Follows the imports of `main.ts` to the root module, and edits its metadata. */
 import { createRequire } from 'node:module';
-import { join, posix } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import type { Report, Tree } from './application.js';
 import { keepingLineEnds, withImport, withoutComments } from './edits.js';
 import type { Project, Sources } from './project.js';
 
 type Metadata = 'imports' | 'controllers' | 'providers';
-/** The editor of `@Module()` in `@nestjs/schematics`. Every application of the Nest CLI has this package. */
+/** The editor of `@Module()` in `@nestjs/schematics`. */
 type MetadataManager = new (content: string) => {
   insert(metadata: Metadata, symbol: string): string | undefined;
 };
@@ -59,6 +59,13 @@ function declarationOf(className: string): RegExp {
   return new RegExp(`\\bclass ${className}\\b`, 'u');
 }
 
+/** A project in JavaScript lacks the package, but the CLI that runs this schematic has it. */
+function loadEditor(): MetadataManager {
+  const load = createRequire(join(process.cwd(), 'package.json'));
+  const path = load.resolve('@nestjs/schematics', { paths: [process.cwd(), dirname(process.argv[1] ?? '')] });
+  return (load(path) as { MetadataManager: MetadataManager }).MetadataManager;
+}
+
 export class RootModule {
   private readonly declaration: Declaration | undefined;
   private readonly left: string[] = [];
@@ -107,15 +114,12 @@ export class RootModule {
 
   private insert(text: string, metadata: Metadata, expression: string): string {
     if (this.declaration === undefined) return text;
-    const { MetadataManager } = createRequire(join(process.cwd(), 'package.json'))('@nestjs/schematics') as {
-      MetadataManager: MetadataManager;
-    };
     // The editor takes the first module of its text, and a file may have several.
     const end = text.search(declarationOf(this.declaration.className));
     const start = text.lastIndexOf('@Module(', end);
     if (start < 0 || /^(?:export )?class /mu.test(text.slice(start, end))) return text;
     const rest = 'class Root {}';
-    const edited = new MetadataManager(text.slice(start, end) + rest).insert(metadata, expression);
+    const edited = new (loadEditor())(text.slice(start, end) + rest).insert(metadata, expression);
     return edited === undefined
       ? text
       : text.slice(0, start) + edited.slice(0, -rest.length) + text.slice(end);
